@@ -20,7 +20,7 @@ import { type Colours, coloursFor } from "./output/colour.js";
 import { stalenessWarning } from "./output/health.js";
 import { type OutputFormat, structuredText } from "./output/json.js";
 import { ProgressBar, type ProgressOptions } from "./output/progress.js";
-import { profileOf } from "./profiles.js";
+import { getProfile } from "./profiles.js";
 import type { Terminal, TerminationSignal } from "./terminal.js";
 
 /** Options that every command accepts. */
@@ -30,7 +30,7 @@ export type GlobalOptions = {
   readonly endpointsOnly: true | undefined;
   readonly output: OutputFormat;
   /** Undefined means the command's own default. */
-  readonly timeout: GivenDuration | undefined;
+  readonly timeout: DurationArgument | undefined;
   readonly namespace: string | undefined;
   /** All values of `--namespace`, for the commands that take several. */
   readonly namespaces?: readonly string[] | undefined;
@@ -41,7 +41,7 @@ export type GlobalOptions = {
 };
 
 /** A duration, and its text on the command line. */
-export type GivenDuration = { readonly ms: number; readonly text: string };
+export type DurationArgument = { readonly ms: number; readonly text: string };
 
 /** The default limit on waiting for a change to become effective, in milliseconds. */
 const waitTimeoutMs = 30_000;
@@ -58,12 +58,12 @@ export class Context implements AsyncDisposable {
   #stop: (() => void) | undefined;
   #signal: TerminationSignal | undefined;
   /** The freshness of the last response about the cluster. */
-  #asOf: AsOf | undefined;
+  #freshness: AsOf | undefined;
 
   constructor(terminal: Terminal, options: GlobalOptions) {
     this.terminal = terminal;
     const { timeout } = options;
-    const ms = timeout === undefined ? undefined : this.milliseconds("--timeout ", timeout);
+    const ms = timeout === undefined ? undefined : this.toMillis("--timeout ", timeout);
     this.options = { ...options, timeout: ms };
     this.colours = coloursFor(terminal.outIsTerminal, terminal.env);
   }
@@ -88,15 +88,15 @@ export class Context implements AsyncDisposable {
   get clientOptions(): ConnectOptions {
     const { endpoints, endpointsOnly, timeout, proxy } = this.options;
     const { env } = this.terminal;
-    const plain = { endpoints, endpointsOnly, timeoutMs: timeout, proxy };
+    const base = { endpoints, endpointsOnly, timeoutMs: timeout, proxy };
     const name = this.options.profile ?? (env["HOLDFAST_PROFILE"] || undefined);
     // Without a profile, the client looks for credentials in the environment.
-    if (name === undefined) return plain;
-    const profile = profileOf(env, name);
+    if (name === undefined) return base;
+    const profile = getProfile(env, name);
     const { ca, cert, key, token } = profile;
     const hasTls = ca !== undefined || cert !== undefined || token !== undefined;
     return {
-      ...plain,
+      ...base,
       endpoints: endpoints ?? profile.endpoints,
       endpointsOnly: endpointsOnly ?? profile.endpointsOnly,
       tls: hasTls ? { ca, cert, key } : false,
@@ -124,7 +124,7 @@ export class Context implements AsyncDisposable {
     query: (admin: AdminClient, options: AdminOptions) => Promise<Reply>,
   ): Promise<Reply> {
     const onAnswer = (asOf: AsOf): void => {
-      this.#asOf = asOf;
+      this.#freshness = asOf;
     };
     return this.withProgress(`fetching ${what}`, query(this.client.admin, { onAnswer }));
   }
@@ -139,7 +139,7 @@ export class Context implements AsyncDisposable {
    * @returns the exit code for success
    */
   emit(value: unknown, text: () => string): ExitCode {
-    const warning = this.#asOf === undefined ? undefined : stalenessWarning(this.#asOf);
+    const warning = this.#freshness === undefined ? undefined : stalenessWarning(this.#freshness);
     if (this.options.output !== "table") {
       if (warning !== undefined) this.note(`cachectl: ${warning}`);
       this.terminal.out(structuredText(value, this.options.output, this.terminal.outIsTerminal));
@@ -157,7 +157,7 @@ export class Context implements AsyncDisposable {
    * users may expect seconds.
    * @param name the text before it on the command line, such as `--ttl `
    */
-  milliseconds(name: string, { ms, text }: GivenDuration): number {
+  toMillis(name: string, { ms, text }: DurationArgument): number {
     if (this.isBareNumber(text)) {
       const unit = ms === 1 ? "millisecond" : "milliseconds";
       this.note(`cachectl: ${name}${ms} is read as ${ms} ${unit}; write ${ms}s for seconds`);
@@ -236,7 +236,7 @@ export class Context implements AsyncDisposable {
         this.#signal = signal;
         const exitMessage = [...this.#progressBars].at(-1)?.exitMessage ?? "interrupted";
         if (this.#stop === undefined) {
-          for (const wait of this.#progressBars) wait[Symbol.dispose]();
+          for (const bar of this.#progressBars) bar[Symbol.dispose]();
           reject(new InterruptedError(signal, exitMessage));
         } else this.#stop();
       });

@@ -55,26 +55,30 @@ export type Failure = {
 };
 
 /** The exit code and report for an error. */
-export function exitOf(error: unknown): Failure {
-  if (error instanceof UsageError) return failed("usage", "USAGE", error.message);
-  if (error instanceof NotFoundError) return failed("notFound", "NOT_FOUND", error.message);
-  if (error instanceof CommanderError) return failed("usage", "USAGE", error.message);
-  if (error instanceof OutputError) return failed("failed", "OUTPUT", error.message);
+export function toFailure(error: unknown): Failure {
+  if (error instanceof UsageError) return makeFailure("usage", "USAGE", error.message);
+  if (error instanceof NotFoundError) return makeFailure("notFound", "NOT_FOUND", error.message);
+  if (error instanceof CommanderError) return makeFailure("usage", "USAGE", error.message);
+  if (error instanceof OutputError) return makeFailure("failed", "OUTPUT", error.message);
   if (error instanceof InterruptedError) {
     const { message, signal } = error;
     const exitCode = exitCodeOfSignal(signal);
     return { exitCode, code: "INTERRUPTED", outcome: "indeterminate", message };
   }
   if (!(error instanceof CacheError)) {
-    return failed("failed", "INTERNAL", error instanceof Error ? error.message : String(error));
+    return makeFailure(
+      "failed",
+      "INTERNAL",
+      error instanceof Error ? error.message : String(error),
+    );
   }
   const { code, message, outcome } = error;
   if (code === "NOT_FOUND" || code === "UNKNOWN_NAMESPACE") {
-    return failed("notFound", code, message);
+    return makeFailure("notFound", code, message);
   }
   return { exitCode: exitCodeOf(outcome), code, outcome, message };
 }
 
-function failed(exit: keyof typeof exitCodes, code: string, message: string): Failure {
+function makeFailure(exit: keyof typeof exitCodes, code: string, message: string): Failure {
   return { exitCode: exitCodes[exit], code, outcome: "refused", message };
 }

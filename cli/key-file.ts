@@ -3,7 +3,7 @@
 
 import type { Context } from "./context.js";
 import { UsageError } from "./exit-code.js";
-import { fileText } from "./saved-file.js";
+import { readText } from "./saved-file.js";
 
 export type KeyFileFlag = { readonly keyFile?: boolean };
 
@@ -14,7 +14,7 @@ export const keyFileHelp = "treat each <key> as a file containing the key; `-` r
  * The command's keys: the arguments, or with `--key-file` the contents of the named files, without
  * trailing whitespace.
  */
-export async function keysOf(
+export async function readKeys(
   { terminal }: Context,
   args: readonly string[],
   { keyFile = false }: KeyFileFlag,
@@ -24,7 +24,7 @@ export async function keysOf(
     throw new UsageError("only one key can be read from stdin (`-`)");
   }
   return Promise.all(
-    args.map(async (path) => withoutTrailingBlanks(await fileText(terminal, path))),
+    args.map(async (path) => withoutTrailingBlanks(await readText(terminal, path))),
   );
 }
 

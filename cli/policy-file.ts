@@ -77,7 +77,7 @@ export class PolicyFile {
   }
 
   #readPolicy(root: Entry): Policy {
-    const entries = this.#mapping("the document", root);
+    const entries = this.#readMapping("the document", root);
     for (const [name, { line }] of entries) {
       if (sections.includes(name) || name.startsWith("x-")) continue;
       this.#fail(line, `unknown section "${name}"; expected ${sections.join(", ")}`);
@@ -87,39 +87,39 @@ export class PolicyFile {
       return isNull(entries.get(name)?.node) ? undefined : entries.get(name);
     });
     return {
-      cluster: cluster && this.#settings("cluster", cluster),
+      cluster: cluster && this.#readSettings("cluster", cluster),
       namespaces:
         namespaces &&
-        Array.from(this.#mapping("namespaces", namespaces), ([name, entry]) => {
-          return { name, settings: this.#settings(`namespaces.${name}`, entry) };
+        Array.from(this.#readMapping("namespaces", namespaces), ([name, entry]) => {
+          return { name, settings: this.#readSettings(`namespaces.${name}`, entry) };
         }),
       users:
         users &&
-        Array.from(this.#mapping("users", users), ([name, entry]) => {
-          return { name, grants: this.#grants(`users.${name}`, entry) };
+        Array.from(this.#readMapping("users", users), ([name, entry]) => {
+          return { name, grants: this.#readGrants(`users.${name}`, entry) };
         }),
     };
   }
 
-  #settings(path: string, entry: Entry): SettingTexts {
-    const settings = Array.from(this.#mapping(path, entry), ([name, value]) => {
-      return [name, this.#scalar(`${path}.${canonicalName(name)}`, value)];
+  #readSettings(path: string, entry: Entry): SettingTexts {
+    const settings = Array.from(this.#readMapping(path, entry), ([name, value]) => {
+      return [name, this.#readScalar(`${path}.${canonicalName(name)}`, value)];
     });
     return Object.fromEntries(settings);
   }
 
-  #grants(path: string, entry: Entry): Grant[] {
-    return [...this.#mapping(path, entry)].flatMap(([role, value]) => {
+  #readGrants(path: string, entry: Entry): Grant[] {
+    return [...this.#readMapping(path, entry)].flatMap(([role, value]) => {
       if (!isRole(role)) {
         this.#fail(value.line, `${path}: unknown role "${role}"; expected ${roles.join(", ")}`);
       }
-      return this.#items(value).map((item) => {
-        return { role, namespaces: this.#scalar(`${path}.${role}`, item) };
+      return this.#readItems(value).map((item) => {
+        return { role, namespaces: this.#readScalar(`${path}.${role}`, item) };
       });
     });
   }
 
-  #mapping(path: string, { node, line }: Entry): Entries {
+  #readMapping(path: string, { node, line }: Entry): Entries {
     if (!this.#lines.has(path)) this.#lines.set(path, line);
     if (isNull(node)) return new Map();
     if (!isMap(node)) this.#fail(line, `${path}: expected a mapping of the form "name: value"`);
@@ -133,7 +133,7 @@ export class PolicyFile {
       const entry = { node: this.#aliasTargets.get(value) ?? value, line: this.#lineOf(key) };
       if (key.source !== "<<") entries.set(String(key.value), entry);
       else {
-        const merged = this.#items(entry).flatMap((item) => [...this.#mapping(path, item)]);
+        const merged = this.#readItems(entry).flatMap((item) => [...this.#readMapping(path, item)]);
         for (const [name, inherited] of merged) entries.set(name, entries.get(name) ?? inherited);
       }
     }
@@ -142,12 +142,12 @@ export class PolicyFile {
   }
 
   /** The items of a sequence. Any other value counts as a sequence of one. */
-  #items({ node, line }: Entry): Entry[] {
+  #readItems({ node, line }: Entry): Entry[] {
     const items = isSeq(node) ? node.items : [node];
     return items.map((item) => ({ node: this.#aliasTargets.get(item) ?? item, line }));
   }
 
-  #scalar(path: string, { node, line }: Entry): string {
+  #readScalar(path: string, { node, line }: Entry): string {
     this.#lines.set(path, line);
     if (!isScalar(node) || isNull(node)) this.#fail(line, `${path}: expected a single value`);
     return String(node.value);
@@ -173,8 +173,10 @@ export function policyRecord({ cluster = {}, namespaces = [], users }: Policy): 
     return [name, Object.fromEntries(namespacesByRole(grants))];
   });
   return {
-    cluster: typed(cluster),
-    namespaces: Object.fromEntries(namespaces.map(({ name, settings }) => [name, typed(settings)])),
+    cluster: toScalars(cluster),
+    namespaces: Object.fromEntries(
+      namespaces.map(({ name, settings }) => [name, toScalars(settings)]),
+    ),
     ...(roleLists && { users: Object.fromEntries(roleLists) }),
   };
 }
@@ -191,7 +193,7 @@ export function policyYaml(policy: Policy): string {
 }
 
 /** Writes numbers and booleans without quotes. */
-function typed(settings: SettingTexts): object {
+function toScalars(settings: SettingTexts): object {
   const entries = Object.entries(settings).map(([name, text]) => {
     if (name.startsWith("auto_")) return [name, text === "on"];
     return [name, /^(?:true|false|0|[1-9]\d{0,14})$/.test(text) ? JSON.parse(text) : text];

@@ -49,7 +49,7 @@ export function readProfiles(env: Env): Readonly<Record<string, Profile>> {
 }
 
 /** @throws {UsageError} when there is no such profile */
-export function profileOf(env: Env, name: string): Profile {
+export function getProfile(env: Env, name: string): Profile {
   const profiles = readProfiles(env);
   const profile = Object.hasOwn(profiles, name) ? profiles[name] : undefined;
   if (profile !== undefined) return profile;

@@ -3,7 +3,7 @@
 
 import { createRequire } from "node:module";
 import { Command, CommanderError, InvalidArgumentError } from "commander";
-import { redactedIn } from "../src/base/redaction.js";
+import { redactInput } from "../src/base/redaction.js";
 import { endpointsProblem } from "../src/sdk/options.js";
 import { addBench } from "./commands/bench.js";
 import { addCluster } from "./commands/cluster.js";
@@ -31,8 +31,8 @@ import { addShard } from "./commands/shard.js";
 import { addSize } from "./commands/size.js";
 import { addStatus } from "./commands/status.js";
 import { addUser } from "./commands/user.js";
-import { Context, type GivenDuration, type GlobalOptions } from "./context.js";
-import { type ExitCode, exitCodes, exitOf, UsageError } from "./exit-code.js";
+import { Context, type DurationArgument, type GlobalOptions } from "./context.js";
+import { type ExitCode, exitCodes, toFailure, UsageError } from "./exit-code.js";
 import { coloursFor } from "./output/colour.js";
 import { type OutputFormat, outputFormats, structuredText } from "./output/json.js";
 import { malformedArgument, type Terminal } from "./terminal.js";
@@ -43,7 +43,7 @@ type ParsedGlobals = {
   readonly endpointsOnly?: true;
   readonly output: OutputFormat;
   readonly json?: boolean;
-  readonly timeout?: GivenDuration;
+  readonly timeout?: DurationArgument;
   readonly namespace?: readonly string[];
   readonly proxy?: boolean;
   readonly profile?: string;
@@ -70,18 +70,18 @@ export async function runCachectl(args: readonly string[], terminal: Terminal): 
   };
   const program = makeProgram(terminal, register);
   try {
-    checkText(args, terminal);
+    checkUtf8(args, terminal);
     await program.parseAsync([...args], { from: "user" });
     return code;
   } catch (error) {
     const verbNames = program.commands.map((command) => command.name());
-    const reported = report(hintFor(error, args, verbNames), args, terminal);
+    const reported = reportFailure(withHint(error, args, verbNames), args, terminal);
     return reported === exitCodes.failed ? failureCode : reported;
   }
 }
 
 /** Bytes that are not UTF-8 arrive as U+FFFD, so different keys would become equal. */
-function checkText(args: readonly string[], terminal: Terminal): void {
+function checkUtf8(args: readonly string[], terminal: Terminal): void {
   const malformed = malformedArgument(args, terminal.commandLine?.());
   if (malformed === undefined) return;
   throw new UsageError(`argument "${malformed}" is not UTF-8 (\ufffd marks the invalid bytes)`);
@@ -91,7 +91,7 @@ function checkText(args: readonly string[], terminal: Terminal): void {
 export function makeProgram(terminal: Terminal, register: RegisterVerb): Command {
   const program = new Command("cachectl")
     .description("Inspect, administer and query a Holdfast cluster.")
-    .version(versionOf(), "-V, --version", "print the version and exit")
+    .version(packageVersion(), "-V, --version", "print the version and exit")
     .option("--endpoints <host:port,…>", "seed nodes (default 127.0.0.1:7401–7403)", endpoints)
     .option("--endpoints-only", "connect only to --endpoints, never to advertised addresses")
     .option("-o, --output <format>", "table, json or yaml", choiceOption(outputFormats), "table")
@@ -108,7 +108,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
     .configureOutput({
       writeOut: (text) => terminal.out(text),
       writeErr: (text) => terminal.err(text),
-      // `report` reports every error once.
+      // `reportFailure` reports every error once.
       outputError: () => {},
     })
     .exitOverride();
@@ -142,7 +142,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
 }
 
 /** The version of this installation. */
-function versionOf(): string {
+function packageVersion(): string {
   const manifest = createRequire(import.meta.url)("holdfast/package.json") as { version: string };
   return manifest.version;
 }
@@ -173,16 +173,16 @@ function pathOf(command: Command): string {
 }
 
 /** Reports a failure: human-readable on stderr, machine-readable on stdout. */
-function report(error: unknown, args: readonly string[], terminal: Terminal): ExitCode {
+function reportFailure(error: unknown, args: readonly string[], terminal: Terminal): ExitCode {
   if (error instanceof CommanderError && error.exitCode === 0) return exitCodes.ok;
   // The subcommand is missing, and commander has already printed the help to stderr.
   const printedHelp = error instanceof CommanderError && error.code === "commander.help";
-  const failure = exitOf(printedHelp ? new UsageError("missing command") : error);
+  const failure = toFailure(printedHelp ? new UsageError("missing command") : error);
   const { red } = coloursFor(terminal.errIsTerminal, terminal.env);
   // Keys may contain an "@" too, so other failures hide only what looks like a URL.
   const argv = [...args, ...args.map((arg) => arg.replace(/^--[\w-]+=/, ""))];
   const secret = failure.code === "USAGE" ? argv : argv.filter((arg) => /:\/|\/\//.test(arg));
-  const line = oneLine(redactedIn(failure.message, secret));
+  const line = oneLine(redactInput(failure.message, secret));
   const code = failure.code === "USAGE" ? "" : ` [${failure.code}]`;
   if (!printedHelp) terminal.err(`cachectl: ${red(line)}${code}\n`);
   const format = outputFormats.find((one) => one !== "table" && requestsFormat(one, args));
@@ -219,9 +219,9 @@ const equivalents: Readonly<Record<string, string>> = {
 /**
  * Suggests the equivalent of another tool's command, unless it is a subcommand, as in `node ls`.
  */
-function hintFor(error: unknown, args: readonly string[], verbNames: readonly string[]): unknown {
-  const isVerb = error instanceof CommanderError && error.code === "commander.unknownCommand";
-  const verb = isVerb ? (/'(.+?)'/.exec(error.message)?.[1] ?? "") : "";
+function withHint(error: unknown, args: readonly string[], verbNames: readonly string[]): unknown {
+  const isUnknown = error instanceof CommanderError && error.code === "commander.unknownCommand";
+  const verb = isUnknown ? (/'(.+?)'/.exec(error.message)?.[1] ?? "") : "";
   const equivalent = Object.hasOwn(equivalents, verb) ? equivalents[verb] : undefined;
   const before = args.slice(0, args.indexOf(verb));
   if (equivalent === undefined || before.some((arg) => verbNames.includes(arg))) return error;

@@ -6,7 +6,7 @@ import { UsageError } from "./exit-code.js";
 import type { Terminal } from "./terminal.js";
 
 /** @param path `-` means stdin. @throws {UsageError} naming the file when it cannot be read */
-export async function fileText(terminal: Terminal, path: string): Promise<string> {
+export async function readText(terminal: Terminal, path: string): Promise<string> {
   try {
     return decodeTextFile(path === "-" ? await terminal.input() : await readFile(path));
   } catch (error) {

@@ -68,18 +68,18 @@ const costsUs = {
   copy: { request: 7, message: 145, kib: 6.5 },
 };
 
-export function sizeOf(workload: Workload): ClusterSize {
+export function sizeCluster(workload: Workload): ClusterSize {
   const { items, keyBytes: key, valueBytes: value, copies, regions, survive } = workload;
   const tags = Array.from({ length: workload.tags }, () => "t".repeat(16));
   const itemBytes = footprintOf({ key, value, tags, rare: false });
-  const maxBytes = roundedUp(items * itemBytes * keySkewFactor, mib);
+  const maxBytes = roundUp(items * itemBytes * keySkewFactor, mib);
   const isSpread = survive === "region" && regions > 1;
-  const home = regionOf(
+  const home = sizeRegion(
     { role: "home", copies: isSpread ? copies - 1 : copies },
     maxBytes,
     workload,
   );
-  const other = regionOf({ role: "other", copies: 1 }, maxBytes, workload);
+  const other = sizeRegion({ role: "other", copies: 1 }, maxBytes, workload);
   const others = Array.from({ length: regions - 1 }, () => other);
   return { itemBytes, maxBytes, regions: [home, ...others], needsWitness: isSpread && regions < 3 };
 }
@@ -87,7 +87,7 @@ export function sizeOf(workload: Workload): ClusterSize {
 type RegionLoad = Pick<RegionSize, "role" | "copies">;
 
 /** The region must carry its load with one node missing, as during every upgrade. */
-function regionOf(load: RegionLoad, maxBytes: number, workload: Workload): RegionSize {
+function sizeRegion(load: RegionLoad, maxBytes: number, workload: Workload): RegionSize {
   const bytes = maxBytes * load.copies * memoryPerBudget;
   const coresOf = (nodes: number): number => coresFor(load, nodes, workload);
   // With more nodes, fewer requests share a message; at worst each has its own.
@@ -102,7 +102,7 @@ function regionOf(load: RegionLoad, maxBytes: number, workload: Workload): Regio
   ] as const;
   const [limitedBy, working] = needs.reduce((max, need) => (need[1] > max[1] ? need : max));
   const nodes = working + 1;
-  const memoryBytes = Math.min(roundedUp(bytes / working, 64 * mib), workload.memoryBytesMax);
+  const memoryBytes = Math.min(roundUp(bytes / working, 64 * mib), workload.memoryBytesMax);
   const containerBytes = containerBytesFor(memoryBytes);
   return { ...load, nodes, limitedBy, memoryBytes, containerBytes, cores: coresOf(nodes) };
 }
@@ -122,6 +122,6 @@ export function coresFor({ role, copies }: RegionLoad, nodes: number, workload: 
   return ((workload.reads / workload.regions) * us(read) + workload.writes * writeUs) / 1e6;
 }
 
-function roundedUp(bytes: number, step: number): number {
+function roundUp(bytes: number, step: number): number {
   return Math.max(1, Math.ceil(bytes / step)) * step;
 }

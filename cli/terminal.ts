@@ -20,10 +20,10 @@ export type Terminal = {
   /** Prompts the user for yes or no; undefined means not interactive, as in a script. */
   readonly ask?: ((prompt: string) => Promise<boolean>) | undefined;
   /**
-   * Calls `interrupted` at Ctrl-C or SIGTERM, until the returned function is called. Only the first
+   * Calls `handler` at Ctrl-C or SIGTERM, until the returned function is called. Only the first
    * signal is caught. A second one ends the process at once.
    */
-  readonly onInterrupt: (interrupted: (signal: TerminationSignal) => void) => () => void;
+  readonly onInterrupt: (handler: (signal: TerminationSignal) => void) => () => void;
   /**
    * The raw command line, with each argument terminated by a NUL byte. Not available on every
    * system.
@@ -64,13 +64,13 @@ export function processTerminal(): Terminal {
     // A script may also have a terminal, but it captures the output.
     ask:
       process.stdin.isTTY && process.stdout.isTTY && process.stderr.isTTY ? promptUser : undefined,
-    onInterrupt: (interrupted) => {
+    onInterrupt: (handler) => {
       const release = (): void => {
         process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
       };
       const onSignal = (signal: TerminationSignal): void => {
         release();
-        interrupted(signal);
+        handler(signal);
       };
       process.on("SIGINT", onSignal).on("SIGTERM", onSignal);
       return release;

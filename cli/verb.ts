@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import { InvalidArgumentError } from "commander";
 import { limits } from "../src/model/limits.js";
 import { parseDuration, parseSize } from "../src/model/quantity.js";
-import type { Context, GivenDuration } from "./context.js";
+import type { Context, DurationArgument } from "./context.js";
 import { type ExitCode, UsageError } from "./exit-code.js";
 
 /** The positional arguments and options of an invocation. */
@@ -26,7 +26,7 @@ export type RegisterVerb = <Options>(
 ) => void;
 
 /** Parses a positive duration such as 10m. {@link Context.milliseconds} converts it. */
-export function durationOption(text: string): GivenDuration {
+export function durationOption(text: string): DurationArgument {
   const ms = parseDuration(text);
   if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) return { ms, text };
   throw new InvalidArgumentError("Expected a positive duration such as 500ms, 10s or 2h.");

@@ -58,8 +58,8 @@ function typesByPath() {
   return Object.fromEntries(Object.entries(paths).map(([path, files]) => [path, files.map(here)]));
 }
 
-function run(words, cwd) {
-  const { status } = spawnSync(words[0], words.slice(1), { cwd, stdio: "inherit" });
+function run(cliArgs, cwd) {
+  const { status } = spawnSync(cliArgs[0], cliArgs.slice(1), { cwd, stdio: "inherit" });
   if (status !== 0) process.exit(status ?? 1);
 }
 

@@ -95,8 +95,8 @@ function removeLeftOvers() {
 function compile(compiler, target) {
   const config = join(root, "tsconfig.build.json");
   const options = ["--outDir", target, "--noCheck", "--pretty", "false"];
-  const words = [compiler.program, "-p", config, ...options];
-  const run = spawnSync(process.execPath, words, {
+  const cliArgs = [compiler.program, "-p", config, ...options];
+  const run = spawnSync(process.execPath, cliArgs, {
     cwd: root,
     encoding: "utf8",
     maxBuffer: 1 << 28,

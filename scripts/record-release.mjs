@@ -32,8 +32,8 @@ function record({ commit, clusterVersion }) {
     const folder = join(root, "test/compat", commit.slice(0, 7));
     mkdirSync(folder, { recursive: true });
     for (const recorder of clusterVersion < 4 ? recorders : [...recorders, "record-durable.ts"]) {
-      const words = [join("test/compat", recorder), folder, String(clusterVersion), commit];
-      run("node", ["--import", "tsx", ...words], checkout);
+      const cliArgs = [join("test/compat", recorder), folder, String(clusterVersion), commit];
+      run("node", ["--import", "tsx", ...cliArgs], checkout);
     }
     console.log(`wrote ${folder}`);
   } finally {

@@ -4,14 +4,14 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { home } from "./house/scratch.js";
+import { repoRoot } from "./house/scratch.js";
 import { optimizeLate } from "./support/node-options.js";
 
 /** The programs, as arguments to `node`. */
 export const programs = {
-  starter: join(home, "dist/src/server/local-cluster.js"),
-  node: join(home, "dist/src/server/main.js"),
-  cachectl: join(home, "dist/cli/cachectl.js"),
+  starter: join(repoRoot, "dist/src/server/local-cluster.js"),
+  node: join(repoRoot, "dist/src/server/main.js"),
+  cachectl: join(repoRoot, "dist/cli/cachectl.js"),
 } as const;
 
 /** The timeout for a graceful shutdown. */
@@ -24,7 +24,7 @@ export type CapturedProcess = {
   /** The text on stderr, except the warning about unavailable shards that a slow start causes. */
   errors(): string;
   /** Whether it has exited and all its output has been read. */
-  isOver(): boolean;
+  hasExited(): boolean;
 };
 
 let isBuilt = false;
@@ -32,13 +32,20 @@ let isBuilt = false;
 /** Brings dist/ up to date. */
 export function build(): void {
   if (isBuilt) return;
-  const run = spawnSync(process.execPath, ["scripts/prepare.mjs"], { cwd: home, encoding: "utf8" });
+  const run = spawnSync(process.execPath, ["scripts/prepare.mjs"], {
+    cwd: repoRoot,
+    encoding: "utf8",
+  });
   if (run.status !== 0) throw new Error(`dist/ does not build:\n${run.stdout}${run.stderr}`);
   isBuilt = true;
 }
 
 /** Runs a program. The launcher leads a process group, like a shell's job. */
-export function launch(program: string, args: readonly string[], folder = home): CapturedProcess {
+export function launch(
+  program: string,
+  args: readonly string[],
+  folder = repoRoot,
+): CapturedProcess {
   build();
   // Any V8 option would invalidate the code cache of cachectl.
   const options = program === programs.cachectl ? [] : [optimizeLate];
@@ -48,7 +55,7 @@ export function launch(program: string, args: readonly string[], folder = home):
     env: { ...process.env, NO_COLOR: "1", FORCE_COLOR: undefined },
     detached: program === programs.starter,
   });
-  const output = { output: "", errors: "", isOver: false };
+  const output = { output: "", errors: "", hasExited: false };
   child.stdout?.on("data", (data: Buffer) => {
     output.output += data.toString();
   });
@@ -56,18 +63,21 @@ export function launch(program: string, args: readonly string[], folder = home):
     output.errors += data.toString();
   });
   child.once("close", () => {
-    output.isOver = true;
+    output.hasExited = true;
   });
   return {
     child,
     output: () => output.output,
     errors: () => output.errors.replace(/^holdfast: some shards are unavailable; .*\n/m, ""),
-    isOver: () => output.isOver,
+    hasExited: () => output.hasExited,
   };
 }
 
 /** The exit code of a process, or the signal that ended it, once all its output has been read. */
-export async function endOf({ child, isOver }: CapturedProcess): Promise<number | string | null> {
-  if (!isOver()) await once(child, "close", { signal: AbortSignal.timeout(exitMsMax) });
+export async function exitStatusOf({
+  child,
+  hasExited,
+}: CapturedProcess): Promise<number | string | null> {
+  if (!hasExited()) await once(child, "close", { signal: AbortSignal.timeout(exitMsMax) });
   return child.exitCode ?? child.signalCode;
 }

@@ -12,10 +12,10 @@ export function eventually<T>(check: () => T | Promise<T>, interval = 10): Promi
   return vi.waitFor(check, { timeout: limitMs, interval });
 }
 
-/** Resolves once `holds` is true, even with fake timers. @throws {Error} naming `what` */
-export async function until(what: string, holds: () => boolean): Promise<void> {
+/** Resolves once `condition` is true, even with fake timers. @throws {Error} naming `what` */
+export async function until(what: string, condition: () => boolean): Promise<void> {
   const deadline = performance.now() + limitMs;
-  while (!holds()) {
+  while (!condition()) {
     if (performance.now() > deadline) throw new Error(`still not: ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }

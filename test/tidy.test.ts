@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { home } from "./house/scratch.js";
+import { repoRoot } from "./house/scratch.js";
 import {
   cheapAssertion,
   deterministicOnly,
@@ -26,44 +26,47 @@ const skipped = /^(?:node_modules|dist|dist\..*|coverage|\.git|\.holdfast|\.test
 const textual = /(?:\.(?:ts|mjs|js|json|md|proto|txt|ya?ml)|^\.[a-z]+|\/run)$/;
 
 function filesBelow(folder: string): string[] {
-  return readdirSync(join(home, folder)).flatMap((name) => {
+  return readdirSync(join(repoRoot, folder)).flatMap((name) => {
     if (skipped.test(name)) return [];
     const path = folder === "" ? name : `${folder}/${name}`;
-    return statSync(join(home, path)).isDirectory() ? filesBelow(path) : [path];
+    return statSync(join(repoRoot, path)).isDirectory() ? filesBelow(path) : [path];
   });
 }
 
-const read = (path: string): RepoFile => ({ path, text: readFileSync(join(home, path), "utf8") });
+const read = (path: string): RepoFile => ({
+  path,
+  text: readFileSync(join(repoRoot, path), "utf8"),
+});
 const paths = filesBelow("");
-const written = paths
+const handwritten = paths
   .filter((path) => /^(?:src|cli|test|jepsen-like)\/.*\.ts$/.test(path))
   .filter((path) => !path.startsWith("src/gen/"))
   .map(read);
-const tests = written.filter(({ path }) => /^(?:test|jepsen-like)\//.test(path));
-const shipped = written.filter(({ path }) => /^(?:src|cli)\//.test(path));
+const tests = handwritten.filter(({ path }) => /^(?:test|jepsen-like)\//.test(path));
+const shipped = handwritten.filter(({ path }) => /^(?:src|cli)\//.test(path));
 
 function findings(rule: (file: RepoFile) => Finding[], files: readonly RepoFile[]): string[] {
   return files.flatMap(rule).map(({ at, message }) => `${at} ${message}`);
 }
 
 it("opens every file with a comment that describes it", () => {
-  expect(findings(openingComment, written)).toEqual([]);
+  expect(findings(openingComment, handwritten)).toEqual([]);
 });
 
 it("has no file over 700 lines", () => {
-  expect(findings(fileLength, written)).toEqual([]);
+  expect(findings(fileLength, handwritten)).toEqual([]);
 });
 
 it("names no file utils, common, helpers, manager, types or handler", () => {
-  expect(findings(fileName, written)).toEqual([]);
+  expect(findings(fileName, handwritten)).toEqual([]);
 });
 
 it("has only the folders of the architecture below src", () => {
-  expect(findings(knownFolder, written)).toEqual([]);
+  expect(findings(knownFolder, handwritten)).toEqual([]);
 });
 
 it("keeps lines within 100 characters", () => {
-  expect(findings(lineLength, written)).toEqual([]);
+  expect(findings(lineLength, handwritten)).toEqual([]);
 });
 
 it("keeps functions within 70 lines", () => {

@@ -10,7 +10,7 @@ import { afterEach, beforeEach, vi } from "vitest";
  */
 const turnsPerMs = 6;
 
-const delayOfNode = promises.setTimeout;
+const realDelay = promises.setTimeout;
 
 /** `setTimeout` of `node:timers/promises` on the fake clock, since vitest does not replace it. */
 function delay<T>(
@@ -19,45 +19,45 @@ function delay<T>(
   { signal }: { signal?: AbortSignal | undefined } = {},
 ): Promise<T> {
   return new Promise((resolve, reject) => {
-    const aborted = (): void => {
+    const onAbort = (): void => {
       clearTimeout(timer);
       const name = { name: "AbortError", code: "ABORT_ERR", cause: signal?.reason };
       reject(Object.assign(new Error("The operation was aborted"), name));
     };
     const timer = setTimeout(() => {
-      signal?.removeEventListener("abort", aborted);
+      signal?.removeEventListener("abort", onAbort);
       resolve(value as T);
     }, ms);
-    if (signal?.aborted === true) aborted();
-    else signal?.addEventListener("abort", aborted, { once: true });
+    if (signal?.aborted === true) onAbort();
+    else signal?.addEventListener("abort", onAbort, { once: true });
   });
 }
 
-function replaceDelay(by: typeof delayOfNode): void {
-  promises.setTimeout = by;
+function replaceDelay(replacement: typeof realDelay): void {
+  promises.setTimeout = replacement;
   syncBuiltinESMExports();
 }
 
 /** Enables virtual time for every test in the file or the enclosing `describe`. */
 export function onVirtualTime(): void {
-  let isOver = true;
+  let isStopped = true;
   beforeEach(() => {
     vi.useFakeTimers({
       toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
     });
     replaceDelay(delay);
-    isOver = false;
+    isStopped = false;
     let turns = 0;
     const turn = (): void => {
-      if (isOver) return;
+      if (isStopped) return;
       if (++turns % turnsPerMs === 0) vi.advanceTimersByTime(1);
       setImmediate(turn);
     };
     turn();
   });
   afterEach(() => {
-    isOver = true;
-    replaceDelay(delayOfNode);
+    isStopped = true;
+    replaceDelay(realDelay);
     vi.useRealTimers();
   });
 }

@@ -25,7 +25,7 @@ export function addBench(program: Command, register: RegisterVerb): void {
     .option("--seconds <n>", "duration in seconds", secondsOption, 10)
     .option("--concurrency <n>", "concurrent requests", integerOption(1, 65_536), 64)
     .option("--value-bytes <size>", "size of each value", sizeOption, 64)
-    .option("--reads <share>", "fraction of requests that are reads, 0 to 1", shareOption, 0.9)
+    .option("--reads <share>", "fraction of requests that are reads, 0 to 1", fractionOption, 0.9)
     .option("--keys <n>", "number of distinct keys", integerOption(1, 100_000_000), 10_000);
   register<Flags>(
     bench,
@@ -38,7 +38,7 @@ export function addBench(program: Command, register: RegisterVerb): void {
       await client.admin.namespace(context.namespace);
       const load = new SteadyLoad();
       await runBench(context, load, options);
-      return finish(context, load);
+      return printResults(context, load);
     },
     { namespace: true },
   );
@@ -58,7 +58,7 @@ async function runBench(context: Context, load: SteadyLoad, flags: Flags): Promi
   await context.stoppable(() => load.stop(), work);
 }
 
-function finish(context: Context, load: SteadyLoad): ExitCode {
+function printResults(context: Context, load: SteadyLoad): ExitCode {
   const { operations, outcomes, latencies } = load;
   const { errors } = outcomes;
   const opsPerSecond = Math.round(load.opsPerSecond);
@@ -88,7 +88,7 @@ function secondsOption(text: string): number {
   throw new InvalidArgumentError("Expected a positive number of seconds, at most 86400.");
 }
 
-function shareOption(text: string): number {
+function fractionOption(text: string): number {
   const value = Number(text);
   if (/^\d*\.?\d+$/.test(text) && value >= 0 && value <= 1) return value;
   throw new InvalidArgumentError("Expected a number from 0 to 1.");

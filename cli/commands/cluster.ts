@@ -25,7 +25,7 @@ export function addCluster(program: Command, register: RegisterVerb): void {
   const get = cluster.command("get").description("show all cluster settings, or one");
   register(get.argument("[setting]", clusterSettingNames.join(", ")), async (context, call) => {
     const [name] = call.args;
-    const view = await settingsOf(context);
+    const view = await fetchSettings(context);
     if (name === undefined) return show(context, view);
     const record: Readonly<Record<string, unknown>> = settingsRecord(view);
     if (!Object.hasOwn(record, name)) {
@@ -48,13 +48,13 @@ function addSet(cluster: Command, register: RegisterVerb): void {
     .addHelpText("after", () => helpSection("Settings:", Object.entries(clusterSettingHelp)))
     .option("--dry-run", "show the changes without applying them");
   register<{ readonly dryRun?: boolean }>(set, async (context, call) => {
-    const settings = assignmentsOf(call.args);
+    const settings = parseAssignments(call.args);
     const { dryRun } = call.options;
     await context.change(
       "changing settings",
       context.client.admin.setCluster(settings, { dryRun }),
     );
-    const view = await settingsOf(context);
+    const view = await fetchSettings(context);
     return dryRun ? showSettingsPlan(context, settings, clusterRecord(view)) : show(context, view);
   });
 }
@@ -64,13 +64,13 @@ function addUpgrade(cluster: Command, register: RegisterVerb): void {
     .command("upgrade")
     .description("raise the cluster version now; older releases can then no longer join");
   register(upgrade, async (context) => {
-    const before = await settingsOf(context);
+    const before = await fetchSettings(context);
     if (before.nextVersion === null) {
       const text = `The cluster is at version ${before.version}, the newest its nodes support.`;
       return context.emit(clusterRecord(before), () => text);
     }
     await context.change("raising the version", context.client.admin.upgradeCluster());
-    const after = await settingsOf(context);
+    const after = await fetchSettings(context);
     return context.emit(
       clusterRecord(after),
       () => `The cluster is now at version ${after.version}.`,
@@ -105,7 +105,7 @@ export function upgradeText(view: VersionView): string | undefined {
     : `version ${nextVersion} is blocked: ${blockers.join(", ")}`;
 }
 
-function settingsOf(context: Context): Promise<ClusterSettingsView> {
+function fetchSettings(context: Context): Promise<ClusterSettingsView> {
   return context.query("settings", (admin, callOptions) => admin.cluster(callOptions));
 }
 
@@ -179,7 +179,7 @@ function settingTexts({ regions, ...view }: ClusterSettingsView): [string, strin
 }
 
 /** @throws {UsageError} listing all invalid assignments, before anything is sent */
-function assignmentsOf(args: readonly string[]): Readonly<Record<string, string>> {
+function parseAssignments(args: readonly string[]): Readonly<Record<string, string>> {
   const settings: Record<string, string> = {};
   for (const arg of args) {
     const equals = arg.indexOf("=");

@@ -14,8 +14,8 @@ type Options = {
   readonly allowIncomplete?: boolean;
 };
 
-export function addExportRdb(exporting: Command, register: RegisterVerb): void {
-  const rdb = exporting
+export function addExportRdb(parent: Command, register: RegisterVerb): void {
+  const rdb = parent
     .command("rdb")
     .description("write items to an RDB file; repeat --namespace to choose some (default: all)")
     .argument("<file>")
@@ -46,7 +46,7 @@ async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCod
     signal: interruption.signal,
     onProgress: (slots, keys) => progress.update(Math.floor(slots), `${keys} keys`),
   });
-  const work = fill(context, target, options).then(() => target.finish());
+  const work = exportItems(context, target, options).then(() => target.finish());
   const report = await context
     .stoppable(() => interruption.abort(), work)
     .catch((error: unknown) => {
@@ -60,7 +60,7 @@ async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCod
   return context.emit({ file, ...report }, () => reportText(file, report));
 }
 
-async function fill(context: Context, target: RdbExport, options: Options): Promise<void> {
+async function exportItems(context: Context, target: RdbExport, options: Options): Promise<void> {
   if (options.fromData === undefined) {
     const { exportCluster } = await import("../../src/exporter/from-cluster.js");
     return exportCluster(await context.connected(), target);

@@ -19,7 +19,7 @@ export function addHistory(program: Command, register: RegisterVerb): void {
   register<{ limit?: number; follow?: boolean }>(history, async (context, call) => {
     const limit = call.options.limit ?? 0;
     if (call.options.follow) return follow(context, limit);
-    const rows = await context.query("history", (admin, how) => admin.history(limit, how));
+    const rows = await context.query("history", (admin, options) => admin.history(limit, options));
     const hasUsers = rows.some((row) => row.by !== "");
     return context.emit(rows, () =>
       table(

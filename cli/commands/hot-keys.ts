@@ -41,7 +41,7 @@ async function watch(context: Context, stopped: Promise<"stopped">): Promise<Exi
 }
 
 async function show(context: Context): Promise<ExitCode> {
-  const report = await context.query("hot keys", (admin, how) => admin.hotKeys(how));
+  const report = await context.query("hot keys", (admin, options) => admin.hotKeys(options));
   const { keys, silentNodes } = report;
   const value = { keys: keys.map((hotKey) => ({ ...hotKey, ...keyFields(hotKey) })), silentNodes };
   return context.emit(value, () => {

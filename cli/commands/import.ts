@@ -4,7 +4,7 @@
 import { existsSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
-import { redacted } from "../../src/base/redaction.js";
+import { redactUrl } from "../../src/base/redaction.js";
 import {
   changeImportPhase,
   clusterOf,
@@ -17,7 +17,7 @@ import {
   type ImportView,
   importFile,
   importServer,
-  importsOf,
+  listImports,
 } from "../../src/importer/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
@@ -32,7 +32,7 @@ type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
 };
 type ForceOption = { readonly force?: boolean };
 
-const uses = { namespace: true };
+const inNamespace = { namespace: true };
 /** How often progress output repeats a state in which only the numbers have changed. */
 const repeatMs = 10_000;
 
@@ -45,7 +45,7 @@ export function addImport(program: Command, register: RegisterVerb): void {
     .description("import from a server or an RDB file (`from` is optional)")
     .argument("<source>", "redis://user:password@host:6379, rediss://…, or a file path")
     .option("--follow", "live migration: keep both sides in sync until `import finish`")
-    .option("--databases <numbers>", "e.g. 0,2 (default: from the URL, or all)", numbers)
+    .option("--databases <numbers>", "e.g. 0,2 (default: from the URL, or all)", databaseList)
     .option("--replace", "overwrite keys that already exist in the cluster")
     .option("--allow-incomplete", "accept an AOF base file, and keys evicted during the import")
     .option("--ca <file>", "CA certificate for verifying the source server")
@@ -54,11 +54,11 @@ export function addImport(program: Command, register: RegisterVerb): void {
   register<FromOptions>(
     from,
     (context, call) => run(context, argument(call, 0), call.options),
-    uses,
+    inNamespace,
   );
   const status = group.command("status").description("show the progress of each migration");
-  register(status, showStatus, uses);
-  for (const [turn, description, forced] of [
+  register(status, showStatus, inNamespace);
+  for (const [turn, description, condition] of [
     [
       "switch",
       "cut over to Holdfast; keep replicating to the source server",
@@ -71,21 +71,21 @@ export function addImport(program: Command, register: RegisterVerb): void {
     ],
   ] as const) {
     const command = group.command(turn).description(description);
-    command.option("--force", `proceed even if ${forced}`);
+    command.option("--force", `proceed even if ${condition}`);
     register<ForceOption>(
       command,
       (context, { options }) => setAllPhases(context, turn, options),
-      uses,
+      inNamespace,
     );
   }
   const finish = group
     .command("finish")
     .description("stop replicating to the source server after the cutover; irreversible")
     .option("--force", "before the cutover: abort the migration and empty the namespace");
-  register<ForceOption>(finish, (context, { options }) => finishAll(context, options), uses);
+  register<ForceOption>(finish, (context, { options }) => finishAll(context, options), inNamespace);
 }
 
-function numbers(text: string): readonly number[] {
+function databaseList(text: string): readonly number[] {
   if (/^\d{1,4}(?:,\d{1,4})*$/.test(text)) return [...new Set(text.split(",").map(Number))];
   throw new InvalidArgumentError("Expected comma-separated database numbers, such as 0,2.");
 }
@@ -94,7 +94,7 @@ async function run(context: Context, source: string, flags: FromOptions): Promis
   const { follow = false, replace: replaces = false, ...rest } = flags;
   const isServer = source.includes("://");
   if (follow && !isServer) throw new UsageError("--follow requires a redis:// URL, not a file");
-  if (!isServer && redacted(source) !== source && !existsSync(source)) {
+  if (!isServer && redactUrl(source) !== source && !existsSync(source)) {
     throw new UsageError(`"${source}" is neither a file nor a URL such as redis://host:6379`);
   }
   if (follow && replaces) throw new UsageError("--replace cannot be combined with --follow");
@@ -169,9 +169,9 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
       const statuses = importer.statuses();
       for (const namespace of hasEnded ? [] : importer.namespaces) {
         const status = statuses.find((report) => report.namespace === namespace);
-        const text = status ? linesOf(status).join("\n  ") : `${namespace}: standby`;
+        const text = status ? statusLines(status).join("\n  ") : `${namespace}: standby`;
         const last = shown.get(namespace) ?? { text: "", at: 0 };
-        const isNew = summaryOf(last.text) !== summaryOf(text);
+        const isNew = stripVolatile(last.text) !== stripVolatile(text);
         if (!isNew && (last.text === text || performance.now() - last.at < repeatMs)) continue;
         shown.set(namespace, { text, at: performance.now() });
         context.note(text);
@@ -189,11 +189,11 @@ async function followUntilEnd(context: Context, importer: Importer): Promise<Exi
 }
 
 /** Strips the volatile parts of a status: numbers, and the examples after a colon. */
-function summaryOf(text: string): string {
+function stripVolatile(text: string): string {
   return text.replace(/\d+|(?<=\n.*): .*/g, "");
 }
 
-function linesOf(status: ImportStatus): string[] {
+function statusLines(status: ImportStatus): string[] {
   const { namespace, source, phase, isComplete, scanned, keys, pending, oldClients } = status;
   const since = status.switchedAt === null ? "" : ` since ${status.switchedAt}`;
   const role =
@@ -222,19 +222,19 @@ function linesOf(status: ImportStatus): string[] {
 }
 
 async function showStatus(context: Context): Promise<ExitCode> {
-  const views = await importsOf(await context.connected(), context.options.namespace);
-  const textOf = ({ namespace, phase, status }: ImportView): string => {
-    if (status !== null) return linesOf(status).join("\n  ");
+  const views = await listImports(await context.connected(), context.options.namespace);
+  const viewText = ({ namespace, phase, status }: ImportView): string => {
+    if (status !== null) return statusLines(status).join("\n  ");
     const effect = phase === "switched" ? "the source server is falling behind" : "requests fail";
     return `${namespace}: ${phase}, but no importer is running, so ${effect}`;
   };
-  context.emit(views, () => views.map(textOf).join("\n") || "no migration in progress");
+  context.emit(views, () => views.map(viewText).join("\n") || "no migration in progress");
   return views.some(({ status }) => status === null) ? exitCodes.failed : exitCodes.ok;
 }
 
 /** @throws {NotFoundError} if no migration is in progress */
 async function namespacesInProgress(context: Context): Promise<string[]> {
-  const views = await importsOf(await context.connected(), context.options.namespace);
+  const views = await listImports(await context.connected(), context.options.namespace);
   if (views.length === 0) throw new NotFoundError("no migration in progress");
   return views.map(({ namespace }) => namespace);
 }

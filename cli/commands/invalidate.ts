@@ -6,18 +6,18 @@ import { rangesText } from "../../src/model/id-ranges.js";
 import type { InvalidationTrace, ReachedView, Receipt } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { UsageError } from "../exit-code.js";
-import { type KeyFileFlag, keyFileHelp, keysOf } from "../key-file.js";
+import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
 import { durationText, propertyTable, table } from "../output/table.js";
 import { argument, choiceOption, collect, type RegisterVerb } from "../verb.js";
 
-const waits = ["primary", "in-sync", "region", "all"] as const;
+const waitLevels = ["primary", "in-sync", "region", "all"] as const;
 
 type Flags = KeyFileFlag & {
   tag?: readonly string[];
   all?: boolean;
   allNamespaces?: boolean;
   soft?: boolean;
-  wait?: (typeof waits)[number];
+  wait?: (typeof waitLevels)[number];
 };
 
 export function addInvalidate(program: Command, register: RegisterVerb): void {
@@ -32,7 +32,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     .option(
       "--wait <for>",
       "primary, in-sync (default), region, or all (every replica and near cache)",
-      choiceOption(waits),
+      choiceOption(waitLevels),
     )
     .option("--key-file", keyFileHelp);
   register<Flags>(
@@ -43,7 +43,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
       if (kinds !== 1) throw new UsageError("specify exactly one of: keys, --tag, --all");
       const allNamespaces = call.options.allNamespaces ?? false;
       if (allNamespaces) checkAllNamespaces(context, tag);
-      const keys = await keysOf(context, call.args, call.options);
+      const keys = await readKeys(context, call.args, call.options);
       const client = await context.connected();
       const items = client.namespace(context.namespace);
       const options = { wait, soft };
@@ -117,9 +117,9 @@ function receiptText(context: Context, receipt: Receipt, namespace: string | nul
   const done = context.colours.green("done");
   const where = namespace === null ? "all namespaces" : `namespace ${namespace}`;
   const parts = `${shards.length} ${what} (${rangesText(shards)})`;
-  const each = `at least ${copies} ${copies === 1 ? "replica" : "replicas"} each`;
+  const replicas = `at least ${copies} ${copies === 1 ? "replica" : "replicas"} each`;
   const regions = Object.entries(receipt.regionsMs ?? {});
   const regionTimes = regions.map(([region, ms]) => `${region} after ${ms} ms`).join(", ");
-  const line = `${done} in ${where} on ${parts}, ${each}; receipt ${receipt.id}`;
+  const line = `${done} in ${where} on ${parts}, ${replicas}; receipt ${receipt.id}`;
   return regions.length < 2 ? line : `${line}\napplied in ${regionTimes}`;
 }

@@ -4,9 +4,9 @@ import type { Command } from "commander";
 import { limits } from "../../src/model/limits.js";
 import { parseDuration } from "../../src/model/quantity.js";
 import type { SetOptions } from "../../src/sdk/index.js";
-import type { Context, GivenDuration } from "../context.js";
+import type { Context, DurationArgument } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
-import { type KeyFileFlag, keyFileHelp, keysOf } from "../key-file.js";
+import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
 import { durationText } from "../output/table.js";
 import {
   argument,
@@ -56,7 +56,7 @@ function addGet(program: Command, register: RegisterVerb): void {
 
 type SetFlags = KeyFileFlag & {
   /** False for --no-ttl. */
-  ttl?: GivenDuration | false;
+  ttl?: DurationArgument | false;
   tag?: readonly string[];
   ifAbsent?: boolean;
   ifPresent?: boolean;
@@ -120,7 +120,7 @@ function setOptions(context: Context, flags: SetFlags): SetOptions {
   }
   return {
     tags,
-    ttl: flags.ttl === false ? "none" : flags.ttl && context.milliseconds("--ttl ", flags.ttl),
+    ttl: flags.ttl === false ? "none" : flags.ttl && context.toMillis("--ttl ", flags.ttl),
     ifAbsent: flags.ifAbsent,
     ifPresent: flags.ifPresent,
     ifVersion: flags.ifVersion,
@@ -137,7 +137,7 @@ function addDelete(program: Command, register: RegisterVerb): void {
   register<KeyFileFlag>(
     remove,
     async (context, call) => {
-      const requested = await keysOf(context, call.args, call.options);
+      const requested = await readKeys(context, call.args, call.options);
       const items = await context.items();
       const work = Promise.all(requested.map((key) => items.delete(key)));
       const existed = await context.change(writingInto(context), work);
@@ -186,7 +186,7 @@ function addTtl(program: Command, register: RegisterVerb): void {
 }
 
 async function keyOf(context: Context, call: Call<KeyFileFlag>): Promise<string> {
-  const [key = ""] = await keysOf(context, [argument(call, 0)], call.options);
+  const [key = ""] = await readKeys(context, [argument(call, 0)], call.options);
   return key;
 }
 
@@ -203,7 +203,7 @@ function ttlArgument(context: Context, text: string): number | "none" | "default
   if (text === "none" || text === "default") return text;
   const ms = parseDuration(text);
   if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) {
-    return context.milliseconds("", { ms, text });
+    return context.toMillis("", { ms, text });
   }
   throw new UsageError(`invalid TTL "${text}": expected a duration such as 10m, none or default`);
 }

@@ -26,21 +26,21 @@ export function addKeys(program: Command, register: RegisterVerb): void {
       const list = async () => {
         const keys: (string | Uint8Array)[] = [];
         for await (const key of items.keys(options)) {
-          if (keys.length === limit) return { keys, isCut: true };
+          if (keys.length === limit) return { keys, isTruncated: true };
           keys.push(key);
         }
-        return { keys, isCut: false };
+        return { keys, isTruncated: false };
       };
-      const { keys, isCut } = await context.withProgress(
+      const { keys, isTruncated } = await context.withProgress(
         `listing the keys of namespace ${context.namespace}`,
         list(),
       );
-      if (isCut) context.note(`cachectl: output truncated at ${limit} keys; raise --limit`);
+      if (isTruncated) context.note(`cachectl: output truncated at ${limit} keys; raise --limit`);
       const rows = keys.map((key) => {
         const { value, encoding } = jsonBytes(typeof key === "string" ? Buffer.from(key) : key);
         return { key: value, encoding };
       });
-      context.emit({ keys: rows, complete: !isCut }, () =>
+      context.emit({ keys: rows, complete: !isTruncated }, () =>
         // Control characters could manipulate the terminal.
         rows
           .map(({ key, encoding }) => {

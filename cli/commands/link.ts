@@ -20,13 +20,16 @@ export function addLink(program: Command, register: RegisterVerb): void {
     .description("show the state and lag of each link")
     .option("--incoming", "only links from other clusters, which JSON output otherwise omits");
   register<{ readonly incoming?: boolean }>(status, async (context, call) => {
-    const incoming = await context.query("links", (admin, how) => admin.incomingLinks(how));
-    const below = incoming.length === 0 ? [] : [incomingTable(context, incoming)];
+    const incoming = await context.query("links", (admin, options) => admin.incomingLinks(options));
+    const incomingText = incoming.length === 0 ? [] : [incomingTable(context, incoming)];
     if (call.options.incoming) {
-      return context.emit(incoming, () => below[0] ?? "No other cluster is linked to this one.");
+      return context.emit(
+        incoming,
+        () => incomingText[0] ?? "No other cluster is linked to this one.",
+      );
     }
-    const links = await context.query("links", (admin, how) => admin.links(how));
-    return context.emit(links, () => [outgoingTable(context, links), ...below].join("\n\n"));
+    const links = await context.query("links", (admin, options) => admin.links(options));
+    return context.emit(links, () => [outgoingTable(context, links), ...incomingText].join("\n\n"));
   });
   const remove = link
     .command("remove")

@@ -34,7 +34,7 @@ export function addLosses(program: Command, register: RegisterVerb): void {
     .command("losses")
     .description("list writes that were or may have been lost in failovers");
   register(losses, async (context) => {
-    const losses = await context.query("losses", (admin, how) => admin.losses(how));
+    const losses = await context.query("losses", (admin, options) => admin.losses(options));
     const { green, red, yellow } = context.colours;
     const count = (lost: number | "unknown") => {
       if (lost === "unknown") return yellow(lost);

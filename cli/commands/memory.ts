@@ -33,10 +33,10 @@ export function addMemory(program: Command, register: RegisterVerb): void {
 async function show(context: Context, prefix: string | undefined): Promise<ExitCode> {
   const { timeout: timeoutMs } = context.options;
   const namespace = prefix === undefined ? context.options.namespace : context.namespace;
-  const report = await context.query("memory samples", (admin, how) =>
-    admin.memory.report({ ...how, namespace, prefix, timeoutMs }),
+  const report = await context.query("memory samples", (admin, options) =>
+    admin.memory.report({ ...options, namespace, prefix, timeoutMs }),
   );
-  return context.emit(recordOf(report), () => {
+  return context.emit(reportRecord(report), () => {
     const text = memoryText(report, { isSingle: namespace !== undefined, prefix });
     if (report.silentNodes.length === 0) return text;
     const missing = `No response from ${report.silentNodes.join(", ")}; their shards are omitted.`;
@@ -55,7 +55,7 @@ async function moveMemory(context: Context, options: MoveOptions): Promise<ExitC
 }
 
 /** The machine-readable report, with keys and patterns as text or base64. */
-function recordOf(report: MemoryReport) {
+function reportRecord(report: MemoryReport) {
   const namespaces = report.namespaces.map(({ contents, ...namespace }) => {
     return { ...namespace, contents: contents === undefined ? null : contentsRecord(contents) };
   });

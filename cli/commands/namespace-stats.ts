@@ -16,8 +16,8 @@ export function addNamespaceStats(namespace: Command, register: RegisterVerb): v
     .option("--by-shard", "add a row for each shard");
   register<StatsOption>(stats, async (context, call) => {
     const request = { name: call.args[0], byShard: call.options.byShard };
-    const report = await context.query("statistics", (admin, how) =>
-      admin.namespaceStats(request, how),
+    const report = await context.query("statistics", (admin, options) =>
+      admin.namespaceStats(request, options),
     );
     return context.emit(report, () => {
       const { silentNodes, stats, regions } = report;

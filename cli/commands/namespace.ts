@@ -38,7 +38,9 @@ export function addNamespace(program: Command, register: RegisterVerb): void {
     .command("namespace")
     .description("manage namespaces and their settings");
   register(namespace.command("list").description("list namespaces"), async (context) => {
-    const namespaces = await context.query("namespaces", (admin, how) => admin.namespaces(how));
+    const namespaces = await context.query("namespaces", (admin, options) =>
+      admin.namespaces(options),
+    );
     return context.emit(namespaces.map(namespaceRecord), () => namespaceTable(namespaces));
   });
   const get = namespace
@@ -49,7 +51,7 @@ export function addNamespace(program: Command, register: RegisterVerb): void {
     const name = checkedName(argument(call, 0));
     return show(
       context,
-      await context.query(`namespace ${name}`, (admin, how) => admin.namespace(name, how)),
+      await context.query(`namespace ${name}`, (admin, options) => admin.namespace(name, options)),
     );
   });
   addCreate(namespace, register);
@@ -78,11 +80,11 @@ function addCreate(namespace: Command, register: RegisterVerb): void {
     const { dryRun } = call.options;
     const { admin } = context.client;
     await warnOfBareNumbers(context, assignments);
-    const work = admin.createNamespace(name, fieldsOf(assignments), { dryRun });
+    const work = admin.createNamespace(name, parseFields(assignments), { dryRun });
     const change = await context.change(`creating ${name}`, work);
     await warnOfFewItems(context, config);
     if (dryRun) return showPlan(context, name, config);
-    return finish(context, { name, change, wait: call.options.wait ?? false });
+    return showCommitted(context, { name, change, wait: call.options.wait ?? false });
   });
 }
 
@@ -105,11 +107,11 @@ function addSet(namespace: Command, register: RegisterVerb): void {
     const config = checkedConfig(assignments, before.config);
     const { dryRun } = call.options;
     await warnOfBareNumbers(context, assignments);
-    const work = admin.setNamespace(name, fieldsOf(assignments), { dryRun });
+    const work = admin.setNamespace(name, parseFields(assignments), { dryRun });
     const change = await context.change(`changing ${name}`, work);
     await warnOfFewItems(context, config);
     if (dryRun) return showPlan(context, name, config, before.config);
-    return finish(context, {
+    return showCommitted(context, {
       name,
       change,
       before: before.config,
@@ -128,7 +130,7 @@ function addFlush(namespace: Command, register: RegisterVerb): void {
     const name = checkedName(argument(call, 0));
     const work = context.client.admin.flushNamespace(name, { wait: false });
     const change = await context.change(`flushing ${name}`, work);
-    return finish(context, { name, change, wait: true });
+    return showCommitted(context, { name, change, wait: true });
   });
 }
 
@@ -165,7 +167,7 @@ type CommittedChange = {
 };
 
 /** Waits if requested, then shows the namespace. */
-async function finish(
+async function showCommitted(
   context: Context,
   { name, change, wait, before }: CommittedChange,
 ): Promise<ExitCode> {
@@ -226,7 +228,7 @@ function checkedConfig(assignments: readonly string[], base: NamespaceConfig): N
   throw new UsageError(parsed.problems.join("; "));
 }
 
-function fieldsOf(assignments: readonly string[]): Record<string, string> {
+function parseFields(assignments: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     assignments.map((assignment) => {
       const equals = assignment.indexOf("=");
@@ -279,14 +281,14 @@ function configText(config: NamespaceConfig): string {
 
 /** Explains how durations without a unit are interpreted, and asks for confirmation. */
 async function warnOfBareNumbers(context: Context, assignments: readonly string[]): Promise<void> {
-  for (const [name, text] of Object.entries(fieldsOf(assignments))) {
+  for (const [name, text] of Object.entries(parseFields(assignments))) {
     const isDuration = settingRows.some(([, { kind, name: rowName }]) => {
       return kind === "ms" && rowName === name && !name.endsWith("_ms");
     });
     const ms = isDuration ? parseDuration(text) : undefined;
     if (ms === undefined) continue;
     const isBare = context.isBareNumber(text);
-    context.milliseconds(`${name}=`, { ms, text });
+    context.toMillis(`${name}=`, { ms, text });
     if (isBare) await context.confirm(`Set ${name} to ${durationText(ms)}?`);
   }
 }

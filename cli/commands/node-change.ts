@@ -6,7 +6,7 @@ import { CacheError, type NodeView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { NotFoundError } from "../exit-code.js";
 import { argument, type RegisterVerb } from "../verb.js";
-import { awaitCompletion, type BeginOptions, follow, withBeginOptions } from "./operation.js";
+import { awaitCompletion, follow, type StartOptions, withStartOptions } from "./operation.js";
 import { runRebalance } from "./rebalance.js";
 
 /** Milliseconds that a newly started node may take to register. */
@@ -14,7 +14,7 @@ const registrationMs = 15_000;
 
 export function addNodeChanges(node: Command, register: RegisterVerb): void {
   const add = node.command("add").description("rebalance shards onto a new or drained node");
-  register<BeginOptions>(withName(withBeginOptions(add)), async (context, call) => {
+  register<StartOptions>(withName(withStartOptions(add)), async (context, call) => {
     const name = argument(call, 0);
     const { admin } = context.client;
     const node = await context.withProgress(
@@ -33,7 +33,7 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
     return runRebalance(context, call, { onto: name, ...result });
   });
   const drain = node.command("drain").description("move all replicas off a node");
-  register<BeginOptions>(withName(withBeginOptions(drain)), async (context, call) => {
+  register<StartOptions>(withName(withStartOptions(drain)), async (context, call) => {
     const { reason, requestId } = call.options;
     const name = argument(call, 0);
     const change = { node: name, state: "DRAINING", reason } as const;
@@ -47,7 +47,7 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
     const name = argument(call, 0);
     const { admin } = context.client;
     const { reason } = call.options;
-    const target = await nodeNamed(context, name);
+    const target = await findNode(context, name);
     if (target.pid !== null && target.state === "ACTIVE") {
       await context.confirm(`${name} is healthy. Remove it from the cluster permanently?`);
     }
@@ -72,7 +72,7 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
 function addReload(node: Command, register: RegisterVerb): void {
   const reload = node.command("reload").description("reload a node's configuration");
   register(withName(reload), async (context, call) => {
-    const { id, address } = await nodeNamed(context, argument(call, 0));
+    const { id, address } = await findNode(context, argument(call, 0));
     const work = context.client.admin.reloadNode(address, { timeoutMs: context.options.timeout });
     const { inEffect, needRestart } = await context.withProgress(`reloading ${id}`, work);
     return context.emit({ node: id, inEffect, needRestart }, () => {
@@ -93,7 +93,7 @@ function withName(command: Command): Command {
  * Finds a current or removed node by name.
  * @throws {NotFoundError} if the node is unknown
  */
-export async function nodeNamed(context: Context, name: string): Promise<NodeView> {
+export async function findNode(context: Context, name: string): Promise<NodeView> {
   const nodes = await context.client.admin.nodes();
   const match = nodes.find(({ id }) => id === name);
   if (match !== undefined) return match;
@@ -106,7 +106,7 @@ async function awaitRegistration(context: Context, name: string): Promise<NodeVi
   const deadline = performance.now() + (context.options.timeout ?? registrationMs);
   for (;;) {
     try {
-      const node = await nodeNamed(context, name);
+      const node = await findNode(context, name);
       const isResponsive = node.state !== "FENCED";
       if (node.pid !== null && isResponsive) return node;
       if (performance.now() > deadline) throw new CacheError("CONFLICT", unavailableReason(node));

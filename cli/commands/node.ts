@@ -11,7 +11,7 @@ import { addNodeChanges } from "./node-change.js";
 export function addNode(program: Command, register: RegisterVerb): void {
   const node = program.command("node").description("list, add, drain and remove nodes");
   register(node.command("list").description("list nodes"), async (context) => {
-    const nodes = await context.query("nodes", (admin, how) => admin.nodes(how));
+    const nodes = await context.query("nodes", (admin, options) => admin.nodes(options));
     return context.emit(nodes.map(nodeRecord), () => nodeTable(context, nodes));
   });
   addNodeChanges(node, register);

@@ -9,7 +9,7 @@ import { bytesText, propertyTable, sizeText, table } from "../output/table.js";
 import { argument, type Call, operationArgument, type RegisterVerb } from "../verb.js";
 
 /** Options of every command that starts an operation. */
-export type BeginOptions = {
+export type StartOptions = {
   readonly detach?: boolean;
   readonly requestId?: string;
   readonly reason?: string;
@@ -28,8 +28,8 @@ export function addOperation(program: Command, register: RegisterVerb): void {
   list.option("--all", "include finished operations");
   register<{ all?: boolean }>(list, async (context, call) => {
     const ended = call.options.all ?? false;
-    const operations = await context.query("operations", (admin, how) =>
-      admin.operations({ ended }, how),
+    const operations = await context.query("operations", (admin, options) =>
+      admin.operations({ ended }, options),
     );
     return context.emit(operations, () => operationTable(operations));
   });
@@ -39,8 +39,8 @@ export function addOperation(program: Command, register: RegisterVerb): void {
     .argument("<id>");
   register(show, async (context, call) => {
     const id = operationArgument(argument(call, 0));
-    const matches = await context.query(`operation ${id}`, (admin, how) =>
-      admin.operations({ ids: [id] }, how),
+    const matches = await context.query(`operation ${id}`, (admin, options) =>
+      admin.operations({ ids: [id] }, options),
     );
     const [first, ...parts] = parentFirst(matches, id);
     return context.emit({ ...first, parts }, () => operationText(first, parts));
@@ -100,7 +100,7 @@ export async function unlessApplied<Result>(
 /** The result that an operation should reach. */
 export type Goal = {
   /** Whether this running operation leads to the goal. */
-  readonly isPursuedBy: (operation: OperationView) => boolean;
+  readonly matchesOperation: (operation: OperationView) => boolean;
   readonly isReached: () => Promise<boolean>;
   /** The output when the goal is already reached. */
   readonly value: object;
@@ -111,14 +111,14 @@ export type Goal = {
  * Follows a new operation to completion. A rejection is not a failure if the goal is already
  * reached or another operation is pursuing it.
  */
-export async function followToEnd(
+export async function followToGoal(
   context: Context,
-  call: Call<BeginOptions>,
-  { begun, goal }: { readonly begun: Promise<ChangeView>; readonly goal: Goal },
+  call: Call<StartOptions>,
+  { request, goal }: { readonly request: Promise<ChangeView>; readonly goal: Goal },
 ): Promise<ExitCode> {
   let running: OperationView | undefined;
-  const change = await unlessApplied(begun, async () => {
-    running = (await context.client.admin.operations()).find(goal.isPursuedBy);
+  const change = await unlessApplied(request, async () => {
+    running = (await context.client.admin.operations()).find(goal.matchesOperation);
     return running !== undefined || (await goal.isReached());
   });
   const followed = change ?? running;
@@ -126,7 +126,7 @@ export async function followToEnd(
   return context.emit(goal.value, () => goal.text);
 }
 
-export function withBeginOptions(command: Command): Command {
+export function withStartOptions(command: Command): Command {
   return command
     .option("--detach", "print the operation ID and return without waiting")
     .option("--request-id <id>", "idempotency key: repeating it returns the same operation")
@@ -137,7 +137,7 @@ export function withBeginOptions(command: Command): Command {
 export async function follow(
   context: Context,
   change: Pick<ChangeView, "id"> & Partial<ChangeView>,
-  { options }: Call<BeginOptions>,
+  { options }: Call<StartOptions>,
 ): Promise<ExitCode> {
   const { id, index } = change;
   if (options.detach !== true) return showResult(context, id);
@@ -152,24 +152,24 @@ async function showResult(context: Context, id: number): Promise<ExitCode> {
 
 /**
  * Shows the progress of an operation until it ends.
- * @param afterwards what the command would do next; shown after an interrupt or a timeout
+ * @param nextStep what the command would do next; shown after an interrupt or a timeout
  * @throws {CacheError} CONFLICT when it was cancelled, DEADLINE_EXCEEDED after --timeout
  */
 export async function awaitCompletion(
   context: Context,
   id: number,
-  afterwards?: string,
+  nextStep?: string,
 ): Promise<OperationView> {
   const { timeout } = context.options;
   const deadline = timeout === undefined ? Number.POSITIVE_INFINITY : performance.now() + timeout;
   const rate = new Rate();
   const watch = `watch it with \`cachectl operation watch ${id}\``;
   const cancel = `cancel it with \`cachectl operation cancel ${id}\``;
-  const goesOn = `operation ${id} is still running: ${watch}, or ${cancel}${afterwards ?? ""}`;
+  const resumeHint = `operation ${id} is still running: ${watch}, or ${cancel}${nextStep ?? ""}`;
   using progress = context.progress({
     what: `operation ${id}`,
     total: barSteps,
-    backgroundWork: goesOn,
+    backgroundWork: resumeHint,
   });
   for (;;) {
     const operations = await context.client.admin.operations({ ids: [id] });
@@ -179,9 +179,9 @@ export async function awaitCompletion(
       const detail = operation.outcome === "" ? "" : `: ${operation.outcome}`;
       throw new CacheError("CONFLICT", `operation ${id} was ${operation.phase}${detail}`);
     }
-    progress.update(Math.floor(barSteps * fractionDone(operation)), detailOf(operation, rate));
+    progress.update(Math.floor(barSteps * fractionDone(operation)), progressText(operation, rate));
     if (performance.now() > deadline) {
-      throw new CacheError("DEADLINE_EXCEEDED", goesOn);
+      throw new CacheError("DEADLINE_EXCEEDED", resumeHint);
     }
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
@@ -210,7 +210,7 @@ function fractionDone({ progress }: OperationView): number {
   return total === 0 ? 0 : Math.min((bytes + moves * moveBytes) / total, 0.99);
 }
 
-function detailOf({ progress, step, kind }: OperationView, rate: Rate): string {
+function progressText({ progress, step, kind }: OperationView, rate: Rate): string {
   const { moves, movesTotal, items, bytes, bytesTotal } = progress;
   const shards = kind === "move" || movesTotal === 0 ? [] : [`${moves}/${movesTotal} shards`];
   const size = `${sizeText(bytes)} of ${bytesText(bytesTotal)}`;
@@ -241,7 +241,7 @@ function operationTable(operations: readonly OperationView[]): string {
     operations.map((one) => [
       one.id,
       one.kind,
-      subjectOf(one),
+      targetText(one),
       one.step,
       one.underWay ? `${Math.floor(100 * fractionDone(one))}%` : "–",
       one.outcome === "" ? one.reason : one.outcome,
@@ -254,7 +254,7 @@ function operationText(operation: OperationView, parts: readonly OperationView[]
   const text = propertyTable([
     ["operation", id],
     ["kind", kind],
-    ["target", subjectOf(operation)],
+    ["target", targetText(operation)],
     ["phase", phase === step ? phase : `${phase}: ${step}`],
     ...(progress.movesTotal === 0
       ? []
@@ -273,7 +273,7 @@ function itemsText(count: number): string {
   return `${count} ${count === 1 ? "item" : "items"}`;
 }
 
-function subjectOf(operation: OperationView): string {
+function targetText(operation: OperationView): string {
   const { kind, shard, from, to, node, at, into, progress } = operation;
   if (kind === "split") {
     return into === null ? `shard ${shard} at slot ${at}` : `shard ${shard} → ${shard}, ${into}`;

@@ -16,13 +16,13 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
   register(
     origin.command("status").description("show the workers, their state and counters"),
     async (context) => {
-      const workers = await context.query("origin workers", (admin, how) =>
-        admin.originWorkers(how),
+      const workers = await context.query("origin workers", (admin, options) =>
+        admin.originWorkers(options),
       );
       return context.emit(workers, () => workersTable(workers));
     },
   );
-  addFailed(origin, register);
+  addFailedWrites(origin, register);
   const inspect = origin
     .command("inspect")
     .description("compare cached items with the database; exit code 1 on persistent mismatches")
@@ -44,7 +44,7 @@ export function addOrigin(program: Command, register: RegisterVerb): void {
 }
 
 /** Commands for write-behind changes that the origin rejected. */
-function addFailed(origin: Command, register: RegisterVerb): void {
+function addFailedWrites(origin: Command, register: RegisterVerb): void {
   const verb = (name: string, description: string): Command =>
     origin
       .command(name)
@@ -54,8 +54,8 @@ function addFailed(origin: Command, register: RegisterVerb): void {
     verb("failed", "list write-behind changes that the origin rejected"),
     async (context, call) => {
       const namespace = argument(call, 0);
-      const failed = await context.query("rejected changes", (admin, how) =>
-        admin.failedWrites(namespace, how),
+      const failed = await context.query("rejected changes", (admin, options) =>
+        admin.failedWrites(namespace, options),
       );
       return context.emit(failed, () => failedTable(failed));
     },
@@ -72,8 +72,8 @@ function addFailed(origin: Command, register: RegisterVerb): void {
       if (keys.length > 0 === (call.options.all ?? false)) {
         throw new UsageError("specify either keys or --all");
       }
-      const settled = await context.query(`the result of the ${action}`, (admin, how) =>
-        admin.settleFailedWrites(namespace, { action, keys }, how),
+      const settled = await context.query(`the result of the ${action}`, (admin, options) =>
+        admin.settleFailedWrites(namespace, { action, keys }, options),
       );
       const done = { retry: "resent", drop: "discarded" }[action];
       return context.emit(settled, () => `${settled.length} changes ${done}`);

@@ -6,7 +6,7 @@ import type { Policy, PolicyChange } from "../../src/model/policy.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
 import { changesText, dryRunText } from "../output/changes.js";
-import { fileText } from "../saved-file.js";
+import { readText } from "../saved-file.js";
 import type { Call, RegisterVerb } from "../verb.js";
 import { addExportRdb } from "./export-rdb.js";
 
@@ -14,11 +14,11 @@ type FileFlags = { readonly file: string; readonly prune?: boolean; readonly for
 type ApplyFlags = FileFlags & { readonly dryRun?: boolean; readonly wait?: boolean };
 
 export function addPolicyVerbs(program: Command, register: RegisterVerb): void {
-  const exporting = program
+  const exportCommand = program
     .command("export")
     .description("print cluster settings, namespaces and roles as a YAML policy");
-  register(exporting, exportPolicy);
-  addExportRdb(exporting, register);
+  register(exportCommand, exportPolicy);
+  addExportRdb(exportCommand, register);
   const diff = withFileFlags(program.command("diff")).description(
     "show what `apply` would change; exit code 1 if anything, 2 or more on errors",
   );
@@ -32,7 +32,7 @@ export function addPolicyVerbs(program: Command, register: RegisterVerb): void {
 
 function withFileFlags(command: Command): Command {
   return command
-    .requiredOption("-f, --file <path>", "policy file; `-` reads stdin", onlyFile)
+    .requiredOption("-f, --file <path>", "policy file; `-` reads stdin", singleFile)
     .option("--prune", "delete namespaces and users that the file does not list")
     .option("--force", "reset omitted settings, and prune namespaces, even if that loses data");
 }
@@ -40,7 +40,7 @@ function withFileFlags(command: Command): Command {
 /**
  * Rejects a repeated --file. If only the last applied, --prune would delete what the others list.
  */
-function onlyFile(path: string, previous: string | undefined): string {
+function singleFile(path: string, previous: string | undefined): string {
   if (previous === undefined) return path;
   throw new InvalidArgumentError("Specify only one file.");
 }
@@ -79,14 +79,14 @@ async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Pro
       : await context.change("applying the policy", client.admin.policy.apply(policy, options));
   if (options.wait) {
     const backgroundWork = "the policy is committed; the remaining shards will apply it shortly";
-    await context.withProgress("waiting for every shard", untilEffective(context), backgroundWork);
+    await context.withProgress("waiting for every shard", awaitEffective(context), backgroundWork);
   }
   const summary = applied === undefined ? "" : `\napplied at index ${applied.index}`;
   const index = applied?.index ?? null;
   return context.emit({ changes, index }, () => changesText(colours, changes) + summary);
 }
 
-async function untilEffective({ client: { admin }, waitMs }: Context): Promise<void> {
+async function awaitEffective({ client: { admin }, waitMs }: Context): Promise<void> {
   // Shards apply changes in log order, so the newest one covers all others.
   const [newest] = (await admin.namespaces()).toSorted((a, b) => b.configVersion - a.configVersion);
   if (newest) await admin.waitEffective(newest.name, newest.configVersion, { timeoutMs: waitMs });
@@ -97,7 +97,7 @@ async function preview(
   { file: path, prune, force }: FileFlags,
 ): Promise<{ policy: Policy; changes: readonly PolicyChange[] }> {
   const { PolicyFile } = await import("../policy-file.js");
-  const text = await fileText(context.terminal, path);
+  const text = await readText(context.terminal, path);
   const file = new PolicyFile({ name: path === "-" ? "stdin" : path, text });
   const { policy } = file;
   try {

@@ -2,12 +2,18 @@
 
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { tokenIn } from "../../src/model/user.js";
+import { parseToken } from "../../src/model/user.js";
 import type { Context } from "../context.js";
 import { UsageError } from "../exit-code.js";
 import { table } from "../output/table.js";
-import { type Profile, profileOf, profilesPath, readProfiles, writeProfiles } from "../profiles.js";
-import { fileText } from "../saved-file.js";
+import {
+  getProfile,
+  type Profile,
+  profilesPath,
+  readProfiles,
+  writeProfiles,
+} from "../profiles.js";
+import { readText } from "../saved-file.js";
 import { argument, type RegisterVerb } from "../verb.js";
 
 type AddFlags = {
@@ -39,7 +45,7 @@ export function addProfile(program: Command, register: RegisterVerb): void {
       throw new UsageError("--cert and --key must be used together");
     }
     const [caPath, certPath, keyPath] = [ca, cert, key].map((path) => path && resolve(path));
-    const token = tokenFile === undefined ? undefined : await tokenFrom(context, tokenFile);
+    const token = tokenFile === undefined ? undefined : await readToken(context, tokenFile);
     const { endpoints, endpointsOnly } = context.options;
     const files = { ca: caPath, cert: certPath, key: keyPath };
     const added: Profile = { endpoints, endpointsOnly, ...files, token };
@@ -73,15 +79,15 @@ export function addProfile(program: Command, register: RegisterVerb): void {
   register(remove, async (context, call) => {
     const name = argument(call, 0);
     const { env } = context.terminal;
-    profileOf(env, name);
+    getProfile(env, name);
     const retained = Object.entries(readProfiles(env)).filter(([other]) => other !== name);
     writeProfiles(env, Object.fromEntries(retained));
     return context.emit({ name }, () => `removed ${name}`);
   });
 }
 
-async function tokenFrom({ terminal }: Context, path: string): Promise<string> {
-  const token = tokenIn(await fileText(terminal, path));
+async function readToken({ terminal }: Context, path: string): Promise<string> {
+  const token = parseToken(await readText(terminal, path));
   if (token !== undefined) return token;
   throw new UsageError("invalid token in --token-file: expected 59 characters starting with hf_");
 }

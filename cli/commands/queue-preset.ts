@@ -26,11 +26,12 @@ export async function withQueueSettings(
   given: readonly string[],
 ): Promise<readonly string[]> {
   const nameOf = (assignment: string): string => canonicalName(assignment.split("=")[0] ?? "");
-  const named = new Set(given.map(nameOf));
-  const all = [...queueSettings.filter((one) => !named.has(nameOf(one))), ...given];
+  const overridden = new Set(given.map(nameOf));
+  const all = [...queueSettings.filter((one) => !overridden.has(nameOf(one))), ...given];
   const others = all.filter((one) => one !== durable);
   // Other invalid settings are reported by the caller.
-  if (named.has("durable") || !parseNamespaceAssignments(others, newNamespaceConfig).ok) return all;
+  if (overridden.has("durable") || !parseNamespaceAssignments(others, newNamespaceConfig).ok)
+    return all;
   const parsed = parseNamespaceAssignments(all, newNamespaceConfig);
   const blocker = parsed.ok ? await versionBlocker(context) : parsed.problems.join("; ");
   if (blocker === undefined) {
@@ -45,7 +46,9 @@ export async function withQueueSettings(
 
 async function versionBlocker(context: Context): Promise<string | undefined> {
   for (let poll = 1; ; poll++) {
-    const status = await context.query("the cluster version", (admin, how) => admin.status(how));
+    const status = await context.query("the cluster version", (admin, options) =>
+      admin.status(options),
+    );
     if (status.version >= durableSince) return undefined;
     const isUpgrading = status.nextVersion !== null && status.nextVersionWaitsFor.length === 0;
     if (!isUpgrading || poll === upgradeWait.pollsMax) {

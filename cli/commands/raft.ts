@@ -23,12 +23,12 @@ export function addRaft(program: Command, register: RegisterVerb): void {
   register(
     raft.command("status").description("show the Raft state of each node"),
     async (context) => {
-      const views = await context.withProgress("querying every node", viewsOf(context));
+      const views = await context.withProgress("querying every node", queryAllNodes(context));
       if (!views.some(isView)) {
         throw new CacheError("NO_LEADER", `no node responded: ${views.map(errorText).join("; ")}`);
       }
       return context.emit(views, () => {
-        const problem = problemOf(views);
+        const problem = quorumProblem(views);
         const head = problem === undefined ? [] : [context.colours.red(problem)];
         return [...head, raftTable(context, views)].join("\n\n");
       });
@@ -44,7 +44,7 @@ type Target = { readonly node: string; readonly address: string };
  * Queries every known node. The endpoints are always queried too, since the addresses that nodes
  * use among themselves may not be reachable from here.
  */
-async function viewsOf(context: Context): Promise<readonly (RaftView | Unresponsive)[]> {
+async function queryAllNodes(context: Context): Promise<readonly (RaftView | Unresponsive)[]> {
   const endpoints = context.client.endpoints;
   const pending = Promise.all(
     endpoints.map((address) => queryNode(context, { node: address, address })),
@@ -67,7 +67,7 @@ async function viewsOf(context: Context): Promise<readonly (RaftView | Unrespons
 }
 
 /** Describes a missing leader or unresponsive voters; undefined if the group is healthy. */
-function problemOf(views: readonly (RaftView | Unresponsive)[]): string | undefined {
+function quorumProblem(views: readonly (RaftView | Unresponsive)[]): string | undefined {
   const responses = views.filter(isView);
   const newest = responses.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a));
   const { voters } = newest;

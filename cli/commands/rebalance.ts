@@ -7,7 +7,7 @@ import type { Context } from "../context.js";
 import type { ExitCode } from "../exit-code.js";
 import { bytesText, sizeText, table } from "../output/table.js";
 import type { Call, RegisterVerb } from "../verb.js";
-import { type BeginOptions, followToEnd, type Goal, withBeginOptions } from "./operation.js";
+import { followToGoal, type Goal, type StartOptions, withStartOptions } from "./operation.js";
 
 type OntoOption = { readonly onto?: string };
 
@@ -19,18 +19,18 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
     .option("--onto <node>", "move shards only to this node");
   register<OntoOption>(plan, async (context, call) => {
     const { onto } = call.options;
-    const planned = await context.query("the rebalance plan", (admin, how) =>
-      admin.planRebalance({ onto }, how),
+    const planned = await context.query("the rebalance plan", (admin, options) =>
+      admin.planRebalance({ onto }, options),
     );
     return showPlan(context, planned);
   });
-  const apply = withBeginOptions(
+  const apply = withStartOptions(
     rebalance
       .command("apply")
       .description("perform the moves while serving traffic")
       .option("--onto <node>", "move shards only to this node"),
   );
-  register<OntoOption & BeginOptions>(apply, (context, call) => {
+  register<OntoOption & StartOptions>(apply, (context, call) => {
     const result = { value: { moves: 0 }, text: "the cluster is balanced: nothing to move" };
     return runRebalance(context, call, { onto: call.options.onto, ...result });
   });
@@ -42,24 +42,24 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
  */
 export async function runRebalance(
   context: Context,
-  call: Call<BeginOptions>,
+  call: Call<StartOptions>,
   options: { readonly onto?: string | undefined } & Pick<Goal, "value" | "text">,
 ): Promise<ExitCode> {
   const { onto, value, text } = options;
   const { reason, requestId } = call.options;
   const { admin } = context.client;
-  const begun = context.change(
+  const request = context.change(
     onto === undefined ? "starting to rebalance" : `moving shards to ${onto}`,
     admin.rebalance({ onto, reason }, { requestId }),
   );
   const goal = {
     // Any rebalance that is already running satisfies the request.
-    isPursuedBy: ({ kind }: OperationView) => kind === "rebalance",
+    matchesOperation: ({ kind }: OperationView) => kind === "rebalance",
     isReached: async () => (await admin.planRebalance({ onto })).moves.length === 0,
     value,
     text,
   };
-  return followToEnd(context, call, { begun, goal });
+  return followToGoal(context, call, { request, goal });
 }
 
 export function showPlan(context: Context, plan: RebalanceView): ExitCode {

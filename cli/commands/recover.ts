@@ -14,7 +14,7 @@ import type { RegisterVerb } from "../verb.js";
 type Options = { readonly fromSnapshot: string; readonly data: string; readonly id: string };
 
 /** The output of `holdfast --recover-from`. */
-type Recovered = {
+type RecoveryResult = {
   readonly clusterId: string;
   readonly index: number;
   readonly shards: number;
@@ -51,14 +51,14 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
   });
 }
 
-function run({ fromSnapshot, data, id }: Options): Recovered {
+function run({ fromSnapshot, data, id }: Options): RecoveryResult {
   const root = createRequire(import.meta.url).resolve("holdfast/package.json");
   const program = resolve(root, "../dist/src/server/main.js");
   const args = ["--recover-from", resolve(fromSnapshot), "--data", resolve(data), "--id", id];
   const { status, stdout, stderr } = spawnSync(process.execPath, [program, ...args], {
     encoding: "utf8",
   });
-  if (status === 0) return JSON.parse(stdout) as Recovered;
+  if (status === 0) return JSON.parse(stdout) as RecoveryResult;
   const message = stderr.replace(/^holdfast: /, "").trim() || "holdfast --recover-from failed";
   throw status === 2 ? new UsageError(message) : new CacheError("CORRUPT", message);
 }

@@ -14,7 +14,7 @@ export function addRegion(program: Command, register: RegisterVerb): void {
     .command("region")
     .description("manage multi-region placement and failover");
   const list = region.command("list").description("list regions with their nodes and replicas");
-  register(list, async (context) => show(context, await regionsOf(context)));
+  register(list, async (context) => show(context, await fetchRegions(context)));
   addHome(region, register);
   addSurvive(region, register);
 }
@@ -31,19 +31,19 @@ function addHome(region: Command, register: RegisterVerb): void {
     const target = argument(call, 0);
     const settings: Record<string, string> = { home: target };
     if (lost) {
-      const { home: current, regions } = await regionsOf(context);
+      const { home: current, regions } = await fetchRegions(context);
       if (current === null || current === target) {
         throw new UsageError(`--lost requires a region other than the current home (${current})`);
       }
       const responding = regions.find(({ name }) => name === current)?.answering ?? [];
       if (responding.length > 0 && !dryRun) {
-        const still = responding.length === 1 ? "still responds" : "still respond";
-        const text = `Region ${current} is not lost: ${responding.join(", ")} ${still}`;
+        const verb = responding.length === 1 ? "still responds" : "still respond";
+        const text = `Region ${current} is not lost: ${responding.join(", ")} ${verb}`;
         await context.confirm(`${text}. Discard the data that exists only in ${current}?`);
       }
       settings["lost_region"] = current;
     }
-    return change(context, settings, dryRun);
+    return applySettings(context, settings, dryRun);
   });
 }
 
@@ -59,28 +59,28 @@ function addSurvive(region: Command, register: RegisterVerb): void {
     if (target !== "zone" && target !== "region") {
       throw new UsageError(`invalid failure domain "${target}": expected zone or region`);
     }
-    const { home } = await regionsOf(context);
+    const { home } = await fetchRegions(context);
     if (home === null)
       throw new UsageError("set a home region first: `cachectl region home <region>`");
     const next = call.options.in === undefined ? {} : { next_region: call.options.in };
-    return change(context, { survive: target, ...next }, call.options.dryRun);
+    return applySettings(context, { survive: target, ...next }, call.options.dryRun);
   });
 }
 
-async function change(
+async function applySettings(
   context: Context,
   settings: Readonly<Record<string, string>>,
   dryRun: boolean | undefined,
 ): Promise<ExitCode> {
   const work = context.client.admin.setCluster(settings, { dryRun });
   await context.change("changing region settings", work);
-  const view = await regionsOf(context);
+  const view = await fetchRegions(context);
   if (dryRun) return showSettingsPlan(context, settings, { ...view, asOf: undefined });
   return show(context, view);
 }
 
-function regionsOf(context: Context): Promise<RegionsView> {
-  return context.query("regions", (admin, how) => admin.regions(how));
+function fetchRegions(context: Context): Promise<RegionsView> {
+  return context.query("regions", (admin, options) => admin.regions(options));
 }
 
 function show(context: Context, view: RegionsView): ExitCode {

@@ -40,11 +40,11 @@ export function addReplay(program: Command, register: RegisterVerb): void {
       checkFlags(options);
       await using trace = await TraceReader.open(argument(call, 0));
       const client = await context.connected();
-      if (options.create) await prepare(context, options);
+      if (options.create) await prepareNamespace(context, options);
       else await client.admin.namespace(context.namespace);
       const run = new Replay();
       await runReplay(context, run, trace, options);
-      return finish(context, run);
+      return printResults(context, run);
     },
     { namespace: true },
   );
@@ -57,14 +57,14 @@ async function runReplay(
   flags: Flags,
 ): Promise<void> {
   const { concurrency, valueBytes } = flags;
-  const total = trace.share === undefined ? undefined : 1000;
+  const total = trace.fractionRead === undefined ? undefined : 1000;
   using progress = context.progress({ what: "replay", total });
   const startedAt = performance.now();
   const progressTimer = setInterval(() => {
     const rate = Math.round((1000 * run.requests) / (performance.now() - startedAt));
     const ratio = run.requests === 0 ? 0 : run.hits / run.requests;
     const detail = `${run.requests} requests, ${rate}/s, hit ratio ${ratio.toFixed(4)}`;
-    progress.update(Math.floor(1000 * (trace.share ?? 0)), detail);
+    progress.update(Math.floor(1000 * (trace.fractionRead ?? 0)), detail);
   }, 200);
   try {
     const items = await context.items();
@@ -81,7 +81,7 @@ function timeoutOf(timeoutMs = 0): number {
   return Math.max(defaultTimeoutMs, timeoutMs);
 }
 
-function finish(context: Context, run: Replay): ExitCode {
+function printResults(context: Context, run: Replay): ExitCode {
   const { outcomes, latencies, requests, hits } = run;
   const hitRatio = requests === 0 ? 0 : Math.round((1e6 * hits) / requests) / 1e6;
   const { errors } = outcomes;
@@ -120,7 +120,7 @@ function checkFlags(flags: Flags): void {
  * Creates the namespace, or resets and flushes an existing one. Waits until every shard has applied
  * it.
  */
-async function prepare(context: Context, flags: Flags): Promise<void> {
+async function prepareNamespace(context: Context, flags: Flags): Promise<void> {
   const { admin } = context.client;
   const name = context.namespace;
   const config = configOf(flags);

@@ -10,13 +10,13 @@ import { NotFoundError } from "../exit-code.js";
 import { stateColour } from "../output/colour.js";
 import { propertyTable, table } from "../output/table.js";
 import { argument, integerOption, type RegisterVerb, shardArgument } from "../verb.js";
-import { nodeNamed } from "./node-change.js";
+import { findNode } from "./node-change.js";
 import {
-  type BeginOptions,
   follow,
-  followToEnd,
+  followToGoal,
+  type StartOptions,
   unlessApplied,
-  withBeginOptions,
+  withStartOptions,
 } from "./operation.js";
 import { showPlan } from "./rebalance.js";
 
@@ -42,7 +42,7 @@ export function addShard(program: Command, register: RegisterVerb): void {
 }
 
 function addMove(shard: Command, register: RegisterVerb): void {
-  const move = withBeginOptions(
+  const move = withStartOptions(
     shard
       .command("move")
       .description("move a shard's replica to another node while serving traffic")
@@ -51,7 +51,7 @@ function addMove(shard: Command, register: RegisterVerb): void {
       .option("--from <node>", "source node (default: the primary)")
       .option("--dry-run", "show the move without starting it"),
   );
-  register<{ to: string; from?: string; dryRun?: boolean } & BeginOptions>(
+  register<{ to: string; from?: string; dryRun?: boolean } & StartOptions>(
     move,
     async (context, call) => {
       const id = shardArgument(argument(call, 0));
@@ -59,15 +59,15 @@ function addMove(shard: Command, register: RegisterVerb): void {
       const request = { shard: id, to, from, reason };
       const { admin } = context.client;
       const goal = {
-        isPursuedBy: (one: OperationView) =>
+        matchesOperation: (one: OperationView) =>
           one.kind === "move" &&
           one.shard === id &&
           one.to === to &&
           (from ?? one.from) === one.from,
         isReached: async () => {
-          const { primary, backups } = (await shardOf(admin, id)).record;
+          const { primary, backups } = (await fetchShard(admin, id)).record;
           if (from === undefined) return primary?.node === to;
-          await nodeNamed(context, from);
+          await findNode(context, from);
           const holders: unknown[] = [primary, ...backups].map((member) => member?.node);
           return holders.includes(to) && !holders.includes(from);
         },
@@ -80,14 +80,14 @@ function addMove(shard: Command, register: RegisterVerb): void {
         return plan ? showPlan(context, plan) : context.emit(goal.value, () => goal.text);
       }
       const work = admin.moveShard(request, { requestId });
-      const begun = context.change(`starting to move shard ${id}`, work);
-      return followToEnd(context, call, { begun, goal });
+      const starting = context.change(`starting to move shard ${id}`, work);
+      return followToGoal(context, call, { request: starting, goal });
     },
   );
 }
 
 function addSplit(shard: Command, register: RegisterVerb): void {
-  const split = withBeginOptions(
+  const split = withStartOptions(
     shard
       .command("split")
       .description("split a shard in two while serving traffic")
@@ -98,7 +98,7 @@ function addSplit(shard: Command, register: RegisterVerb): void {
         integerOption(1, slotCount - 1),
       ),
   );
-  register<{ at?: number } & BeginOptions>(split, async (context, call) => {
+  register<{ at?: number } & StartOptions>(split, async (context, call) => {
     const { at, reason, requestId } = call.options;
     const shard = shardArgument(argument(call, 0));
     const work = context.client.admin.splitShard({ shard, at, reason }, { requestId });
@@ -107,14 +107,14 @@ function addSplit(shard: Command, register: RegisterVerb): void {
 }
 
 function addMerge(shard: Command, register: RegisterVerb): void {
-  const merge = withBeginOptions(
+  const merge = withStartOptions(
     shard
       .command("merge")
       .description("merge two shards with adjacent slots; the last shard takes the freed ID")
       .argument("<id>", "shard ID")
       .argument("<other>", "ID of the adjacent shard"),
   );
-  register<BeginOptions>(merge, async (context, call) => {
+  register<StartOptions>(merge, async (context, call) => {
     const { reason, requestId } = call.options;
     const [shard, other] = [shardArgument(argument(call, 0)), shardArgument(argument(call, 1))];
     const work = context.client.admin.mergeShards({ shard, other, reason }, { requestId });
@@ -139,16 +139,16 @@ function addFailover(shard: Command, register: RegisterVerb): void {
       const { admin } = context.client;
       const id = shardArgument(argument(call, 0));
       const { to, force, reason, wait } = call.options;
-      const before = await shardOf(admin, id);
+      const before = await fetchShard(admin, id);
       const work = admin.failover({ shard: id, to, force, reason });
       const change = await unlessApplied(
         context.change(`failing over shard ${id}`, work),
         async () => {
-          return to !== undefined && primaryOf(await shardOf(admin, id)) === to;
+          return to !== undefined && primaryOf(await fetchShard(admin, id)) === to;
         },
       );
       if (change === undefined) {
-        const result = shardRecord(await shardOf(admin, id));
+        const result = shardRecord(await fetchShard(admin, id));
         return context.emit({ shard: id, index: null, operation: null, result }, () => {
           return `${to} is already the primary of shard ${id}`;
         });
@@ -178,7 +178,7 @@ async function awaitNewPrimary(
   const deadline = performance.now() + context.waitMs;
   const check = async (): Promise<ShardStatus> => {
     for (;;) {
-      const view = await shardOf(context.client.admin, before.id);
+      const view = await fetchShard(context.client.admin, before.id);
       const { epoch, primary } = view.record;
       if (epoch > before.epoch && primary !== undefined) return view;
       if (performance.now() > deadline) {
@@ -202,8 +202,8 @@ async function currentShards(
   context: Context,
   ids: readonly number[],
 ): Promise<readonly ShardStatus[]> {
-  const [shards, status] = await context.query("shards", (admin, how) =>
-    Promise.all([admin.shards(ids, how), admin.status()]),
+  const [shards, status] = await context.query("shards", (admin, options) =>
+    Promise.all([admin.shards(ids, options), admin.status()]),
   );
   const unserved = new Set(status.shards.unserved);
   return shards.map((shard) => {
@@ -212,7 +212,7 @@ async function currentShards(
   });
 }
 
-async function shardOf(admin: AdminClient, id: number): Promise<ShardStatus> {
+async function fetchShard(admin: AdminClient, id: number): Promise<ShardStatus> {
   const view = (await admin.shards([id])).find((one) => one.record.id === id);
   if (view === undefined) throw new NotFoundError(`shard ${id} not found`);
   return view;
@@ -266,9 +266,9 @@ function shardTable(context: Context, shards: readonly ShardStatus[]): string {
       `${record.slots.lo}–${record.slots.hi}`,
       stateColour(context.colours, state),
       record.primary?.node ?? context.colours.red("none"),
-      names(record.backups),
-      names(record.inSync),
-      ...(hasReadReplicas ? [names(record.followers ?? [])] : []),
+      nodeNames(record.backups),
+      nodeNames(record.inSync),
+      ...(hasReadReplicas ? [nodeNames(record.followers ?? [])] : []),
       record.epoch,
       record.configVersion,
     ]),
@@ -284,12 +284,12 @@ function shardText(context: Context, { record, state }: ShardStatus): string {
     ["epoch", `${record.epoch} (${record.takeover} takeover)`],
     ["config version", record.configVersion],
     ["primary", primary === undefined ? "none" : `${primary.node} at ${record.primaryAddress}`],
-    ["backups", names(record.backups)],
-    ["joining", names(record.joining)],
-    ["in sync", names(record.inSync)],
+    ["backups", nodeNames(record.backups)],
+    ["joining", nodeNames(record.joining)],
+    ["in sync", nodeNames(record.inSync)],
   ]);
 }
 
-function names(members: readonly { readonly node: string }[]): string {
+function nodeNames(members: readonly { readonly node: string }[]): string {
   return members.map((member) => member.node).join(", ") || "–";
 }

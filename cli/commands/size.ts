@@ -6,7 +6,7 @@ import { defaultShardCount } from "../../src/model/first-shards.js";
 import { limits } from "../../src/model/limits.js";
 import { UsageError } from "../exit-code.js";
 import { bytesText, propertyTable, sizeText, table } from "../output/table.js";
-import { type ClusterSize, sizeOf, type Workload } from "../sizing.js";
+import { type ClusterSize, sizeCluster, type Workload } from "../sizing.js";
 import { choiceOption, integerOption, type RegisterVerb, sizeOption } from "../verb.js";
 
 type Flags = Omit<Workload, "memoryBytesMax"> & { readonly memory: number };
@@ -34,14 +34,14 @@ export function addSize(program: Command, register: RegisterVerb): void {
     )
     .option("--memory <size>", "maximum item memory per node", sizeOption, 8192 * mib);
   register<Flags>(size, async (context, { options }) => {
-    check(options);
-    const cluster = sizeOf({ ...options, memoryBytesMax: options.memory });
+    checkFlags(options);
+    const cluster = sizeCluster({ ...options, memoryBytesMax: options.memory });
     const nodes = cluster.regions.reduce((sum, region) => sum + region.nodes, 0);
     if (nodes > limits.nodesMax) {
       const max = `a cluster supports at most ${limits.nodesMax}`;
       throw new UsageError(`this workload needs ${nodes} nodes, but ${max}; use several clusters`);
     }
-    return context.emit({ nodes, ...cluster }, () => textOf(cluster));
+    return context.emit({ nodes, ...cluster }, () => sizingText(cluster));
   });
 }
 
@@ -53,7 +53,7 @@ function countOption(text: string): number {
   throw new InvalidArgumentError("Expected a count such as 500, 20k or 1.5m, at most 1000b.");
 }
 
-function check({ valueBytes, keyBytes, memory, survive, regions, copies }: Flags): void {
+function checkFlags({ valueBytes, keyBytes, memory, survive, regions, copies }: Flags): void {
   for (const [flag, bytes, max] of [
     ["--value-bytes", valueBytes, limits.valueBytesMax],
     ["--key-bytes", keyBytes, limits.keyBytesMax],
@@ -74,7 +74,7 @@ function shardsFor(regions: ClusterSize["regions"]): number {
   return Math.max(defaultShardCount(nodes), 2 ** Math.ceil(Math.log2(4 * nodes)));
 }
 
-function textOf({ itemBytes, maxBytes, regions, needsWitness }: ClusterSize): string {
+function sizingText({ itemBytes, maxBytes, regions, needsWitness }: ClusterSize): string {
   const right = (head: string) => ({ head, align: "right" as const });
   const heads = ["COPIES", "NODES", "--memory", "CONTAINER", "CPU"].map(right);
   const rows = regions.map((region) => [

@@ -8,7 +8,7 @@ import { slowNodeProblems } from "../../src/model/slow-nodes.js";
 import { CacheError, type ClusterStatus } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
-import { healthIn, stalenessWarning } from "../output/health.js";
+import { clusterHealth, stalenessWarning } from "../output/health.js";
 import { propertyTable, sizeText, timeText } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 import { emitNext, watch } from "../watch.js";
@@ -54,7 +54,7 @@ async function showHealth(context: Context): Promise<ExitCode> {
   const isUnresponsive = report instanceof CacheError;
   const { isHealthy, summary } = isUnresponsive
     ? { isHealthy: false, summary: report.message }
-    : healthIn(report);
+    : clusterHealth(report);
   const shards = isUnresponsive ? null : report.shards;
   context.emit({ healthy: isHealthy, summary, shards }, () => {
     const { green, red } = context.colours;
@@ -131,7 +131,7 @@ function setAsideTexts({ disks = [] }: ClusterStatus): string[] {
 function statusText(context: Context, status: ClusterStatus): string {
   const { green, red, yellow } = context.colours;
   const { total, serving, underReplicated } = status.shards;
-  const { isHealthy, isFlawless, summary: headline } = healthIn(status);
+  const { isHealthy, isFlawless, summary: headline } = clusterHealth(status);
   const warning = status.asOf === undefined ? undefined : stalenessWarning(status.asOf);
   const servingText = `${serving} of ${total} serving`;
   const copies =

@@ -4,7 +4,7 @@
 import type { Command } from "commander";
 import { adminName, grantProblem, isRole, roles, userNameProblem } from "../../src/model/user.js";
 import type { GrantView, UserView } from "../../src/sdk/index.js";
-import type { GivenDuration } from "../context.js";
+import type { DurationArgument } from "../context.js";
 import { UsageError } from "../exit-code.js";
 import { table, timeText } from "../output/table.js";
 import { argument, type Call, collect, durationOption, type RegisterVerb } from "../verb.js";
@@ -14,7 +14,7 @@ const namespacesHelp = "names, prefixes such as 'team-*', or '*' for all and the
 export function addUser(program: Command, register: RegisterVerb): void {
   const user = program.command("user").description("manage users, roles (RBAC) and tokens");
   register(user.command("list").description("list users"), async (context) => {
-    const users = await context.query("users", (admin, how) => admin.users.list(how));
+    const users = await context.query("users", (admin, options) => admin.users.list(options));
     return context.emit(users.map(userRecord), () => usersTable(users));
   });
   const create = user
@@ -24,8 +24,8 @@ export function addUser(program: Command, register: RegisterVerb): void {
     .argument("[role]", roles.join(", "))
     .argument("[namespaces...]", namespacesHelp);
   register(create, async (context, call) => {
-    const name = nameOf(call);
-    const grants = call.args.length === 1 ? [] : grantsOf(call);
+    const name = parseName(call);
+    const grants = call.args.length === 1 ? [] : parseGrants(call);
     const { users } = context.client.admin;
     await context.change(`creating user ${name}`, users.create(name, grants));
     return context.emit({ name, grants }, () => `created user ${name}`);
@@ -35,7 +35,7 @@ export function addUser(program: Command, register: RegisterVerb): void {
     .description("delete a user; revokes its tokens and certificates immediately")
     .argument("<name>");
   register(remove, async (context, call) => {
-    const name = nameOf(call);
+    const name = parseName(call);
     await context.change(`deleting user ${name}`, context.client.admin.users.delete(name));
     return context.emit({ name }, () => `deleted user ${name}`);
   });
@@ -52,9 +52,9 @@ function addGrant(user: Command, register: RegisterVerb): void {
     .argument("<role>", roles.join(", "))
     .argument("<namespaces...>", namespacesHelp);
   register(grant, async (context, call) => {
-    const [name, grants] = [nameOf(call), grantsOf(call)];
+    const [name, grants] = [parseName(call), parseGrants(call)];
     await context.change(`changing user ${name}`, context.client.admin.users.grant(name, grants));
-    return context.emit({ name, granted: grants }, () => `${name} is now ${textOf(grants)}`);
+    return context.emit({ name, granted: grants }, () => `${name} is now ${grantsText(grants)}`);
   });
 }
 
@@ -75,23 +75,25 @@ function addRevoke(user: Command, register: RegisterVerb): void {
     .option("--all-tokens", "revoke all of the user's tokens")
     .option("--certificates", "revoke all certificates issued to the user so far");
   register<RevokeFlags>(revoke, async (context, call) => {
-    const name = nameOf(call);
+    const name = parseName(call);
     const { token = [], allTokens = false, certificates = false } = call.options;
     const { users } = context.client.admin;
-    const isAccess = token.length > 0 || allTokens || certificates;
-    if (isAccess === call.args.length > 1) {
+    const isCredential = token.length > 0 || allTokens || certificates;
+    if (isCredential === call.args.length > 1) {
       throw new UsageError(
         "specify either a role with namespaces, or --token, --all-tokens or --certificates",
       );
     }
-    const grants = isAccess ? [] : grantsOf(call);
-    const work = isAccess
+    const grants = isCredential ? [] : parseGrants(call);
+    const work = isCredential
       ? users.revoke(name, { tokens: allTokens ? "all" : token, certificates })
       : users.ungrant(name, grants);
     await context.change(`changing user ${name}`, work);
     const record = { name, revoked: grants, tokens: allTokens ? "all" : token, certificates };
     return context.emit(record, () =>
-      isAccess ? `revoked credentials of ${name}` : `${name} is no longer ${textOf(grants)}`,
+      isCredential
+        ? `revoked credentials of ${name}`
+        : `${name} is no longer ${grantsText(grants)}`,
     );
   });
 }
@@ -102,18 +104,18 @@ function addToken(user: Command, register: RegisterVerb): void {
     .description("create a token for a user; it is printed only once")
     .argument("<name>")
     .option("--expires <duration>", "lifetime, such as 90d (default: no expiry)", durationOption);
-  register<{ expires?: GivenDuration }>(token, async (context, call) => {
-    const name = nameOf(call);
+  register<{ expires?: DurationArgument }>(token, async (context, call) => {
+    const name = parseName(call);
     const { expires } = call.options;
     const expiresAt =
-      expires === undefined ? undefined : Date.now() + context.milliseconds("--expires ", expires);
+      expires === undefined ? undefined : Date.now() + context.toMillis("--expires ", expires);
     const creating = context.client.admin.users.newToken(name, { expiresAt });
     const issued = await context.change(`creating a token for ${name}`, creating);
     return context.emit({ name, ...issued, expiresAt: expiresAt ?? null }, () => issued.token);
   });
 }
 
-function nameOf(call: Call<unknown>): string {
+function parseName(call: Call<unknown>): string {
   const name = argument(call, 0);
   const problem = userNameProblem(name);
   if (problem !== undefined) throw new UsageError(problem);
@@ -121,7 +123,7 @@ function nameOf(call: Call<unknown>): string {
 }
 
 /** The role and namespaces that follow the user's name. */
-function grantsOf(call: Call<unknown>): GrantView[] {
+function parseGrants(call: Call<unknown>): GrantView[] {
   const [, role = "", ...namespaces] = call.args;
   if (!isRole(role))
     throw new UsageError(`unknown role "${role}"; valid roles: ${roles.join(", ")}`);
@@ -133,7 +135,7 @@ function grantsOf(call: Call<unknown>): GrantView[] {
   });
 }
 
-function textOf(grants: readonly GrantView[]): string {
+function grantsText(grants: readonly GrantView[]): string {
   return grants.map(({ role, namespaces }) => `${role} on ${namespaces}`).join(", ");
 }
 
@@ -148,12 +150,12 @@ function usersTable(users: readonly UserView[]): string {
   };
   const rows = users.map(({ name, grants, tokens }) => [
     name,
-    textOf(grants) || "–",
+    grantsText(grants) || "–",
     tokens.map(tokenText).join(", ") || "–",
   ]);
   // This user always exists, but has a record only once a token has been issued.
   if (!users.some(({ name }) => name === adminName)) {
-    rows.unshift([adminName, textOf([{ role: "admin", namespaces: "*" }]), "–"]);
+    rows.unshift([adminName, grantsText([{ role: "admin", namespaces: "*" }]), "–"]);
   }
   return table([{ head: "USER" }, { head: "ROLES" }, { head: "TOKENS" }], rows);
 }

@@ -6,7 +6,7 @@ import { CacheError, type RaftView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import type { ExitCode } from "../exit-code.js";
 import { argument, type RegisterVerb } from "../verb.js";
-import { nodeNamed } from "./node-change.js";
+import { findNode } from "./node-change.js";
 import { unlessApplied } from "./operation.js";
 
 type ForceOption = { readonly force?: boolean };
@@ -19,7 +19,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
   const add = raft.command("add").description("wait until a node has caught up with the Raft log");
   register(add.argument("<node>", "node ID"), async (context, call) => {
     const name = argument(call, 0);
-    const { state } = await nodeNamed(context, name);
+    const { state } = await findNode(context, name);
     if (state === "GONE") {
       const hint = "to rejoin, start it with an empty data directory";
       throw new CacheError("CONFLICT", `${name} was removed from the cluster; ${hint}`);
@@ -30,7 +30,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
     raft.command("promote").description("promote a learner to voter"),
   );
   register<ForceOption>(promote.argument("<node>", "node ID"), async (context, call) => {
-    return change(context, { add: [argument(call, 0)], remove: [], ...call.options });
+    return changeVoters(context, { add: [argument(call, 0)], remove: [], ...call.options });
   });
   const remove = withForceOption(raft.command("remove").description("demote a voter to learner"));
   register<ForceOption>(remove.argument("<node>", "node ID"), async (context, call) => {
@@ -42,7 +42,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
         `${remaining[0]} would be the only voter, a single point of failure. Continue?`,
       );
     }
-    return change(context, { add: [], remove: [name], ...call.options });
+    return changeVoters(context, { add: [], remove: [name], ...call.options });
   });
   const replace = withForceOption(
     raft.command("replace").description("replace a voter with another node"),
@@ -50,7 +50,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
   replace.argument("<node>", "voter to demote").requiredOption("--with <node>", "node to promote");
   register<ForceOption & { with: string }>(replace, async (context, call) => {
     const { with: successor, force } = call.options;
-    return change(context, { add: [successor], remove: [argument(call, 0)], force });
+    return changeVoters(context, { add: [successor], remove: [argument(call, 0)], force });
   });
   const transfer = raft
     .command("transfer")
@@ -67,7 +67,7 @@ function withForceOption(command: Command): Command {
   return command.option("--force", "proceed even if the reachable voters would not form a quorum");
 }
 
-async function change(
+async function changeVoters(
   context: Context,
   request: {
     readonly add: readonly string[];

@@ -9,7 +9,7 @@ export const defaultTimeoutMs = 10_000;
 const pauseMs = 20;
 
 /** Milliseconds without any success after which the workload stops. */
-const downMs = 60_000;
+const outageMsMax = 60_000;
 
 /** The combined outcomes of repeated requests. */
 export class Outcomes {
@@ -26,15 +26,15 @@ export class Outcomes {
 
   /** Whether nothing has succeeded for a minute, so that the workload should stop. */
   get isDown(): boolean {
-    return this.#downSince !== undefined && performance.now() - this.#downSince > downMs;
+    return this.#downSince !== undefined && performance.now() - this.#downSince > outageMsMax;
   }
 
-  succeeded(): void {
+  recordSuccess(): void {
     this.#downSince = undefined;
   }
 
   /** Records a request that never succeeded. */
-  failed(startedAt: number, error: CacheError): void {
+  recordFailure(startedAt: number, error: CacheError): void {
     this.errors++;
     this.lastError = error;
     this.#downSince ??= startedAt;
@@ -59,8 +59,8 @@ export async function retry(
     if (error.code !== "STALE_EPOCH" && error.code !== "WRONG_OWNER") failed = true;
   };
   const options = (): CallOptions => {
-    const left = timeoutMs - (performance.now() - startedAt);
-    return { timeoutMs: Math.max(1, left), onRetry };
+    const remainingMs = timeoutMs - (performance.now() - startedAt);
+    return { timeoutMs: Math.max(1, remainingMs), onRetry };
   };
   for (;;) {
     try {
@@ -69,13 +69,13 @@ export async function retry(
         const elapsed = performance.now() - startedAt;
         outcomes.longestErrorMs = Math.max(outcomes.longestErrorMs, elapsed);
       }
-      outcomes.succeeded();
+      outcomes.recordSuccess();
       return true;
     } catch (error) {
       if (!(error instanceof CacheError) || cannotSucceed(error)) throw error;
       failed = true;
       if (performance.now() - startedAt + pauseMs >= timeoutMs) {
-        outcomes.failed(startedAt, error);
+        outcomes.recordFailure(startedAt, error);
         return false;
       }
       await new Promise((resolve) => setTimeout(resolve, pauseMs));

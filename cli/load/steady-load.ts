@@ -46,7 +46,7 @@ export class SteadyLoad {
   async fill(plan: LoadPlan): Promise<void> {
     const value = new Uint8Array(plan.valueBytes).fill(0x78);
     let next = 0;
-    await this.#workers(plan, async () => {
+    await this.#runWorkers(plan, async () => {
       while (next < plan.keys && !this.#stopped) {
         const key = keyOf(next++);
         const outcomes = new Outcomes();
@@ -65,16 +65,16 @@ export class SteadyLoad {
     const value = new Uint8Array(plan.valueBytes).fill(0x79);
     const startedAt = performance.now();
     const endsAt = startedAt + plan.seconds * 1000;
-    await this.#workers(plan, async () => {
+    await this.#runWorkers(plan, async () => {
       while (!this.#stopped && !this.outcomes.isDown && performance.now() < endsAt) {
         const key = keyOf(Math.floor(Math.random() * plan.keys));
-        await this.#operation(Math.random() < plan.reads, key, value, plan.items);
+        await this.#runOperation(Math.random() < plan.reads, key, value, plan.items);
       }
     });
     this.#seconds = (performance.now() - startedAt) / 1000;
   }
 
-  async #workers(plan: LoadPlan, work: () => Promise<void>): Promise<void> {
+  async #runWorkers(plan: LoadPlan, work: () => Promise<void>): Promise<void> {
     try {
       await Promise.all(Array.from({ length: plan.concurrency }, work));
     } catch (error) {
@@ -83,7 +83,7 @@ export class SteadyLoad {
     }
   }
 
-  async #operation(
+  async #runOperation(
     isRead: boolean,
     key: string,
     value: Uint8Array,

@@ -17,8 +17,8 @@ export class TraceReader implements AsyncDisposable {
   #partialLine = "";
   #ended = false;
   /** The fraction of the file read, excluding and including the current lines. */
-  #shareBefore = 0;
-  #shareAfter = 0;
+  #fractionBefore = 0;
+  #fractionAfter = 0;
   #refill: Promise<void> | undefined;
 
   private constructor(text: TraceText) {
@@ -31,11 +31,11 @@ export class TraceReader implements AsyncDisposable {
   }
 
   /** The approximate fraction of the file consumed so far, 0 to 1; undefined if unknown. */
-  get share(): number | undefined {
+  get fractionRead(): number | undefined {
     if (this.#ended && this.#lineIndex >= this.#lines.length) return 1;
-    if (this.#text.share === undefined) return undefined;
+    if (this.#text.fractionRead === undefined) return undefined;
     const within = this.#lines.length === 0 ? 0 : this.#lineIndex / this.#lines.length;
-    return this.#shareBefore + (this.#shareAfter - this.#shareBefore) * within;
+    return this.#fractionBefore + (this.#fractionAfter - this.#fractionBefore) * within;
   }
 
   /**
@@ -72,7 +72,7 @@ export class TraceReader implements AsyncDisposable {
       }
     }
     this.#lineIndex = 0;
-    this.#shareBefore = this.#shareAfter;
-    this.#shareAfter = this.#text.share ?? 0;
+    this.#fractionBefore = this.#fractionAfter;
+    this.#fractionAfter = this.#text.fractionRead ?? 0;
   }
 }

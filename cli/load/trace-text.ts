@@ -17,11 +17,11 @@ const headBytes = 8;
 
 /** Magic bytes of compressed files, and the tool that decompresses each format. */
 const compressedFormats = [
-  { by: "zstd", tool: "zstdcat", head: "28b52ffd" },
-  { by: "xz", tool: "xzcat", head: "fd377a585a" },
-  { by: "bzip2", tool: "bzcat", head: "425a68" },
-  { by: "lz4", tool: "lz4cat", head: "04224d18" },
-  { by: "zip", tool: "unzip -p", head: "504b0304" },
+  { name: "zstd", tool: "zstdcat", head: "28b52ffd" },
+  { name: "xz", tool: "xzcat", head: "fd377a585a" },
+  { name: "bzip2", tool: "bzcat", head: "425a68" },
+  { name: "lz4", tool: "lz4cat", head: "04224d18" },
+  { name: "zip", tool: "unzip -p", head: "504b0304" },
 ] as const;
 
 const byteOrderMarks = [
@@ -41,7 +41,7 @@ export class TraceText {
   private constructor(path: string, fileBytes: number) {
     this.#path = path;
     this.#fileBytes = fileBytes;
-    this.#chunks = this.#decoded();
+    this.#chunks = this.#decode();
   }
 
   /** Opens a file, or standard input as `-`. @throws {UsageError} if it is not a valid trace */
@@ -51,12 +51,12 @@ export class TraceText {
       text.#first = await text.#chunks.next();
       return text;
     } catch (error) {
-      throw error instanceof UsageError ? error : new UsageError(reasonOf(error));
+      throw error instanceof UsageError ? error : new UsageError(messageOf(error));
     }
   }
 
   /** The fraction of the file read so far, 0 to 1; undefined for a pipe. */
-  get share(): number | undefined {
+  get fractionRead(): number | undefined {
     return this.#fileBytes === 0 ? undefined : Math.min(1, this.#readBytes / this.#fileBytes);
   }
 
@@ -75,17 +75,17 @@ export class TraceText {
     await this.#chunks.return(undefined);
   }
 
-  async *#decoded(): AsyncGenerator<string> {
-    let { head, bytes } = await peek(this.#file());
+  async *#decode(): AsyncGenerator<string> {
+    let { head, bytes } = await peek(this.#readFile());
     if (head.startsWith("1f8b")) ({ head, bytes } = await peek(this.#decompress(bytes)));
     const compression = compressedFormats.find((one) => head.startsWith(one.head));
     if (compression !== undefined) {
       const advice = `decompress it with \`${compression.tool} ${this.#path} | cachectl replay -\``;
-      throw this.#formatError(`is compressed with ${compression.by}; ${advice}`);
+      throw this.#formatError(`is compressed with ${compression.name}; ${advice}`);
     }
     const mark = byteOrderMarks.find((one) => head.startsWith(one.head));
     if (mark === undefined || mark.encoding === "utf-8") {
-      yield* this.#plain(bytes, (mark?.head.length ?? 0) / 2);
+      yield* this.#readRaw(bytes, (mark?.head.length ?? 0) / 2);
     } else {
       const decoder = new TextDecoder(mark.encoding);
       for await (const part of bytes) {
@@ -95,7 +95,7 @@ export class TraceText {
   }
 
   /** Yields the bytes after the byte order mark, unchanged. */
-  async *#plain(bytes: Bytes, markBytes: number): AsyncGenerator<string> {
+  async *#readRaw(bytes: Bytes, markBytes: number): AsyncGenerator<string> {
     let from = markBytes;
     for await (const part of bytes) {
       const text = part.toString("latin1", from);
@@ -107,7 +107,7 @@ export class TraceText {
     }
   }
 
-  async *#file(): AsyncGenerator<Buffer> {
+  async *#readFile(): AsyncGenerator<Buffer> {
     const options = { highWaterMark: fileChunkBytes };
     const stream = this.#path === "-" ? process.stdin : createReadStream(this.#path, options);
     for await (const part of stream as Bytes) {
@@ -123,7 +123,7 @@ export class TraceText {
     try {
       for await (const part of plain as Bytes) yield part;
     } catch (error) {
-      throw this.#formatError(`is a truncated or corrupt gzip file: ${reasonOf(error)}`);
+      throw this.#formatError(`is a truncated or corrupt gzip file: ${messageOf(error)}`);
     }
   }
 
@@ -149,6 +149,6 @@ async function peek(
   return { head: start.toString("hex", 0, headBytes), bytes: all() };
 }
 
-function reasonOf(error: unknown): string {
+function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

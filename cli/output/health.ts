@@ -5,7 +5,7 @@ import { type ClusterHealth, healthOf } from "../../src/model/cluster-health.js"
 import type { AsOf, ClusterStatus } from "../../src/sdk/index.js";
 import { durationText } from "./table.js";
 
-export function healthIn(status: ClusterStatus): ClusterHealth {
+export function clusterHealth(status: ClusterStatus): ClusterHealth {
   const members = status.nodes.filter(({ state }) => state !== "GONE");
   return healthOf({
     ...status,

@@ -1,7 +1,7 @@
 // Formats the report of `cachectl memory` as text tables.
 
 import { largeItemBytes } from "../../src/model/statistics/item-sample.js";
-import { savedPartOf, unreadPartOf } from "../../src/model/statistics/memory-report.js";
+import { savedPartOf, unreadFractionOf } from "../../src/model/statistics/memory-report.js";
 import { curveScales } from "../../src/model/statistics/miss-curve.js";
 import type {
   ItemGroup,
@@ -166,7 +166,7 @@ function adviceText(advice: MemoryAdvice): string {
 }
 
 function groupCells(group: ItemGroup): (string | number)[] {
-  const unread = unreadPartOf(group);
+  const unread = unreadFractionOf(group);
   const persistent = group.bytes === 0 ? "-" : percent(group.lastingBytes / group.bytes);
   return [
     group.items,

@@ -101,9 +101,9 @@ export class ProgressBar implements Disposable {
 
   #text(elapsed: number): string {
     const { what, total } = this.#options;
-    const share =
+    const percent =
       total === undefined || total === 0 ? "" : ` ${Math.floor((100 * this.#done) / total)}%`;
     const detail = this.#detail === "" ? "" : `  ${this.#detail}`;
-    return `${what}${share} (${Math.floor(elapsed / 1000)}s)${detail}`;
+    return `${what}${percent} (${Math.floor(elapsed / 1000)}s)${detail}`;
   }
 }

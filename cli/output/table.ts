@@ -5,7 +5,7 @@ import Table from "cli-table3";
 /** A column's heading and alignment. */
 export type Column = { readonly head: string; readonly align?: "left" | "right" };
 
-const noLines = Object.fromEntries(
+const noBorders = Object.fromEntries(
   [
     ...["top", "top-mid", "top-left", "top-right"],
     ...["bottom", "bottom-mid", "bottom-left", "bottom-right"],
@@ -22,7 +22,7 @@ export function table(
   const output = new Table({
     head: columns.map((column) => column.head),
     colAligns: columns.map((column) => column.align ?? "left"),
-    chars: { ...noLines, middle: "  " },
+    chars: { ...noBorders, middle: "  " },
     style: { head: [], border: [], "padding-left": 0, "padding-right": 0 },
   });
   for (const row of rows) output.push([...row]);
@@ -70,9 +70,9 @@ export function timeText(ms: number): string {
   const pad = (value: number): string => String(value).padStart(2, "0");
   const day = `${at.getFullYear()}-${pad(at.getMonth() + 1)}-${pad(at.getDate())}`;
   const time = `${pad(at.getHours())}:${pad(at.getMinutes())}:${pad(at.getSeconds())}`;
-  const east = -at.getTimezoneOffset();
-  const offset = `${pad(Math.floor(Math.abs(east) / 60))}:${pad(Math.abs(east) % 60)}`;
-  return `${day} ${time}${east < 0 ? "-" : "+"}${offset}`;
+  const offsetMin = -at.getTimezoneOffset();
+  const offset = `${pad(Math.floor(Math.abs(offsetMin) / 60))}:${pad(Math.abs(offsetMin) % 60)}`;
+  return `${day} ${time}${offsetMin < 0 ? "-" : "+"}${offset}`;
 }
 
 function round(value: number): string {

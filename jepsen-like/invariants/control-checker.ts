@@ -3,7 +3,7 @@
 // the newest state.
 
 import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
-import { brokenInvariant, brokenState } from "../../src/control/state/invariants.js";
+import { findStateViolation, findViolation } from "../../src/control/state/invariants.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { lastRenumbering } from "../../src/model/shard-map.js";
@@ -57,7 +57,7 @@ export class ControlChecker {
 
   /** A release that cannot read an entry would skip it and compute a different state. */
   #requireSupportedVersion({ id, running }: SimNode): void {
-    const supported = running?.driver.options.ports.transport.factsOf(id)?.versions;
+    const supported = running?.driver.options.ports.transport.peerInfo(id)?.versions;
     const version = running?.driver.state.clusterVersion ?? 0;
     if (supported === undefined || version <= supported.newest) return;
     throw new Violation("I4", `${id} speaks version ${supported.newest} and got one of ${version}`);
@@ -75,8 +75,8 @@ export class ControlChecker {
     // A state from a snapshot shares no object with the one before it.
     const restored = before.nodes !== after.nodes && before.namespaces !== after.namespaces;
     const broken = restored
-      ? (brokenState(after) ?? regression(before, after))
-      : brokenInvariant(before, after);
+      ? (findStateViolation(after) ?? regression(before, after))
+      : findViolation(before, after);
     countCheck("I6");
     countCheck("I12");
     countCheck("I15");

@@ -3,9 +3,9 @@
 
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { holdsItems } from "../../src/control/state/registry.js";
-import { countAt, isAt, replicasAt, sitesOf } from "../../src/control/state/sites.js";
+import { countAtSite, isAtSite, sitesOf, totalReplicas } from "../../src/control/state/sites.js";
 import type { NodeId } from "../../src/model/ids.js";
-import { followersOf, holdersOf, type Shard } from "../../src/model/shard-map.js";
+import { allReplicasOf, followersOf, type Shard } from "../../src/model/shard-map.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 
 /** The first condition that is not met; undefined when the cluster is healthy. */
@@ -55,7 +55,7 @@ function missingShard(cluster: SimCluster): string | undefined {
   const { shards, nodes } = cluster.control.newest;
   if (shards.length === 0) return "shards are missing";
   const sites = sitesOf(cluster.control.newest);
-  const replicas = Math.min(replicasAt(sites), cluster.knobs.nodes);
+  const replicas = Math.min(totalReplicas(sites), cluster.knobs.nodes);
   for (const shard of shards) {
     if (shard.primary === undefined) return `shard ${shard.id} has no primary`;
     if (shard.recovery !== undefined) return `shard ${shard.id} is closed`;
@@ -67,10 +67,10 @@ function missingShard(cluster: SimCluster): string | undefined {
     }
     const inSync = shard.inSync.map(({ node }) => node);
     const lacking = sites.find(
-      (site) => countAt(site, inSync, nodes) < Math.min(site.copies, replicas),
+      (site) => countAtSite(site, inSync, nodes) < Math.min(site.copies, replicas),
     );
     if (lacking !== undefined) return `shard ${shard.id} lacks a copy in ${lacking.region}`;
-    if (sites[0] !== undefined && !isAt(sites[0], nodes.get(shard.primary.node))) {
+    if (sites[0] !== undefined && !isAtSite(sites[0], nodes.get(shard.primary.node))) {
       return `shard ${shard.id} is not led from home`;
     }
     const missing = missingFollower(shard, cluster.control.newest);
@@ -97,7 +97,7 @@ function missingFollower(shard: Shard, { nodes, settings }: ControlState): strin
   const regions = new Set([...nodes.values()].filter(holdsItems).map(({ region }) => region));
   const regionsOf = (members: readonly { readonly node: string }[]) =>
     members.map(({ node }) => nodes.get(node as never)?.region ?? "");
-  const covered = new Set(regionsOf(holdersOf(shard)));
+  const covered = new Set(regionsOf(allReplicasOf(shard)));
   for (const region of regions) {
     if (!covered.has(region)) return `nobody in ${region} follows shard ${shard.id}`;
   }

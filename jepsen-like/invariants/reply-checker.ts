@@ -98,8 +98,9 @@ export class ReplyChecker {
       if (running?.driver.member?.incarnation !== incarnation) continue;
       const replica = running.driver.shard(shard);
       // It had the record, but has just discarded its state because it is about to exit.
-      if (replica === undefined && (running.driver.leaving || running.process.doomed)) continue;
-      const last = running.driver.lastOf(shard);
+      if (replica === undefined && (running.driver.leaving || running.process.hasDiskFailed))
+        continue;
+      const last = running.driver.lastSequenceOf(shard);
       demand(last >= sequence, "I11", () => {
         return `shard ${shard} reveals ${sequence}; in-sync ${node} is at ${last} (epoch ${epoch})`;
       });

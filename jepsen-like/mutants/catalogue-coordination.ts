@@ -34,7 +34,7 @@ export const coordinationMutants: readonly Mutant[] = [
     name: "lock-wait-too-short",
     rule: "§17 the wait after a cold start outlasts the longest lock",
     at: "lock-wait-outlasts-ttl",
-    change: replaced("stretched(ttlMs, settings)", "ttlMs / 2"),
+    change: replaced("withClockDrift(ttlMs, settings)", "ttlMs / 2"),
     scenarios: ["locks-after-cold-starts"],
     seedsMax: 1,
   },

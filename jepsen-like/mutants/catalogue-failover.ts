@@ -84,7 +84,7 @@ const handOver: readonly Mutant[] = [
     rule: "§7 an Abort installs the old primary at a new epoch",
     at: "abort-begins-epoch",
     change: replaced(
-      'installed(shard, { index: draft.index, primary, takeover, beginning: "kept" })',
+      'withNewEpoch(shard, { index: draft.index, primary, takeover, beginning: "kept" })',
       "{ ...shard, pendingOp: undefined }",
     ),
     scenarios: ["hand-over-target-dies"],

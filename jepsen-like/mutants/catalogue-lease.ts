@@ -107,7 +107,7 @@ export const leaseMutants: readonly Mutant[] = [
     name: "takeover-wait-not-inherited",
     rule: "§6.4 noServeBefore ⚑",
     at: "wait-is-inherited",
-    change: replaced("later(bound, seen.leaseEnd(old))", "seen.leaseEnd(old)"),
+    change: replaced("later(bound, change.leaseEnd(old))", "change.leaseEnd(old)"),
     scenarios: ["lease-successor-dies", "swarm"],
     seedsMax: 50,
   },
@@ -115,7 +115,7 @@ export const leaseMutants: readonly Mutant[] = [
     name: "takeover-wait-ends-with-the-epoch",
     rule: "§6.4 noServeBefore ⚑",
     at: "wait-outlasts-the-epoch",
-    change: replaced("later(bound, seen.leaseEnd(old))", "seen.leaseEnd(old)"),
+    change: replaced("later(bound, change.leaseEnd(old))", "change.leaseEnd(old)"),
     test: "test/control/leader/coordinator-serve-times.test.ts",
   },
   {
@@ -155,10 +155,10 @@ export const leaseMutants: readonly Mutant[] = [
     rule: "§4 deposed leaders",
     at: "grant-needs-quorum",
     change: replaced(
-      "leadership.grantor.roundBegun(this.#rounds.begin(now));",
+      "leadership.grantor.onRoundStart(this.#rounds.begin(now));",
       `const token = this.#rounds.begin(now);
-      leadership.grantor.roundBegun(token);
-      leadership.grantor.roundConfirmed(token, 0);
+      leadership.grantor.onRoundStart(token);
+      leadership.grantor.onRoundConfirmed(token, 0);
       this.#grant(now);`,
     ),
     scenarios: ["lease-deposed-leader", "swarm"],

@@ -117,7 +117,7 @@ export const mergeMutants: readonly Mutant[] = [
     name: "merge-forgets-losses",
     rule: "§7 a session is notified of a write that was lost before the merge",
     at: "merged-knows-losses",
-    change: replaced(" || store.hadLost(slotOf(key), one)", ""),
+    change: replaced(" || store.wasLostBeforeMerge(slotOf(key), one)", ""),
     scenarios: ["merge-keeps-sessions"],
     seedsMax: 6,
   },

@@ -48,7 +48,7 @@ export const nearMutants: readonly Mutant[] = [
     name: "proof-from-its-arrival",
     rule: "ADR 14 a freshness proof is dated from its request",
     at: "proof-from-sending",
-    change: replaced("sentAt", "this.#parts.now()"),
+    change: replaced("sentAt", "this.#deps.now()"),
     scenarios: ["near-late-proof"],
     seedsMax: 6,
   },

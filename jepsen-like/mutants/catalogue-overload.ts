@@ -32,7 +32,7 @@ export const overloadMutants: readonly Mutant[] = [
     name: "votes-stay-in-one-zone",
     rule: "§3 R11 voters are spread evenly across zones",
     at: "votes-leave-crowded-zones",
-    change: valued("forHome"),
+    change: valued("homeSwap"),
     scenarios: ["voters-begin-in-one-zone"],
     seedsMax: 3,
   },

@@ -33,9 +33,9 @@ export const replicaReadMutants: readonly Mutant[] = [
     rule: "§13 positions are read after the request arrives",
     at: "age-response-in-one-turn",
     change: valued(
-      `led.map((shard) => {
+      `shardIds.map((shard) => {
         const position = ((this.before ??= {})[shard] ??= shards.get(shard)?.position(now));
-        return position === undefined ? unserved(shard) : { shard, ...position };
+        return position === undefined ? unservedPosition(shard) : { shard, ...position };
       })`,
     ),
     scenarios: ["bounded-read-behind"],

@@ -110,7 +110,7 @@ export const restartMutants: readonly Mutant[] = [
     name: "sealed-without-the-dead",
     rule: "§12 a replica keeps invalidated items until the invalidation cannot be rolled back",
     at: "checkpoint-includes-dead-items",
-    change: replaced("walkAll(at, partBytes, room, only)", "walk(at, partBytes)"),
+    change: replaced("walkAll(at, partBytes, scratch, only)", "walk(at, partBytes)"),
     test: "test/replication/sealed-replica.test.ts",
   },
   {

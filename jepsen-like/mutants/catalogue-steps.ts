@@ -23,7 +23,7 @@ export const stepMutants: readonly Mutant[] = [
     name: "rewind-forgets-a-group",
     rule: "§16 a replica that rolls back an operation refetches all of its keys",
     at: "rewind-names-whole-group",
-    change: replaced("recordsIn(entry.record)", "[entry.record]"),
+    change: replaced("flattenRecord(entry.record)", "[entry.record]"),
     scenarios: ["step-rewound"],
     seedsMax: 3,
   },
@@ -99,7 +99,7 @@ export const stepMutants: readonly Mutant[] = [
     name: "near-cache-hears-half-a-step",
     rule: "§16 near caches receive all changes of an atomic operation together",
     at: "near-cache-gets-whole-step",
-    change: replaced("recordsIn(", "Array.of("),
+    change: replaced("flattenRecord(", "Array.of("),
     test: "test/service/invalidation/subscriptions.test.ts",
   },
 ];

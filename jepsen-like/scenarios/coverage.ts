@@ -1,6 +1,6 @@
 // Counts what happened in a run: a run without a failover proves nothing about failover.
 
-import type { Facts } from "../world/sim/facts.js";
+import type { EventCounts } from "../world/sim/facts.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 
 /** Counts of the events that the suite should provoke. */
@@ -163,7 +163,7 @@ export function coverageOf(cluster: SimCluster): Coverage {
   };
 }
 
-function ofFacts(facts: Facts) {
+function ofFacts(facts: EventCounts) {
   return {
     retryDeduplicated: facts.repeated,
     redirect: facts.redirects,

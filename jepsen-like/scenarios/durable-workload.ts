@@ -5,7 +5,7 @@
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";
 import { clientId } from "../../src/model/ids.js";
-import { homeTagOf } from "../../src/model/one-slot.js";
+import { namespaceTagOf } from "../../src/model/one-slot.js";
 import type { JournalMode } from "../../src/model/settings.js";
 import { slotOf } from "../../src/model/slot.js";
 import { demand } from "../invariants/violation.js";
@@ -167,12 +167,12 @@ export class DurableLoad {
   /** With `one_slot`, the Redis listener would add the namespace's tag. */
   #prefixOf({ id }: Client): string {
     const namespace = this.#cluster.control.newest.namespaces.get(name);
-    return `${namespace?.config.oneSlot ? fromUtf8(homeTagOf(namespace.id)) : ""}{job${id}}`;
+    return `${namespace?.config.oneSlot ? fromUtf8(namespaceTagOf(namespace.id)) : ""}{job${id}}`;
   }
 
   #mayHaveLost(client: Client): boolean {
     const slot = slotOf(utf8(this.#prefixOf(client)));
-    return this.#cluster.lossesSeen().some(({ toEpoch, slots, ...loss }) => {
+    return this.#cluster.observedLosses().some(({ toEpoch, slots, ...loss }) => {
       const isHit = slots !== undefined && slots.lo <= slot && slot <= slots.hi;
       return isHit && toEpoch > client.index && isLossy(loss);
     });

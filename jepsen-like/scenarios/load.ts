@@ -177,7 +177,7 @@ export class Load {
 
   /** A client with a near cache; sometimes it invalidates and waits for all the others. */
   #nearCache(id: number, client: (id: number) => SimClient): SimNear {
-    const { scheduler, listener, nodes, facts, nearHits: answers, knobs } = this.#cluster;
+    const { scheduler, listener, nodes, facts, nearHits: hits, knobs } = this.#cluster;
     const random = this.#random.fork();
     const side = random.pick([-1, 0, 1]);
     const invalidator = client(firstNearCaller + id);
@@ -188,7 +188,7 @@ export class Load {
       listener,
       nodes,
       facts,
-      answers,
+      hits,
       clockRate: 1 + (side * Math.min(knobs.clockSpreadPct, 1)) / 100,
       next: (drawn) => {
         if (!invalidator.busy && drawn.chance(nearInvalidationShare)) {

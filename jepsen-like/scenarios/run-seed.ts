@@ -158,7 +158,7 @@ class Run {
     });
     const limitMs = this.#plan.knobs.regions === undefined ? healMsMax : regionsHealMsMax;
     this.#until("heal", limitMs, () => missingForLiveness(cluster));
-    if (tracker !== undefined) this.#until("tracking", limitMs, () => tracker.uncovered());
+    if (tracker !== undefined) this.#until("tracking", limitMs, () => tracker.describeUntracked());
     tracker?.stop();
     this.#memory?.check();
     this.#freshWrites();
@@ -169,7 +169,7 @@ class Run {
     this.#until("quiet", limitMs, () => missingForLiveness(cluster) ?? this.#load.behind());
     cluster.checkAtEnd();
     checkAdminHistory(cluster.adminHistory, {
-      namespace: (name) => cluster.namespaceSeen(name),
+      namespace: (name) => cluster.observedNamespace(name),
       handOvers: handOversOf(cluster.control.newest.operations),
     });
     checkLoads(cluster.loadHistory);
@@ -181,7 +181,7 @@ class Run {
       clockSlackMs: this.#pausedMs,
       heldMs: this.#heldMs,
       shiftedMs: this.#shiftedMs,
-      losses: cluster.lossesSeen(),
+      losses: cluster.observedLosses(),
     });
     cluster.checkNearHits();
   }
@@ -329,7 +329,7 @@ class Run {
     cluster.trace.event(cluster.now, "phase heal");
     for (const undo of [...this.#undo]) undo();
     cluster.network.heal();
-    cluster.network.calm = true;
+    cluster.network.faultsDisabled = true;
     for (const node of cluster.nodes.keys()) cluster.listener.setCut(node, false);
     cluster.bootAll();
   }

@@ -60,7 +60,7 @@ export function holdfastCache(
     process.emitWarning(text, "HoldfastWarning");
   }
   for (const replica of db.$replicas ?? []) {
-    if (wrappedSessions.has(replica.session) || isSingle(replica.$client)) continue;
+    if (wrappedSessions.has(replica.session) || isSingleConnection(replica.$client)) continue;
     replica.$cache = { invalidate: wrap(cache, replica, options) };
   }
   return db;
@@ -73,9 +73,10 @@ function wrap(
   options: QueryCacheOptions,
 ): (targets: Invalidation) => Promise<void> {
   if (typeof session?.prepareQuery !== "function" || !("buildSelectQuery" in (dialect ?? {}))) {
-    throw invalid("db must be a PostgreSQL database object from `drizzle(pool)`");
+    throw invalidArgument("db must be a PostgreSQL database object from `drizzle(pool)`");
   }
-  if (isSingle($client)) throw invalid("Drizzle needs a Pool here, not a single connection");
+  if (isSingleConnection($client))
+    throw invalidArgument("Drizzle needs a Pool here, not a single connection");
   const wrapped = new CachedSession(cache, session, options);
   wrappedSessions.add(session);
   if (!isPool($client)) wrapped.pin();
@@ -83,7 +84,7 @@ function wrap(
 }
 
 /** Whether the client is one connection of `pg` or `postgres`. */
-function isSingle(client: unknown): boolean {
+function isSingleConnection(client: unknown): boolean {
   const { escapeIdentifier, release } = (client ?? {}) as Readonly<Record<string, unknown>>;
   return typeof escapeIdentifier === "function" || typeof release === "function";
 }
@@ -95,6 +96,6 @@ function isPool(client: unknown): boolean {
   return typeof client === "function" ? savepoint === undefined : typeof totalCount === "number";
 }
 
-function invalid(text: string): CacheError {
+function invalidArgument(text: string): CacheError {
   return new CacheError("INVALID_ARGUMENT", text);
 }

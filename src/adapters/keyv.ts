@@ -42,7 +42,7 @@ export class KeyvHoldfast extends EventEmitter {
   /** Set by Keyv 5. Must not be defined earlier, or Keyv 6 would leave prefixing to the store. */
   declare namespace?: string | undefined;
   readonly #source: ItemSource<unknown>;
-  readonly #throws: boolean;
+  readonly #throwOnErrors: boolean;
   /** Keyv hides the errors of its store unless the application listens for them. */
   readonly #warnIfDenied: (error: unknown) => void;
 
@@ -52,7 +52,7 @@ export class KeyvHoldfast extends EventEmitter {
     const { namespace = "default" } = options;
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
     this.#warnIfDenied = accessWarner(namespace);
-    this.#throws = options.throwOnErrors ?? false;
+    this.#throwOnErrors = options.throwOnErrors ?? false;
   }
 
   /** Returns the value of a key, or undefined on a miss. */
@@ -64,7 +64,7 @@ export class KeyvHoldfast extends EventEmitter {
   /** Returns the values in key order, with undefined for misses. */
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
     try {
-      const names = keys.map((key) => this.#nameOf(key));
+      const names = keys.map((key) => this.#prefixKey(key));
       return (await this.#run((items) => items.getMany(names))) as (Value | undefined)[];
     } catch (error) {
       this.#report(error);
@@ -83,7 +83,7 @@ export class KeyvHoldfast extends EventEmitter {
     if (typeof ttl === "number" && ttl <= 0) await this.delete(key);
     else {
       const options = { ttl: ttl ? Math.ceil(ttl) : undefined, tags, orDelete: true };
-      await this.#run((items) => items.set(this.#nameOf(key), value, options));
+      await this.#run((items) => items.set(this.#prefixKey(key), value, options));
     }
     return true;
   }
@@ -103,7 +103,7 @@ export class KeyvHoldfast extends EventEmitter {
 
   /** Deletes an item. Returns whether it existed. */
   async delete(key: string): Promise<boolean> {
-    return this.#run((items) => items.delete(this.#nameOf(key)));
+    return this.#run((items) => items.delete(this.#prefixKey(key)));
   }
 
   /** Deletes many items. Returns whether any of them existed. */
@@ -151,7 +151,7 @@ export class KeyvHoldfast extends EventEmitter {
   }
 
   /** Keyv adds the prefix itself, unless configured not to. */
-  #nameOf(key: string): string {
+  #prefixKey(key: string): string {
     const prefix = prefixOf(this.namespace);
     return key.startsWith(prefix) ? key : `${prefix}${key}`;
   }
@@ -179,7 +179,7 @@ export class KeyvHoldfast extends EventEmitter {
   }
 
   #report(error: unknown): void {
-    if (this.#throws) throw error;
+    if (this.#throwOnErrors) throw error;
     // Without a listener, the event itself would throw.
     if (this.listenerCount("error") > 0) this.emit("error", error);
   }

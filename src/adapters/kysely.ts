@@ -127,7 +127,7 @@ class CachedDriver implements Driver, Savepoints {
 
   async rollbackTransaction(connection: Connection, ...args: unknown[]): Promise<void> {
     await this.#driver.rollbackTransaction(await beginOn(connection), ...args);
-    (connection as CachedConnection).statements.rolledBack();
+    (connection as CachedConnection).statements.reset();
   }
 
   async savepoint(connection: Connection, ...args: unknown[]): Promise<void> {

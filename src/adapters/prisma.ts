@@ -21,7 +21,7 @@ import { QueryCache, writesOf } from "./query/query-cache.js";
 import type { Load } from "./query/query-load.js";
 import type { QueryCacheOptions, ReadQuery, Write } from "./query/query-types.js";
 import type { ValueClass } from "./query/result-codec.js";
-import { classify, truncated } from "./query/sql-lexer.js";
+import { classify, truncateName } from "./query/sql-lexer.js";
 
 export type { CacheSource } from "./item-source.js";
 export { cached, type Runnable } from "./query/cached.js";
@@ -65,7 +65,7 @@ type Request = {
   readonly args: unknown;
   readonly transaction?: Transaction;
   readonly dataPath?: unknown;
-  [cachedBy]?: { readonly client: CachedClient; hasArrived: boolean };
+  [cachedBy]?: { readonly client: CachedClient; isExecuted: boolean };
 };
 type Operation = {
   readonly args: unknown;
@@ -78,7 +78,7 @@ const wrapped = new WeakSet<Executor>();
 /** Maps each cache to its only client, or to null if it has several, as with read replicas. */
 const soleClients = new WeakMap<CacheSource, Executor | null>();
 
-const divertedReads =
+const divertedReadsWarning =
   "another Prisma extension, such as @prisma/extension-read-replicas, takes over its reads; " +
   "extend each replica's client with holdfastCache too";
 
@@ -100,14 +100,14 @@ export function holdfastCache(
   const extend = (client: Client): unknown => {
     const cached = new CachedClient(cache, client, options);
     const warnOfDiversion = (): void => {
-      if (soleClients.get(cache) !== null) cached.warn(divertedReads);
+      if (soleClients.get(cache) !== null) cached.warn(divertedReadsWarning);
     };
     if (typeof client.$replica === "function") warnOfDiversion();
     const $allOperations = async ({ args, query, __internalParams: request }: Operation) => {
-      const mark = { client: cached, hasArrived: false };
+      const mark = { client: cached, isExecuted: false };
       request[cachedBy] = mark;
       const result = await query(args);
-      if (!mark.hasArrived && isRead(request.action)) warnOfDiversion();
+      if (!mark.isExecuted && isRead(request.action)) warnOfDiversion();
       return result;
     };
     return client.$extends({ name: "holdfast", query: { $allOperations } });
@@ -135,7 +135,7 @@ function wrap(executor: Executor): void {
     };
     const mark = request[cachedBy];
     if (mark === undefined) return run();
-    mark.hasArrived = true;
+    mark.isExecuted = true;
     return mark.client.run(request, this, run);
   };
 }
@@ -171,7 +171,7 @@ class CachedClient {
   readonly #transactions: PrismaTransactions;
   readonly #decimals = new Decimals();
   /** Maps a derived client's extensions to a hash of the columns that they add to results. */
-  readonly #needs = new WeakMap<object, string>();
+  readonly #dependencyHashes = new WeakMap<object, string>();
 
   constructor(cache: CacheSource, client: Client, options: QueryCacheOptions) {
     const { _runtimeDataModel: models, _engineConfig: engine, _originalClient: executor } = client;
@@ -179,7 +179,7 @@ class CachedClient {
       throw new CacheError("INVALID_ARGUMENT", "unsupported Prisma Client; use version 5 to 7");
     }
     wrap(executor);
-    this.#transactions = PrismaTransactions.of(executor._engine);
+    this.#transactions = PrismaTransactions.forEngine(executor._engine);
     this.#client = client;
     // With a driver adapter, Prisma names the schema in its SQL.
     const schema = engine?.adapter && (engine.adapter.options?.schema ?? "public");
@@ -201,32 +201,34 @@ class CachedClient {
 
   run(request: Request, executor: Executor, run: Load<unknown>): Promise<unknown> {
     const { model, action, dataPath } = request;
-    if (model === undefined) return this.#raw(request, run);
+    if (model === undefined) return this.#runRaw(request, run);
     const extensions = executor._extensions ?? {};
     const computedOf: ComputedFields = (name) => extensions.getAllComputedFields?.(name);
-    const args = this.#tables.withNeeds(model, request.args, computedOf);
-    const tables = this.#tables.of(model, action, args);
+    const args = this.#tables.expandComputed(model, request.args, computedOf);
+    const tables = this.#tables.tablesOf(model, action, args);
     if (!isRead(action)) {
-      const names = tables.map(({ table }) => truncated(table));
+      const names = tables.map(({ table }) => truncateName(table));
       return this.#write(request, [{ tables: names, calls: [] }], run);
     }
-    if (request.transaction !== undefined) return this.#direct({ name: model, reads: tables }, run);
-    const needs = this.#needs.get(extensions) ?? hashOf(this.#tables.needsOf(computedOf));
-    this.#needs.set(extensions, needs);
+    if (request.transaction !== undefined)
+      return this.#runUncached({ name: model, reads: tables }, run);
+    const needs =
+      this.#dependencyHashes.get(extensions) ?? hashOf(this.#tables.computedInputs(computedOf));
+    this.#dependencyHashes.set(extensions, needs);
     const parts = [model, action, args, dataPath, this.#client._globalOmit, needs];
     const name = `${model}.${action}(${abbreviate(request.args)})`;
     const statement = `${model}.${action}(${shapeOf(request.args ?? {})})`;
-    const bypass = this.#tables.unknownIn(model, args);
+    const bypass = this.#tables.bypassReason(model, args);
     return this.#cache.read({ name, statement, parts, reads: tables, bypass }, run);
   }
 
-  #raw(request: Request, run: Load<unknown>): Promise<unknown> {
+  #runRaw(request: Request, run: Load<unknown>): Promise<unknown> {
     const { clientMethod, args, transaction } = request;
-    const name = textOf(args);
+    const name = sqlOf(args);
     this.#cache.observe(name, transaction !== undefined);
     const isQuery = clientMethod.startsWith("$queryRaw") && classify(name).isQuery;
     if (transaction !== undefined || !isQuery) {
-      return this.#write(request, writesOf(name), () => this.#direct({ name }, run));
+      return this.#write(request, writesOf(name), () => this.#runUncached({ name }, run));
     }
     // A template is a class instance, which cannot be serialized.
     const values = Array.isArray(args) ? args.slice(1) : (args as { values?: unknown[] }).values;
@@ -234,9 +236,12 @@ class CachedClient {
     return this.#cache.write(writesOf(name), read);
   }
 
-  async #direct(query: Pick<ReadQuery, "name" | "reads">, run: Load<unknown>): Promise<unknown> {
+  async #runUncached(
+    query: Pick<ReadQuery, "name" | "reads">,
+    run: Load<unknown>,
+  ): Promise<unknown> {
     const result = await run();
-    this.#cache.readDirectly(query);
+    this.#cache.recordDirectRead(query);
     return result;
   }
 
@@ -247,7 +252,7 @@ class CachedClient {
   ): Promise<unknown> {
     // The operations of a batch return after it has committed.
     if (transaction?.kind !== "itx") return this.#cache.write(writes, run);
-    this.#transactions.wrote(transaction.id, this.#cache, writes);
+    this.#transactions.recordWrites(transaction.id, this.#cache, writes);
     return run();
   }
 
@@ -263,9 +268,9 @@ function hashOf(value: unknown): string {
 }
 
 /** The SQL of a raw query: text, a template's strings, or an object with them. */
-function textOf(args: unknown): string {
+function sqlOf(args: unknown): string {
   if (typeof args === "string") return args;
-  if (Array.isArray(args)) return textOf(args[0]);
+  if (Array.isArray(args)) return sqlOf(args[0]);
   const { sql, strings, text } = (args ?? {}) as Readonly<Record<string, unknown>>;
   if (Array.isArray(strings)) return strings.join("?");
   return `${sql ?? text ?? ""}`;

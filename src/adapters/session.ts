@@ -54,14 +54,14 @@ class Sessions {
 
   async get(id: string): Promise<StoredSession | undefined> {
     const lookup = await (await this.#source.items()).lookup(`${this.#prefix}${id}`);
-    const session = sessionIn(lookup);
+    const session = toSession(lookup);
     if (session !== undefined && lookup.status === "HIT")
       this.#versions.set(session, lookup.version);
     return session;
   }
 
   /** Records that a request uses `session`, which was built from `data`. */
-  opened(session: object, data: object): void {
+  trackVersion(session: object, data: object): void {
     const version = this.#versions.get(data);
     if (version !== undefined) this.#versions.set(session, version);
   }
@@ -107,7 +107,7 @@ class Sessions {
     for await (const keys of keyBatches(items, this.#prefix)) {
       const responses = await Promise.all(keys.map((key) => items.lookup(key)));
       for (const [index, key] of keys.entries()) {
-        const value = sessionIn(responses[index]);
+        const value = toSession(responses[index]);
         if (value !== undefined) sessions.set(String(key).slice(this.#prefix.length), value);
       }
     }
@@ -155,7 +155,7 @@ export function sessionStore<Store>(
 
     override createSession(request: object, data: object): object {
       const created = super.createSession(request, data);
-      sessions.opened(created, data);
+      sessions.trackVersion(created, data);
       return created;
     }
 
@@ -223,7 +223,7 @@ function onRecovery(sessions: Sessions, id: string, callback: () => void): void 
  * Returns a stored session. `touch` renews only the item, so the embedded expiry may be outdated;
  * `req.session.save()` would store it again and end the session.
  */
-function sessionIn(lookup: Lookup<StoredSession> | undefined): StoredSession | undefined {
+function toSession(lookup: Lookup<StoredSession> | undefined): StoredSession | undefined {
   if (lookup?.status !== "HIT") return undefined;
   const { value, ttlMs } = lookup;
   const expiresAt = expiryOf(value);

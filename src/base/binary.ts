@@ -65,12 +65,12 @@ export class Writer {
   }
 
   /** Whether all output fitted into the caller-supplied buffer. */
-  isIn(buffer: Uint8Array): boolean {
+  usesBuffer(buffer: Uint8Array): boolean {
     return this.#bytes === buffer;
   }
 
   /** Sets the format version for subsequent writes. Default: 1. */
-  at(version: number): this {
+  withVersion(version: number): this {
     this.#version = version;
     return this;
   }
@@ -264,12 +264,12 @@ function release(bytes: Uint8Array): void {
 /** Reads the output of a {@link Writer}. Every method throws {@link DecodeError} past the end. */
 export class Reader {
   readonly #bytes: Uint8Array;
-  #at: number;
+  #offset: number;
   #version = 1;
 
   constructor(bytes: Uint8Array, start = 0) {
     this.#bytes = bytes;
-    this.#at = start;
+    this.#offset = start;
   }
 
   /** The format version of the input. */
@@ -278,52 +278,52 @@ export class Reader {
   }
 
   /** Sets the format version for subsequent reads. Default: 1. */
-  at(version: number): this {
+  withVersion(version: number): this {
     this.#version = version;
     return this;
   }
 
   get offset(): number {
-    return this.#at;
+    return this.#offset;
   }
 
   /** Continues at a position that another reader has reached. */
   skipTo(offset: number): void {
-    this.#take(offset - this.#at);
+    this.#advance(offset - this.#offset);
   }
 
   /** A view of the bytes read since a position. */
-  since(offset: number): Uint8Array {
-    return this.#bytes.subarray(offset, this.#at);
+  bytesSince(offset: number): Uint8Array {
+    return this.#bytes.subarray(offset, this.#offset);
   }
 
   get remaining(): number {
-    return this.#bytes.length - this.#at;
+    return this.#bytes.length - this.#offset;
   }
 
   /** Peeks at the next byte; undefined at the end. */
   get next(): number | undefined {
-    return this.#bytes[this.#at];
+    return this.#bytes[this.#offset];
   }
 
   u8(): number {
-    return this.#bytes[this.#take(1)]!;
+    return this.#bytes[this.#advance(1)]!;
   }
 
   u16(): number {
-    const at = this.#take(2);
+    const at = this.#advance(2);
     return this.#bytes[at]! | (this.#bytes[at + 1]! << 8);
   }
 
   u32(): number {
     const bytes = this.#bytes;
-    const at = this.#take(4);
+    const at = this.#advance(4);
     const high = (bytes[at + 2]! | (bytes[at + 3]! << 8)) << 16;
     return (bytes[at]! | (bytes[at + 1]! << 8) | high) >>> 0;
   }
 
   f64(): number {
-    const at = this.#take(8);
+    const at = this.#advance(8);
     for (let i = 0; i < 8; i++) floatBytes[i] = this.#bytes[at + i]!;
     return float.getFloat64(0, true);
   }
@@ -332,16 +332,16 @@ export class Reader {
     const bytes = this.#bytes;
     let value = 0;
     let scale = 1;
-    for (let at = this.#at, end = Math.min(at + 8, bytes.length); at < end; scale *= 0x80) {
+    for (let at = this.#offset, end = Math.min(at + 8, bytes.length); at < end; scale *= 0x80) {
       const byte = bytes[at++]!;
       value += (byte & 0x7f) * scale;
       if (byte >= 0x80) continue;
       if (value > Number.MAX_SAFE_INTEGER) throw new DecodeError("integer exceeds 2^53");
-      this.#at = at;
+      this.#offset = at;
       // V8 stores small numbers unboxed if it can tell that they are integers.
       return scale < two28 ? value | 0 : value;
     }
-    this.#take(8);
+    this.#advance(8);
     throw new DecodeError("varint longer than 8 bytes");
   }
 
@@ -363,20 +363,20 @@ export class Reader {
   }
 
   raw(length: number): Uint8Array {
-    const start = this.#take(length);
+    const start = this.#advance(length);
     return this.#bytes.subarray(start, start + length);
   }
 
   string(): string {
-    const start = this.#take(this.varint());
-    return utf8In(this.#bytes, start, this.#at);
+    const start = this.#advance(this.varint());
+    return utf8In(this.#bytes, start, this.#offset);
   }
 
   /** Reads text that often repeats, and interns it. */
-  repeatedText(texts: InternedTexts): string {
+  internedString(texts: InternedTexts): string {
     const length = this.varint();
-    const start = this.#take(length);
-    return texts.in(this.#bytes, start, length);
+    const start = this.#advance(length);
+    return texts.decode(this.#bytes, start, length);
   }
 
   /** The length of a list, whose elements take at least one byte each. */
@@ -404,12 +404,12 @@ export class Reader {
     if (this.remaining !== 0) throw new DecodeError(`${this.remaining} unexpected trailing bytes`);
   }
 
-  #take(count: number): number {
+  #advance(count: number): number {
     if (count > this.remaining) {
       throw new DecodeError(`truncated input: ${count} bytes needed, ${this.remaining} left`);
     }
-    const start = this.#at;
-    this.#at += count;
+    const start = this.#offset;
+    this.#offset += count;
     return start;
   }
 }

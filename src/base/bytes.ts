@@ -54,7 +54,7 @@ export class InternedTexts {
   readonly #texts: string[] = new Array(256).fill("");
 
   /** Decodes `length` bytes at offset `start`. */
-  in(bytes: Uint8Array, start: number, length: number): string {
+  decode(bytes: Uint8Array, start: number, length: number): string {
     const last = bytes[start + length - 1] ?? 0;
     const bucket = (length + (bytes[start] ?? 0) * 7 + last * 31) & 0xff;
     const cached = this.#texts[bucket] ?? "";

@@ -23,7 +23,7 @@ export class DelayWindow {
    * @param msMax the upper bound of the target round-trip time
    * @param ownMs the part of `tookMs` that the sender itself may have caused
    */
-  passed(
+  onCompleted(
     amount: number,
     ahead: number,
     tookMs: Duration,
@@ -37,8 +37,8 @@ export class DelayWindow {
     const pathMs = tookMs - ownMs;
     if (pathMs > targetMs) {
       // Little's law: throughput is `ahead / pathMs`.
-      const fitting = (ahead * targetMs) / pathMs;
-      this.size = Math.max(this.#sizeMin, Math.min(this.size, fitting));
+      const targetSize = (ahead * targetMs) / pathMs;
+      this.size = Math.max(this.#sizeMin, Math.min(this.size, targetSize));
     } else if (2 * pathMs <= this.#baseMs + targetMs) this.size += amount;
   }
 }

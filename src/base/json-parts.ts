@@ -21,7 +21,7 @@ function scanParts(text: string): ReadonlyMap<string, string> {
   let depth = 0;
   let from = begin + 1;
   let name: string | undefined = isArray ? "0" : undefined;
-  const end = (at: number): void => {
+  const finishPart = (at: number): void => {
     const part = text.slice(from, at).trim();
     if (name !== undefined && part !== "") parts.set(name, part);
     name = isArray ? `${parts.size}` : undefined;
@@ -33,9 +33,9 @@ function scanParts(text: string): ReadonlyMap<string, string> {
     else if (character === "{" || character === "[") depth++;
     else if (character === "}" || character === "]") {
       if (--depth > 0) continue;
-      end(at);
+      finishPart(at);
       break;
-    } else if (depth === 1 && character === ",") end(at);
+    } else if (depth === 1 && character === ",") finishPart(at);
     else if (depth === 1 && character === ":") {
       name = JSON.parse(text.slice(from, at)) as string;
       from = at + 1;

@@ -12,7 +12,7 @@ const spareBytesMax = 36 * 1024 * 1024;
 type Spare = { deref(): ArrayBuffer | undefined };
 
 export type LargeBufferHost = {
-  readonly keep: (buffer: ArrayBuffer) => Spare;
+  readonly weakRef: (buffer: ArrayBuffer) => Spare;
   /** Called whenever the process handles a large value. */
   readonly onTake: () => void;
 };
@@ -21,8 +21,8 @@ const spares: { readonly bytes: number; readonly buffer: Spare }[] = [];
 let host: LargeBufferHost | undefined;
 
 /** Enables reuse, which only nodes do. Pass undefined to disable it. */
-export function reuseLargeBuffers(given: LargeBufferHost | undefined): void {
-  host = given;
+export function reuseLargeBuffers(newHost: LargeBufferHost | undefined): void {
+  host = newHost;
   spares.length = 0;
 }
 
@@ -42,7 +42,7 @@ export function takeLargeBuffer(min: number): ArrayBuffer {
 export function releaseLargeBuffer(buffer: ArrayBufferLike): void {
   if (buffer.byteLength <= largeBufferBytes || !(buffer instanceof ArrayBuffer)) return;
   if (host === undefined) return;
-  spares.push({ bytes: buffer.byteLength, buffer: host.keep(buffer) });
+  spares.push({ bytes: buffer.byteLength, buffer: host.weakRef(buffer) });
   while (spares.reduce((sum, { bytes }) => sum + bytes, 0) > spareBytesMax) spares.shift();
 }
 

@@ -32,26 +32,26 @@ export function latencyBucketOf(milliseconds: number): number {
 }
 
 /** The lower bound of a bucket in milliseconds. */
-export function latencyFrom(bucket: number): number {
+export function bucketLowerBound(bucket: number): number {
   return (2 ** (bucket >> 1) * (bucket % 2 === 0 ? 1 : 1.5)) / 1000;
 }
 
 /**
- * The latency in milliseconds at quantile `share`, interpolated within its bucket; undefined
+ * The latency in milliseconds at quantile `quantile`, interpolated within its bucket; undefined
  * without samples.
  */
-export function latencyAt(share: number, counts: ArrayLike<number>): number | undefined {
+export function latencyQuantile(quantile: number, counts: ArrayLike<number>): number | undefined {
   let total = 0;
   for (let at = 0; at < counts.length; at++) total += counts[at] ?? 0;
   if (total === 0) return undefined;
-  let left = share * total;
+  let left = quantile * total;
   for (let at = 0; at < counts.length; at++) {
     const count = counts[at] ?? 0;
     if (count > 0 && left <= count) {
-      const from = latencyFrom(at);
-      return from + (left / count) * (latencyFrom(at + 1) - from);
+      const from = bucketLowerBound(at);
+      return from + (left / count) * (bucketLowerBound(at + 1) - from);
     }
     left -= count;
   }
-  return latencyFrom(counts.length);
+  return bucketLowerBound(counts.length);
 }

@@ -18,7 +18,7 @@ export class LoadShedder {
   #timeoutMs: Duration = 0;
 
   /** Records that a request missed its deadline while earlier requests were being served. */
-  missed(timeoutMs: Duration, now: number): void {
+  recordMiss(timeoutMs: Duration, now: number): void {
     if (now >= this.#overloadEndsAt) {
       this.#firstMissAt = now;
       this.#timeoutMs = 0;

@@ -1,26 +1,26 @@
 // A token bucket rate limiter with a small burst allowance.
 
-import { type Instant, longAgo } from "./time.js";
+import { distantPast, type Instant } from "./time.js";
 
 export class RateBucket {
   #perMs = 0;
   #burst = 0;
   #tokens = 0;
-  #at: Instant = longAgo;
+  #refilledAt: Instant = distantPast;
 
   /**
    * Changes the rate. Accumulated tokens are kept, up to the new burst size.
    * @param perSecond may be a fraction
    * @param burst the bucket's capacity, at least 1
    */
-  change(perSecond: number, burst: number, now: Instant): void {
+  setRate(perSecond: number, burst: number, now: Instant): void {
     // A new bucket starts full, as if it had long been idle.
-    if (this.#at === longAgo) this.#tokens = Math.max(1, burst);
+    if (this.#refilledAt === distantPast) this.#tokens = Math.max(1, burst);
     else this.#refill(now);
     this.#perMs = perSecond / 1000;
     this.#burst = Math.max(1, burst);
     this.#tokens = Math.min(this.#tokens, this.#burst);
-    this.#at = now;
+    this.#refilledAt = now;
   }
 
   /** Returns the number of available tokens. */
@@ -42,8 +42,8 @@ export class RateBucket {
   }
 
   #refill(now: Instant): void {
-    if (now <= this.#at) return;
-    this.#tokens = Math.min(this.#burst, this.#tokens + (now - this.#at) * this.#perMs);
-    this.#at = now;
+    if (now <= this.#refilledAt) return;
+    this.#tokens = Math.min(this.#burst, this.#tokens + (now - this.#refilledAt) * this.#perMs);
+    this.#refilledAt = now;
   }
 }

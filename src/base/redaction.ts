@@ -7,7 +7,7 @@ const scheme = /^(?:--[\w-]+=|\w+:(?=[a-z]+:\/))?\s*[a-z][a-z0-9+.-]*(?::[/\\]+|
 const secretParameter = /(pass(?:word|wd)?|pwd|secret|token|api[-_]?key)(\s*=).*/is;
 
 /** Masks the credentials of a URL, including the user name, which may be a bare password. */
-export function redacted(text: string): string {
+export function redactUrl(text: string): string {
   const start = scheme.exec(text)?.[0] ?? "";
   const rest = text.slice(start.length);
   const at = rest.lastIndexOf("@");
@@ -22,13 +22,13 @@ export function redacted(text: string): string {
 }
 
 /**
- * The message with every quotation of the input {@link redacted}.
+ * The message with every quotation of the input {@link redactUrl}.
  * @param input text, or lists and objects with text in their keys and values
  */
-export function redactedIn(message: string, input: unknown): string {
-  const texts = textsIn(input, new Set()).sort((a, b) => b.length - a.length);
+export function redactInput(message: string, input: unknown): string {
+  const texts = collectStrings(input, new Set()).sort((a, b) => b.length - a.length);
   return texts.reduce((result, text) => {
-    const shown = redacted(text);
+    const shown = redactUrl(text);
     if (shown === text) return result;
     const quoted = JSON.stringify(text).slice(1, -1);
     return result.split(text).join(shown).split(quoted).join(shown);
@@ -39,7 +39,7 @@ export function redactedIn(message: string, input: unknown): string {
  * Masks command-line passwords in a message. Programs split their arguments and resolve them as
  * paths, so every part of a password is hidden, as are the credentials of any other URL.
  */
-export function redactedArguments(message: string, args: readonly string[]): string {
+export function redactArguments(message: string, args: readonly string[]): string {
   // "n1@host:port" names a voter.
   const secrets = args.flatMap((arg) => (/^[^:]*@/.test(arg) ? [] : secretPartsOf(arg)));
   return secrets
@@ -47,9 +47,9 @@ export function redactedArguments(message: string, args: readonly string[]): str
     .replace(/([a-z]:\/+)[^\s"']*@/gi, `$1${mask}@`);
 }
 
-/** The runs of letters and digits that {@link redacted} hides, except the user name. */
+/** The runs of letters and digits that {@link redactUrl} hides, except the user name. */
 function secretPartsOf(text: string): string[] {
-  const shown = redacted(text);
+  const shown = redactUrl(text);
   if (shown === text) return [];
   const start = shown.indexOf(mask);
   const retained = shown.length - start - mask.length;
@@ -65,11 +65,11 @@ function wholeWord(word: string): RegExp {
 }
 
 /** @param seen YAML's aliases can form cycles */
-function textsIn(input: unknown, seen: Set<unknown>): string[] {
+function collectStrings(input: unknown, seen: Set<unknown>): string[] {
   if (typeof input === "string") return [input];
   if (typeof input !== "object" || input === null || seen.has(input)) return [];
   seen.add(input);
-  return Object.entries(input).flatMap(([key, value]) => [key, ...textsIn(value, seen)]);
+  return Object.entries(input).flatMap(([key, value]) => [key, ...collectStrings(value, seen)]);
 }
 
 /**

@@ -26,6 +26,6 @@ export function decodeTextFile(bytes: Uint8Array): string {
 function encodingOf(bytes: Uint8Array): string {
   const [first, second, third, fourth] = bytes;
   if ((first === 0xff && second === 0xfe) || (second === 0 && !fourth)) return "utf-16le";
-  const isBig = (first === 0xfe && second === 0xff) || (first === 0 && !third);
-  return isBig ? "utf-16be" : "utf-8";
+  const isBigEndian = (first === 0xfe && second === 0xff) || (first === 0 && !third);
+  return isBigEndian ? "utf-16be" : "utf-8";
 }

@@ -19,7 +19,7 @@ function evaluate<Codec>(rows: readonly FieldRow[], methods: string): Codec | un
 }
 
 /** Joins one piece of code per field. `name` is a string literal. */
-function each<Row extends FieldRow>(
+function emitPerField<Row extends FieldRow>(
   rows: readonly Row[],
   code: (name: string, i: number, row: Row) => string,
 ): string {
@@ -27,7 +27,7 @@ function each<Row extends FieldRow>(
 }
 
 function validatorCode(rows: readonly FieldRow[]): string {
-  const checks = each(rows, (name, i, { wrong }) =>
+  const checks = emitPerField(rows, (name, i, { wrong }) =>
     wrong ? `if ((why = c${i}(v[${name}])) !== undefined) return ${name} + " " + why;` : "",
   );
   return `wrong(v) { let why; ${checks} }`;
@@ -36,22 +36,22 @@ function validatorCode(rows: readonly FieldRow[]): string {
 function struct(rows: readonly FieldRow[]): FieldCodec | undefined {
   return evaluate(
     rows,
-    `write(w, v) { ${each(rows, (name, i) => `w${i}(w, v[${name}]);`)} },
-    read(r) { return { ${each(rows, (name, i) => `${name}: r${i}(r),`)} }; },
-    readInto(r, v) { ${each(rows, (name, i) => `v[${name}] = r${i}(r);`)} return v; },
+    `write(w, v) { ${emitPerField(rows, (name, i) => `w${i}(w, v[${name}]);`)} },
+    read(r) { return { ${emitPerField(rows, (name, i) => `${name}: r${i}(r),`)} }; },
+    readInto(r, v) { ${emitPerField(rows, (name, i) => `v[${name}] = r${i}(r);`)} return v; },
     ${validatorCode(rows)}`,
   );
 }
 
 function sparse(rows: readonly SparseRow[]): SparseCodec | undefined {
-  const bits = each(rows, (name, i, { bit, usual }) => {
+  const bits = emitPerField(rows, (name, i, { bit, usual }) => {
     const differs = Array.isArray(usual) ? "x.length > 0" : `x !== u${i}`;
     return `if ((x = v[${name}]) !== undefined && ${differs}) bits |= ${bit};`;
   });
-  const writes = each(rows, (name, i, { bit, isBit }) =>
+  const writes = emitPerField(rows, (name, i, { bit, isBit }) =>
     isBit ? "" : `if (bits & ${bit}) w${i}(w, v[${name}]);`,
   );
-  const reads = each(
+  const reads = emitPerField(
     rows,
     (name, i, { bit, isBit }) => `v[${name}] = bits & ${bit} ? ${isBit || `r${i}(r)`} : u${i};`,
   );

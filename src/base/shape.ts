@@ -56,7 +56,7 @@ const unsignedInt: Shape<number> = {
 };
 
 /** An integer within inclusive bounds. */
-export function within<T extends number = number>(min: number, max: number): Shape<T> {
+export function intRange<T extends number = number>(min: number, max: number): Shape<T> {
   const wrong = (value: T): string | undefined =>
     Number.isSafeInteger(value) && value >= min && value <= max
       ? undefined
@@ -146,16 +146,16 @@ export function sized<T extends { readonly length: number }>(
 }
 
 /** A string enum, encoded as its one-byte index in the list. Add new values at the end. */
-export function word<const W extends string>(words: readonly W[]): Shape<W> {
+export function enumOf<const W extends string>(members: readonly W[]): Shape<W> {
   const wrong = (value: W) =>
-    words.includes(value) ? undefined : `is "${value}"; expected ${words.join(", ")}`;
+    members.includes(value) ? undefined : `is "${value}"; expected ${members.join(", ")}`;
   return {
-    write: (writer, value) => writer.u8(words.indexOf(value)),
+    write: (writer, value) => writer.u8(members.indexOf(value)),
     read(reader) {
       const code = reader.u8();
-      const word = words[code];
+      const word = members[code];
       if (word === undefined)
-        throw new DecodeError(`invalid enum code ${code}; expected that of ${words.join(", ")}`);
+        throw new DecodeError(`invalid enum code ${code}; expected that of ${members.join(", ")}`);
       return word;
     },
     wrong,
@@ -185,7 +185,7 @@ export function omittable<T>(shape: Shape<T>, absent: T): Omittable<T> {
 }
 
 /** A value that is encoded as another type. */
-export function sentAs<T, Sent>(
+export function encodedAs<T, Sent>(
   { write, read, wrong }: Shape<Sent>,
   { to, from }: { to(value: T): Sent; from(sent: Sent): T },
 ): Shape<T> {
@@ -197,7 +197,7 @@ export function sentAs<T, Sent>(
 }
 
 /** A field that is not encoded, so that it never leaves the process. */
-export function unsent<T>(): Omittable<T | undefined> {
+export function transient<T>(): Omittable<T | undefined> {
   return { omittable: true, write: () => undefined, read: () => undefined };
 }
 
@@ -305,8 +305,8 @@ let compiler: ShapeCompiler | undefined;
 export const usesBeforeCompiling = 64;
 
 /** Only nodes call this: clients may run where code generation is forbidden. */
-export function useShapeCompiler(given: ShapeCompiler): void {
-  compiler = given;
+export function useShapeCompiler(source: ShapeCompiler): void {
+  compiler = source;
 }
 
 /**
@@ -315,7 +315,7 @@ export function useShapeCompiler(given: ShapeCompiler): void {
  */
 function tiered<Codec extends object>(
   loops: Codec,
-  compile: (by: ShapeCompiler) => Codec | undefined,
+  compile: (generator: ShapeCompiler) => Codec | undefined,
 ): Codec {
   let left = usesBeforeCompiling;
   const counting = Object.entries(loops).map(([name, method]) => [
@@ -356,7 +356,7 @@ export function struct<const F extends Fields>(
     },
     wrong: (values) => validateFields(rows, values),
   };
-  const codec = tiered(loops, (by) => by.struct(rows));
+  const codec = tiered(loops, (generator) => generator.struct(rows));
   return {
     fields,
     write: (writer, value) => codec.write(writer, value),
@@ -389,15 +389,19 @@ export function flags<const F extends Readonly<Record<string, number>>>(
 }
 
 /** A field that usually has its default value; see {@link sparse}. */
-export type Rare<T> = Shape<T> & {
+export type SparseField<T> = Shape<T> & {
   readonly usual: T;
   /** The cluster version that introduced the field. */
   readonly introducedIn: number;
 };
-type RareFields = Readonly<Record<string, AnyShape & { readonly introducedIn: number }>>;
+type SparseFields = Readonly<Record<string, AnyShape & { readonly introducedIn: number }>>;
 
 /** A {@link sparse} field whose default value takes no bytes. An empty list counts as default. */
-export function rarely<S extends AnyShape>(shape: S, defaultValue: ValueOf<S>, introducedIn = 1) {
+export function sparseField<S extends AnyShape>(
+  shape: S,
+  defaultValue: ValueOf<S>,
+  introducedIn = 1,
+) {
   return { ...shape, usual: defaultValue, introducedIn };
 }
 
@@ -405,7 +409,7 @@ export function rarely<S extends AnyShape>(shape: S, defaultValue: ValueOf<S>, i
 export type Sparse<T> = Struct<T> & {
   /** All fields with their default values. */
   readonly usual: T;
-  isUsual(value: T): boolean;
+  isDefault(value: T): boolean;
   /** Only the described fields of a larger object. */
   of(value: T): T;
   /** The cluster version that these values need. */
@@ -416,12 +420,12 @@ export type Sparse<T> = Struct<T> & {
  * Fields that usually have their default values. A leading bitmap byte marks the others, so there
  * can be at most eight. Add new fields at the end.
  */
-export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F>> {
+export function sparse<const F extends SparseFields>(fields: F): Sparse<StructOf<F>> {
   type Values = StructOf<F>;
   // A boolean needs no more than its bit.
   const isBit = (shape: unknown): boolean => (shape as typeof flag).write === flag.write;
   const rows = Object.entries(fields).map(([name, shape], at) => {
-    const { write, read, wrong, usual, introducedIn } = shape as unknown as Rare<unknown>;
+    const { write, read, wrong, usual, introducedIn } = shape as unknown as SparseField<unknown>;
     return { name, write, read, wrong, usual, introducedIn, bit: 1 << at, isBit: isBit(shape) };
   });
   assert(rows.length <= 8, "one byte announces at most eight fields");
@@ -430,7 +434,7 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
   const defaultValue = Object.freeze(
     Object.fromEntries(rows.map((row) => [row.name, row.usual])),
   ) as Values;
-  const codec = tiered(sparseLoops(rows), (by) => by.sparse(rows));
+  const codec = tiered(sparseLoops(rows), (generator) => generator.sparse(rows));
   const bitsOf = (value: Values): number => codec.bitsOf(value);
   const readInto = (reader: Reader, value: object): Values => {
     const bits = reader.u8();
@@ -445,11 +449,11 @@ export function sparse<const F extends RareFields>(fields: F): Sparse<StructOf<F
       return defaultValue;
     },
     readInto,
-    isUsual: (value) => bitsOf(value) === 0,
+    isDefault: (value) => bitsOf(value) === 0,
     of(value) {
       const values = { ...defaultValue } as Record<string, unknown>;
-      const given = value as Record<string, unknown>;
-      for (const { name } of rows) values[name] = given[name] ?? values[name];
+      const source = value as Record<string, unknown>;
+      for (const { name } of rows) values[name] = source[name] ?? values[name];
       return values as Values;
     },
     neededVersion(value) {
@@ -471,7 +475,7 @@ function sparseLoops(rows: readonly SparseRow[]): SparseCodec {
   return {
     bitsOf(values) {
       let bits = 0;
-      for (const row of rows) if (!isSame(values[row.name], row.usual)) bits |= row.bit;
+      for (const row of rows) if (!isDefault(values[row.name], row.usual)) bits |= row.bit;
       return bits;
     },
     write(writer, values, bits) {
@@ -498,7 +502,7 @@ export function without<F extends Fields, const Name extends keyof F>(
   return Object.fromEntries(left) as Omit<F, Name>;
 }
 
-function isSame(value: unknown, defaultValue: unknown): boolean {
+function isDefault(value: unknown, defaultValue: unknown): boolean {
   return (
     value === defaultValue || value === undefined || (Array.isArray(value) && value.length === 0)
   );
@@ -531,14 +535,14 @@ export function outcome<Done extends object, Refused extends object>(
   done: Struct<Done>,
   refused: Struct<Refused>,
 ): Shape<Flat<{ readonly ok: true } & Done> | Flat<{ readonly ok: false } & Refused>> {
-  const of = (ok: boolean) => (ok ? done : refused) as Struct<object>;
+  const shapeFor = (ok: boolean) => (ok ? done : refused) as Struct<object>;
   return {
-    write: (writer, value) => of(value.ok).write(writer.bool(value.ok), value),
+    write: (writer, value) => shapeFor(value.ok).write(writer.bool(value.ok), value),
     read(reader) {
       const ok = reader.bool();
-      return of(ok).readInto(reader, { ok }) as never;
+      return shapeFor(ok).readInto(reader, { ok }) as never;
     },
-    wrong: (value) => of(value.ok).wrong?.(value),
+    wrong: (value) => shapeFor(value.ok).wrong?.(value),
   };
 }
 
@@ -625,17 +629,17 @@ export function message<T>(
   format?: { readonly what: string; readonly format: number },
   version = 1,
 ): Message<T> {
-  const written = (value: T, sizeHint = 256): Writer => {
-    const writer = new Writer(sizeHint).at(version);
+  const serialize = (value: T, sizeHint = 256): Writer => {
+    const writer = new Writer(sizeHint).withVersion(version);
     if (format !== undefined) writer.u8(format.format);
     write(writer, value);
     return writer;
   };
   return {
-    encode: (value, sizeHint) => written(value, sizeHint).finish(),
-    encodePooled: (value, sizeHint) => written(value, sizeHint).finishPooled(),
+    encode: (value, sizeHint) => serialize(value, sizeHint).finish(),
+    encodePooled: (value, sizeHint) => serialize(value, sizeHint).finishPooled(),
     decode(bytes) {
-      const reader = new Reader(bytes).at(version);
+      const reader = new Reader(bytes).withVersion(version);
       if (format !== undefined && reader.u8() !== format.format) {
         throw new DecodeError(`${format.what} has an unsupported format`);
       }

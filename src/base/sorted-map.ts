@@ -73,15 +73,15 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
     const { keys, values } = part;
     const at = lowerBound(keys, key);
     if (keys[at] === key) {
-      return this.#replaced(index, [{ keys, values: values.with(at, value) }], this.size);
+      return this.#spliceParts(index, [{ keys, values: values.with(at, value) }], this.size);
     }
     const isEnd = at === keys.length && index === this.#parts.length - 1;
     if (isEnd && keys.length >= partMax) {
       // Keys usually ascend, so leave this part full and start a new one.
-      return this.#replaced(index, [part, { keys: [key], values: [value] }], this.size + 1);
+      return this.#spliceParts(index, [part, { keys: [key], values: [value] }], this.size + 1);
     }
     const grown = { keys: keys.toSpliced(at, 0, key), values: values.toSpliced(at, 0, value) };
-    return this.#replaced(index, halvesOf(grown), this.size + 1);
+    return this.#spliceParts(index, splitIfFull(grown), this.size + 1);
   }
 
   without(key: K): SortedMap<K, V> {
@@ -95,9 +95,9 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
     if (next !== undefined && rest.keys.length + next.keys.length <= partMax / 2) {
       const keys = [...rest.keys, ...next.keys];
       const one = { keys, values: [...rest.values, ...next.values] };
-      return this.#replaced(index, [one], this.size - 1, 2);
+      return this.#spliceParts(index, [one], this.size - 1, 2);
     }
-    return this.#replaced(index, rest.keys.length > 0 ? [rest] : [], this.size - 1);
+    return this.#spliceParts(index, rest.keys.length > 0 ? [rest] : [], this.size - 1);
   }
 
   /** The entries that `other` lacks or has with another value. Skips shared parts. */
@@ -142,8 +142,13 @@ export class SortedMap<K extends string | number, V> implements ReadonlyMap<K, V
     return low;
   }
 
-  #replaced(index: number, by: readonly MapPart<K, V>[], size: number, count = 1): SortedMap<K, V> {
-    return new SortedMap(this.#parts.toSpliced(index, count, ...by), size);
+  #spliceParts(
+    index: number,
+    replacements: readonly MapPart<K, V>[],
+    size: number,
+    count = 1,
+  ): SortedMap<K, V> {
+    return new SortedMap(this.#parts.toSpliced(index, count, ...replacements), size);
   }
 }
 
@@ -151,7 +156,7 @@ function* entriesOf<K, V>({ keys, values }: MapPart<K, V>): Generator<[K, V], un
   for (const [at, key] of keys.entries()) yield [key, values[at] as V];
 }
 
-function halvesOf<K, V>(part: MapPart<K, V>): MapPart<K, V>[] {
+function splitIfFull<K, V>(part: MapPart<K, V>): MapPart<K, V>[] {
   const { keys, values } = part;
   if (keys.length <= partMax) return [part];
   const middle = keys.length >>> 1;

@@ -9,10 +9,10 @@ export type Instant = Brand<number, "Instant">;
 export type Duration = number;
 
 /** An instant before every other. */
-export const longAgo = Number.NEGATIVE_INFINITY as Instant;
+export const distantPast = Number.NEGATIVE_INFINITY as Instant;
 
 /** An instant after every other. */
-export const never = Number.POSITIVE_INFINITY as Instant;
+export const distantFuture = Number.POSITIVE_INFINITY as Instant;
 
 export function instant(milliseconds: number): Instant {
   return milliseconds as Instant;

@@ -220,25 +220,25 @@ function applyLease(
 function applyConfig(state: ShardState, record: ConfigRecord, sequence: Sequence): void {
   const { kind, namespace: id, ...settings } = record;
   const { namespaces, counts } = state;
-  const leftover = namespaces.get(id);
-  if (leftover !== undefined && leftover.droppedAt !== 0) state.forget(leftover);
+  const previous = namespaces.get(id);
+  if (previous !== undefined && previous.droppedAt !== 0) state.removeNamespace(previous);
   namespaces.configure({ id, ...settings }, { sequence, counts });
-  const used = namespaces.get(id);
-  if (used !== undefined) state.watchlist.add(used);
+  const target = namespaces.get(id);
+  if (target !== undefined) state.watchlist.add(target);
 }
 
 function applyDrop(state: ShardState, { namespace: id }: DropRecord, sequence: Sequence): void {
   const { namespaces, tags } = state;
-  const used = namespaces.get(id);
-  tags.forgetNamespace(id);
-  state.dirty.forget(id);
-  state.memory.views.forget(id);
-  if (used === undefined) namespaces.delete(id);
-  else if (used.droppedAt === 0 && used.items === 0) state.forget(used);
-  else if (used.droppedAt === 0) {
-    used.droppedAt = sequence;
-    used.soft.load(new SoftStamps());
-    namespaces.retire(used);
+  const target = namespaces.get(id);
+  tags.dropNamespace(id);
+  state.dirty.remove(id);
+  state.memory.views.remove(id);
+  if (target === undefined) namespaces.delete(id);
+  else if (target.droppedAt === 0 && target.items === 0) state.removeNamespace(target);
+  else if (target.droppedAt === 0) {
+    target.droppedAt = sequence;
+    target.soft.load(new SoftStamps());
+    namespaces.retire(target);
   }
 }
 
@@ -246,21 +246,21 @@ function applyDrop(state: ShardState, { namespace: id }: DropRecord, sequence: S
 function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContext): void {
   const { namespace, changes, dedupe, insync, result } = record;
   const { sequence } = context;
-  const used = requireNamespace(state, namespace, record.kind);
+  const target = requireNamespace(state, namespace, record.kind);
   const pages = record.kind === "paged-group" ? record.pages : [];
-  const { written, inPlace } = planPages(state, used, pages, sequence);
+  const { written, inPlace } = planPages(state, target, pages, sequence);
   const sets: NewItem[] = [...written];
   for (const one of changes) if (one.kind === "set") sets.push({ key: one.key, item: one });
-  if (sets.length > written.length) state.own(used);
+  if (sets.length > written.length) state.ensureOwner(target);
   const { memory } = state;
   const isReserved = record.isOwned === true && memory.hasReservedAll(sets, sequence);
   // ⚑ group-fits-whole
   if (!isReserved && !memory.reserveAll(sets, sequence)) throw memory.groupTooLarge(sets.length);
-  if (inPlace.length > 0) editInPlace(state, used, inPlace, sequence);
+  if (inPlace.length > 0) editInPlace(state, target, inPlace, sequence);
   // ⚑ step-is-remembered
   if (dedupe !== undefined) state.dedupe.record(dedupe, sequence, insync, result?.slice());
-  if (record.isOwned === true && mayDefer(state, used, record, sets)) {
-    deferGroup(state, used, { record, written, sets, ...context });
+  if (record.isOwned === true && mayDefer(state, target, record, sets)) {
+    deferGroup(state, target, { record, written, sets, ...context });
     return;
   }
   const { hasEvaluated } = state;
@@ -268,14 +268,14 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
     const { kind, key } = change;
     if (kind === "set") {
       state.hasEvaluated = hasEvaluated;
-      putItem(state, used, change, context);
+      putItem(state, target, change, context);
     } else if (kind === "touch") {
       const { expiresAt } = change;
       applyTouch(state, { kind, namespace, key, expiresAt, dedupe: undefined }, context);
     } else applyDelete(state, { kind, namespace, key }, context, undefined);
   }
-  for (const { key, item } of written) state.put(used, key, item, sequence, context.now);
-  for (const { kind, key } of pages) if (kind === "remove") state.freePage(used, key);
+  for (const { key, item } of written) state.put(target, key, item, sequence, context.now);
+  for (const { kind, key } of pages) if (kind === "remove") state.freePage(target, key);
 }
 
 function applySet(state: ShardState, record: SetRecord, context: ApplyContext): void {
@@ -298,14 +298,14 @@ function putItem(
 function applyDirty(state: ShardState, record: DirtyRecord, context: ApplyContext): void {
   recordDedupe(state, record.dedupe, context.sequence, true);
   const namespace = requireNamespace(state, record.namespace, record.kind);
-  endLoads(state, record, context.sequence);
+  cancelLoads(state, record, context.sequence);
   const { sequence, now } = context;
   state.put(namespace, record.key, dirtyContent(record, sequence), sequence, now);
   state.dirty.record(namespace.id, dirtyRowOf(record, context));
 }
 
 /** Loads of the key that started earlier are now stale. */
-function endLoads(
+function cancelLoads(
   state: ShardState,
   { namespace, key }: Pick<DeleteRecord, "namespace" | "key">,
   sequence: Sequence,
@@ -325,13 +325,13 @@ function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence):
     const namespace = state.ownerOf(item);
     // ⚑ killed-while-dirty
     if (isDropped || row.isGone || row.isKilled || namespace.invalidatedBy(item) !== 0) {
-      endLoads(state, { namespace: id, key }, sequence);
-      state.take(item, false);
+      cancelLoads(state, { namespace: id, key }, sequence);
+      state.remove(item, false);
     } else if (row.expiresAt !== 0) state.touch(namespace, item, row.expiresAt);
   }
   // Dirty items may have kept the namespace over a reduced budget.
-  const used = state.used(id);
-  if (used !== undefined) state.watchlist.add(used);
+  const target = state.usedNamespace(id);
+  if (target !== undefined) state.watchlist.add(target);
 }
 
 function applyDelete(
@@ -345,10 +345,10 @@ function applyDelete(
   // ⚑ dirty-survives-invalidation
   if (state.dirty.has(record.namespace, record.key))
     state.dirty.invalidate(record.namespace, record.key);
-  else if (item !== none) state.take(item, false);
+  else if (item !== none) state.remove(item, false);
   const hash = hashOf(record.namespace, record.key);
   state.keyStamps.raise(hash, sequence);
-  state.used(record.namespace)?.sampler?.deleted(hash);
+  state.usedNamespace(record.namespace)?.sampler?.recordDelete(hash);
   state.leases.end(hash);
 }
 
@@ -363,12 +363,12 @@ function applySoftenKey(state: ShardState, record: SoftenKeyRecord, context: App
   const expiresAt = item === none ? 0 : state.items.expiresAt(item);
   if (item !== none) {
     // Drop a negative entry, since the origin may now have the value.
-    if (expiresAt === neverFresh) state.take(item, false);
+    if (expiresAt === neverFresh) state.remove(item, false);
     else if (expiresAt === 0 || expiresAt > end) state.touch(state.ownerOf(item), item, end);
   }
   const hash = hashOf(record.namespace, record.key);
   state.keyStamps.raise(hash, context.sequence);
-  state.used(record.namespace)?.sampler?.deleted(hash);
+  state.usedNamespace(record.namespace)?.sampler?.recordDelete(hash);
   state.leases.end(hash);
 }
 
@@ -381,7 +381,7 @@ function applyTouch(state: ShardState, record: TouchRecord, context: ApplyContex
 
 /** Finds the item that a record refers to; `none` if this replica has already freed it. */
 function findItem(state: ShardState, id: NamespaceId, key: Uint8Array): Handle {
-  const namespace = state.used(id);
+  const namespace = state.usedNamespace(id);
   return namespace === undefined ? none : state.find(namespace, key);
 }
 

@@ -13,7 +13,7 @@ import { type CacheLimits, type CacheRules, defaultCacheLimits } from "./limits.
 import type { ArenaOptions } from "./memory/arena.js";
 import { NodeMemory } from "./node-memory.js";
 import { RetiredCounters } from "./retired-counters.js";
-import type { Holder } from "./shard-state.js";
+import type { ItemHolder } from "./shard-state.js";
 import { CacheShardStore } from "./shard-store.js";
 import type { WaitingItems } from "./waiting-items.js";
 
@@ -39,19 +39,19 @@ const afterConfig = { now: 1 as ShardTime, last: 1 as Sequence };
 export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine {
   const limits = { ...defaultCacheLimits, ...options.limits };
   const memory = new NodeMemory(options.memory ?? {});
-  const { steps } = options;
   const stores = new Map<ShardId, CacheShardStore>();
   const rules: CacheRules = { clusterVersion: supportedVersions.newest };
-  const holders: (Holder | undefined)[] = [];
-  const past = new RetiredCounters();
+  const holders: (ItemHolder | undefined)[] = [];
+  const retired = new RetiredCounters();
+  const shared = { limits, memory, rules, holders, past: retired, steps: options.steps };
   /** The items of split and merged stores that have yet to move, oldest first. */
   const waiting: WaitingItems[] = [];
   let empty: ShardStore | undefined;
   const open = (shard: ShardId): CacheShardStore => {
     assert(!stores.has(shard), () => `shard ${shard} has no store yet`);
-    const store = new CacheShardStore({ shard, limits, memory, rules, holders, past, steps });
+    const store = new CacheShardStore({ shard, ...shared });
     stores.set(shard, store);
-    memory.copies = stores.size;
+    memory.replicaCount = stores.size;
     return store;
   };
   return {
@@ -72,21 +72,21 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
     drop(shard) {
       stores.get(shard)?.clear();
       stores.delete(shard);
-      memory.copies = stores.size;
+      memory.replicaCount = stores.size;
     },
     setClusterVersion(version) {
       if (version === rules.clusterVersion) return;
       rules.clusterVersion = version;
       for (const store of stores.values()) store.applyRules();
     },
-    boundRenewals: (linkLagMs) => void Object.assign(rules, { linkLagMs }),
+    setLinkLagSource: (linkLagMs) => void Object.assign(rules, { linkLagMs }),
     listen: (listener) => void Object.assign(rules, { listener }),
     get needsEviction() {
       return memory.budgets.overBudget.size > 0;
     },
-    finishEviction: () => memory.budgets.settle(),
+    finishEviction: () => memory.budgets.finishEviction(),
     reassign: (change, areReplicasAwaited) =>
-      memory.budgets.reassign(change, (id) => spareOf(stores, id, areReplicasAwaited)),
+      memory.budgets.reassign(change, (id) => headroomOf(stores, id, areReplicasAwaited)),
     endOverdrafts: () => memory.budgets.endOverdrafts(),
     curves: memory.samplers,
     reads: memory.reads,
@@ -94,7 +94,7 @@ export function createCacheEngine(options: CacheEngineOptions = {}): CacheEngine
       empty ??= emptyStore(options);
       return empty.evaluate({ ...request, namespace: "" }, afterConfig);
     },
-    retiredCounters: () => past.all(),
+    retiredCounters: () => retired.all(),
     ...memoryControls(memory, stores),
     hasDeferred: () => memory.deferred.size > 0,
     writeDeferred: () => void memory.writeDeferred(),
@@ -118,7 +118,7 @@ function memoryControls(memory: NodeMemory, stores: Stores) {
     setPool: (weights) => memory.budgets.setPool(weights),
     capacity(passedMs, memoryBytes) {
       const capacity = Math.floor(Math.min(memory.bytesMax(true), memoryBytes * itemsFraction));
-      memory.heat.sizeFor(capacity);
+      memory.heat.setCapacity(capacity);
       memory.heat.advance(passedMs);
       return capacity;
     },
@@ -162,7 +162,7 @@ function storeOf(stores: Stores, shard: ShardId): CacheShardStore {
  * into the memory of the node's replicas, wherever their primaries are. Replicas not yet loaded
  * from disk may hold all the rest of the namespace.
  */
-function spareOf(stores: Stores, id: NamespaceId, areReplicasAwaited: boolean): Amount {
+function headroomOf(stores: Stores, id: NamespaceId, areReplicasAwaited: boolean): Amount {
   const [share, held] = [{ ...zeroAmount }, { ...zeroAmount }];
   let limits = zeroAmount;
   for (const store of stores.values()) {

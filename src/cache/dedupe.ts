@@ -48,7 +48,7 @@ type Session = {
 /** The cluster version that introduced atomic operations, whose results are stored too. */
 const stepsSince = 2;
 
-const fresh: DedupeLookup = { kind: "new" };
+const newRequest: DedupeLookup = { kind: "new" };
 const expired: DedupeLookup = { kind: "expired" };
 
 /** The deduplication state of one shard. */
@@ -61,7 +61,7 @@ export class DedupeTable {
   /** The highest request number of each client whose session has expired, in order of expiry. */
   readonly #expiredClients = new Map<string, number>();
   /** When this replica first saw sessions without a TIME record. Not replicated. */
-  #awaitedSince: ShardTime | undefined;
+  #untimedSince: ShardTime | undefined;
 
   constructor(limits: DedupeLimits) {
     this.#limits = limits;
@@ -75,7 +75,7 @@ export class DedupeTable {
     const row = mayBeKnown ? session.rows.find(requestSeq) : undefined;
     if (row !== undefined) return { kind: "known", row };
     const floor = session?.floor ?? this.#expiredClients.get(clientId) ?? 0;
-    return requestSeq <= Math.max(floor, ackedUpTo) ? expired : fresh;
+    return requestSeq <= Math.max(floor, ackedUpTo) ? expired : newRequest;
   }
 
   /** Whether {@link lookup} would classify the request as new. */
@@ -84,7 +84,7 @@ export class DedupeTable {
     const { clientId, requestSeq, ackedUpTo } = identity;
     const isNext = session?.client === clientId && requestSeq > session.highest;
     if (isNext && requestSeq > session.floor && requestSeq > ackedUpTo) return true;
-    return this.lookup(identity) === fresh;
+    return this.lookup(identity) === newRequest;
   }
 
   /** @param result the step's result, if it is stored */
@@ -113,11 +113,11 @@ export class DedupeTable {
   }
 
   /** Whether a TIME record is needed, to expire a session or to start its idle period. */
-  due(now: ShardTime): boolean {
+  needsTimeRecord(now: ShardTime): boolean {
     if (this.#oldest === undefined) return false;
     const { idleSince } = this.#oldest;
-    if (idleSince === undefined) this.#awaitedSince ??= now;
-    return (idleSince ?? this.#awaitedSince ?? now) + this.#limits.sessionMs <= now;
+    if (idleSince === undefined) this.#untimedSince ??= now;
+    return (idleSince ?? this.#untimedSince ?? now) + this.#limits.sessionMs <= now;
   }
 
   /**
@@ -128,7 +128,7 @@ export class DedupeTable {
     for (; recent !== undefined && recent.idleSince === undefined; recent = recent.older) {
       recent.idleSince = now;
     }
-    this.#awaitedSince = undefined;
+    this.#untimedSince = undefined;
     // Sessions are ordered by last activity, so stop at the first that has not expired.
     for (let oldest = this.#oldest; oldest !== undefined; oldest = this.#oldest) {
       if ((oldest.idleSince ?? now) + this.#limits.sessionMs > now) break;
@@ -141,12 +141,12 @@ export class DedupeTable {
     this.#expiredClients.clear();
     this.#oldest = undefined;
     this.#newest = undefined;
-    this.#awaitedSince = undefined;
+    this.#untimedSince = undefined;
   }
 
   /** The number of live and expired sessions, for tests and invariants. */
-  get size(): { readonly sessions: number; readonly forgotten: number } {
-    return { sessions: this.#sessions.size, forgotten: this.#expiredClients.size };
+  get size(): { readonly sessions: number; readonly expired: number } {
+    return { sessions: this.#sessions.size, expired: this.#expiredClients.size };
   }
 
   copy(): DedupeTable {

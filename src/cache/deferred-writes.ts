@@ -8,12 +8,12 @@ import type { ItemAllocator } from "./item/item-allocator.js";
 import type { Reservations } from "./item/reservations.js";
 
 /** An upper bound on the deferred growth of a namespace that rejects writes when full. */
-export type Uncounted = { readonly namespace: NamespaceId; readonly bytes: number };
+export type DeferredGrowth = { readonly namespace: NamespaceId; readonly bytes: number };
 
-export type DeferredWritesParts = {
-  readonly uncounted: Uncounted | undefined;
+export type DeferredWritesDeps = {
+  readonly uncounted: DeferredGrowth | undefined;
   /** Holds the record's memory reservations. */
-  readonly room: ItemAllocator;
+  readonly allocator: ItemAllocator;
   /** Whether one of the items has tags. */
   readonly isTagged: boolean;
   /** Stores the change at an index of the record, and returns its size in bytes. */
@@ -23,19 +23,19 @@ export type DeferredWritesParts = {
 
 export class DeferredWrites {
   readonly isTagged: boolean;
-  readonly uncounted: Uncounted | undefined;
-  readonly #parts: DeferredWritesParts;
+  readonly uncounted: DeferredGrowth | undefined;
+  readonly #deps: DeferredWritesDeps;
   readonly #reserved: Reservations;
   /** Indexes by key hash. Signed hashes are faster keys. */
   readonly #pending: Map<number, number>;
   readonly #order: Iterator<number, undefined>;
 
   /** @param pending the index of each change by `hash | 0` of its key */
-  constructor(pending: Map<number, number>, parts: DeferredWritesParts) {
-    this.isTagged = parts.isTagged;
-    this.uncounted = parts.uncounted;
-    this.#parts = parts;
-    this.#reserved = parts.room.detach();
+  constructor(pending: Map<number, number>, deps: DeferredWritesDeps) {
+    this.isTagged = deps.isTagged;
+    this.uncounted = deps.uncounted;
+    this.#deps = deps;
+    this.#reserved = deps.allocator.detach();
     this.#pending = pending;
     this.#order = pending.keys();
   }
@@ -50,12 +50,12 @@ export class DeferredWrites {
     const index = this.#pending.get(hash | 0);
     if (index === undefined) return 0;
     this.#pending.delete(hash | 0);
-    const { room, write } = this.#parts;
-    const others = room.exchange(this.#reserved);
+    const { allocator, write } = this.#deps;
+    const others = allocator.exchange(this.#reserved);
     try {
       return write(index);
     } finally {
-      room.exchange(others);
+      allocator.exchange(others);
     }
   }
 
@@ -64,8 +64,8 @@ export class DeferredWrites {
     for (let items = 0, bytes = 0; items < groupSlice.items && bytes < groupSlice.bytes; items++) {
       const hash = this.#order.next().value;
       if (hash === undefined) {
-        this.#parts.room.releaseDetached(this.#reserved);
-        this.#parts.onDone();
+        this.#deps.allocator.releaseDetached(this.#reserved);
+        this.#deps.onDone();
         return false;
       }
       bytes += this.write(hash);

@@ -139,7 +139,7 @@ export class DirtyItems {
   }
 
   /** Discards the state of a deleted namespace. */
-  forget(id: NamespaceId): void {
+  remove(id: NamespaceId): void {
     this.#namespaces.delete(id);
     this.#fenced.delete(id);
   }

@@ -19,7 +19,7 @@ import { awaitsDeferred } from "./large-groups.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 import { type DraftPages, storedPages } from "./write/step-pages.js";
-import { expiresAt } from "./write/ttl.js";
+import { computeExpiry } from "./write/ttl.js";
 
 /** The item's namespace, if {@link findPlain} can look its key up there. */
 export function namespaceOfPlain(state: ShardState, item: PlainItem): Namespace | undefined {
@@ -37,17 +37,17 @@ export function findPlain(state: ShardState, namespace: Namespace, item: PlainIt
   const { owner } = namespace;
   namespace.hash(item);
   state.deferred?.write(item.hash);
-  let present = index.seek(item.hash);
-  while (present !== none && !items.holds(present, owner, item)) present = index.next();
-  return present;
+  let existing = index.seek(item.hash);
+  while (existing !== none && !items.matchesPlain(existing, owner, item)) existing = index.next();
+  return existing;
 }
 
 /** See {@link ShardStore.pagesOfPlain}. */
 export function pagesOfPlain(state: ShardState, item: PlainItem): DraftPages | undefined {
   const namespace = namespaceOfPlain(state, item);
   if (namespace === undefined) return undefined;
-  const present = findPlain(state, namespace, item);
-  const pages = present === none ? undefined : state.items.optionalFields(present).pages;
+  const existing = findPlain(state, namespace, item);
+  const pages = existing === none ? undefined : state.items.optionalFields(existing).pages;
   return pages && storedPages(state, namespace, pages);
 }
 
@@ -64,11 +64,11 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   const valueLength = item.valueEnd - item.valueAt;
   if (config.ttlGraceMs > 0 || valueLength > limits.valueBytesMax) return undefined;
   if (item.clientId !== noClient && !state.dedupe.isNew(item)) return undefined;
-  const present = findPlain(state, namespace, item);
+  const existing = findPlain(state, namespace, item);
   const { tags } = item;
   const isTagged = tags.length > 0;
   if (isTagged && !areValidAndDistinct(tags)) return undefined;
-  if (present !== none && !isReplaceable(state, namespace, present, isTagged)) return undefined;
+  if (existing !== none && !isReplaceable(state, namespace, existing, isTagged)) return undefined;
   const bytes = isTagged
     ? footprintOf({ key: keyLength, value: valueLength, tags, rare: false })
     : plainFootprint(keyLength + valueLength);
@@ -77,22 +77,22 @@ export function decidePlain(state: ShardState, item: PlainItem): readonly Evicti
   const evictions =
     namespace.hasSpare(bytes) && hasNodeRoom(state, namespace, bytes)
       ? noEvictions
-      : evictionsFor(state, namespace, demandOf(state, item, bytes, present));
+      : evictionsFor(state, namespace, demandOf(state, item, bytes, existing));
   if (typeof evictions === "string") return undefined;
   const { ttl, ttlJitterPct: jitterPct, time: now, stamp: last } = item;
   const concern = item.writeConcern ?? config.writeConcern;
   item.insync =
     concern === "insync" ||
-    (concern === "coherent" && present !== none && state.isLive(namespace, present, now));
-  item.expiresAt = expiresAt({ ttl, jitterPct, config, now, hash: item.hash, last });
+    (concern === "coherent" && existing !== none && state.isLive(namespace, existing, now));
+  item.expiresAt = computeExpiry({ ttl, jitterPct, config, now, hash: item.hash, last });
   let sequence = last + 1;
   for (let i = 0; i < evictions.length; i++) if (evictions[i]?.shard === state.shard) sequence++;
   item.sequence = sequence as Sequence;
-  const isSameSize = present !== none && !isTagged && state.items.isSameSize(present, item);
+  const isSameSize = existing !== none && !isTagged && state.items.isSameSize(existing, item);
   // Making room may move items, so only this handle stays valid.
-  item.replaces = isSameSize ? present : none;
-  const isRoom = isSameSize || state.memory.reserve(keyLength, item, item.sequence);
-  return isRoom ? evictions : undefined;
+  item.replacedHandle = isSameSize ? existing : none;
+  const hasRoom = isSameSize || state.memory.reserve(keyLength, item, item.sequence);
+  return hasRoom ? evictions : undefined;
 }
 
 function areValidAndDistinct(tags: readonly string[]): boolean {
@@ -106,27 +106,33 @@ function areValidAndDistinct(tags: readonly string[]): boolean {
 function isReplaceable(
   state: ShardState,
   namespace: Namespace,
-  present: Handle,
+  existing: Handle,
   hasOwnTags: boolean,
 ): boolean {
   const { items } = state;
-  if (state.isDirty(namespace, present)) return false;
-  if (!items.hasExtras(present)) return true;
+  if (state.isDirty(namespace, existing)) return false;
+  if (!items.hasExtras(existing)) return true;
   // Extras may hold only an old stamp, as they do for most items modified by a step.
   return (
-    (hasOwnTags || !items.isTagged(present)) && !hasOptionalFields(items.optionalFields(present))
+    (hasOwnTags || !items.isTagged(existing)) && !hasOptionalFields(items.optionalFields(existing))
   );
 }
 
-function demandOf(state: ShardState, item: PlainItem, bytes: number, present: Handle): Demand {
+function demandOf(state: ShardState, item: PlainItem, bytes: number, existing: Handle): Demand {
   const now = item.time;
-  const isNew = present === none;
+  const isNew = existing === none;
   const growth = {
-    bytes: isNew ? bytes : bytes - state.items.bytes(present),
+    bytes: isNew ? bytes : bytes - state.items.bytes(existing),
     items: isNew ? 1 : 0,
   };
   // The expiry is not known yet. The general path decides exactly if this is refused.
-  return { growth, replaced: isNew ? noItems : [present], now, largest: bytes, isPersistent: true };
+  return {
+    growth,
+    replaced: isNew ? noItems : [existing],
+    now,
+    largest: bytes,
+    isPersistent: true,
+  };
 }
 
 /**
@@ -137,13 +143,13 @@ export function applyInPlace(state: ShardState, item: PlainItem): boolean {
   if (item.tags.length > 0) return false;
   const namespace = namespaceOfPlain(state, item);
   if (namespace === undefined || state.leases.size > 0) return false;
-  let present = item.replaces;
-  item.replaces = none;
-  if (present === none) {
-    present = findPlain(state, namespace, item);
-    if (present === none || !state.items.isSameSize(present, item)) return false;
+  let existing = item.replacedHandle;
+  item.replacedHandle = none;
+  if (existing === none) {
+    existing = findPlain(state, namespace, item);
+    if (existing === none || !state.items.isSameSize(existing, item)) return false;
   }
   if (item.clientId !== noClient) state.dedupe.record(item, item.sequence, item.insync);
-  state.overwrite(namespace, present, item);
+  state.overwrite(namespace, existing, item);
   return true;
 }

@@ -2,7 +2,7 @@
 // lengths, so all replicas agree on it regardless of memory layout (PROTOCOL §C2).
 
 import { utf8Length } from "../base/bytes.js";
-import type { PagesOf } from "../model/data-record.js";
+import type { PageRef } from "../model/data-record.js";
 
 /** Bytes charged for an item's fixed fields. They take less, but replicas must agree on charges. */
 const headerBytes = 32;
@@ -15,7 +15,7 @@ const tagHeaderBytes = 2;
 
 /** The bytes charged for extras that include tags, and for other extras such as a grace period. */
 const taggedBytes = 20;
-const rareBytes = 12;
+const optionalFieldBytes = 12;
 
 export type ItemLengths = {
   readonly key: number;
@@ -24,14 +24,14 @@ export type ItemLengths = {
   /** Whether the item has any of the optional fields of model/data-record.ts. */
   readonly rare: boolean;
   /** The item's pages, which have their own footprint. */
-  readonly pages?: PagesOf | undefined;
+  readonly pages?: PageRef | undefined;
 };
 
 /** An item's footprint: header, key, value and tags in a size class, plus the index. */
 export function footprintOf(lengths: ItemLengths): number {
   let content = lengths.key + lengths.value;
   if (lengths.tags.length > 0) content += taggedBytes;
-  else if (lengths.rare) content += rareBytes;
+  else if (lengths.rare) content += optionalFieldBytes;
   for (const tag of lengths.tags) content += tagHeaderBytes + utf8Length(tag);
   return plainFootprint(content) + (lengths.pages?.footprint ?? 0);
 }

@@ -3,11 +3,11 @@
 
 import type { NamespaceId } from "../model/ids.js";
 import { ItemRun } from "../model/item-run.js";
-import { type ItemClass, type WalkChunk, walkEnd } from "../model/shard-store.js";
+import { type ItemClass, type ScanChunk, scanEnd } from "../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import type { Namespace } from "./namespace.js";
+import { scanMatching } from "./scan.js";
 import type { ShardState } from "./shard-state.js";
-import { walkSome } from "./walk.js";
 
 type Position = {
   readonly from: number;
@@ -19,20 +19,20 @@ type Position = {
  * Returns the next items of a class. Unfreed dead items are omitted only when filtering by
  * namespace.
  */
-export function walkClass(state: ShardState, only: ItemClass, at: Position): WalkChunk {
-  if (only === "durable" || typeof only === "object") {
-    const ids = only === "durable" ? state.durable : only;
+export function scanClass(state: ShardState, itemClass: ItemClass, at: Position): ScanChunk {
+  if (itemClass === "durable" || typeof itemClass === "object") {
+    const ids = itemClass === "durable" ? state.durable : itemClass;
     const isChosen = (namespace: Namespace, item: Handle): boolean =>
       ids.includes(namespace.id) && !state.isDead(namespace, item);
-    return walkSome(state, at.from, at.maxBytes, at.room, isChosen);
+    return scanMatching(state, at.from, at.maxBytes, at.room, isChosen);
   }
-  const wantsEvictable = only === "evictable";
+  const wantsEvictable = itemClass === "evictable";
   if (at.from === 0 && !wantsEvictable && !hasUnevictable(state)) {
-    return { items: ItemRun.of([]), skipped: [], to: walkEnd, done: true };
+    return { items: ItemRun.of([]), skipped: [], to: scanEnd, done: true };
   }
   const isWanted = (namespace: Namespace, item: Handle): boolean =>
     namespace.droppedAt === 0 && isEvictable(state, namespace, item) === wantsEvictable;
-  return walkSome(state, at.from, at.maxBytes, at.room, isWanted);
+  return scanMatching(state, at.from, at.maxBytes, at.room, isWanted);
 }
 
 function isEvictable(state: ShardState, namespace: Namespace, item: Handle): boolean {
@@ -59,7 +59,7 @@ export function dropEvictableCollections(state: ShardState): void {
       state.items.hasExtras(item) && state.items.optionalFields(item).pages !== undefined;
     if (isPaged && isEvictable(state, state.ownerOf(item), item)) collections.push(item);
   }
-  for (const item of collections) state.take(item, false);
+  for (const item of collections) state.remove(item, false);
 }
 
 export function countStale(

@@ -3,7 +3,7 @@
 
 import { hash32 } from "../base/hash.js";
 import {
-  changesIn,
+  countChanges,
   type DataRecord,
   type GroupChange,
   type GroupRecord,
@@ -60,14 +60,14 @@ export function mayDefer(
 ): boolean {
   // The reserved sizes depend on whether the epoch has a code, so that must not change meanwhile.
   if (state.waitingItems !== undefined || !state.items.hasEpochCode(state.last)) return false;
-  const bytes = bytesOf(sets);
-  if (changesIn(record) <= groupSlice.items && bytes <= groupSlice.bytes) return false;
+  const bytes = totalFootprint(sets);
+  if (countChanges(record) <= groupSlice.items && bytes <= groupSlice.bytes) return false;
   // Deferred items are not counted yet, and eviction cannot correct an excess here.
   const isStrict = state.isPrimary && namespace.mayRefuse;
   return !isStrict || (namespace.hasSpare(2 * bytes) && hasNodeRoom(state, namespace, bytes));
 }
 
-function bytesOf(sets: readonly NewItem[]): number {
+function totalFootprint(sets: readonly NewItem[]): number {
   let bytes = 0;
   for (const { key, item } of sets) bytes += plainFootprint(key.length + item.value.length);
   return bytes;
@@ -91,7 +91,7 @@ export function deferGroup(state: ShardState, namespace: Namespace, group: Group
   const { changes } = record;
   const removed =
     record.kind === "group" ? [] : record.pages.filter(({ kind }) => kind === "remove");
-  const write = writerOf(state, namespace, group, removed);
+  const write = createWriter(state, namespace, group, removed);
   const pending = new Map<number, number>();
   let index = 0;
   const add = (key: Uint8Array, isUrgent: boolean): number => {
@@ -122,17 +122,19 @@ export function deferGroup(state: ShardState, namespace: Namespace, group: Group
     // Pages may have been stored after their item was removed.
     state.pages.settle(state.last);
   };
-  const { room } = state.items;
+  const { allocator } = state.items;
   const isStrict = state.isPrimary && namespace.mayRefuse;
-  const uncounted = isStrict ? { namespace: namespace.id, bytes: bytesOf(group.sets) } : undefined;
-  const deferred = new DeferredWrites(pending, { room, uncounted, isTagged, write, onDone });
+  const uncounted = isStrict
+    ? { namespace: namespace.id, bytes: totalFootprint(group.sets) }
+    : undefined;
+  const deferred = new DeferredWrites(pending, { allocator, uncounted, isTagged, write, onDone });
   state.deferred = deferred;
   state.memory.deferred.add(deferred);
   state.hasEvaluated = false;
 }
 
 /** Indexes count the record's changes, then its written pages, then its removed ones. */
-function writerOf(
+function createWriter(
   state: ShardState,
   namespace: Namespace,
   { record: { changes }, written, sequence, now }: Group,
@@ -150,12 +152,12 @@ function writerOf(
     if (one.kind === "set") return put(one.key, one);
     const hash = hash32(one.key, namespace.seed);
     const item = state.find(namespace, one.key, hash);
-    if (one.kind === "delete") namespace.sampler?.deleted(hash);
+    if (one.kind === "delete") namespace.sampler?.recordDelete(hash);
     if (item === none) return 0;
     if (one.kind === "touch") state.touch(namespace, item, one.expiresAt);
     else {
       state.notifyRemoval(item, undefined, now);
-      state.take(item, false);
+      state.remove(item, false);
     }
     return 0;
   };
@@ -163,8 +165,8 @@ function writerOf(
     if (index < changes.length) return change(changes[index] as GroupChange);
     const page = written[index - changes.length];
     if (page !== undefined) return put(page.key, page.item);
-    const gone = removed[index - changes.length - written.length];
-    if (gone !== undefined) state.freePage(namespace, gone.key);
+    const removedPage = removed[index - changes.length - written.length];
+    if (removedPage !== undefined) state.freePage(namespace, removedPage.key);
     return 0;
   };
 }

@@ -16,9 +16,9 @@ import {
   text,
   type ValueOf,
 } from "../base/shape.js";
-import { type LinkedNames, type LinkRecord, linkedNames } from "../model/data-record.js";
+import { type LinkInvalidation, type LinkRecord, linkInvalidation } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
-import { type StoredPosition, storedPosition } from "../model/links.js";
+import { linkPosition, type StoredPosition } from "../model/links.js";
 import type { LinkLogView } from "../model/shard-store.js";
 
 const entry = struct({ sequence: counter<Sequence>(), encoded: bytes });
@@ -27,7 +27,7 @@ type Entry = ValueOf<typeof entry>;
 export const linkTables = struct({
   floor: counter<Sequence>(),
   entries: list(entry),
-  positions: since(5, optional(list(storedPosition)), undefined),
+  positions: since(5, optional(list(linkPosition)), undefined),
   floors: since(5, list(pair(text(), counter<Sequence>())), []),
 });
 type LinkTables = ValueOf<typeof linkTables>;
@@ -38,7 +38,7 @@ export const noLinkTables: LinkTables = {
   floors: [],
 };
 
-const namesMessage = message(linkedNames);
+const namesMessage = message(linkInvalidation);
 /** Entries are packed into blocks, since an object for each would be most of their memory. */
 type Block = {
   readonly view: DataView;
@@ -116,7 +116,7 @@ export class LinkLog implements LinkLogView {
     }
   }
 
-  *after(position: Sequence): Iterable<{ sequence: Sequence; names: LinkedNames }> {
+  *after(position: Sequence): Iterable<{ sequence: Sequence; names: LinkInvalidation }> {
     for (const { sequence, encoded } of this.#entriesAfter(position)) {
       yield { sequence, names: namesMessage.decode(encoded) };
     }

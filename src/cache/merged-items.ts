@@ -35,8 +35,8 @@ export function mergeInto(
   merged.dedupe = DedupeTable.union(outcomes, merged.limits.dedupe);
   merged.dirty = DirtyItems.union(parts.map(dirtyItemsOf));
   merged.durable = [...new Set(parts.flatMap(({ state }) => state.durable))].sort((a, b) => a - b);
-  merged.past = MergeHistory.of(
-    parts.map((part) => ({ ...part, past: part.state.past })),
+  merged.mergeHistory = MergeHistory.of(
+    parts.map((part) => ({ ...part, past: part.state.mergeHistory })),
     last,
   );
   const sources = parts.map((part) => {
@@ -74,7 +74,7 @@ function mergeNamespaces(merged: ShardState, parts: readonly MergedState[], last
 function dirtyItemsOf({ state, behindMs }: MergedState): DirtyItems {
   const { namespaces, fenced } = state.dirty.tables();
   const isKilled = (id: NamespaceId, key: Uint8Array): boolean => {
-    const namespace = state.used(id);
+    const namespace = state.usedNamespace(id);
     const item = namespace === undefined ? none : state.find(namespace, key);
     if (namespace === undefined || item === none) return false;
     return namespace.invalidatedBy(item) !== 0 || namespace.softenedBy(item) !== undefined;
@@ -99,7 +99,7 @@ function moveItem(item: Handle, { state, behindMs }: MergedState, merged: ShardS
   const isPage = state.isPage(namespace, item);
   const expiresAt = isPage ? state.items.expiresAt(item) : expiryOf(state, namespace, item);
   if (expiresAt === undefined || merged.waitingItems === undefined) {
-    state.take(item, false);
+    state.remove(item, false);
     return false;
   }
   return state.transfer(item, merged, true, {

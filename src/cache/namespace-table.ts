@@ -5,10 +5,10 @@ import type { NamespaceId, Sequence } from "../model/ids.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
 import { type NamespaceStats, noCounts } from "../model/statistics/namespace-stats.js";
 import { Budget, shareOf } from "./budget/shared-budget.js";
-import { type Host, Namespace } from "./namespace.js";
+import { Namespace, type NamespaceHost } from "./namespace.js";
 
 /** An unused namespace without items or other state. Immutable. */
-type Idle = {
+type IdleNamespace = {
   readonly view: ResolvedNamespace;
   /** The last invalidation of the whole namespace, which may be its first config. */
   readonly all: Sequence;
@@ -33,8 +33,8 @@ function statsOfUnused(view: ResolvedNamespace): NamespaceStats {
 
 /** The namespaces of a shard. Each is built on first use. */
 export class NamespaceTable {
-  readonly #environment: Host;
-  readonly #idle = new Map<NamespaceId, Idle>();
+  readonly #host: NamespaceHost;
+  readonly #idle = new Map<NamespaceId, IdleNamespace>();
   readonly #used = new Map<NamespaceId, Namespace>();
   /** The newest namespace with each name, since names may be reused. */
   readonly #byName = new Map<string, ResolvedNamespace>();
@@ -49,8 +49,8 @@ export class NamespaceTable {
   /** Caches the last lookup in `#used`, since consecutive requests usually share a namespace. */
   #recent: Namespace | undefined = undefined;
 
-  constructor(environment: Host) {
-    this.#environment = environment;
+  constructor(host: NamespaceHost) {
+    this.#host = host;
   }
 
   /** A used namespace, or a dropped one that still has items. */
@@ -86,7 +86,7 @@ export class NamespaceTable {
   }
 
   /** The current config with this name. */
-  named(name: string): ResolvedNamespace | undefined {
+  findByName(name: string): ResolvedNamespace | undefined {
     return this.#byName.get(name);
   }
 
@@ -123,7 +123,7 @@ export class NamespaceTable {
     const { id, version, generation } = config;
     const before = this.view(id);
     if (before !== undefined && version < before.version) return;
-    const view = this.#environment.memory.views.shared(config);
+    const view = this.#host.memory.views.intern(config);
     const isNewGeneration = before !== undefined && generation > before.generation;
     const used = this.#used.get(id);
     if (used === undefined) {
@@ -158,7 +158,7 @@ export class NamespaceTable {
 
   /** Adds a used namespace, replacing any with the same id. */
   add(namespace: Namespace): void {
-    namespace.allow(this.#allowance);
+    namespace.setAllowance(this.#allowance);
     namespace.setPrimary(this.#isPrimary, this.#mayEvict);
     namespace.counts.invalidations = this.#idle.get(namespace.id)?.invalidations ?? 0;
     if (this.#isPrimary) namespace.moveTo(this.#budgets().of(namespace.id));
@@ -175,10 +175,10 @@ export class NamespaceTable {
   setPrimary(isPrimary: boolean, mayEvict = true): void {
     if (isPrimary === this.#isPrimary && mayEvict === this.#mayEvict) return;
     for (const id of isPrimary ? [] : this.#idle.keys()) this.#countIdle(id, -1);
-    const begins = isPrimary && !this.#isPrimary;
+    const isPromoted = isPrimary && !this.#isPrimary;
     this.#isPrimary = isPrimary;
     this.#mayEvict = mayEvict;
-    for (const id of begins ? this.#idle.keys() : []) this.#countIdle(id, 1);
+    for (const id of isPromoted ? this.#idle.keys() : []) this.#countIdle(id, 1);
     for (const used of this.#used.values()) {
       used.setPrimary(isPrimary, mayEvict);
       if (!isPrimary || (!mayEvict && used.fillsShare)) this.#leaveBudget(used);
@@ -235,7 +235,7 @@ export class NamespaceTable {
   }
 
   /** Completes a replacement of all namespaces, and reduces the unused ones to their configs. */
-  replaced(): void {
+  finishImport(): void {
     this.#recent = undefined;
     this.#idle.clear();
     for (const namespace of this.#used.values()) {
@@ -249,12 +249,12 @@ export class NamespaceTable {
   }
 
   /** Limits all namespaces to this fraction of their shares. */
-  allow(part: number): void {
-    if (part === this.#allowance) return;
+  setAllowance(fraction: number): void {
+    if (fraction === this.#allowance) return;
     for (const id of this.#idle.keys()) this.#countIdle(id, -1);
-    this.#allowance = part;
+    this.#allowance = fraction;
     for (const id of this.#idle.keys()) this.#countIdle(id, 1);
-    for (const namespace of this.#used.values()) namespace.allow(part);
+    for (const namespace of this.#used.values()) namespace.setAllowance(fraction);
   }
 
   /** Rebuilds the table of names. */
@@ -272,7 +272,7 @@ export class NamespaceTable {
   }
 
   #budgets() {
-    return this.#environment.memory.budgets;
+    return this.#host.memory.budgets;
   }
 
   /** Adds an unused namespace's share to the shared budget, or removes it with `sign` −1. */
@@ -302,8 +302,8 @@ export class NamespaceTable {
     if (other === undefined || other.id <= view.id) this.#byName.set(view.name, view);
   }
 
-  #build({ view, all, createdAt }: Idle): Namespace {
-    const namespace = new Namespace(view.id, view, this.#environment);
+  #build({ view, all, createdAt }: IdleNamespace): Namespace {
+    const namespace = new Namespace(view.id, view, this.#host);
     namespace.stamps.invalidateAll(all);
     namespace.stamps.createdAt = createdAt;
     return namespace;

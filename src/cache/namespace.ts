@@ -7,7 +7,7 @@ import type { ValueOf } from "../base/shape.js";
 import { isLockInUse, isRateLimit } from "../model/coordination/coordinate.js";
 import type { namespaceSettings } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
-import type { RoomAccount } from "../model/memory/room.js";
+import type { MemoryAccount } from "../model/memory/room.js";
 import { type EvictionPolicy, isVolatile, type StoredConfig } from "../model/namespace-config.js";
 import type { PlainItem } from "../model/plain-item.js";
 import type { ResolvedNamespace } from "../model/shard-store.js";
@@ -41,18 +41,18 @@ const sampledPolicies: ReadonlySet<EvictionPolicy> = new Set(["adaptive", "none"
 /** Above the size of any lock, even with a full queue. Larger values are not inspected. */
 const lockBytesMax = 512 * 1024;
 /** Fits any rate limit counter with a key of up to 4 KiB. Checking a large item would copy it. */
-const limitBytesMax = 8 * 1024;
+const rateLimitBytesMax = 8 * 1024;
 
 /** The part of a CONFIG record that a namespace keeps. */
 export type NamespaceSettings = ValueOf<typeof namespaceSettings>;
 
 /** The state that a shard's namespaces share. */
-export type Host = {
+export type NamespaceHost = {
   readonly shard: ShardId;
   readonly memory: NodeMemory;
   readonly tags: TagStamps;
   readonly dirty: DirtyItems;
-  readonly accounts: readonly RoomAccount[];
+  readonly accounts: readonly MemoryAccount[];
   readonly sweptTo: number;
 };
 
@@ -70,7 +70,7 @@ export class Namespace {
   /** Whether the shard must check if this namespace exceeds its share. */
   mayBeOverBudget = false;
   /** The replica that it belongs to. */
-  readonly host: Host;
+  readonly host: NamespaceHost;
   readonly #memory: NodeMemory;
   readonly #items: ItemLayout;
   #settings: ResolvedNamespace;
@@ -80,7 +80,7 @@ export class Namespace {
   #isPrimary = false;
   #mayEvict = true;
   /** The estimated share of items awaiting transfer, as charged to the budget. */
-  readonly #awaited = { bytes: 0, items: 0 };
+  readonly #pending = { bytes: 0, items: 0 };
   /** After a split or merge: the namespaces that will receive its items. */
   readonly #successors: Namespace[] = [];
   /**
@@ -110,13 +110,13 @@ export class Namespace {
   /** After a split or merge: the sources of unmigrated items, and this shard's estimated share. */
   waiting: { readonly among: readonly Namespace[]; readonly part: number } | undefined = undefined;
 
-  constructor(id: NamespaceId, settings: NamespaceSettings, host: Host) {
+  constructor(id: NamespaceId, settings: NamespaceSettings, host: NamespaceHost) {
     const { memory, tags } = host;
     this.host = host;
     this.id = id;
     this.seed = seedOf(id);
     this.stamps = new InvalidationStamps(this, tags);
-    this.#settings = memory.views.shared({ id, ...settings });
+    this.#settings = memory.views.intern({ id, ...settings });
     this.#items = memory.layout;
     this.#memory = memory;
     this.#maySample = sampledPolicies.has(settings.config.eviction);
@@ -167,13 +167,13 @@ export class Namespace {
     const { eviction } = settings.config;
     this.budget.applyLimits(limitsOf(this.config), limitsOf(settings.config));
     this.order.configure(settings.version, eviction);
-    this.#settings = this.#memory.views.shared({ id: this.id, ...settings });
+    this.#settings = this.#memory.views.intern({ id: this.id, ...settings });
     this.#maySample = sampledPolicies.has(eviction);
-    this.allow(this.allowance);
+    this.setAllowance(this.allowance);
   }
 
   /** Limits usage to this fraction of its share. A namespace that never evicts keeps all of it. */
-  allow(part: number): void {
+  setAllowance(part: number): void {
     const { budget } = this;
     budget.count(this.share, -1);
     this.allowance = part;
@@ -207,7 +207,8 @@ export class Namespace {
   #updateOrder(): void {
     const { order } = this;
     const shares = this.#isPrimary;
-    if (order.shares && !shares && order.shared > 0) this.#memory.withdrawAll(this.owner);
+    if (order.usesNodeOrder && !shares && order.sharedCount > 0)
+      this.#memory.withdrawAll(this.owner);
     order.setRole(shares, this.budget.isShared && this.#mayEvict);
   }
 
@@ -216,21 +217,21 @@ export class Namespace {
     this.items += items;
     this.bytes += bytes;
     this.#countHeld(items, bytes);
-    for (let i = 0; i < this.#successors.length; i++) this.#successors[i]!.#countAwaited();
+    for (let i = 0; i < this.#successors.length; i++) this.#successors[i]!.#countPending();
   }
 
   /**
    * Sets the sources of unmigrated items after a split or merge; undefined once all have arrived.
    */
-  await(waiting: Namespace["waiting"]): void {
+  setPending(waiting: Namespace["waiting"]): void {
     this.waiting = waiting;
     for (const source of waiting?.among ?? []) source.#successors.push(this);
-    this.#countAwaited();
+    this.#countPending();
   }
 
-  #countAwaited(): void {
-    const awaited = this.#awaited;
-    const [items, bytes] = [this.#waitingPart("items"), this.#waitingPart("bytes")];
+  #countPending(): void {
+    const awaited = this.#pending;
+    const [items, bytes] = [this.#pendingShare("items"), this.#pendingShare("bytes")];
     this.#countHeld(items - awaited.items, bytes - awaited.bytes);
     awaited.items = items;
     awaited.bytes = bytes;
@@ -264,7 +265,7 @@ export class Namespace {
   #survivesGap(item: Handle): boolean {
     const items = this.#items;
     if (items.stamp(item) < this.stamps.lastFlush || items.isTagged(item)) return false;
-    if (items.expiresAt(item) === 0 || items.bytes(item) > limitBytesMax) return false;
+    if (items.expiresAt(item) === 0 || items.bytes(item) > rateLimitBytesMax) return false;
     items.locate(item);
     return isRateLimit(items.source, items.start, items.length);
   }
@@ -290,14 +291,19 @@ export class Namespace {
     const isLoaded =
       soft.loadedDistrusted !== undefined && items.optionalFields(item).isLoaded === true;
     const isCached = soft.gap === undefined || !this.#survivesGap(item);
-    const mark = soft.of(stamp, items.isTagged(item) ? items.tags(item) : [], isLoaded, isCached);
+    const mark = soft.markFor(
+      stamp,
+      items.isTagged(item) ? items.tags(item) : [],
+      isLoaded,
+      isCached,
+    );
     return mark !== undefined && this.#survivesFlush(item) ? undefined : mark;
   }
 
   /** Whether an invalidation has affected values with this stamp and these tags. */
   isOutdated(stamp: number, tags: readonly string[]): boolean {
     const isInvalidated = stamp < this.stamps.newest && this.stamps.staleBy(stamp, tags) !== 0;
-    return isInvalidated || this.soft.of(stamp, tags) !== undefined;
+    return isInvalidated || this.soft.markFor(stamp, tags) !== undefined;
   }
 
   /** Estimates the effect of a different size, while this replica is the primary. */
@@ -333,7 +339,7 @@ export class Namespace {
     const bytes = this.#items.bytes(item);
     this.#memory.reads.record(this.host.shard, hash, bytes);
     this.#memory.heat.read(this, hash, bytes);
-    this.budget.usedAt = this.#memory.budgets.grown;
+    this.budget.usedAt = this.#memory.budgets.growthClock;
     this.budget.hitAt = this.#memory.heat.now;
     this.sampler?.read(this, hash, item, now);
   }
@@ -360,8 +366,8 @@ export class Namespace {
       return { bytes: maxItemBytes, limit: "max_item_bytes" };
     }
     if (isShared) return { bytes, limit: "max_bytes" };
-    const short = this.allowance < 1 ? " under memory pressure" : "";
-    return { bytes, limit: `the shard's share of max_bytes${short}` };
+    const suffix = this.allowance < 1 ? " under memory pressure" : "";
+    return { bytes, limit: `the shard's share of max_bytes${suffix}` };
   }
 
   /** Whether an item without pages may have this footprint. */
@@ -383,15 +389,15 @@ export class Namespace {
 
   /** The total footprint, including the estimated share of items awaiting transfer. */
   heldBytes(): number {
-    return this.bytes + this.#awaited.bytes;
+    return this.bytes + this.#pending.bytes;
   }
 
   /** The item count, including the estimated share of items awaiting transfer. */
   heldItems(): number {
-    return this.items + this.#awaited.items;
+    return this.items + this.#pending.items;
   }
 
-  #waitingPart(measure: "bytes" | "items"): number {
+  #pendingShare(measure: "bytes" | "items"): number {
     const { among = [], part = 0 } = this.waiting ?? {};
     return Math.floor(part * among.reduce((sum, one) => sum + one[measure], 0));
   }

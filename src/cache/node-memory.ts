@@ -14,10 +14,10 @@ import { ReadSamples } from "./eviction/read-samples.js";
 import type { ShardOrder } from "./eviction/shard-order.js";
 import type { HashIndex } from "./index/hash-index.js";
 import { SegmentTable } from "./index/segment-table.js";
+import { InternedConfigs } from "./interned-configs.js";
 import type { ItemContent } from "./item/item-extras.js";
 import { ItemLayout, ownersMax } from "./item/item-layout.js";
 import { Arena, type ArenaOptions } from "./memory/arena.js";
-import { SharedViews } from "./shared-views.js";
 import { TagNames } from "./tags/tag-names.js";
 
 /** Thrown when a record's item does not fit into memory, so that the replica cannot apply it. */
@@ -45,9 +45,9 @@ type DroppedItems = { readonly index: HashIndex; readonly owners: readonly numbe
 /** If memory still runs out, items are limited to this fraction of their usage at that time. */
 const fractionAfterOom = 0.95;
 /** When this fraction of memory is in use, new items need space that others have freed. */
-const nearlyFull = 0.97;
+const nearlyFullFraction = 0.97;
 /** The fraction of the free space in partly used pages that counts as usable. */
-const usableScattered = 0.75;
+const usableFreeFraction = 0.75;
 /** The fraction of the limit that each call restores. */
 const recoveredFraction = 0.001;
 
@@ -66,18 +66,18 @@ const slotsPerForcedStep = 2048;
 /** After this many steps, the allocation is not retried until compaction is complete. */
 const forcedStepsMax = 512;
 /** One above the greatest hash. */
-const end = 2 ** 32;
+const hashSpace = 2 ** 32;
 
 export class NodeMemory {
   readonly layout: ItemLayout;
   /** The index of all items here. */
   readonly segments = new SegmentTable();
   /** The configs of the shards' namespaces. */
-  readonly views = new SharedViews();
+  readonly views = new InternedConfigs();
   /** The total footprint of the items in all open stores. */
   bytes = 0;
   /** The number of shards with a replica here. */
-  copies = 0;
+  replicaCount = 0;
   readonly tags = new TagNames();
   readonly budgets = new SharedBudgets();
   readonly heat = new Heat();
@@ -90,20 +90,20 @@ export class NodeMemory {
   /** The current limit for `bytes`. */
   #bytesMax: number;
   /** The peak of `bytes` at a failed allocation since the last check. Usage may have dropped. */
-  #fullAt: number | undefined = undefined;
+  #bytesAtOom: number | undefined = undefined;
   readonly #owners: (Owner | undefined)[] = [undefined];
-  readonly #vacant: number[] = [];
+  readonly #freeOwnerIds: number[] = [];
   readonly #dropped: DroppedItems[] = [];
   readonly #orders = new Map<NamespaceId, NodeOrder>();
   /** The indexes of replicas whose items leave the node's orders, and the progress of each. */
-  readonly #leaving = new Map<HashIndex, number>();
+  readonly #withdrawals = new Map<HashIndex, number>();
   readonly #range: Handle[] = [];
-  readonly #moved = (from: Handle, to: Handle) => {
-    if (!this.layout.moved(from, to)) return;
+  readonly #onMoved = (from: Handle, to: Handle) => {
+    if (!this.layout.onMoved(from, to)) return;
     const owner = this.#owners[this.layout.owner(to)];
     assert(owner !== undefined, "an item that moves has an owner");
-    owner.index.moved(this.layout.computeHash(to), from, to);
-    owner.order?.moved(from, to);
+    owner.index.onMoved(this.layout.computeHash(to), from, to);
+    owner.order?.onMoved(from, to);
   };
 
   constructor(options: ArenaOptions) {
@@ -126,8 +126,8 @@ export class NodeMemory {
 
   /** The maximum number of tags tracked per local shard. */
   get tagsMax(): number {
-    const each = tagBytes + tagStampBytes * this.copies;
-    return Math.max(tagsMin, Math.floor((this.#arenaBytesMax * tagsFraction) / each));
+    const bytesPerTag = tagBytes + tagStampBytes * this.replicaCount;
+    return Math.max(tagsMin, Math.floor((this.#arenaBytesMax * tagsFraction) / bytesPerTag));
   }
 
   /**
@@ -136,24 +136,24 @@ export class NodeMemory {
    * @param hasGrants without them, only a lower limit frees memory for a replica that did not fit
    */
   bytesMax(hasGrants: boolean): number {
-    this.#arena.setAside(this.tags.bytes);
+    this.#arena.setExternalBytes(this.tags.bytes);
     const rest = this.#arenaBytesMax - this.tags.bytes;
     const max = rest * itemsFraction;
     const { heldBytes } = this.#arena;
     // The items of a dropped store are neither in `bytes` nor free yet.
     const isSettled = !hasGrants || this.#dropped.length === 0;
-    if (this.#fullAt !== undefined) {
-      const fitted = hasGrants ? this.#fullAt : this.bytes;
+    if (this.#bytesAtOom !== undefined) {
+      const fitted = hasGrants ? this.#bytesAtOom : this.bytes;
       this.#bytesMax = Math.min(this.#bytesMax, fitted * fractionAfterOom);
-    } else if (isSettled && heldBytes > rest * nearlyFull) {
+    } else if (isSettled && heldBytes > rest * nearlyFullFraction) {
       // Scattered free space is compacted gradually, or at once for a write that needs it.
       const scattered = heldBytes - this.#arena.usedBytes;
-      this.#bytesMax = Math.min(this.#bytesMax, this.bytes + scattered * usableScattered);
+      this.#bytesMax = Math.min(this.#bytesMax, this.bytes + scattered * usableFreeFraction);
     } else if (this.#bytesMax < max) {
       this.#bytesMax += max * recoveredFraction;
     }
     this.#bytesMax = Math.min(this.#bytesMax, max);
-    this.#fullAt = undefined;
+    this.#bytesAtOom = undefined;
     return this.#bytesMax;
   }
 
@@ -173,7 +173,7 @@ export class NodeMemory {
   /** Gradually takes all items of an owner out of the node's order, which it no longer shares. */
   withdrawAll(owner: number): void {
     const index = this.#owners[owner]?.index;
-    if (index !== undefined) this.#leaving.set(index, 0);
+    if (index !== undefined) this.#withdrawals.set(index, 0);
   }
 
   /**
@@ -181,8 +181,8 @@ export class NodeMemory {
    * @throws {OutOfMemory} when all ids are taken
    */
   addOwner(owner: Owner, seed: number): number {
-    if (this.#vacant.length === 0 && this.#owners.length > ownersMax) this.#freeDropped();
-    const number = this.#vacant.pop() ?? this.#owners.length;
+    if (this.#freeOwnerIds.length === 0 && this.#owners.length > ownersMax) this.#freeDropped();
+    const number = this.#freeOwnerIds.pop() ?? this.#owners.length;
     if (number > ownersMax)
       throw new OutOfMemory(
         `out of memory: the node is at its limit of ${ownersMax} non-empty ` +
@@ -202,14 +202,15 @@ export class NodeMemory {
       if (--owner.order.node.users === 0) this.#orders.delete(owner.namespace);
     }
     this.#owners[number] = undefined;
-    this.#vacant.push(number);
+    this.#freeOwnerIds.push(number);
   }
 
   /** Reserves memory for the next item. Returns false if out of memory. */
   reserve(key: number, item: ItemContent, version: Sequence): boolean {
-    const { room } = this.layout;
-    const content = this.layout.contentOf(key, item, version);
-    const isReserved = room.reserve(content) || this.#compactUntil(() => room.reserve(content));
+    const { allocator } = this.layout;
+    const content = this.layout.contentBytes(key, item, version);
+    const isReserved =
+      allocator.reserve(content) || this.#compactUntil(() => allocator.reserve(content));
     return isReserved || this.#recordFull();
   }
 
@@ -219,13 +220,16 @@ export class NodeMemory {
     if (items.length === 1 && only !== undefined) {
       return this.reserve(only.key.length, only.item, version);
     }
-    const { room } = this.layout;
-    room.release();
+    const { allocator } = this.layout;
+    allocator.release();
     for (const { key, item } of items) {
-      const content = this.layout.contentOf(key.length, item, version);
-      if (room.reserveMore(content) || this.#compactUntil(() => room.reserveMore(content)))
+      const content = this.layout.contentBytes(key.length, item, version);
+      if (
+        allocator.reserveMore(content) ||
+        this.#compactUntil(() => allocator.reserveMore(content))
+      )
         continue;
-      room.release();
+      allocator.release();
       return this.#recordFull();
     }
     return true;
@@ -235,9 +239,9 @@ export class NodeMemory {
   hasReservedAll(items: readonly NewItem[], version: Sequence): boolean {
     const { layout } = this;
     function* contents(): Generator<number> {
-      for (const { key, item } of items) yield layout.contentOf(key.length, item, version);
+      for (const { key, item } of items) yield layout.contentBytes(key.length, item, version);
     }
-    return layout.room.covers(contents());
+    return layout.allocator.covers(contents());
   }
 
   /** The error for a group record whose items do not fit into memory. */
@@ -264,7 +268,7 @@ export class NodeMemory {
   /** Takes over all items of a dropped store. {@link maintain} frees them later. */
   retire(index: HashIndex, owners: readonly number[]): void {
     for (const number of owners) this.#owners[number]?.order?.retire();
-    this.#leaving.delete(index);
+    this.#withdrawals.delete(index);
     if (index.size > 0) this.#dropped.push({ index, owners, at: 0 });
     else for (const number of owners) this.removeOwner(number);
   }
@@ -275,10 +279,10 @@ export class NodeMemory {
    * Returns false if there is nothing to do.
    */
   maintain(): boolean {
-    this.layout.room.release();
-    if (this.#leaving.size > 0) return this.#withdrawSome();
+    this.layout.allocator.release();
+    if (this.#withdrawals.size > 0) return this.#withdrawSome();
     const dropped = this.#dropped[0];
-    if (dropped === undefined) return this.#arena.compact(slotsPerStep, this.#moved) > 0;
+    if (dropped === undefined) return this.#arena.compact(slotsPerStep, this.#onMoved) > 0;
     this.#freeSome(dropped);
     return true;
   }
@@ -301,7 +305,7 @@ export class NodeMemory {
   }
 
   #recordFull(): false {
-    this.#fullAt = Math.max(this.#fullAt ?? 0, this.bytes);
+    this.#bytesAtOom = Math.max(this.#bytesAtOom ?? 0, this.bytes);
     return false;
   }
 
@@ -313,15 +317,15 @@ export class NodeMemory {
   }
 
   #withdrawSome(): true {
-    for (const [index, at] of this.#leaving) {
+    for (const [index, at] of this.#withdrawals) {
       const next = index.range(at, this.#range, slotsPerStep);
       for (const item of this.#range) {
         const order = this.orderOfItem(item);
-        if (order?.shares === false) order.withdraw(item);
+        if (order?.usesNodeOrder === false) order.withdraw(item);
       }
       this.#range.length = 0;
-      if (next < end) this.#leaving.set(index, next);
-      else this.#leaving.delete(index);
+      if (next < hashSpace) this.#withdrawals.set(index, next);
+      else this.#withdrawals.delete(index);
       break;
     }
     return true;
@@ -335,7 +339,7 @@ export class NodeMemory {
     }
     this.#range.length = 0;
     dropped.at = next;
-    if (next < end) return;
+    if (next < hashSpace) return;
     this.#dropped.shift();
     for (const number of dropped.owners) this.removeOwner(number);
   }
@@ -357,10 +361,10 @@ export class NodeMemory {
   /** Runs a large maintenance step. Returns false if there is nothing to do. */
   #forceStep(): boolean {
     // A deferred write happens during a lookup, whose caller may hold handles.
-    if (this.layout.room.usesDetached) return false;
+    if (this.layout.allocator.usesDetached) return false;
     if (this.writeDeferred()) return true;
     const dropped = this.#dropped[0];
-    if (dropped === undefined) return this.#arena.compact(slotsPerForcedStep, this.#moved) > 0;
+    if (dropped === undefined) return this.#arena.compact(slotsPerForcedStep, this.#onMoved) > 0;
     this.#freeSome(dropped);
     return true;
   }

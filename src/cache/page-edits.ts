@@ -58,7 +58,7 @@ export function planPages(
     if (page === none) continue;
     if (fitsInPlace(state, page, change.edits, sequence)) inPlace.push(change);
     else {
-      const value = edited(viewOf(state, page), change.edits, 0, false, pageBuffer);
+      const value = withEdits(viewOf(state, page), change.edits, 0, false, pageBuffer);
       written.push({ key, item: pageItem(value, sequence) });
     }
   }
@@ -118,18 +118,18 @@ export function pageBuffer(length: number): Uint8Array {
 
 /**
  * A page after the edits from index `first` on.
- * @param isOwn whether the given bytes may be overwritten
+ * @param mayOverwrite whether the given bytes may be overwritten
  */
-export function edited(
+export function withEdits(
   page: Uint8Array,
   edits: readonly PageEdit[],
   first: number,
-  isOwn: boolean,
+  mayOverwrite: boolean,
   allocate: (length: number) => Uint8Array,
 ): Uint8Array {
   let { length } = page;
   let peak = length;
-  let isInPlace = isOwn;
+  let isInPlace = mayOverwrite;
   for (let i = first; i < edits.length; i++) {
     const { removed, added } = edits[i] as PageEdit;
     length += added.length - removed;

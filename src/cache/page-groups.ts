@@ -3,7 +3,7 @@
 // incrementally, once the removal can no longer be rolled back.
 
 import { bytesEqual } from "../base/bytes.js";
-import type { PagesOf } from "../model/data-record.js";
+import type { PageRef } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
 import { pageKey, pageNumberIn, pagesIdIn } from "../model/page-key.js";
 import type { Namespace } from "./namespace.js";
@@ -59,7 +59,7 @@ export class PageGroups {
   }
 
   /** Records the arrival of an item with pages. */
-  claim(namespace: Namespace, { id }: PagesOf, root: Uint8Array): void {
+  claim(namespace: Namespace, { id }: PageRef, root: Uint8Array): void {
     const text = pagesIdIn(id);
     const group = this.#groups.get(text) ?? this.#add(namespace, id.slice(), text);
     group.root = root.slice();
@@ -68,7 +68,7 @@ export class PageGroups {
   }
 
   /** Releases a removed item's pages, unless a rename has passed them to another item. */
-  release({ id }: PagesOf, root: Uint8Array, last: Sequence): void {
+  release({ id }: PageRef, root: Uint8Array, last: Sequence): void {
     const group = this.#groups.get(pagesIdIn(id));
     if (group?.root === undefined || !bytesEqual(group.root, root)) return;
     group.root = undefined;
@@ -87,7 +87,11 @@ export class PageGroups {
    * number checked.
    * @param free removes the page with this key, if there is one
    */
-  free(acked: Sequence, max: number, free: (of: Namespace, key: Uint8Array) => void): number {
+  free(
+    acked: Sequence,
+    max: number,
+    free: (namespace: Namespace, key: Uint8Array) => void,
+  ): number {
     let visits = 0;
     for (const group of this.#orphans) {
       if (visits >= max) break;
@@ -136,7 +140,11 @@ export class PageGroups {
   }
 
   /** Returns the number of page lookups. */
-  #freeSome(group: Group, max: number, free: (of: Namespace, key: Uint8Array) => void): number {
+  #freeSome(
+    group: Group,
+    max: number,
+    free: (namespace: Namespace, key: Uint8Array) => void,
+  ): number {
     let visits = 0;
     for (; visits < max && group.count > 0 && group.highestPage >= 0; visits++) {
       free(group.namespace, pageKey(group.id, group.highestPage--));

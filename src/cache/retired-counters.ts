@@ -29,7 +29,7 @@ export class RetiredCounters {
   }
 
   /** Discards the counters of a deleted namespace. */
-  forget(namespace: NamespaceId): void {
+  remove(namespace: NamespaceId): void {
     this.#byNamespace.delete(namespace);
   }
 

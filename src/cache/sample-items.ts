@@ -3,7 +3,7 @@
 
 import type { NamespaceId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { type SampleOptions, walkEnd } from "../model/shard-store.js";
+import { type SampleOptions, scanEnd } from "../model/shard-store.js";
 import {
   largeItemBytes,
   type SampledItem,
@@ -22,55 +22,59 @@ const scannedPerStep = 4096;
  * Up to this many items, a namespace is sampled through its eviction order, since a scan would
  * mostly find other namespaces' items.
  */
-const fewItems = 1024;
+const listedItemsMax = 1024;
 
 type Stratum = { readonly namespace: Namespace; readonly quota: number; items: SampledItem[] };
 
 /** See {@link ShardStore.sample}. */
 export function* sampleItems(
   state: ShardState,
-  { quotas, looksMax, now }: SampleOptions,
+  { quotas, visitsMax, now }: SampleOptions,
 ): Steps<Map<NamespaceId, SampledItem[]>> {
   const samples = new Map<NamespaceId, SampledItem[]>();
-  const walked = new Map<Namespace, Stratum>();
+  const toScan = new Map<Namespace, Stratum>();
   const strata: Stratum[] = [];
   for (const [id, quota] of quotas) {
-    const namespace = state.used(id);
+    const namespace = state.usedNamespace(id);
     if (namespace === undefined || namespace.items === 0) continue;
     const stratum = { namespace, quota: quota.small, items: [] };
     strata.push(stratum);
-    if (namespace.items > fewItems || !namespace.order.isListable) walked.set(namespace, stratum);
+    if (namespace.items > listedItemsMax || !namespace.order.isListable)
+      toScan.set(namespace, stratum);
     else yield* describeAt(state, stratum, sampleEvenly(state, namespace, quota.small), now);
     samples.set(id, yield* sampleLarge(state, namespace, quota, now));
   }
-  yield* walk(state, walked, looksMax, now);
+  yield* scanStrata(state, toScan, visitsMax, now);
   for (const { namespace, items } of strata) {
     const total = {
       items: namespace.heldItems() - namespace.large.sizes.size,
       bytes: namespace.heldBytes() - namespace.large.bytes,
     };
-    samples.set(namespace.id, [...(samples.get(namespace.id) ?? []), ...weighted(items, total)]);
+    samples.set(namespace.id, [
+      ...(samples.get(namespace.id) ?? []),
+      ...applyWeights(items, total),
+    ]);
     yield;
   }
   return samples;
 }
 
-function* walk(
+function* scanStrata(
   state: ShardState,
-  open: Map<Namespace, Stratum>,
+  unfilled: Map<Namespace, Stratum>,
   visitsMax: number,
   now: ShardTime,
 ): Steps<void> {
   const range: Handle[] = [];
-  for (let from = 0, scanned = 0; from < walkEnd && scanned < visitsMax && open.size > 0; ) {
+  for (let from = 0, scanned = 0; from < scanEnd && scanned < visitsMax && unfilled.size > 0; ) {
     from = state.index.range(from, range, describedPerStep);
     scanned += Math.max(1, range.length);
     for (const item of range) {
-      const stratum = open.get(state.ownerOf(item));
+      const stratum = unfilled.get(state.ownerOf(item));
       if (stratum === undefined || state.isPage(stratum.namespace, item)) continue;
       if (state.items.bytes(item) >= largeItemBytes) continue;
       stratum.items.push(describe(state, stratum.namespace, item, now));
-      if (stratum.items.length >= stratum.quota) open.delete(stratum.namespace);
+      if (stratum.items.length >= stratum.quota) unfilled.delete(stratum.namespace);
     }
     yield;
   }
@@ -119,12 +123,12 @@ function* sampleLarge(
 ): Steps<SampledItem[]> {
   const { sizes } = namespace.large;
   const count = sizes.size;
-  const threshold = (walkEnd * quota.large) / count;
+  const threshold = (scanEnd * quota.large) / count;
   const largest: { readonly hash: number; readonly size: number }[] = [];
-  const drawn: number[] = [];
+  const sampled: number[] = [];
   let scanned = 0;
   for (const [hash, size] of sizes) {
-    if (hash < threshold || scanned === quota.largest) drawn.push(hash);
+    if (hash < threshold || scanned === quota.largest) sampled.push(hash);
     if (largest.length < quota.largest || size > (largest.at(-1)?.size ?? 0)) {
       largest.push({ hash, size });
       largest.sort((a, b) => b.size - a.size).splice(quota.largest);
@@ -136,17 +140,17 @@ function* sampleLarge(
   const top = new Set(largest.map(({ hash }) => hash));
   const [topItems, others]: [SampledItem[], SampledItem[]] = [[], []];
   yield* describeAt(state, { namespace, items: topItems }, [...top], now);
-  const rest = drawn.filter((hash) => !top.has(hash));
+  const rest = sampled.filter((hash) => !top.has(hash));
   yield* describeAt(state, { namespace, items: others }, rest, now);
   const total = { items: sizes.size, bytes: namespace.large.bytes };
-  if (others.length === 0) return weighted(topItems, total);
+  if (others.length === 0) return applyWeights(topItems, total);
   total.items -= topItems.length;
   for (const { size } of topItems) total.bytes -= size;
-  return [...topItems, ...weighted(others, total)];
+  return [...topItems, ...applyWeights(others, total)];
 }
 
 /** Weights a sample so that it represents this many items and bytes. */
-function weighted(
+function applyWeights(
   sample: readonly SampledItem[],
   total: { readonly items: number; readonly bytes: number },
 ): SampledItem[] {

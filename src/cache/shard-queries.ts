@@ -21,9 +21,9 @@ export function checkState(state: ShardState): void {
   assert(count === state.index.size, "the index counts its items");
   for (const [namespace, items] of byNamespace) namespace.checkInvariants(items);
   state.tags.checkInvariants();
-  const { sessions, forgotten } = state.dedupe.size;
+  const { sessions, expired } = state.dedupe.size;
   assert(sessions <= state.limits.dedupe.clientsMax, "sessions stay within their bound");
-  assert(forgotten <= state.limits.dedupe.clientsMax, "forgotten clients stay within their bound");
+  assert(expired <= state.limits.dedupe.clientsMax, "forgotten clients stay within their bound");
 }
 
 /** Fills `out` with the items with this hash: usually one at most. */

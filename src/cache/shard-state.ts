@@ -5,13 +5,13 @@ import { assert } from "../base/assert.js";
 import { bytesEqual } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";
 import { TagFloors } from "../compat/tag-floors.js";
-import type { PagesOf } from "../model/data-record.js";
+import type { PageRef } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import type { ItemCursor } from "../model/item-run.js";
-import type { RoomAccount } from "../model/memory/room.js";
+import type { MemoryAccount } from "../model/memory/room.js";
 import { isPageKey } from "../model/page-key.js";
 import type { PlainItem } from "../model/plain-item.js";
-import { type RemovalCause, walkEnd } from "../model/shard-store.js";
+import { type RemovalCause, scanEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
 import { BudgetWatchlist } from "./budget/watchlist.js";
 import { DedupeTable } from "./dedupe.js";
@@ -21,7 +21,7 @@ import { type Handle, none } from "./eviction/item-access.js";
 import { Expirations, neverFresh } from "./expiry/expirations.js";
 import { KeyStamps } from "./expiry/stamps.js";
 import { HashIndex } from "./index/hash-index.js";
-import { endOf, type ItemContent } from "./item/item-extras.js";
+import { type ItemContent, removalTimeOf } from "./item/item-extras.js";
 import type { ItemLayout } from "./item/item-layout.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
 import { LinkLog } from "./link-log.js";
@@ -55,15 +55,15 @@ export type ItemSupply = {
 };
 
 /** The replica and namespace that an item belongs to. */
-export type Holder = { readonly state: ShardState; readonly namespace: Namespace };
+export type ItemHolder = { readonly state: ShardState; readonly namespace: Namespace };
 
 /** The parameters of a new state. Another state of the same shard can supply them. */
-export type StateBasis = Pick<ShardState, "shard" | "limits" | "memory" | "rules" | "holders">;
+export type StateOptions = Pick<ShardState, "shard" | "limits" | "memory" | "rules" | "holders">;
 
 /** The number of items that {@link ShardState.withdrawSome} examines per call. */
 const withdrawalStep = 1024;
 
-const noAccounts: readonly RoomAccount[] = [];
+const noAccounts: readonly MemoryAccount[] = [];
 
 export class ShardState {
   readonly shard: ShardId;
@@ -71,7 +71,7 @@ export class ShardState {
   readonly memory: NodeMemory;
   readonly rules: CacheRules;
   /** Indexed by owner id, and shared by all replicas of the node. */
-  readonly holders: (Holder | undefined)[];
+  readonly holders: (ItemHolder | undefined)[];
   /** Reads and writes the items. */
   readonly items: ItemLayout;
   index: HashIndex;
@@ -104,7 +104,7 @@ export class ShardState {
    */
   isPrimary = false;
   /** On a primary, the memory account for each node with a replica. The local node is last. */
-  accounts: readonly RoomAccount[] = noAccounts;
+  accounts: readonly MemoryAccount[] = noAccounts;
   /** Whether the shard is being handed over, so that no record may follow. */
   isReleased = false;
   /** The last record before this replica became primary and began to serve reads. */
@@ -112,15 +112,15 @@ export class ShardState {
   /** All items invalidated at or below this sequence have been freed. */
   sweptTo = Number.POSITIVE_INFINITY;
   /** History inherited from the shards that were merged into this one. */
-  past = new MergeHistory();
+  mergeHistory = new MergeHistory();
   deferred: DeferredWrites | undefined = undefined;
   waitingItems: ItemSupply | undefined = undefined;
   /** After a split or merge, returns the shard to which an item will move. */
   successorFor: ((item: Handle) => ShardState | undefined) | undefined = undefined;
   /** Where {@link withdrawSome} continues. */
-  #withdrawnTo = 0;
+  #withdrawCursor = 0;
 
-  constructor({ shard, limits, memory, rules, holders }: StateBasis) {
+  constructor({ shard, limits, memory, rules, holders }: StateOptions) {
     this.shard = shard;
     this.holders = holders;
     this.limits = limits;
@@ -144,8 +144,8 @@ export class ShardState {
   }
 
   /** Returns the namespace with this name, instantiating it if it was unused. */
-  named(name: string): Namespace | undefined {
-    const view = this.namespaces.named(name);
+  findByName(name: string): Namespace | undefined {
+    const view = this.namespaces.findByName(name);
     return view && this.namespaces.use(view.id);
   }
 
@@ -155,7 +155,7 @@ export class ShardState {
   }
 
   /** Returns a namespace only if it has been used. Unused ones have no items. */
-  used(id: NamespaceId): Namespace | undefined {
+  usedNamespace(id: NamespaceId): Namespace | undefined {
     const used = this.namespaces.get(id);
     return used?.droppedAt === 0 ? used : undefined;
   }
@@ -171,23 +171,23 @@ export class ShardState {
    * The local replica that owns an item, or will after a split or merge; undefined if there is
    * none.
    */
-  successorOf(item: Handle): Holder | undefined {
+  successorOf(item: Handle): ItemHolder | undefined {
     const holder = this.holders[this.items.owner(item)];
     if (holder?.state.successorFor === undefined) return holder;
     const state = holder.state.successorFor(item);
-    const namespace = state?.used(holder.namespace.id);
+    const namespace = state?.usedNamespace(holder.namespace.id);
     return state && namespace && { state, namespace };
   }
 
   /** Takes some items of a namespace out of the node's order, regardless of their position. */
   withdrawSome({ owner, order }: Namespace): void {
     const range: Handle[] = [];
-    this.#withdrawnTo = this.index.range(this.#withdrawnTo, range, withdrawalStep) % walkEnd;
+    this.#withdrawCursor = this.index.range(this.#withdrawCursor, range, withdrawalStep) % scanEnd;
     for (const item of range) if (this.items.owner(item) === owner) order.withdraw(item);
   }
 
   /** Namespaces that are not dropped, by id. Unused ones are instantiated temporarily. */
-  present(): Namespace[] {
+  allNamespaces(): Namespace[] {
     return this.namespaces.all();
   }
 
@@ -203,7 +203,7 @@ export class ShardState {
     this.deferred?.write(hash);
     const owner = isPageKey(key) ? namespace.pageOwner : namespace.owner;
     // Most writes look for the same item twice: when they are evaluated, and when they are applied.
-    const last = items.foundLast(hash);
+    const last = items.lastMatch(hash);
     if (last !== none && items.matches(last, owner, key, hash)) return last;
     let item = index.seek(hash);
     while (item !== none && !items.matches(item, owner, key, hash)) item = index.next();
@@ -227,7 +227,7 @@ export class ShardState {
   /** The last record that may have deleted a key. A merge counts for all earlier deletes. */
   deletedAt(hash: number): Sequence {
     // ⚑ merge-ends-loads
-    return Math.max(this.keyStamps.at(hash), this.past.tables.through) as Sequence;
+    return Math.max(this.keyStamps.at(hash), this.mergeHistory.tables.through) as Sequence;
   }
 
   /**
@@ -278,7 +278,7 @@ export class ShardState {
     version: Sequence,
     writtenAt: ShardTime,
   ): void {
-    this.skips.written(namespace, fields.tags);
+    this.skips.recordWrite(namespace, fields.tags);
     this.#timesOf(version, key).record(version, writtenAt);
     const hash = hash32(key, namespace.seed);
     const existing = this.find(namespace, key, hash);
@@ -286,13 +286,13 @@ export class ShardState {
       const item = this.#add(namespace, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
       namespace.order.insert(item, this.hasEvaluated);
-      namespace.sampler?.written(namespace, hash, item, writtenAt);
+      namespace.sampler?.recordWrite(namespace, hash, item, writtenAt);
     } else {
       this.notifyRemoval(existing, undefined, writtenAt);
       const item = this.#replace(namespace, existing, key, hash, fields, version);
       if (this.isPage(namespace, item)) return;
       namespace.recordUse(item);
-      namespace.sampler?.written(namespace, hash, item, writtenAt);
+      namespace.sampler?.recordWrite(namespace, hash, item, writtenAt);
     }
     this.hasEvaluated = false;
   }
@@ -307,9 +307,9 @@ export class ShardState {
     items.overwriteSame(present, plain);
     if (hasExpiry !== (expiresAt !== 0))
       this.#countPersistent(namespace, (hasExpiry ? 1 : -1) * items.bytes(present));
-    if (hasExpiry || expiresAt !== 0) this.index.expiresAt(plain.hash, present, expiresAt);
+    if (hasExpiry || expiresAt !== 0) this.index.setExpiry(plain.hash, present, expiresAt);
     namespace.recordUse(present);
-    namespace.sampler?.written(namespace, plain.hash >>> 0, present, time);
+    namespace.sampler?.recordWrite(namespace, plain.hash >>> 0, present, time);
     this.hasEvaluated = false;
   }
 
@@ -340,13 +340,13 @@ export class ShardState {
     this.items.setExpiresAt(item, expiresAt);
     this.#countPersistent(namespace, this.#persistentBytes(item) - persistent);
     const hash = this.items.keyHash(item);
-    this.index.expiresAt(hash, item, this.items.endsAt(item));
+    this.index.setExpiry(hash, item, this.items.endsAt(item));
     namespace.order.hit(item);
-    namespace.sampler?.touched(hash, expiresAt);
+    namespace.sampler?.recordTouch(hash, expiresAt);
   }
 
   /** Removes an item. `evicted` reports the removal to the policy as an eviction. */
-  take(item: Handle, evicted: boolean): void {
+  remove(item: Handle, evicted: boolean): void {
     const namespace = this.ownerOf(item);
     if (!this.isPage(namespace, item)) namespace.order.remove(item, evicted);
     this.#unlink(namespace, item);
@@ -361,15 +361,17 @@ export class ShardState {
 
   /** Returns the write time of a plain item with this version. */
   writtenAtOf(item: PlainItem, version: Sequence): ShardTime {
-    const isMerged = version <= this.past.tables.through;
+    const isMerged = version <= this.mergeHistory.tables.through;
     return (isMerged ? this.#timesOf(version, item.key) : this.#writeTimes).at(version);
   }
 
   /** Before a merge, two records may have had the same sequence. */
-  #timesOf(version: Sequence, of: Handle | Uint8Array): WriteTimes {
+  #timesOf(version: Sequence, itemOrKey: Handle | Uint8Array): WriteTimes {
     // ⚑ merged-ages-stay
-    if (version > this.past.tables.through) return this.#writeTimes;
-    return this.past.writeTimesOf(slotOf(typeof of === "number" ? this.items.key(of) : of));
+    if (version > this.mergeHistory.tables.through) return this.#writeTimes;
+    return this.mergeHistory.writeTimesOf(
+      slotOf(typeof itemOrKey === "number" ? this.items.key(itemOrKey) : itemOrKey),
+    );
   }
 
   /** Evicts an item, updating the counters and notifying the listener. */
@@ -380,7 +382,7 @@ export class ShardState {
       namespace.countEviction(ageMs, this.isLive(namespace, item, now));
     }
     this.notifyRemoval(item, "evicted", now);
-    this.take(item, true);
+    this.remove(item, true);
   }
 
   /**
@@ -396,8 +398,8 @@ export class ShardState {
     if (reason === undefined || expiresAt === neverFresh) return;
     const namespace = this.ownerOf(item);
     const { name } = namespace.settings;
-    if (!listener.wants(name) || namespace.invalidatedBy(item) !== 0) return;
-    listener.removed(name, this.items.key(item), reason);
+    if (!listener.isSubscribed(name) || namespace.invalidatedBy(item) !== 0) return;
+    listener.onRemoved(name, this.items.key(item), reason);
   }
 
   /**
@@ -416,7 +418,7 @@ export class ShardState {
     const from = this.ownerOf(item);
     const namespace = to.namespaces.get(from.id);
     if (namespace === undefined) {
-      this.take(item, false);
+      this.remove(item, false);
       return false;
     }
     const hash = this.items.keyHash(item);
@@ -427,8 +429,8 @@ export class ShardState {
     // back.
     const removedAt = isOrphan ? (Math.max(this.last, to.last) as Sequence) : undefined;
     const pages = isPage ? undefined : this.#pagesOf(item);
-    if (isPage) to.#ownPages(namespace);
-    else to.own(namespace);
+    if (isPage) to.#ensurePageOwner(namespace);
+    else to.ensureOwner(namespace);
     const version = this.items.version(item);
     const writtenAt = (this.writtenAt(item) + (retimed?.behindMs ?? 0)) as ShardTime;
     to.#timesOf(version, item).record(version, writtenAt);
@@ -458,7 +460,7 @@ export class ShardState {
       if (droppedAt !== 0) continue;
       const namespace = new Namespace(id, settings, this);
       namespace.loadMs = loadMs;
-      this.admit(namespace);
+      this.addNamespace(namespace);
       // ⚑ halves-know-stamps
       namespace.stamps.load(stamps);
       namespace.soft.load(soft);
@@ -475,16 +477,16 @@ export class ShardState {
     this.dirty = from.dirty;
     this.durable = from.durable;
     // ⚑ halves-know-merges
-    this.past = new MergeHistory(from.past.tables);
+    this.mergeHistory = new MergeHistory(from.mergeHistory.tables);
   }
 
   /** Adds a used namespace. */
-  admit(namespace: Namespace): void {
+  addNamespace(namespace: Namespace): void {
     this.namespaces.add(namespace);
   }
 
   /** Call this before a namespace gets its first item here. @throws {OutOfMemory} */
-  own(namespace: Namespace): void {
+  ensureOwner(namespace: Namespace): void {
     if (namespace.owner !== 0) return;
     const { index } = this;
     namespace.owner = this.memory.addOwner(
@@ -495,7 +497,7 @@ export class ShardState {
   }
 
   /** Assigns an owner id before an item gets its first page. @throws {OutOfMemory} */
-  #ownPages(namespace: Namespace): void {
+  #ensurePageOwner(namespace: Namespace): void {
     if (namespace.pageOwner !== 0) return;
     const { index, memory } = this;
     const pages = { index, order: undefined, namespace: namespace.id };
@@ -506,19 +508,19 @@ export class ShardState {
   /** Removes the page with this key, if it is here. */
   readonly freePage = (namespace: Namespace, key: Uint8Array): void => {
     const page = this.find(namespace, key);
-    if (page !== none) this.take(page, false);
+    if (page !== none) this.remove(page, false);
   };
 
   /** Removes a namespace with all its items. */
-  forget(removed: Namespace): void {
+  removeNamespace(removed: Namespace): void {
     this.namespaces.delete(removed.id);
-    this.tags.forgetNamespace(removed.id);
-    this.dirty.forget(removed.id);
+    this.tags.dropNamespace(removed.id);
+    this.dirty.remove(removed.id);
     this.watchlist.remove(removed);
     if (removed.owner === 0) return;
     const items: Handle[] = [];
     removed.order.visitAll((item) => items.push(item));
-    for (const item of items) this.take(item, false);
+    for (const item of items) this.remove(item, false);
     this.holders[removed.owner] = undefined;
     this.memory.removeOwner(removed.owner);
     if (removed.pageOwner === 0) return;
@@ -559,7 +561,7 @@ export class ShardState {
     this.leases.clear();
     this.links = new LinkLog();
     this.#writeTimes = new WriteTimes();
-    this.past = new MergeHistory();
+    this.mergeHistory = new MergeHistory();
     this.dirty = new DirtyItems();
     this.durable = [];
     this.waitingItems = undefined;
@@ -569,7 +571,7 @@ export class ShardState {
   range(from: number, out: Handle[], max?: number): number {
     // ⚑ scan-stores-deferred
     this.deferred?.finish();
-    const end = this.waitingItems?.claimFrom(from) ?? walkEnd;
+    const end = this.waitingItems?.claimFrom(from) ?? scanEnd;
     const to = this.index.range(from, out, max);
     if (to <= end) return to;
     // Beyond the migrated hash range, items may still be missing.
@@ -583,7 +585,7 @@ export class ShardState {
   /** All items in hash order. Do not add or remove items while iterating. */
   *all(): Generator<Handle> {
     const range: Handle[] = [];
-    for (let from = 0; from < walkEnd; ) {
+    for (let from = 0; from < scanEnd; ) {
       from = this.range(from, range);
       yield* range;
     }
@@ -597,8 +599,8 @@ export class ShardState {
     version: Sequence,
   ): Handle {
     const isPage = isPageKey(key);
-    if (isPage) this.#ownPages(namespace);
-    else this.own(namespace);
+    if (isPage) this.#ensurePageOwner(namespace);
+    else this.ensureOwner(namespace);
     const owner = isPage ? namespace.pageOwner : namespace.owner;
     const item = this.memory.create(owner, key, fields, version);
     this.#link(namespace, item, hash);
@@ -630,7 +632,7 @@ export class ShardState {
     this.#countPersistent(namespace, -this.#persistentBytes(item));
   }
 
-  #pagesOf(item: Handle): PagesOf | undefined {
+  #pagesOf(item: Handle): PageRef | undefined {
     if (this.pages.size === 0 || !this.items.hasExtras(item)) return undefined;
     return this.items.optionalFields(item).pages;
   }
@@ -649,19 +651,19 @@ export class ShardState {
     const pages = this.#pagesOf(present);
     const before = items.bytes(present);
     const persistent = this.#persistentBytes(present);
-    const end = endOf(fields);
+    const end = removalTimeOf(fields);
     const expires = end !== 0 || items.endsAt(present) !== 0;
     let item = present;
     if (items.overwrite(present, fields, version)) {
-      if (expires) index.expiresAt(hash, item, end);
+      if (expires) index.setExpiry(hash, item, end);
     } else {
       item = this.memory.create(items.owner(present), key, fields, version);
       // Compaction may have moved the old item.
       const old = this.find(namespace, key, hash);
       items.inherit(old, item);
-      index.moved(hash, old, item);
-      if (expires) index.expiresAt(hash, item, end);
-      if (!isPage) namespace.order.moved(old, item);
+      index.onMoved(hash, old, item);
+      if (expires) index.setExpiry(hash, item, end);
+      if (!isPage) namespace.order.onMoved(old, item);
       items.free(old);
     }
     if (isPage) return item;
@@ -671,7 +673,7 @@ export class ShardState {
       if (fields.pages !== undefined) this.pages.claim(namespace, fields.pages, key);
     }
     const grown = items.bytes(item) - before;
-    if (grown !== 0) namespace.order.grew(item, grown);
+    if (grown !== 0) namespace.order.onResized(item, grown);
     this.#account(namespace, hash, before, before + grown);
     this.#countPersistent(namespace, this.#persistentBytes(item) - persistent);
     return item;
@@ -686,7 +688,7 @@ export class ShardState {
     if (large.bound > budget.largestBound) budget.largestBound = large.bound;
     if (after > 0 && budget.isShared) budget.usedAt = this.memory.budgets.grow(bytes);
     this.memory.bytes += bytes;
-    this.memory.heat.resized(namespace, hash, before, after);
+    this.memory.heat.onResized(namespace, hash, before, after);
     const { accounts } = this;
     const pinned = budget.weight > 0 && !namespace.evicts ? bytes : 0;
     for (let at = 0; at < accounts.length; at++) {

@@ -4,7 +4,7 @@
 import { assert } from "../base/assert.js";
 import { Reader } from "../base/binary.js";
 import { hash32 } from "../base/hash.js";
-import type { Holding } from "../compat/allowances.js";
+import type { NamespaceUsage } from "../compat/allowances.js";
 import type {
   ConfigRecord,
   DataRecord,
@@ -15,7 +15,7 @@ import type {
 import type { RequestIdentity } from "../model/data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../model/ids.js";
 import { ItemCursor, type ItemRun } from "../model/item-run.js";
-import type { RoomAccount, ShardUsage } from "../model/memory/room.js";
+import type { MemoryAccount, ShardUsage } from "../model/memory/room.js";
 import { isPageKey } from "../model/page-key.js";
 import { PlainItem } from "../model/plain-item.js";
 import type { Merge, SlotRange } from "../model/shard-map.js";
@@ -26,28 +26,28 @@ import {
   type Eviction,
   type HeldRange,
   type ItemClass,
-  type ItemCopy,
-  type KeyName,
   type KeyPage,
   type KeyQuery,
   type LeaseAvailability,
   type MutationRequest,
-  type NamespaceChoice,
+  type NamespacedKey,
+  type NamespaceSelector,
   type PickedItems,
   type ReadResult,
   type ResolvedNamespace,
   type RetainedItem,
   type SampleOptions,
+  type ScanChunk,
   type ShardStore,
   type StoreHistory,
-  type WalkChunk,
-  walkEnd,
+  scanEnd,
+  type TransferredItem,
 } from "../model/shard-store.js";
 import type { SampledItem, Steps } from "../model/statistics/item-sample.js";
 import type { NamespaceStats } from "../model/statistics/namespace-stats.js";
 import type { StepPages, StepProgram } from "../model/step.js";
 import { applyRecord } from "./apply.js";
-import { overflow } from "./budget/budget.js";
+import { excessEvictions } from "./budget/budget.js";
 import { usageOf } from "./budget/node-room.js";
 import type { Amount } from "./budget/shared-budget.js";
 import { digestOf } from "./digest.js";
@@ -61,21 +61,21 @@ import {
   namespaceOfPlain,
   pagesOfPlain,
 } from "./fast-path.js";
-import { countStale, dropEvictableCollections, walkClass } from "./item-classes.js";
+import { countStale, dropEvictableCollections, scanClass } from "./item-classes.js";
 import { hashOf } from "./key-hash.js";
 import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
 import type { RetiredCounters } from "./retired-counters.js";
 import { sampleItems } from "./sample-items.js";
+import { copyItem, hottestHashes, pickItems, scanItems, scanKeys, scanSummaries } from "./scan.js";
 import { checkState, itemsAt } from "./shard-queries.js";
-import { ShardState, type StateBasis } from "./shard-state.js";
+import { ShardState, type StateOptions } from "./shard-state.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
 import { WaitingItems } from "./waiting-items.js";
-import { copyOf, hottestOf, keysFrom, pick, summariesFrom, walkFrom } from "./walk.js";
 import { evaluate } from "./write/evaluate.js";
 import { mayRenewTo } from "./write/renewal.js";
 
-export type ShardStoreOptions = StateBasis & {
+export type ShardStoreOptions = StateOptions & {
   readonly past: RetiredCounters;
   readonly steps: StepProgram | undefined;
 };
@@ -92,23 +92,23 @@ const noSequence = 0 as Sequence;
 /** The items and tables of one shard on one node; see {@link ShardStore}. */
 export class CacheShardStore implements ShardStore {
   readonly shard: ShardId;
-  readonly #past: RetiredCounters;
+  readonly #retired: RetiredCounters;
   readonly #steps: StepProgram | undefined;
   #state: ShardState;
   #sweeper: Sweeper;
   /** Items from before a full resynchronization, kept while some may still be reused. */
-  #aside: ShardState | undefined;
+  #stashed: ShardState | undefined;
 
   constructor(options: ShardStoreOptions) {
     this.shard = options.shard;
-    this.#past = options.past;
+    this.#retired = options.past;
     this.#steps = options.steps;
     this.#state = new ShardState(options);
     this.#sweeper = new Sweeper(this.#state);
   }
 
   resolve(name: string): ResolvedNamespace | undefined {
-    return this.#state.namespaces.named(name);
+    return this.#state.namespaces.findByName(name);
   }
 
   namespaces(): readonly ResolvedNamespace[] {
@@ -116,7 +116,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   heldOf(id: NamespaceId): Amount {
-    const used = this.#state.used(id);
+    const used = this.#state.usedNamespace(id);
     return { bytes: used?.heldBytes() ?? 0, items: used?.heldItems() ?? 0 };
   }
 
@@ -132,7 +132,7 @@ export class CacheShardStore implements ShardStore {
     }
     const hash = hash32(key, namespace.seed);
     const item = this.#state.find(namespace, key, hash);
-    const isHit = this.#respond(namespace, item, hash, now, out);
+    const isHit = this.#fillResult(namespace, item, hash, now, out);
     if (isHit) out.writtenAt = this.#state.writtenAt(item);
     return isHit;
   }
@@ -141,7 +141,7 @@ export class CacheShardStore implements ShardStore {
     const namespace = namespaceOfPlain(this.#state, plain);
     if (namespace === undefined) return false;
     const item = findPlain(this.#state, namespace, plain);
-    out.isHit = this.#respond(namespace, item, plain.hash, plain.time, out);
+    out.isHit = this.#fillResult(namespace, item, plain.hash, plain.time, out);
     return true;
   }
 
@@ -154,7 +154,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   behindMs(slot: Slot): number {
-    return this.#state.past.behindMs(slot);
+    return this.#state.mergeHistory.behindMs(slot);
   }
 
   writtenAt(item: PlainItem, version: Sequence): ShardTime {
@@ -162,7 +162,7 @@ export class CacheShardStore implements ShardStore {
   }
 
   /** Builds the result of a read that found this item, or none. */
-  #respond(
+  #fillResult(
     namespace: Namespace,
     item: Handle,
     hash: number,
@@ -199,12 +199,12 @@ export class CacheShardStore implements ShardStore {
     this.#state.namespace(id)?.uncount(isHit);
   }
 
-  countAgain(id: NamespaceId, isHit: boolean): void {
+  countRepeatLookup(id: NamespaceId, isHit: boolean): void {
     const counts = this.#state.namespace(id)?.counts;
     if (counts !== undefined) counts[isHit ? "hits" : "misses"]++;
   }
 
-  tagsOf(name: KeyName): readonly string[] {
+  tagsOf(name: NamespacedKey): readonly string[] {
     const item = this.#find(name);
     return item === none ? [] : this.#state.items.tags(item);
   }
@@ -239,7 +239,7 @@ export class CacheShardStore implements ShardStore {
     return this.#state.leases.size > 0;
   }
 
-  loadRight(name: KeyName, now: ShardTime, leaseMs: number): LeaseAvailability {
+  leaseAvailability(name: NamespacedKey, now: ShardTime, leaseMs: number): LeaseAvailability {
     const { leases } = this.#state;
     const hash = hashOf(name.namespace, name.key);
     const lease = leases.at(hash);
@@ -253,13 +253,13 @@ export class CacheShardStore implements ShardStore {
     return { kind: "free", record: { kind: "lease", hash, from: now, until } };
   }
 
-  refreshDue(name: KeyName, now: ShardTime, expiresAt: ShardTime): boolean {
-    const loadMs = this.#state.used(name.namespace)?.loadMs ?? 0;
+  isRefreshDue(name: NamespacedKey, now: ShardTime, expiresAt: ShardTime): boolean {
+    const loadMs = this.#state.usedNamespace(name.namespace)?.loadMs ?? 0;
     return loadMs > 0 && isRefreshDue(this.hashOf(name), now, expiresAt, loadMs);
   }
 
   mayBeRefreshed(id: NamespaceId, now: ShardTime, expiresAt: ShardTime): boolean {
-    const loadMs = expiresAt === 0 ? 0 : (this.#state.used(id)?.loadMs ?? 0);
+    const loadMs = expiresAt === 0 ? 0 : (this.#state.usedNamespace(id)?.loadMs ?? 0);
     return loadMs > 0 && expiresAt - now <= refreshLoadsMax * loadMs;
   }
 
@@ -273,7 +273,7 @@ export class CacheShardStore implements ShardStore {
     return mayRenewTo(this.#state, id, expiresAt - now);
   }
 
-  decidePlain(item: PlainItem): readonly Eviction[] | undefined {
+  evaluatePlain(item: PlainItem): readonly Eviction[] | undefined {
     this.#state.hasEvaluated = true;
     return decidePlain(this.#state, item);
   }
@@ -289,7 +289,7 @@ export class CacheShardStore implements ShardStore {
     switch (record.kind) {
       case "config": {
         // A new generation invalidates the current items; a new policy does not.
-        const namespace = this.#state.used(record.namespace);
+        const namespace = this.#state.usedNamespace(record.namespace);
         const isNewGeneration = namespace?.stamps.all === sequence;
         if (isNewGeneration && namespace.heldItems() > 0) this.#sweeper.record(sequence);
         break;
@@ -304,21 +304,21 @@ export class CacheShardStore implements ShardStore {
         break;
       default:
     }
-    if (record.kind === "drop") this.#past.forget(record.namespace);
+    if (record.kind === "drop") this.#retired.remove(record.namespace);
     if (record.kind === "invalidate-tag") this.#pruneTags(sequence % tagsPerCheck === 0);
     if (!mayExceedBudget(record)) return;
     // The primary may have freed more dead items than this replica so far.
-    const namespace = this.#state.used(record.namespace);
+    const namespace = this.#state.usedNamespace(record.namespace);
     if (namespace?.overBudget() || this.#state.memory.isOverfull) this.#sweeper.sweepForBudget();
   }
 
-  expiryDue(now: ShardTime): boolean {
+  isExpiryDue(now: ShardTime): boolean {
     const { index, expirations, dedupe } = this.#state;
-    return (now > expirations.through && index.hasDue(now)) || dedupe.due(now);
+    return (now > expirations.through && index.hasDue(now)) || dedupe.needsTimeRecord(now);
   }
 
-  overflow(max: number): readonly Eviction[] {
-    return overflow(this.#state, max);
+  dueEvictions(max: number): readonly Eviction[] {
+    return excessEvictions(this.#state, max);
   }
 
   sweep(acked: Sequence, max: number): number {
@@ -336,11 +336,11 @@ export class CacheShardStore implements ShardStore {
     return this.#state.dirty.namespaces;
   }
 
-  dirty(id: NamespaceId): Iterable<DirtyItem> {
+  dirtyItems(id: NamespaceId): Iterable<DirtyItem> {
     return this.#state.dirty.of(id);
   }
 
-  dirtyItem(name: KeyName): DirtyItem | undefined {
+  dirtyItem(name: NamespacedKey): DirtyItem | undefined {
     return this.#state.dirty.get(name.namespace, name.key);
   }
 
@@ -348,40 +348,40 @@ export class CacheShardStore implements ShardStore {
     return this.#state.dirty.isFenced(id);
   }
 
-  hashOf(name: KeyName): number {
+  hashOf(name: NamespacedKey): number {
     return hashOf(name.namespace, name.key);
   }
 
   hottest(max: number): readonly number[] {
-    return hottestOf(this.#state, max);
+    return hottestHashes(this.#state, max);
   }
 
-  pick(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems {
+  itemsAtHashes(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems {
     this.#state.deferred?.finish();
-    return pick(this.#state, hashes, maxBytes, room);
+    return pickItems(this.#state, hashes, maxBytes, room);
   }
 
-  walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): WalkChunk {
-    return walkFrom(this.#state, from, maxBytes, other, room);
+  walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): ScanChunk {
+    return scanItems(this.#state, from, maxBytes, other, room);
   }
 
-  walkAll(from: number, maxBytes: number, room?: Uint8Array, only?: ItemClass): WalkChunk {
+  walkAll(from: number, maxBytes: number, room?: Uint8Array, only?: ItemClass): ScanChunk {
     this.#state.deferred?.finish();
-    if (only !== undefined) return walkClass(this.#state, only, { from, maxBytes, room });
-    return walkFrom(this.#state, from, maxBytes, undefined, room, true);
+    if (only !== undefined) return scanClass(this.#state, only, { from, maxBytes, room });
+    return scanItems(this.#state, from, maxBytes, undefined, room, true);
   }
 
   get durable(): readonly NamespaceId[] {
     return this.#state.durable;
   }
 
-  populated(): readonly NamespaceId[] {
+  populatedNamespaces(): readonly NamespaceId[] {
     this.#state.deferred?.finish();
     const used = [...this.#state.namespaces.values()];
     return used.filter(({ items, waiting }) => items > 0 || waiting).map(({ id }) => id);
   }
 
-  receiveWaiting(max: number): boolean {
+  movePendingItems(max: number): boolean {
     return this.#state.waitingItems?.moveSome(max) ?? true;
   }
 
@@ -400,25 +400,25 @@ export class CacheShardStore implements ShardStore {
 
   setAside(): boolean {
     if (!this.comparesItems) return false;
-    const left = this.#detachState();
-    this.#dropAside();
-    this.#aside = left;
+    const previous = this.#detachState();
+    this.#dropStashed();
+    this.#stashed = previous;
     // Tag stamps are needed only for the active state.
-    left.tags.clear();
+    previous.tags.clear();
     return true;
   }
 
-  aside(
+  listSetAside(
     from: number,
     max: number,
   ): { readonly items: readonly RetainedItem[]; readonly to: number } {
-    return this.#aside === undefined
-      ? { items: [], to: walkEnd }
-      : summariesFrom(this.#aside, from, max);
+    return this.#stashed === undefined
+      ? { items: [], to: scanEnd }
+      : scanSummaries(this.#stashed, from, max);
   }
 
   restoreItem(hash: number): boolean {
-    const aside = this.#aside;
+    const aside = this.#stashed;
     if (aside === undefined) return false;
     const handles: Handle[] = [];
     aside.range(hash, handles, 1);
@@ -431,19 +431,19 @@ export class CacheShardStore implements ShardStore {
   }
 
   complete(last: Sequence): void {
-    this.#dropAside();
+    this.#dropStashed();
     this.#state.pages.settle(last);
   }
 
-  #dropAside(): void {
-    this.#aside?.clear();
-    this.#aside = undefined;
+  #dropStashed(): void {
+    this.#stashed?.clear();
+    this.#stashed = undefined;
   }
 
   keys(id: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage {
-    const namespace = this.#state.used(id);
-    if (namespace === undefined) return { entries: [], to: walkEnd, dependsOn: noSequence };
-    return keysFrom(this.#state, namespace, from, query, now);
+    const namespace = this.#state.usedNamespace(id);
+    if (namespace === undefined) return { entries: [], to: scanEnd, dependsOn: noSequence };
+    return scanKeys(this.#state, namespace, from, query, now);
   }
 
   *sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>> {
@@ -459,10 +459,10 @@ export class CacheShardStore implements ShardStore {
     return new Map();
   }
 
-  copyOf(name: KeyName): ItemCopy | undefined {
+  copyOf(name: NamespacedKey): TransferredItem | undefined {
     const item = this.#find(name);
     if (item === none || this.#state.isDead(this.#state.ownerOf(item), item)) return undefined;
-    return copyOf(this.#state, item);
+    return copyItem(this.#state, item);
   }
 
   seed({ length, bytes }: ItemRun): void {
@@ -473,14 +473,14 @@ export class CacheShardStore implements ShardStore {
     }
   }
 
-  install(item: ItemCopy): void {
+  install(item: TransferredItem): void {
     const namespace = this.#namespaceOf(item.namespace);
     this.#state.put(namespace, item.key, item, item.version, item.writtenAt);
   }
 
-  remove(name: KeyName): void {
+  remove(name: NamespacedKey): void {
     const item = this.#find(name);
-    if (item !== none) this.#state.take(item, false);
+    if (item !== none) this.#state.remove(item, false);
   }
 
   get links(): ShardStore["links"] {
@@ -491,7 +491,7 @@ export class CacheShardStore implements ShardStore {
     return this.#state.skips;
   }
 
-  exportTables(only?: NamespaceChoice): Uint8Array {
+  exportTables(only?: NamespaceSelector): Uint8Array {
     return encodeTables(this.#state, only);
   }
 
@@ -505,7 +505,7 @@ export class CacheShardStore implements ShardStore {
     this.#state.deferred?.finish();
     this.#state.namespaces.leaveBudgets();
     loadTables(this.#state, bytes);
-    this.#state.namespaces.replaced();
+    this.#state.namespaces.finishImport();
     this.#state.chooseBudgets();
     this.#sweeper.restart();
   }
@@ -529,22 +529,22 @@ export class CacheShardStore implements ShardStore {
     this.#state.isDiskFull = isFull;
   }
 
-  chargeTo(accounts: readonly RoomAccount[]): void {
+  setMemoryAccounts(accounts: readonly MemoryAccount[]): void {
     this.#state.accounts = accounts;
   }
 
   usage(): ShardUsage {
     // Items set aside are usually restored instead of new ones being allocated.
-    return usageOf(this.#aside === undefined ? [this.#state] : [this.#state, this.#aside]);
+    return usageOf(this.#stashed === undefined ? [this.#state] : [this.#state, this.#stashed]);
   }
 
-  allow(part: number): void {
-    this.#state.namespaces.allow(part);
+  setAllowance(part: number): void {
+    this.#state.namespaces.setAllowance(part);
     this.#state.watchlist.addAll();
   }
 
   /** The memory that its namespaces use, for {@link allowanceFor}. */
-  holdings(): Holding[] {
+  holdings(): NamespaceUsage[] {
     return Array.from(this.#state.namespaces.values(), (namespace) => ({
       bytes: namespace.heldBytes(),
       shareBytes: namespace.settings.shareBytes,
@@ -553,8 +553,8 @@ export class CacheShardStore implements ShardStore {
   }
 
   clear(): void {
-    this.#dropAside();
-    this.#past.record(this.shard, this.stats());
+    this.#dropStashed();
+    this.#retired.record(this.shard, this.stats());
     this.#state.clear();
     this.#sweeper.restart();
   }
@@ -565,29 +565,29 @@ export class CacheShardStore implements ShardStore {
     parts: readonly { readonly store: CacheShardStore; readonly slots: SlotRange }[],
   ): WaitingItems {
     this.#state.deferred?.finish();
-    const left = this.#state;
-    while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
-    left.namespaces.leaveBudgets();
-    left.skips.reset();
-    this.#state = new ShardState(left);
+    const previous = this.#state;
+    while (previous.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
+    previous.namespaces.leaveBudgets();
+    previous.skips.reset();
+    this.#state = new ShardState(previous);
     this.#sweeper = new Sweeper(this.#state);
     const children = [{ store: this, slots: retained }, ...parts];
     for (const { store, slots } of children) {
-      store.#state.inherit(left);
+      store.#state.inherit(previous);
       // ⚑ halves-know-dirty-items
-      store.#state.dirty = left.dirty.within(slots);
-      store.#state.counts = left.counts;
-      store.#state.isPrimary = left.isPrimary;
-      store.#state.accounts = left.accounts;
-      store.#state.isReleased = left.isReleased;
-      store.#state.primarySince = left.primarySince;
+      store.#state.dirty = previous.dirty.within(slots);
+      store.#state.counts = previous.counts;
+      store.#state.isPrimary = previous.isPrimary;
+      store.#state.accounts = previous.accounts;
+      store.#state.isReleased = previous.isReleased;
+      store.#state.primarySince = previous.primarySince;
       store.#sweeper.restart();
     }
     // The new shards check unmigrated items against their own tag stamps.
-    left.tags.clear();
-    this.#state.namespaces.inheritCounters(left.namespaces);
+    previous.tags.clear();
+    this.#state.namespaces.inheritCounters(previous.namespaces);
     return WaitingItems.ofSplit(
-      left,
+      previous,
       children.map(({ store, slots }) => ({ state: store.#state, slots })),
     );
   }
@@ -606,20 +606,20 @@ export class CacheShardStore implements ShardStore {
   /** Returns the store's state, and leaves the store empty. */
   #detachState(): ShardState {
     this.#state.deferred?.finish();
-    const left = this.#state;
-    while (left.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
-    this.#past.record(this.shard, this.stats());
-    left.namespaces.leaveBudgets();
-    left.skips.reset();
-    this.#state = new ShardState(left);
-    this.#state.counts = left.counts;
-    this.#state.isPrimary = left.isPrimary;
+    const previous = this.#state;
+    while (previous.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
+    this.#retired.record(this.shard, this.stats());
+    previous.namespaces.leaveBudgets();
+    previous.skips.reset();
+    this.#state = new ShardState(previous);
+    this.#state.counts = previous.counts;
+    this.#state.isPrimary = previous.isPrimary;
     this.#sweeper = new Sweeper(this.#state);
-    return left;
+    return previous;
   }
 
-  hadLost(slot: Slot, sequence: Sequence): boolean {
-    return this.#state.past.hasLost(slot, sequence);
+  wasLostBeforeMerge(slot: Slot, sequence: Sequence): boolean {
+    return this.#state.mergeHistory.hasLost(slot, sequence);
   }
 
   digest(now: ShardTime): number {
@@ -653,7 +653,9 @@ export class CacheShardStore implements ShardStore {
     if (through === 0) return;
     // Without the stamp, an invalidated item would be revived.
     if (this.#sweeper.clearedTo >= through) {
-      tags.forget(through, (id, stamp) => namespaces.get(id)?.stamps.recordDiscarded(stamp));
+      tags.discardThrough(through, (id, stamp) =>
+        namespaces.get(id)?.stamps.recordDiscarded(stamp),
+      );
     } else if (mayExpedite && (tags.size > tagsMax || memory.tags.size > memory.tagsMax)) {
       const own = Math.min(tagsMax, Math.max(tags.size, ownTagsMin));
       const part = tagsPerCheck / (own * spareTagsFraction);
@@ -670,8 +672,8 @@ export class CacheShardStore implements ShardStore {
     return namespace;
   }
 
-  #find(name: KeyName): Handle {
-    const namespace = this.#state.used(name.namespace);
+  #find(name: NamespacedKey): Handle {
+    const namespace = this.#state.usedNamespace(name.namespace);
     return namespace === undefined ? none : this.#state.find(namespace, name.key);
   }
 }

@@ -16,7 +16,7 @@ import {
 import { supportedVersions } from "../model/cluster-version.js";
 import { namespaceSettings } from "../model/data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
-import type { NamespaceChoice } from "../model/shard-store.js";
+import type { NamespaceSelector } from "../model/shard-store.js";
 import { VersionedFormat } from "../model/versioned-format.js";
 import { type DedupeLimits, DedupeTable } from "./dedupe.js";
 import { DirtyItems, dirtyTables, noDirtyTables } from "./dirty-items.js";
@@ -60,7 +60,7 @@ const namespaceTables = struct({
 type NamespaceTables = ValueOf<typeof namespaceTables>;
 
 /** The schema of a shard's tables. `namespace` selects the per-namespace fields. */
-function tablesWith<T>(namespace: Shape<T>, limits: DedupeLimits) {
+function tablesShape<T>(namespace: Shape<T>, limits: DedupeLimits) {
   const dedupe: Shape<DedupeTable> = {
     write: (writer, table) => table.encode(writer),
     read: (reader) => DedupeTable.decode(reader, limits),
@@ -81,16 +81,16 @@ function tablesWith<T>(namespace: Shape<T>, limits: DedupeLimits) {
 }
 
 function formatOf({ limits }: ShardState) {
-  const tables = tablesWith(namespaceTables, limits.dedupe);
+  const tables = tablesShape(namespaceTables, limits.dedupe);
   return new VersionedFormat("the tables of a shard", 4, tables);
 }
 
 /** @param only restricts the output to these namespaces */
-export function encodeTables(state: ShardState, only?: NamespaceChoice): Uint8Array {
+export function encodeTables(state: ShardState, only?: NamespaceSelector): Uint8Array {
   // The first release expects the oldest tags first.
   const numbers = state.tags.byNamespace(state.floors.areNeeded);
   const ids = only === "durable" ? state.durable : only;
-  const present = state.present().filter(({ id }) => ids?.includes(id) ?? true);
+  const present = state.allNamespaces().filter(({ id }) => ids?.includes(id) ?? true);
   const namespaces = present.map(({ id, settings, stamps, soft }) => {
     // ⚑ tables-tag-stamps
     const tags = (numbers.get(id) ?? []).map((number) => {
@@ -118,18 +118,30 @@ function exportedValuesOf({ limits, dirty }: ShardState, ids: readonly Namespace
 
 /** The part that is equal on all replicas, in a canonical order. */
 export function encodeSharedTables(state: ShardState): Uint8Array {
-  const writer = new Writer(1024).at(supportedVersions.newest);
-  const tables = tablesWith(sharedNamespace, state.limits.dedupe);
-  tables.write(writer, { ...valuesOf(state), namespaces: state.present(), durable: state.durable });
+  const writer = new Writer(1024).withVersion(supportedVersions.newest);
+  const tables = tablesShape(sharedNamespace, state.limits.dedupe);
+  tables.write(writer, {
+    ...valuesOf(state),
+    namespaces: state.allNamespaces(),
+    durable: state.durable,
+  });
   return writer.finish();
 }
 
-function valuesOf({ expirations, keyStamps, dedupe, leases, dirty, past, links }: ShardState) {
+function valuesOf({
+  expirations,
+  keyStamps,
+  dedupe,
+  leases,
+  dirty,
+  mergeHistory,
+  links,
+}: ShardState) {
   const { through, passedAt } = expirations;
   const rows = {
     leases: leases.rows(),
     dirty: dirty.tables(),
-    past: past.tables,
+    past: mergeHistory.tables,
     links: links.tables(),
   };
   // ⚑ tables-key-stamps
@@ -156,7 +168,7 @@ export function loadTables(state: ShardState, bytes: Uint8Array): void {
   // ⚑ tables-dirty-items
   state.dirty = new DirtyItems(dirty);
   // ⚑ tables-merged-past
-  state.past = new MergeHistory(tables.past, state.past);
+  state.mergeHistory = new MergeHistory(tables.past, state.mergeHistory);
   // ⚑ tables-link-log
   state.links = new LinkLog(tables.links);
   state.expirations.load(tables.through, tables.passedAt);
@@ -164,15 +176,15 @@ export function loadTables(state: ShardState, bytes: Uint8Array): void {
 }
 
 function loadNamespaces(state: ShardState, tables: readonly NamespaceTables[]): void {
-  const named = new Set(tables.map((one) => one.id));
+  const ids = new Set(tables.map((one) => one.id));
   for (const namespace of [...state.namespaces.values()]) {
-    if (!named.has(namespace.id)) state.forget(namespace);
+    if (!ids.has(namespace.id)) state.removeNamespace(namespace);
   }
   for (const { id, settings, stamps, tags, soft } of tables) {
     let namespace = state.namespaces.get(id);
     if (namespace === undefined) {
       namespace = new Namespace(id, settings, state);
-      state.admit(namespace);
+      state.addNamespace(namespace);
       namespace.stamps.load(stamps);
     } else {
       namespace.configure(settings);
@@ -182,7 +194,7 @@ function loadNamespaces(state: ShardState, tables: readonly NamespaceTables[]): 
       const forgotten = Math.min(namespace.stamps.forgotten, stamps.forgotten) as Sequence;
       namespace.stamps.load({ ...stamps, forgotten });
     }
-    for (const { text, stamp } of tags) state.tags.learn(namespace, text, stamp);
+    for (const { text, stamp } of tags) state.tags.importStamp(namespace, text, stamp);
     namespace.soft.load(soft);
   }
   state.rebuildNames();

@@ -3,7 +3,7 @@
 
 import type { NamespaceId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
-import { walkEnd } from "../model/shard-store.js";
+import { scanEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import type { ItemSupply, ShardState } from "./shard-state.js";
@@ -37,31 +37,31 @@ export class WaitingItems implements ItemSupply {
       state.chooseBudgets();
       for (const namespace of state.namespaces.values()) {
         const among = sources.flatMap((source) => source.state.namespaces.get(namespace.id) ?? []);
-        if (among.length > 0) namespace.await({ among, part });
+        if (among.length > 0) namespace.setPending({ among, part });
       }
     }
   }
 
   /** The items of a split shard, for new shards with equal tables. */
   static ofSplit(
-    left: ShardState,
+    parent: ShardState,
     children: readonly { readonly state: ShardState; readonly slots: SlotRange }[],
   ): WaitingItems {
-    left.successorFor = (item) => {
-      const slot = slotOf(left.items.key(item));
+    parent.successorFor = (item) => {
+      const slot = slotOf(parent.items.key(item));
       const child = children.find(({ slots }) => slots.lo <= slot && slot <= slots.hi)?.state;
       // A child that was emptied in the meantime gets no more items.
       return child?.waitingItems === undefined ? undefined : child;
     };
     const transfer = (item: Handle): ShardState | undefined => {
-      const child = left.successorFor?.(item);
-      if (child !== undefined) return left.transfer(item, child, true) ? child : undefined;
-      left.take(item, false);
+      const child = parent.successorFor?.(item);
+      if (child !== undefined) return parent.transfer(item, child, true) ? child : undefined;
+      parent.remove(item, false);
       return undefined;
     };
     const all = children.reduce((sum, { slots }) => sum + sizeOf(slots), 0);
     const successors = children.map(({ state, slots }) => ({ state, part: sizeOf(slots) / all }));
-    return new WaitingItems([{ state: left, transfer }], successors);
+    return new WaitingItems([{ state: parent, transfer }], successors);
   }
 
   /** Moves a key's item to the requesting shard. Returns `none` if the key is absent. */
@@ -112,7 +112,7 @@ export class WaitingItems implements ItemSupply {
   moveSome(max: number): boolean {
     for (const source of this.#sources) this.#moveHottest(source, max / this.#sources.length);
     if (this.#sources.some(({ state }) => state.index.size > 0)) return false;
-    this.#end();
+    this.#finish();
     return true;
   }
 
@@ -121,10 +121,10 @@ export class WaitingItems implements ItemSupply {
     const { state, transfer } = source;
     let rest = max;
     for (const { order } of state.namespaces.values()) {
-      for (; rest > 0 && order.size > order.shared; rest--) transfer(order.hottestOwn());
+      for (; rest > 0 && order.size > order.sharedCount; rest--) transfer(order.hottestOwn());
     }
     let at = this.#movedTo.get(source) ?? 0;
-    for (; rest > 0 && at < walkEnd; rest -= Math.max(1, this.#range.length)) {
+    for (; rest > 0 && at < scanEnd; rest -= Math.max(1, this.#range.length)) {
       at = state.index.range(at, this.#range, rest);
       for (const item of this.#range) transfer(item);
     }
@@ -132,16 +132,16 @@ export class WaitingItems implements ItemSupply {
     this.#movedTo.set(source, at);
   }
 
-  #end(): void {
+  #finish(): void {
     for (const { state } of this.#successors) {
       if (state.waitingItems !== this) continue;
       state.waitingItems = undefined;
-      for (const namespace of state.namespaces.values()) namespace.await(undefined);
+      for (const namespace of state.namespaces.values()) namespace.setPending(undefined);
       state.pages.settle(state.last);
       state.chooseBudgets();
     }
     for (const { state } of this.#sources) {
-      for (const namespace of [...state.namespaces.values()]) state.forget(namespace);
+      for (const namespace of [...state.namespaces.values()]) state.removeNamespace(namespace);
     }
   }
 }

@@ -79,10 +79,10 @@ export class WriteTimes {
     const last = this.#count - 1;
     let retained = last;
     for (let at = last - 1; at >= 0; at--) {
-      const longer = times[retained]! - times[Math.max(0, at - 1)]!;
+      const errorMs = times[retained]! - times[Math.max(0, at - 1)]!;
       // Shard time may go backwards after a primary change.
       const age = Math.abs(times[last]! - times[retained]!);
-      if (at > 0 && longer <= (1 + age) * error) continue;
+      if (at > 0 && errorMs <= (1 + age) * error) continue;
       retained--;
       sequences[retained] = sequences[at]!;
       times[retained] = times[at]!;

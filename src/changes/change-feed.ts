@@ -42,7 +42,7 @@ export type ChangeFeedOptions = {
 const batchMax = 4096;
 /** A transaction with fewer targets in a namespace invalidates each individually. */
 const coveredMin = 4096;
-const namedMax = 4096;
+const seenMax = 4096;
 /** Reading the WAL pauses above this many unsent targets. */
 const unsentMax = 20_000;
 /** Above this many targets, a transaction's second invalidation covers whole namespaces. */
@@ -51,15 +51,15 @@ const retainedMax = 10_000;
 export class ChangeFeed {
   readonly #replicas: readonly ReplicaWait[];
   readonly #transactions: Transaction[] = [];
-  readonly #full: Batch[] = [];
-  #filling: Batch = { id: 1, targets: new Targets() };
+  readonly #fullBatches: Batch[] = [];
+  #openBatch: Batch = { id: 1, targets: new Targets() };
   /** The number of targets in transactions that are not yet visible. */
-  #hidden = 0;
+  #hiddenCount = 0;
   /** The item counts of the namespaces that the last transaction changes. */
-  readonly #items = new Map<string, number>();
+  readonly #itemCounts = new Map<string, number>();
   #awaitedItems: string | undefined;
   /** All batches up to this id are acknowledged. Later acknowledged ones are in `#ackedAhead`. */
-  #received = 0;
+  #ackedThrough = 0;
   readonly #ackedAhead = new Set<number>();
   readonly #hasSuccessors: boolean;
   #confirmed: LogPosition;
@@ -67,13 +67,13 @@ export class ChangeFeed {
    * The WAL position up to which all changes are invalidated for readers of the primary database.
    */
   #invalidated: LogPosition;
-  #read: LogPosition;
+  #readPosition: LogPosition;
 
   constructor({ from, replicas, hasSuccessors = true }: ChangeFeedOptions) {
     this.#hasSuccessors = hasSuccessors;
     this.#confirmed = from;
     this.#invalidated = from;
-    this.#read = from;
+    this.#readPosition = from;
     this.#replicas = Array.from({ length: replicas }, () => new ReplicaWait(from));
   }
 
@@ -95,7 +95,9 @@ export class ChangeFeed {
    */
   get barrier(): LogPosition {
     const last = this.#transactions.at(-1);
-    return last !== undefined && last.end === undefined ? this.#read + 1n : this.#read;
+    return last !== undefined && last.end === undefined
+      ? this.#readPosition + 1n
+      : this.#readPosition;
   }
 
   /** The position up to which the database may discard its WAL. */
@@ -106,8 +108,8 @@ export class ChangeFeed {
   }
 
   /** The last known end of the WAL. A lower end later indicates a different history. */
-  get reached(): LogPosition {
-    return this.#read;
+  get readPosition(): LogPosition {
+    return this.#readPosition;
   }
 
   /** The id of the last transaction in the log. */
@@ -117,13 +119,13 @@ export class ChangeFeed {
 
   /** The bytes of WAL that have been read but not fully processed. */
   get lag(): bigint {
-    return this.#read > this.#confirmed ? this.#read - this.#confirmed : 0n;
+    return this.#readPosition > this.#confirmed ? this.#readPosition - this.#confirmed : 0n;
   }
 
   /** Whether reading the WAL should pause. */
   get isFull(): boolean {
-    let unsent = this.#hidden + this.#filling.targets.size;
-    for (const { targets } of this.#full) unsent += targets.size;
+    let unsent = this.#hiddenCount + this.#openBatch.targets.size;
+    for (const { targets } of this.#fullBatches) unsent += targets.size;
     return unsent > unsentMax;
   }
 
@@ -134,7 +136,7 @@ export class ChangeFeed {
 
   /** Whether any changes are waiting to become visible in a snapshot. */
   get awaitsSnapshot(): boolean {
-    return this.#hidden > 0;
+    return this.#hiddenCount > 0;
   }
 
   /** The position that a replica has to reach next; undefined means none. */
@@ -145,16 +147,16 @@ export class ChangeFeed {
   /** Starts the transaction with this 32-bit id. Its commit is at a later WAL position. */
   begin(id: number, commit: LogPosition): void {
     this.#push(id, undefined);
-    this.#items.clear();
+    this.#itemCounts.clear();
     this.#awaitedItems = undefined;
-    if (commit > this.#read) this.#read = commit;
+    if (commit > this.#readPosition) this.#readPosition = commit;
   }
 
   /** Supplies a namespace's item count; see {@link awaitedItems}. */
   setItemCount(namespace: string, items: number): void {
     if (this.#awaitedItems !== namespace) return;
     this.#awaitedItems = undefined;
-    this.#items.set(namespace, items);
+    this.#itemCounts.set(namespace, items);
   }
 
   /** Whether further changes of the last transaction in this namespace are already covered. */
@@ -179,11 +181,11 @@ export class ChangeFeed {
       const before = named.additions;
       add(named);
       if (named.additions === before) return;
-      if (named.size > namedMax) transaction.named = undefined;
+      if (named.size > seenMax) transaction.named = undefined;
     }
     const count = 1 + (transaction.counts.get(namespace) ?? 0);
     transaction.counts.set(namespace, count);
-    const items = this.#items.get(namespace);
+    const items = this.#itemCounts.get(namespace);
     if (items === undefined && count >= coveredMin) this.#awaitedItems ??= namespace;
     // At this point, invalidating individual keys has cost as much as reloading everything.
     if (items !== undefined && count >= items) {
@@ -191,15 +193,15 @@ export class ChangeFeed {
       return;
     }
     if (transaction.isVisible) {
-      add(this.#filling.targets);
+      add(this.#openBatch.targets);
       // The target may have been in the batch already.
-      if (this.#filling.targets.size > 0) transaction.batch = this.#filling.id;
+      if (this.#openBatch.targets.size > 0) transaction.batch = this.#openBatch.id;
       this.#closeIfFull();
       return;
     }
     const before = transaction.hidden.size;
     add(transaction.hidden);
-    this.#hidden += transaction.hidden.size - before;
+    this.#hiddenCount += transaction.hidden.size - before;
   }
 
   /** Ends the current transaction at this WAL position. */
@@ -209,7 +211,7 @@ export class ChangeFeed {
       transaction.end = end;
       transaction.named = undefined;
     }
-    this.#read = end;
+    this.#readPosition = end;
     this.#advanceConfirmed();
   }
 
@@ -220,7 +222,7 @@ export class ChangeFeed {
     if (last !== undefined && last.end === undefined) return;
     if (last?.id === undefined && last !== undefined) last.end = end;
     else this.#push(undefined, end);
-    this.#read = end;
+    this.#readPosition = end;
     this.#advanceConfirmed();
   }
 
@@ -235,34 +237,34 @@ export class ChangeFeed {
       if (!isVisibleIn(snapshot, id)) continue;
       transaction.isVisible = true;
       transaction.hidden = new Targets();
-      this.#hidden -= hidden.size;
+      this.#hiddenCount -= hidden.size;
       if (hidden.size > 0) transaction.batch = this.#send(hidden);
     }
     this.#advanceConfirmed();
   }
 
   /** Records a database replica's replay position. */
-  replayed(replica: number, position: LogPosition): void {
+  onReplayed(replica: number, position: LogPosition): void {
     // Track replicas separately: another may lag or be down while this one serves old rows ⚑.
     // ⚑ each-replica-for-itself
-    const itself = this.#replicas[replica];
-    itself?.reached(position, (targets) => this.#send(targets));
+    const tracker = this.#replicas[replica];
+    tracker?.onReplayed(position, (targets) => this.#send(targets));
   }
 
   /** The next batch to invalidate. */
   take(): Batch | undefined {
-    const full = this.#full.shift();
+    const full = this.#fullBatches.shift();
     if (full !== undefined) return full;
-    const { id, targets } = this.#filling;
+    const { id, targets } = this.#openBatch;
     if (targets.size === 0) return undefined;
-    this.#filling = { id: id + 1, targets: new Targets() };
+    this.#openBatch = { id: id + 1, targets: new Targets() };
     return { id, targets };
   }
 
   /** Records that the cache has acknowledged a batch. */
-  received({ id }: Batch): void {
+  acknowledge({ id }: Batch): void {
     this.#ackedAhead.add(id);
-    while (this.#ackedAhead.delete(this.#received + 1)) this.#received++;
+    while (this.#ackedAhead.delete(this.#ackedThrough + 1)) this.#ackedThrough++;
     this.#advanceConfirmed();
   }
 
@@ -287,55 +289,55 @@ export class ChangeFeed {
    */
   #cover(transaction: Transaction, namespace: string): void {
     transaction.covered.add(namespace);
-    transaction.retained?.addWhole(namespace);
+    transaction.retained?.addNamespace(namespace);
     // Until the transaction is visible, readers may reload the old rows ⚑.
     // ⚑ cover-what-is-visible
     if (!transaction.isVisible) {
-      this.#hidden -= transaction.hidden.size;
-      transaction.hidden.addWhole(namespace);
-      this.#hidden += transaction.hidden.size;
+      this.#hiddenCount -= transaction.hidden.size;
+      transaction.hidden.addNamespace(namespace);
+      this.#hiddenCount += transaction.hidden.size;
       return;
     }
     // Queued batches hold only visible changes, so they can be widened too.
-    for (const { targets } of this.#full) targets.addWhole(namespace);
-    this.#filling.targets.addWhole(namespace);
-    transaction.batch = this.#filling.id;
+    for (const { targets } of this.#fullBatches) targets.addNamespace(namespace);
+    this.#openBatch.targets.addNamespace(namespace);
+    transaction.batch = this.#openBatch.id;
   }
 
   #send(targets: Targets): number {
-    const { id } = this.#filling;
-    this.#filling.targets.addAll(targets);
+    const { id } = this.#openBatch;
+    this.#openBatch.targets.addAll(targets);
     this.#closeIfFull();
     return id;
   }
 
   #closeIfFull(): void {
-    const { id, targets } = this.#filling;
+    const { id, targets } = this.#openBatch;
     if (targets.size < batchMax) return;
-    this.#full.push(this.#filling);
-    this.#filling = { id: id + 1, targets: new Targets() };
+    this.#fullBatches.push(this.#openBatch);
+    this.#openBatch = { id: id + 1, targets: new Targets() };
   }
 
   /** Advances the confirmed position past all fully processed transactions. */
   #advanceConfirmed(): void {
-    const hasReceipt = (batch: number): boolean => {
+    const isAcked = (batch: number): boolean => {
       // The database discards confirmed WAL. If the worker then crashed before the invalidation was
       // acknowledged, the old value would stay in the cache forever ⚑.
       // ⚑ confirm-after-receipts
-      return this.#received >= batch;
+      return this.#ackedThrough >= batch;
     };
     let done = 0;
     for (const { end, hidden, batch, retained } of this.#transactions) {
-      if (end === undefined || hidden.size > 0 || !hasReceipt(batch)) break;
+      if (end === undefined || hidden.size > 0 || !isAcked(batch)) break;
       done++;
       // ⚑ replicas-need-a-second-time
-      const again = retained ?? new Targets();
-      for (const replica of this.#replicas) replica.add(end, again);
+      const secondPass = retained ?? new Targets();
+      for (const replica of this.#replicas) replica.add(end, secondPass);
       this.#invalidated = end;
       if (this.#replicas.length === 0) this.#confirmed = end;
     }
     this.#transactions.splice(0, done);
-    for (const replica of this.#replicas) replica.settle(hasReceipt);
+    for (const replica of this.#replicas) replica.dropAcked(isAcked);
     const [first, ...others] = this.#replicas.map((replica) => replica.done);
     if (first === undefined) return;
     let min = first;

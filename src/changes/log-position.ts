@@ -4,12 +4,12 @@
 export type LogPosition = bigint;
 
 /** Parses a position as PostgreSQL writes it: "16/B374D848". */
-export function logPosition(text: string): LogPosition {
+export function parseLsn(text: string): LogPosition {
   const [high = "", low = ""] = text.split("/");
   return (BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`);
 }
 
-export function positionText(position: LogPosition): string {
+export function formatLsn(position: LogPosition): string {
   const high = (position >> 32n).toString(16).toUpperCase();
   return `${high}/${(position & 0xffff_ffffn).toString(16).toUpperCase()}`;
 }
@@ -24,7 +24,7 @@ export type Snapshot = {
 };
 
 /** Parses a snapshot as PostgreSQL writes it: "10:20:10,14,15". */
-export function snapshotOf(text: string): Snapshot {
+export function parseSnapshot(text: string): Snapshot {
   const [oldest = "0", next = "0", running = ""] = text.split(":");
   const ids = running === "" ? [] : running.split(",");
   return { oldest: BigInt(oldest), next: BigInt(next), running: new Set(ids.map(BigInt)) };

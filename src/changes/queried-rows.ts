@@ -29,7 +29,7 @@ export type QueriedColumn = {
 };
 
 /** If a transaction changes more rows of a table than this, a single tag covers them all. */
-const namedRowsMax = 200;
+const taggedRowsMax = 200;
 
 export class QueriedRows {
   readonly table: QueriedTable;
@@ -44,10 +44,10 @@ export class QueriedRows {
   /** Whether further changes of the feed's last transaction are already covered. */
   isCovered(feed: ChangeFeed): boolean {
     if (feed.isCovered(this.table.namespace)) return true;
-    return this.#transaction === feed.transaction && this.#count > namedRowsMax;
+    return this.#transaction === feed.transaction && this.#count > taggedRowsMax;
   }
 
-  changed(feed: ChangeFeed, change: RowChange): void {
+  onChange(feed: ChangeFeed, change: RowChange): void {
     if (this.#transaction !== feed.transaction) this.#count = 0;
     this.#transaction = feed.transaction;
     this.#count++;
@@ -55,8 +55,8 @@ export class QueriedRows {
     const keys = rows.map((row) => this.table.key.map((column) => row[column]));
     // Rows that are no longer tagged individually must still invalidate row-tagged results ⚑.
     // ⚑ rows-or-all
-    const areNamed = this.#count <= namedRowsMax && keys.every(isKnown);
-    if (!areNamed) {
+    const hasRowTags = this.#count <= taggedRowsMax && keys.every(isKnown);
+    if (!hasRowTags) {
       this.invalidateAll(feed);
       return;
     }

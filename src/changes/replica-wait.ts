@@ -4,7 +4,7 @@
 import type { LogPosition } from "./log-position.js";
 import { Targets } from "./targets.js";
 
-type Waiting = {
+type PendingChanges = {
   /** The position that the replica has to reach. */
   end: LogPosition;
   /** The position up to which no other change is pending. */
@@ -22,7 +22,7 @@ const entriesMax = 256;
 const targetsMax = 10_000;
 
 export class ReplicaWait {
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: PendingChanges[] = [];
   #done: LogPosition;
 
   constructor(from: LogPosition) {
@@ -61,7 +61,7 @@ export class ReplicaWait {
    * Records that the replica has replayed up to `position`. `send` takes targets and returns their
    * batch.
    */
-  reached(position: LogPosition, send: (targets: Targets) => number): void {
+  onReplayed(position: LogPosition, send: (targets: Targets) => number): void {
     for (const one of this.#waiting) {
       if (one.end > position) return;
       one.batch ??= send(one.targets);
@@ -69,9 +69,9 @@ export class ReplicaWait {
   }
 
   /** Removes the entries whose second invalidation is acknowledged. */
-  settle(hasReceipt: (batch: number) => boolean): void {
+  dropAcked(isAcked: (batch: number) => boolean): void {
     for (let first = this.#waiting[0]; first?.batch !== undefined; first = this.#waiting[0]) {
-      if (!hasReceipt(first.batch)) return;
+      if (!isAcked(first.batch)) return;
       this.#done = first.until;
       this.#waiting.shift();
     }

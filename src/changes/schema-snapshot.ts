@@ -2,7 +2,7 @@
 // replicated. A schema change alters how the WAL must be interpreted (PROTOCOL §14).
 
 /** A table that stores a mapped table's rows: the table itself, a partition or a child table. */
-export type StoredPart = {
+export type TableRelation = {
   /** The table's OID. */
   readonly oid: string;
   /** The name in SQL syntax. */
@@ -39,7 +39,7 @@ export type SchemaSnapshot = {
   readonly publication: string | null;
   /** Whether the publication has all kinds of changes. */
   readonly isComplete: boolean;
-  readonly parts: readonly StoredPart[];
+  readonly parts: readonly TableRelation[];
 };
 
 export type Catalogue = {
@@ -50,25 +50,27 @@ export type Catalogue = {
 };
 
 /** Explains why the WAL omits some of a table's changes; undefined if it has all. */
-export function gapOf(snapshot: SchemaSnapshot): string | undefined {
+export function replicationProblem(snapshot: SchemaSnapshot): string | undefined {
   const { oid, isComplete, parts } = snapshot;
-  const name = nameOf(snapshot);
+  const name = qualifiedName(snapshot);
   if (oid === null) return `there is no table ${name}`;
   for (const part of parts) {
-    const of = part.oid === oid ? part.name : `${part.name}, which has rows of ${name},`;
+    const subject = part.oid === oid ? part.name : `${part.name}, which has rows of ${name},`;
     if (part.kind === "v" || part.kind === "m")
-      return `${of} is a view, which logical replication does not support`;
-    if (part.kind !== "r" || !part.isLogged) return `${of} is not WAL-logged`;
-    if (part.loggedAs === null) return `${of} is not in the publication`;
-    if (part.isFiltered) return `${of} is published with a row filter`;
+      return `${subject} is a view, which logical replication does not support`;
+    if (part.kind !== "r" || !part.isLogged) return `${subject} is not WAL-logged`;
+    if (part.loggedAs === null) return `${subject} is not in the publication`;
+    if (part.isFiltered) return `${subject} is published with a row filter`;
   }
   return isComplete ? undefined : "the publication omits INSERT, UPDATE, DELETE or TRUNCATE";
 }
 
 /** Returns a table's name in SQL syntax. */
-export function nameOf({ schema, table }: Pick<SchemaSnapshot, "schema" | "table">): string {
-  const [one, other] = [schema, table].map((name) => `"${name.replaceAll('"', '""')}"`);
-  return schema === "public" ? `${other}` : `${one}.${other}`;
+export function qualifiedName({ schema, table }: Pick<SchemaSnapshot, "schema" | "table">): string {
+  const [quotedSchema, quotedTable] = [schema, table].map(
+    (name) => `"${name.replaceAll('"', '""')}"`,
+  );
+  return schema === "public" ? `${quotedTable}` : `${quotedSchema}.${quotedTable}`;
 }
 
 /**
@@ -82,12 +84,12 @@ export function hasSameRows(
 ): boolean {
   const [old, present] = [before, after].map(({ parts, labels, ...rest }) => JSON.stringify(rest));
   if (old !== present || before.labels.some((label) => !after.labels.includes(label))) return false;
-  const left = new Map(before.parts.map((part) => [part.oid, JSON.stringify(part)]));
+  const unmatched = new Map(before.parts.map((part) => [part.oid, JSON.stringify(part)]));
   for (const part of after.parts) {
-    const previous = left.get(part.oid);
-    left.delete(part.oid);
+    const previous = unmatched.get(part.oid);
+    unmatched.delete(part.oid);
     if (previous === undefined ? !empty.has(part.oid) : previous !== JSON.stringify(part))
       return false;
   }
-  return left.size === 0;
+  return unmatched.size === 0;
 }

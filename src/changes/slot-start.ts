@@ -28,27 +28,27 @@ export type LogHistory = {
  */
 export function slotName(prefix: string, history: LogHistory, tables: string): string {
   // ⚑ slot-names-its-tables
-  const read = tables;
-  return `${historyPrefix(prefix, history)}${hexOf(read, 1)}`;
+  const schema = tables;
+  return `${historyPrefix(prefix, history)}${hexHash(schema, 1)}`;
 }
 
 /** Returns the name prefix shared by all slots of one history. */
 export function historyPrefix(prefix: string, history: LogHistory): string {
   const { system, timeline, mapping, publication } = history;
   // ⚑ slot-names-its-history
-  const past = [system, timeline, mapping, publication];
-  return `${clusterPrefix(prefix, history)}${hexOf(JSON.stringify(past), 1)}`;
+  const identity = [system, timeline, mapping, publication];
+  return `${clusterPrefix(prefix, history)}${hexHash(JSON.stringify(identity), 1)}`;
 }
 
 /** Returns the name prefix shared by all slots of one cache cluster. */
 export function clusterPrefix(prefix: string, { cache }: Pick<LogHistory, "cache">): string {
-  return `${prefix}_${hexOf(cache, 1)}${hexOf(cache, 2)}_`;
+  return `${prefix}_${hexHash(cache, 1)}${hexHash(cache, 2)}_`;
 }
 
 /** The slot's state as reported by the database. */
 export type SlotState = { readonly isLost: boolean };
 
-export type SlotFacts = {
+export type SlotStatus = {
   /** The slot with the right name, or else the last one for another schema snapshot. */
   readonly existing: SlotState | undefined;
   /** The end of the database's log, and how far this worker has followed it before. */
@@ -66,7 +66,7 @@ export type SlotFacts = {
 export type SlotStep = "drop" | "create" | "stream";
 
 /** The next step towards a stream without gaps. */
-export function nextSlotStep({ existing, end, followed, isCreated }: SlotFacts): SlotStep {
+export function nextSlotStep({ existing, end, followed, isCreated }: SlotStatus): SlotStep {
   if (existing === undefined) return isCreated ? "stream" : "create";
   // The database has removed WAL that the slot needed, so those changes are unknown ⚑.
   // ⚑ lost-slot-is-dropped
@@ -77,6 +77,6 @@ export function nextSlotStep({ existing, end, followed, isCreated }: SlotFacts):
   return canResume ? "stream" : "drop";
 }
 
-function hexOf(text: string, seed: number): string {
+function hexHash(text: string, seed: number): string {
   return hash32(utf8(text), seed).toString(16).padStart(8, "0");
 }

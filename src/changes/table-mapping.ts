@@ -20,7 +20,7 @@ export type RowChange = { readonly before: Row | undefined; readonly after: Row 
  * Adds the targets that a change invalidates: the row's old and new key and tags. If the WAL lacks
  * a required column, adds the whole namespace.
  */
-export function addOutdated(to: Targets, mapping: TableMapping, change: RowChange): void {
+export function addInvalidations(to: Targets, mapping: TableMapping, change: RowChange): void {
   const { namespace, key, tags } = mapping;
   for (const row of [change.before, change.after]) {
     if (row === undefined) continue;
@@ -28,7 +28,7 @@ export function addOutdated(to: Targets, mapping: TableMapping, change: RowChang
     const rowTags = tags.map((tag) => tag.of(row));
     // ⚑ unknown-column-is-any
     if ((key !== undefined && rowKey === undefined) || rowTags.includes(undefined)) {
-      to.addWhole(namespace);
+      to.addNamespace(namespace);
     }
     // No item has a longer key or tag.
     if (isValidName(rowKey, limits.keyBytesMax)) to.addKey(namespace, rowKey);

@@ -15,7 +15,7 @@ export type Visibility = (typeof visibility)[keyof typeof visibility];
  */
 export type WatchStep = "read" | "clear" | "wait" | "name" | "rest";
 
-export type WatchFacts = {
+export type WatchState = {
   /** Whether the catalogue differs from the snapshot used to decode changes. */
   readonly isChanged: boolean;
   /** Which readers see all transactions that began before that snapshot. */
@@ -29,7 +29,7 @@ export type WatchFacts = {
   readonly isNamed: boolean;
 };
 
-export function nextWatchStep({ isChanged, reach, cleared, isNamed }: WatchFacts): WatchStep {
+export function nextWatchStep({ isChanged, reach, cleared, isNamed }: WatchState): WatchStep {
   // Table rewrites and publication changes do not appear in the change stream ⚑.
   // ⚑ watch-the-tables
   if (isChanged) return "read";
@@ -44,14 +44,14 @@ export function nextWatchStep({ isChanged, reach, cleared, isNamed }: WatchFacts
 }
 
 /** Whether a stopping worker may hand its WAL position to its successor. */
-export function mayHandOver(facts: WatchFacts): boolean {
+export function mayHandOver(state: WatchState): boolean {
   // The successor infers from the slot's name that the namespaces were invalidated ⚑.
   // ⚑ leave-what-is-cleared
-  return nextWatchStep(facts) === "rest";
+  return nextWatchStep(state) === "rest";
 }
 
 /** Whether the database may discard the WAL that has been read. */
-export function mayDiscardWal({ isNamed }: Pick<WatchFacts, "isNamed">): boolean {
+export function mayDiscardWal({ isNamed }: Pick<WatchState, "isNamed">): boolean {
   // The slot's name tells the next worker which schema snapshot decoded the WAL. If the schema
   // changed and was reverted, it could not detect changes skipped under the interim snapshot ⚑.
   // ⚑ forget-by-the-name

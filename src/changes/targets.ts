@@ -26,16 +26,16 @@ export class Targets {
   }
 
   addKey(namespace: string, key: string): void {
-    this.#add(this.#of(namespace), "keys", key);
+    this.#add(this.#targetsFor(namespace), "keys", key);
   }
 
   addTag(namespace: string, tag: string): void {
-    this.#add(this.#of(namespace), "tags", tag);
+    this.#add(this.#targetsFor(namespace), "tags", tag);
   }
 
   /** Adds everything in a namespace. */
-  addWhole(namespace: string): void {
-    const targets = this.#of(namespace);
+  addNamespace(namespace: string): void {
+    const targets = this.#targetsFor(namespace);
     if (targets.isWhole) return;
     this.#size += 1 - targets.keys.size - targets.tags.size;
     this.#additions++;
@@ -50,7 +50,7 @@ export class Targets {
 
   /** Adds one of the {@link entries} of other targets. */
   addEntry(namespace: string, { isWhole, keys, tags }: Readonly<NamespaceTargets>): void {
-    if (isWhole) this.addWhole(namespace);
+    if (isWhole) this.addNamespace(namespace);
     for (const key of keys) this.addKey(namespace, key);
     for (const tag of tags) this.addTag(namespace, tag);
   }
@@ -58,10 +58,10 @@ export class Targets {
   /** Falls back to whole namespaces if there are more than `max` targets. */
   limitTo(max: number): void {
     if (this.#size <= max) return;
-    for (const namespace of this.#namespaces.keys()) this.addWhole(namespace);
+    for (const namespace of this.#namespaces.keys()) this.addNamespace(namespace);
   }
 
-  #of(namespace: string): NamespaceTargets {
+  #targetsFor(namespace: string): NamespaceTargets {
     let targets = this.#namespaces.get(namespace);
     if (targets === undefined) {
       targets = { isWhole: false, keys: new Set(), tags: new Set() };

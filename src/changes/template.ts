@@ -15,7 +15,7 @@ export class Template {
 
   /** @throws {RangeError} when a brace is unmatched or a key would be ambiguous */
   constructor(text: string) {
-    this.#parts = partsOf(text);
+    this.#parts = parseTemplate(text);
     this.columns = this.#parts.flatMap((part) => ("column" in part ? [part.column] : []));
   }
 
@@ -38,13 +38,13 @@ export class Template {
    * compare the text.
    */
   readings(text: string): readonly (readonly string[])[] {
-    const readings: (readonly string[])[] = [];
+    const parses: (readonly string[])[] = [];
     let steps = 0;
     const read = (part: number, from: number, values: readonly string[]): void => {
-      if (++steps > stepsMax || readings.length >= parsesMax) return;
+      if (++steps > stepsMax || parses.length >= parsesMax) return;
       const [present, next] = this.#parts.slice(part, part + 2);
       if (present === undefined) {
-        if (from === text.length) readings.push(values);
+        if (from === text.length) parses.push(values);
       } else if ("text" in present) {
         if (text.startsWith(present.text, from)) read(part + 1, from + present.text.length, values);
       } else if (next === undefined || "column" in next) {
@@ -57,11 +57,11 @@ export class Template {
       }
     };
     read(0, 0, []);
-    return readings;
+    return parses;
   }
 }
 
-function partsOf(template: string): readonly Part[] {
+function parseTemplate(template: string): readonly Part[] {
   const parts: Part[] = [];
   const pieces = /\{([^{}]+)\}|([^{}]+)|[{}]/gu;
   for (const [piece, column, text] of template.matchAll(pieces)) {

@@ -6,7 +6,7 @@ import type { NodeId } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 
 /** The memory that one namespace of one shard uses here, and its share, in bytes. */
-export type Holding = {
+export type NamespaceUsage = {
   readonly bytes: number;
   readonly shareBytes: number;
   /** Whether it evicts items at all. */
@@ -14,7 +14,7 @@ export type Holding = {
 };
 
 /** A namespace below this fraction of its allowance is assumed not to need much more. */
-const fullFrom = 0.9;
+const fullThreshold = 0.9;
 /**
  * Every namespace keeps this fraction of its share. If memory is still short, new replicas are not
  * admitted, rather than evicting everything else.
@@ -28,7 +28,7 @@ const minAllowance = 0.25;
  * @param before the fraction that they may currently fill
  */
 export function allowanceFor(
-  holdings: readonly Holding[],
+  holdings: readonly NamespaceUsage[],
   bytesMax: number,
   before: number,
 ): number {
@@ -38,9 +38,9 @@ export function allowanceFor(
   for (const { bytes, shareBytes, evicts } of holdings) {
     if (!evicts) room -= bytes;
     else if (shareBytes > 0) {
-      const isFull = bytes >= shareBytes * before * fullFrom;
+      const isFull = bytes >= shareBytes * before * fullThreshold;
       demands.push({
-        bytes: isFull ? shareBytes : Math.min(bytes / fullFrom, shareBytes),
+        bytes: isFull ? shareBytes : Math.min(bytes / fullThreshold, shareBytes),
         shareBytes,
       });
       shares += shareBytes;
@@ -61,7 +61,7 @@ const allowanceStep = 1.02;
 type Contents = {
   readonly bytes: number;
   readonly bytesMax: number;
-  readonly holdings: () => readonly Holding[];
+  readonly holdings: () => readonly NamespaceUsage[];
   /** Whether a replica did not fit and will be tried again. */
   readonly isRoomAwaited: boolean;
 };
@@ -86,12 +86,12 @@ export class Allowances {
   readonly #peers = new Map<NodeId, number>();
 
   /** Whether any process is short of memory. */
-  get areShort(): boolean {
+  get isAnyReduced(): boolean {
     return this.own < 1 || this.#peers.size > 0;
   }
 
-  learn(peer: NodeId, part: number): void {
-    if (part < 1) this.#peers.set(peer, part);
+  update(peer: NodeId, fraction: number): void {
+    if (fraction < 1) this.#peers.set(peer, fraction);
     else this.#peers.delete(peer);
   }
 

@@ -73,7 +73,7 @@ const templates = rewordings.map(([current, released]) => ({
 }));
 
 /** The text that a cluster of `version` stores for an error message. */
-export function messageAt(version: ClusterVersion, message: string): string {
+export function messageForVersion(version: ClusterVersion, message: string): string {
   if (version >= 4) return message;
   for (const { pattern, parts } of templates) {
     const values = pattern.exec(message);

@@ -15,7 +15,7 @@ type TagStamps<Owner> = {
   of(owner: Owner, tag: string): Sequence;
   at(number: number): Sequence;
   upTo(through: Sequence): TagStamp[];
-  endOf(part: number): Sequence;
+  quantile(part: number): Sequence;
 };
 
 /** The fraction of all stamps that is searched at a time. */
@@ -65,7 +65,7 @@ export class TagFloors<Owner> {
     if (excess <= 0) return [];
     const all = Number.MAX_SAFE_INTEGER as Sequence;
     let records = this.#choose(excess, spared);
-    for (const end of [this.#tags.endOf(oldestFraction), all]) {
+    for (const end of [this.#tags.quantile(oldestFraction), all]) {
       if (records.length === excess) break;
       this.#oldest = this.#tags.upTo(end).reverse();
       records = this.#choose(excess, spared);

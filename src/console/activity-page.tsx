@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { EventView, LossView, OperationView } from "../api/console/view.js";
-import { dayText, timeText, whenText } from "./format.js";
+import { dateTimeText, dayText, timeText } from "./format.js";
 
 const kinds = {
   all: "All",
@@ -125,7 +125,7 @@ function Losses({ losses }: { readonly losses: readonly LossView[] }) {
               {[...real].reverse().map(({ shards, time, lost, text }) => (
                 <tr key={`${shards} ${time} ${lost}`}>
                   <td>{shards}</td>
-                  <td>{time === null ? "–" : whenText(time)}</td>
+                  <td>{time === null ? "–" : dateTimeText(time)}</td>
                   <td>{lost ?? "unknown"}</td>
                   <td>{text}</td>
                 </tr>

@@ -6,12 +6,12 @@ import { useEffect, useReducer, useState } from "preact/hooks";
 import type { NamespaceView, Views } from "../api/console/view.js";
 import { ActivityPage } from "./activity-page.js";
 import { ClientsPage } from "./clients-page.js";
+import { ClusterConnection, type ConnectionState } from "./cluster-connection.js";
 import { ClusterPage } from "./cluster-page.js";
 import { Confirm, type ConfirmPrompt, PolicyForm } from "./confirm.js";
 import { Banner, Health, Scope, SignIn } from "./health.js";
 import { HotKeysPage } from "./hot-keys-page.js";
 import { KeysPage } from "./keys-page.js";
-import { Link, type LinkState } from "./link.js";
 import { MemoryPage } from "./memory-page.js";
 import { TrafficLog } from "./traffic-log.js";
 import { TrafficPage } from "./traffic-page.js";
@@ -30,10 +30,10 @@ type Page = keyof typeof pages;
 /** The state that the node has sent so far. */
 const views: { -readonly [Name in keyof Views]?: Views[Name] } = {};
 const traffic = new TrafficLog();
-let state: LinkState = { kind: "seeking", lost: "" };
+let state: ConnectionState = { kind: "seeking", lost: "" };
 let draw = (): void => undefined;
 
-const link = new Link({
+const connection = new ClusterConnection({
   onView: (name, view) => {
     views[name] = view as never;
     if (name === "traffic") traffic.take(view as Views["traffic"]);
@@ -41,17 +41,17 @@ const link = new Link({
       const nodes = (view as Views["cluster"]).nodes.filter(({ url }) => url !== "");
       // Responsive nodes come first.
       nodes.sort((a, b) => Number(b.answers) - Number(a.answers));
-      link.setNodes(nodes.map(({ url }) => url));
+      connection.setNodes(nodes.map(({ url }) => url));
     }
     draw();
   },
-  onState: (now) => {
-    state = now;
+  onState: (next) => {
+    state = next;
     draw();
   },
 });
 
-const { query } = link;
+const { query } = connection;
 
 function currentPage(): Page {
   const name = location.hash.slice(1);
@@ -80,7 +80,7 @@ function App() {
     return () => removeEventListener("hashchange", onHashChange);
   }, []);
   const { welcome } = views;
-  const act = link.act.bind(link);
+  const act = connection.act.bind(connection);
   return (
     <>
       <header>
@@ -96,8 +96,8 @@ function App() {
         </nav>
         <span class="who">
           {welcome && <span title={`release ${welcome.release}`}>{welcome.node}</span>}
-          {link.hasToken && state.kind !== "sign-in" && (
-            <button type="button" onClick={() => link.signOut()}>
+          {connection.hasToken && state.kind !== "sign-in" && (
+            <button type="button" onClick={() => connection.signOut()}>
               {state.kind === "live" && welcome?.user ? `Sign ${welcome.user} out` : "Sign out"}
             </button>
           )}
@@ -106,7 +106,10 @@ function App() {
       <main>
         <Banner state={state} />
         {state.kind === "sign-in" ? (
-          <SignIn why={link.hasToken ? state.why : ""} onToken={(token) => link.signIn(token)} />
+          <SignIn
+            why={connection.hasToken ? state.why : ""}
+            onToken={(token) => connection.signIn(token)}
+          />
         ) : (
           <Content page={page} onConfirm={setPrompt} onPolicy={setPolicy} />
         )}
@@ -172,5 +175,5 @@ const root = document.getElementById("app");
 if (root !== null) {
   root.textContent = "";
   render(<App />, root);
-  void link.run();
+  void connection.run();
 }

@@ -1,7 +1,7 @@
 // A small SVG time series chart of up to one hour. Hovering shows the value at that time.
 
 import { useState } from "preact/hooks";
-import { latestAt, whenText } from "./traffic-log.js";
+import { ageText, latestIndex } from "./traffic-log.js";
 
 type Values = readonly (number | null)[];
 
@@ -23,12 +23,12 @@ export function Chart({ title, values, secondary, text, max, stepMs }: ChartProp
   const present = [...values, ...(secondary?.values ?? [])].filter((one) => one !== null);
   const top = Math.max(max ?? 0, ...present) * 1.08 || 1;
   const at = hovered === undefined ? undefined : Math.min(hovered, values.length - 1);
-  const last = latestAt(values);
+  const last = latestIndex(values);
   const value = values[at ?? last] ?? null;
   const x = (index: number): number => (index / Math.max(1, values.length - 1)) * width;
-  const when = whenText(values, at ?? last, stepMs);
+  const when = ageText(values, at ?? last, stepMs);
   const maximum = present.length === 0 ? null : Math.max(...present);
-  const label = `${title} in the last ${spanText(values, stepMs)}: ${whenText(values, last, stepMs)} ${text(values[last] ?? null)}, maximum ${text(maximum)}`;
+  const label = `${title} in the last ${spanText(values, stepMs)}: ${ageText(values, last, stepMs)} ${text(values[last] ?? null)}, maximum ${text(maximum)}`;
   return (
     <figure class="chart">
       <figcaption>

@@ -3,8 +3,8 @@
 
 import { useCallback } from "preact/hooks";
 import type { ClientsView } from "../api/console/view.js";
-import { durationText, latencyText, plural, whenText } from "./format.js";
-import type { Query } from "./link.js";
+import type { Query } from "./cluster-connection.js";
+import { dateTimeText, durationText, latencyText, plural } from "./format.js";
 import { usePolled } from "./polled.js";
 import { TextTable } from "./text-table.js";
 
@@ -43,7 +43,7 @@ export function ClientsPage({ query }: { readonly query: Query }) {
             rows={slow.map((one) => [
               one.command,
               latencyText(one.us / 1000),
-              whenText(one.time * 1000),
+              dateTimeText(one.time * 1000),
               one.namespace,
               one.client,
               one.node,

@@ -6,8 +6,8 @@ import { EventList, Operations } from "./activity-page.js";
 import { Chart } from "./chart.js";
 import { coloursOf } from "./colours.js";
 import type { ConfirmPrompt } from "./confirm.js";
-import { bytesText, countText, latencyText, shareText } from "./format.js";
-import { type Choice, Nodes } from "./nodes.js";
+import { bytesText, countText, latencyText, percentText } from "./format.js";
+import { type NodeSelection, Nodes } from "./nodes.js";
 import { Ring, ShardDetail } from "./ring.js";
 import type { Series } from "./traffic-log.js";
 
@@ -25,7 +25,7 @@ type ClusterPageProps = {
 
 export function ClusterPage(props: ClusterPageProps) {
   const { nodes, shards, traffic, operations, events, mayOperate, onConfirm } = props;
-  const [chosen, setChosen] = useState<Choice>();
+  const [chosen, setChosen] = useState<NodeSelection>();
   const [hovered, setHovered] = useState<number>();
   const [shard, setShard] = useState(0);
   const layout = nodes.map(({ id, region, zone }) => `${id} ${region} ${zone}`).join();
@@ -102,7 +102,13 @@ function Totals({ capacity, traffic }: Pick<ClusterPageProps, "capacity" | "traf
         text={latencyText}
         {...{ stepMs }}
       />
-      <Chart title="Hit ratio" values={hitRatio} max={1 / 1.08} text={shareText} {...{ stepMs }} />
+      <Chart
+        title="Hit ratio"
+        values={hitRatio}
+        max={1 / 1.08}
+        text={percentText}
+        {...{ stepMs }}
+      />
       <Chart
         title={`Memory used, of ${bytesText(capacity)}`}
         values={bytes}

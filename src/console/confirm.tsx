@@ -3,7 +3,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Action, Done, NamespaceView, SettingView } from "../api/console/view.js";
+import type { Action, ActionResult, NamespaceView, SettingView } from "../api/console/view.js";
 
 /** An action without its request id, which is generated for each confirmation. */
 type ActionRequest<T extends Action = Action> = T extends Action ? Omit<T, "requestId"> : never;
@@ -17,7 +17,7 @@ export type ConfirmPrompt = {
   readonly onDone?: () => void;
 };
 
-export type Act = (action: Action) => Promise<Done>;
+export type SendAction = (action: Action) => Promise<ActionResult>;
 
 /** Adds a random request id, so that a retry on another node is deduplicated. */
 function withRequestId(request: ActionRequest): Action {
@@ -73,7 +73,7 @@ function Buttons({
 }
 
 /** Runs one action at a time and exposes its error. */
-function useAction(act: Act) {
+function useAction(act: SendAction) {
   const [state, setState] = useState({ isBusy: false, error: "" });
   const run = async (request: ActionRequest): Promise<boolean> => {
     setState({ isBusy: true, error: "" });
@@ -90,7 +90,7 @@ export function Confirm({
   onClose,
 }: {
   readonly prompt: ConfirmPrompt;
-  readonly act: Act;
+  readonly act: SendAction;
   readonly onClose: () => void;
 }) {
   const { isBusy, error, run } = useAction(act);
@@ -117,13 +117,13 @@ export function PolicyForm({
 }: {
   readonly namespace: NamespaceView;
   readonly settings: readonly SettingView[];
-  readonly act: Act;
+  readonly act: SendAction;
   readonly onClose: () => void;
 }) {
   // The initial values and version, so that a concurrent change is not silently overwritten.
   const [base] = useState({ config, version });
   const [edits, setEdits] = useState<Readonly<Record<string, string>>>({});
-  const [isChecked, setIsChecked] = useState(false);
+  const [isReviewing, setIsReviewing] = useState(false);
   const { isBusy, error, run } = useAction(act);
   const changes = Object.entries(edits).filter(([key, value]) => value !== base.config[key]);
   const request = { kind: "set-policy", namespace: name, version: base.version } as const;
@@ -131,17 +131,17 @@ export function PolicyForm({
     const isDone = await run({
       ...request,
       config: Object.fromEntries(changes),
-      isTrial: !isChecked,
+      isTrial: !isReviewing,
     });
-    if (isDone && isChecked) onClose();
-    else if (isDone) setIsChecked(true);
+    if (isDone && isReviewing) onClose();
+    else if (isDone) setIsReviewing(true);
   };
   return (
     <Dialog
-      title={isChecked ? `Apply these changes to ${name}?` : `Settings of ${name}`}
+      title={isReviewing ? `Apply these changes to ${name}?` : `Settings of ${name}`}
       onClose={onClose}
     >
-      {isChecked ? (
+      {isReviewing ? (
         <ul class="changes">
           {changes.map(([key, value]) => (
             <li key={key}>
@@ -163,7 +163,7 @@ export function PolicyForm({
       )}
       {error !== "" && <p role="alert">{error}</p>}
       <Buttons
-        verb={isChecked ? "Apply" : "Review…"}
+        verb={isReviewing ? "Apply" : "Review…"}
         isBusy={isBusy}
         isIdle={changes.length === 0}
         onClose={onClose}

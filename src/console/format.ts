@@ -1,6 +1,6 @@
 // Compact formatting of counts, sizes, latencies, percentages and times for the console.
 
-function brief(value: number): string {
+function formatCompact(value: number): string {
   if (value >= 100 || value === 0) return value.toFixed(0);
   return value >= 10
     ? value.toFixed(1).replace(/\.0$/, "")
@@ -9,9 +9,9 @@ function brief(value: number): string {
 
 /** `950`, `12.3k`, `4.5M`. */
 export function countText(value: number): string {
-  if (value < 1) return value === 0 ? "0" : brief(value);
-  if (value < 1000) return value < 10 ? brief(value) : value.toFixed(0);
-  return value < 1e6 ? `${brief(value / 1e3)}k` : `${brief(value / 1e6)}M`;
+  if (value < 1) return value === 0 ? "0" : formatCompact(value);
+  if (value < 1000) return value < 10 ? formatCompact(value) : value.toFixed(0);
+  return value < 1e6 ? `${formatCompact(value / 1e3)}k` : `${formatCompact(value / 1e6)}M`;
 }
 
 export function bytesText(value: number): string {
@@ -23,13 +23,15 @@ export function bytesText(value: number): string {
     left /= 1024;
     at++;
   }
-  return `${brief(left)} ${units[at]}`;
+  return `${formatCompact(left)} ${units[at]}`;
 }
 
 export function latencyText(milliseconds: number | null): string {
   if (milliseconds === null) return "–";
-  if (milliseconds < 1) return `${brief(milliseconds * 1000)} µs`;
-  return milliseconds < 1000 ? `${brief(milliseconds)} ms` : `${brief(milliseconds / 1000)} s`;
+  if (milliseconds < 1) return `${formatCompact(milliseconds * 1000)} µs`;
+  return milliseconds < 1000
+    ? `${formatCompact(milliseconds)} ms`
+    : `${formatCompact(milliseconds / 1000)} s`;
 }
 
 /** `40 s`, `12 min`, `3.5 h`, `2 d`. */
@@ -37,28 +39,32 @@ export function durationText(milliseconds: number): string {
   const minutes = milliseconds / 60_000;
   if (minutes < 1) return `${Math.ceil(milliseconds / 1000)} s`;
   if (minutes < 60) return `${Math.round(minutes)} min`;
-  return minutes < 48 * 60 ? `${brief(minutes / 60)} h` : `${brief(minutes / (24 * 60))} d`;
+  return minutes < 48 * 60
+    ? `${formatCompact(minutes / 60)} h`
+    : `${formatCompact(minutes / (24 * 60))} d`;
 }
 
-export function shareText(share: number | null): string {
+export function percentText(share: number | null): string {
   if (share === null) return "–";
-  return share > 0.99 && share < 1 ? `${(100 * share).toFixed(2)} %` : `${brief(100 * share)} %`;
+  return share > 0.99 && share < 1
+    ? `${(100 * share).toFixed(2)} %`
+    : `${formatCompact(100 * share)} %`;
 }
 
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 const date = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
 
-export function timeText(wall: number): string {
-  return clock.format(wall);
+export function timeText(epochMs: number): string {
+  return clock.format(epochMs);
 }
 
 /** Includes the date, for lists without day headings. */
-export function whenText(wall: number): string {
-  return `${dayText(wall)}, ${timeText(wall)}`;
+export function dateTimeText(epochMs: number): string {
+  return `${dayText(epochMs)}, ${timeText(epochMs)}`;
 }
 
-export function dayText(wall: number): string {
-  const day = date.format(wall);
+export function dayText(epochMs: number): string {
+  const day = date.format(epochMs);
   if (day === date.format(Date.now())) return "Today";
   return day === date.format(Date.now() - 86_400_000) ? "Yesterday" : day;
 }

@@ -4,8 +4,8 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterView, ShardView } from "../api/console/view.js";
+import type { ConnectionState } from "./cluster-connection.js";
 import { plural } from "./format.js";
-import type { LinkState } from "./link.js";
 
 export function Health({
   cluster: { isWell, problems, copies, nodes },
@@ -45,7 +45,7 @@ export function Scope({ names }: { readonly names: readonly string[] }) {
 }
 
 /** Shown only while the page has no connection. */
-export function Banner({ state }: { readonly state: LinkState }) {
+export function Banner({ state }: { readonly state: ConnectionState }) {
   if (state.kind === "refused") {
     return (
       <div class="banner" role="alert">

@@ -1,7 +1,7 @@
 // The console's Hot keys page: keys that each use a large share of their node's capacity.
 
 import type { HotKeyView } from "../api/console/view.js";
-import { countText, shareText } from "./format.js";
+import { countText, percentText } from "./format.js";
 
 export function HotKeysPage({ hotKeys }: { readonly hotKeys: readonly HotKeyView[] }) {
   return (
@@ -35,7 +35,7 @@ export function HotKeysPage({ hotKeys }: { readonly hotKeys: readonly HotKeyView
                     </td>
                     <td>
                       <meter min={0} max={1} value={Math.min(1, one.weight)} />
-                      {shareText(one.weight)}
+                      {percentText(one.weight)}
                     </td>
                     <td class="number" data-name="Reads/s">
                       {countText(one.reads)}

@@ -8,9 +8,9 @@ import type {
   NamespaceView,
   ShardView,
 } from "../api/console/view.js";
+import type { Query } from "./cluster-connection.js";
 import type { ConfirmPrompt } from "./confirm.js";
 import { bytesText, durationText, plural } from "./format.js";
-import type { Query } from "./link.js";
 import { TextTable } from "./text-table.js";
 
 type ItemDetailProps = {

@@ -2,10 +2,10 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { KeysView, KeyView, NamespaceView, ShardView } from "../api/console/view.js";
+import type { Query } from "./cluster-connection.js";
 import type { ConfirmPrompt } from "./confirm.js";
 import { plural } from "./format.js";
 import { ItemDetail } from "./item-detail.js";
-import type { Query } from "./link.js";
 
 type KeysPageProps = {
   readonly namespaces: readonly NamespaceView[];
@@ -111,7 +111,7 @@ function useKeys(query: Query, namespace: string, search: Search): KeysView | st
     setResult(undefined);
     const params = { namespace, prefix: search.prefix, cursor: String(search.cursor) };
     void query<KeysView>("keys", params).then((page) => {
-      if (isActive) setResult(typeof page === "string" ? page : merged(search.keys, page));
+      if (isActive) setResult(typeof page === "string" ? page : mergeKeys(search.keys, page));
     });
     return () => {
       isActive = false;
@@ -123,7 +123,7 @@ function useKeys(query: Query, namespace: string, search: Search): KeysView | st
 const collator = new Intl.Collator(undefined, { numeric: true });
 
 /** A scan has no order, and may repeat keys during resharding. */
-function merged(earlier: readonly KeyView[], { keys, cursor }: KeysView): KeysView {
+function mergeKeys(earlier: readonly KeyView[], { keys, cursor }: KeysView): KeysView {
   const byId = new Map([...earlier, ...keys].map((one) => [one.id, one]));
   return { keys: [...byId.values()].sort((a, b) => collator.compare(a.text, b.text)), cursor };
 }

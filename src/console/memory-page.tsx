@@ -3,9 +3,9 @@
 
 import { useCallback, useState } from "preact/hooks";
 import type { GroupView, MemoryView, NamespaceMemoryView } from "../api/console/view.js";
+import type { Query } from "./cluster-connection.js";
 import type { ConfirmPrompt } from "./confirm.js";
-import { bytesText, countText, durationText, plural, shareText } from "./format.js";
-import type { Query } from "./link.js";
+import { bytesText, countText, durationText, percentText, plural } from "./format.js";
 import { usePolled } from "./polled.js";
 
 const refreshMs = 15_000;
@@ -27,11 +27,16 @@ export function MemoryPage({
   const all = useReport(query, "", "");
   const listed = typeof all === "object" ? all.namespaces : [];
   const shown = listed.find(({ name }) => name === chosen) ?? listed[0];
-  const needsOwn = shown !== undefined && (prefix !== "" || (!shown.contents && shown.items > 0));
-  const own = useReport(query, needsOwn ? shown.name : undefined, prefix);
+  const needsDetail =
+    shown !== undefined && (prefix !== "" || (!shown.contents && shown.items > 0));
+  const detailReport = useReport(query, needsDetail ? shown.name : undefined, prefix);
   if (typeof all !== "object") return <Waiting why={all} />;
   const matching = listed.filter(({ name }) => name.includes(filter));
-  const detail = !needsOwn ? shown : typeof own === "object" ? own.namespaces[0] : undefined;
+  const detail = !needsDetail
+    ? shown
+    : typeof detailReport === "object"
+      ? detailReport.namespaces[0]
+      : undefined;
   const choose = (name: string): void => {
     setChosen(name);
     setPrefix("");
@@ -77,7 +82,7 @@ export function MemoryPage({
             defaultValue={prefix}
             onChange={(event) => setPrefix(event.currentTarget.value)}
           />
-          {detail ? <Contents namespace={detail} /> : <Waiting why={own} />}
+          {detail ? <Contents namespace={detail} /> : <Waiting why={detailReport} />}
         </section>
       )}
     </>
@@ -117,7 +122,7 @@ function Advice({
   return (
     <p class="advice">
       <span>
-        <strong>{title}:</strong> {shareText(savedPart)} fewer misses across both.
+        <strong>{title}:</strong> {percentText(savedPart)} fewer misses across both.
       </span>
       {mayOperate && (
         <button
@@ -170,7 +175,7 @@ function Namespaces({
                 {bytesText(bytes)} of {bytesText(maxBytes)}
               </td>
               <Figure name="Items" text={countText(items)} />
-              <Figure name="Never read" text={shareText(contents?.live.unreadPart ?? null)} />
+              <Figure name="Never read" text={percentText(contents?.live.unreadPart ?? null)} />
               <Figure name="Hit ratio" text={ratioText(curve[1]?.hitRatio)} />
               <Figure name="At 2× memory" text={ratioText(curve[3]?.hitRatio)} />
             </tr>
@@ -280,8 +285,8 @@ function Groups({
                 {bytesText(bytes)}
               </td>
               <Figure name="Items" text={countText(items)} />
-              <Figure name="Never read" text={shareText(unreadPart)} />
-              <Figure name="No expiry" text={shareText(lastingPart)} />
+              <Figure name="Never read" text={percentText(unreadPart)} />
+              <Figure name="No expiry" text={percentText(lastingPart)} />
             </tr>
           ))}
         </tbody>

@@ -6,14 +6,14 @@ import type { ColourOf } from "./colours.js";
 import { bytesText, plural } from "./format.js";
 
 /** A node, or all nodes of a zone. */
-export type Choice = { readonly name: string; readonly nodes: readonly string[] };
+export type NodeSelection = { readonly name: string; readonly nodes: readonly string[] };
 
 type NodesProps = {
   readonly nodes: readonly NodeView[];
   readonly shards: readonly ShardView[];
   readonly colourOf: ColourOf;
-  readonly chosen: Choice | undefined;
-  readonly onChoose: (choice: Choice | undefined) => void;
+  readonly chosen: NodeSelection | undefined;
+  readonly onChoose: (choice: NodeSelection | undefined) => void;
   /** Undefined if the user lacks permission. */
   readonly onDrain: ((node: NodeView) => void) | undefined;
 };

@@ -4,7 +4,7 @@
 import { memo } from "preact/compat";
 import type { ShardView } from "../api/console/view.js";
 import type { ColourOf } from "./colours.js";
-import type { Choice } from "./nodes.js";
+import type { NodeSelection } from "./nodes.js";
 import { shardText } from "./shard-text.js";
 
 const slots = 16_384;
@@ -27,34 +27,41 @@ type RingProps = {
   readonly shards: readonly ShardView[];
   readonly colourOf: ColourOf;
   /** Shards of other nodes are dimmed. */
-  readonly chosen: Choice | undefined;
+  readonly chosen: NodeSelection | undefined;
   readonly shard: number | undefined;
   readonly onShard: (shard: number | undefined) => void;
 };
 
 export function Ring({ shards, colourOf, chosen, shard, onShard }: RingProps) {
-  const idle = shards.filter(({ serves }) => !serves).length;
+  const unavailable = shards.filter(({ serves }) => !serves).length;
   const hovered = shard === undefined ? undefined : shards[shard];
-  const primaries = chosen && shards.filter(({ primary }) => isOf(chosen, primary));
+  const primaries = chosen && shards.filter(({ primary }) => isSelected(chosen, primary));
   const [large, small] = hovered
     ? [`Shard ${hovered.id}`, `on ${hovered.primary ?? "no node"}`]
     : primaries
       ? [`${primaries.length}`, `primaries on ${chosen?.name}`]
-      : [`${shards.length}`, idle === 0 ? "shards, all serving" : `shards, ${idle} unavailable`];
+      : [
+          `${shards.length}`,
+          unavailable === 0 ? "shards, all serving" : `shards, ${unavailable} unavailable`,
+        ];
   return (
     <svg class="ring" viewBox="0 0 400 400" role="img" aria-label={`${large} ${small}`}>
       <Arcs {...{ shards, colourOf, chosen, shard, onShard }} />
       <text x={centre} y={centre + 4} class={hovered ? "large named" : "large"}>
         {large}
       </text>
-      <text x={centre} y={centre + 28} class={idle > 0 && !hovered && !primaries ? "bad" : ""}>
+      <text
+        x={centre}
+        y={centre + 28}
+        class={unavailable > 0 && !hovered && !primaries ? "bad" : ""}
+      >
         {small}
       </text>
     </svg>
   );
 }
 
-function isOf({ nodes }: Choice, node: string | null): boolean {
+function isSelected({ nodes }: NodeSelection, node: string | null): boolean {
   return node !== null && nodes.includes(node);
 }
 
@@ -87,7 +94,7 @@ const Arcs = memo(({ shards, colourOf, chosen, shard, onShard }: RingProps) => {
         const from = (2 * Math.PI * begin) / slots;
         const to = from + (2 * Math.PI * (hi + 1 - lo)) / slots - gap;
         const all = [primary, ...copies, ...joining].slice(0, bands.length);
-        const isDimmed = chosen !== undefined && !all.some((one) => isOf(chosen, one));
+        const isDimmed = chosen !== undefined && !all.some((one) => isSelected(chosen, one));
         return (
           <g
             key={id}
@@ -98,7 +105,7 @@ const Arcs = memo(({ shards, colourOf, chosen, shard, onShard }: RingProps) => {
               const [inner, outer] = bands[at] ?? bands[0];
               const isJoining = at > copies.length;
               const isDown = at === 0 && !serves;
-              const isOther = chosen !== undefined && !isOf(chosen, one);
+              const isOther = chosen !== undefined && !isSelected(chosen, one);
               const kind = `${isDown ? "down" : `c${colourOf(one) ?? "x"}`} ${isJoining ? "joining" : ""} ${isOther ? "other" : ""}`;
               return <path key={bands[at]?.[0]} class={kind} d={arc({ from, to, inner, outer })} />;
             })}

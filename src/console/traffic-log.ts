@@ -46,19 +46,22 @@ export class TrafficLog {
       return this.#slots.get(from + at)?.get(namespace);
     });
     const isKnown = (at: number): boolean => from + at >= first;
-    const each = (read: (row: TrafficRow) => number | null, idle: number | null) =>
+    const seriesOf = (read: (row: TrafficRow) => number | null, idle: number | null) =>
       rows.map((row, at) => (row === undefined ? (isKnown(at) ? idle : null) : read(row)));
-    const rate = each((row) => (1000 * row[1]) / slotMs, 0);
-    rate[rate.length - 1] = rateNow(rows, { isFirst: first === present, passedMs, slotMs });
-    const bytes = each((row) => row[8], 0);
+    const rate = seriesOf((row) => (1000 * row[1]) / slotMs, 0);
+    rate[rate.length - 1] = currentRate(rows, { isFirst: first === present, passedMs, slotMs });
+    const bytes = seriesOf((row) => row[8], 0);
     // Nodes report an interval shortly after it starts, so carry the previous size forward.
     if (!this.#slots.has(present)) bytes[bytes.length - 1] = bytes.at(-2) ?? null;
     const last = rows.at(-1) ?? rows.at(-2);
     return {
       rate,
-      p50: each((row) => row[3], null),
-      p99: each((row) => row[4], null),
-      hitRatio: each((row) => (row[5] + row[6] === 0 ? null : row[5] / (row[5] + row[6])), null),
+      p50: seriesOf((row) => row[3], null),
+      p99: seriesOf((row) => row[4], null),
+      hitRatio: seriesOf(
+        (row) => (row[5] + row[6] === 0 ? null : row[5] / (row[5] + row[6])),
+        null,
+      ),
       bytes,
       items: last?.[7] ?? 0,
       failures: rows.reduce((sum, row) => sum + (row?.[2] ?? 0), 0),
@@ -71,11 +74,11 @@ export class TrafficLog {
 function lastFailure(rows: readonly (TrafficRow | undefined)[], slotMs: number): string {
   const at = rows.findLastIndex((row) => (row?.[2] ?? 0) > 0);
   const code = rows[at]?.[9];
-  return at < 0 ? "" : whenText(rows, at, slotMs) + (code ? ` (${code})` : "");
+  return at < 0 ? "" : ageText(rows, at, slotMs) + (code ? ` (${code})` : "");
 }
 
 /** The last interval is incomplete, so the remainder is taken from the previous interval. */
-function rateNow(
+function currentRate(
   rows: readonly (TrafficRow | undefined)[],
   { isFirst, passedMs, slotMs }: { isFirst: boolean; passedMs: number; slotMs: number },
 ): number {
@@ -86,17 +89,17 @@ function rateNow(
 
 /** The latest value that is known. */
 export function latest(values: readonly (number | null)[]): number | null {
-  return values[latestAt(values)] ?? null;
+  return values[latestIndex(values)] ?? null;
 }
 
 /** Returns the index of the latest known value, or the last index if there is none. */
-export function latestAt(values: readonly (number | null)[]): number {
+export function latestIndex(values: readonly (number | null)[]): number {
   const index = values.findLastIndex((value) => value !== null);
   return index < 0 ? values.length - 1 : index;
 }
 
 /** Describes a value's age. The last value covers the current, incomplete interval. */
-export function whenText(values: readonly unknown[], at: number, stepMs: number): string {
+export function ageText(values: readonly unknown[], at: number, stepMs: number): string {
   const seconds = Math.round(((values.length - 1 - at) * stepMs) / 1000);
   if (seconds === 0) return "now";
   return seconds < 60 ? `${seconds} s ago` : `${Math.round(seconds / 60)} min ago`;

@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import type { NamespaceView } from "../api/console/view.js";
 import { Chart } from "./chart.js";
-import { bytesText, countText, latencyText, plural, shareText } from "./format.js";
+import { bytesText, countText, latencyText, percentText, plural } from "./format.js";
 import { latest, type Series, type TrafficLog } from "./traffic-log.js";
 
 /** The maximum cards shown. Other namespaces can be found with the name filter. */
@@ -95,7 +95,7 @@ function NamespaceCard({
           title="Hit ratio"
           values={hitRatio}
           max={1 / 1.08}
-          text={shareText}
+          text={percentText}
           {...{ stepMs }}
         />
         <Chart

@@ -2,14 +2,14 @@
 // are (PROTOCOL §9). It sends one request per node: five times a second while there are
 // bounded-staleness reads or a home region, and otherwise once a second.
 
-import { after, type Instant, isSameInterval, longAgo } from "../base/time.js";
+import { after, distantPast, type Instant, isSameInterval } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId, ShardId } from "../model/ids.js";
-import { holdersOf, type Member, sameMember } from "../model/shard-map.js";
+import { allReplicasOf, type Member, sameMember } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import { type AgeRequest, ageRequest, ageResponse } from "../replication/age-message.js";
 import { type AgeProof, AgeProofs, ageOf, type RequestTime } from "../replication/age-proofs.js";
-import { AgeResponses, unserved } from "../replication/age-responses.js";
+import { AgeResponses, unservedPosition } from "../replication/age-responses.js";
 import { contactMs } from "../replication/contacts.js";
 import type { CallHandler, PeerCalls } from "./peer-calls.js";
 import type { RegionWatch } from "./region-watch.js";
@@ -28,13 +28,13 @@ export type AgeDriverOptions = {
 type Call = Parameters<CallHandler>[0];
 
 /** The first cluster version whose nodes support this request. */
-const version = 2;
+const minVersion = 2;
 /** Milliseconds between requests to a node. */
 const pollMs = 200;
 /** How long after a read further reads are expected. */
 const readActivityMs = 10_000;
 /** Milliseconds after which a response is too old to be useful. */
-const responseMs = 5000;
+const responseTimeoutMs = 5000;
 
 export class AgeDriver {
   readonly #options: AgeDriverOptions;
@@ -43,12 +43,12 @@ export class AgeDriver {
   /** Requests received in this turn, awaiting a response. */
   #pendingRequests: {
     readonly from: NodeId;
-    readonly question: AgeRequest;
+    readonly request: AgeRequest;
     readonly reply: Call["reply"];
   }[] = [];
-  #requestedAt: Instant = longAgo;
+  #requestedAt: Instant = distantPast;
   /** When a read last used a staleness proof. */
-  #usedAt: Instant = longAgo;
+  #usedAt: Instant = distantPast;
   /** Nodes to poll ahead of schedule. */
   readonly #expedited = new Set<NodeId>();
   /** The shard records from which the cached values were derived. */
@@ -65,7 +65,7 @@ export class AgeDriver {
 
   /** Polls the primaries that are due. */
   tick(now: Instant): void {
-    if (this.#options.state().clusterVersion < version) return;
+    if (this.#options.state().clusterVersion < minVersion) return;
     if (!this.#isDue(now)) {
       for (const node of this.#expedited) this.#poll(node);
     } else {
@@ -93,7 +93,7 @@ export class AgeDriver {
 
   /** Accepts another node's request, and responds at the end of the turn. */
   onRequest({ from, payload, reply }: Call): void {
-    this.#pendingRequests.push({ from, question: ageRequest.decode(payload), reply });
+    this.#pendingRequests.push({ from, request: ageRequest.decode(payload), reply });
     this.#options.wake();
   }
 
@@ -101,8 +101,8 @@ export class AgeDriver {
   respond(): void {
     if (this.#pendingRequests.length === 0) return;
     this.#updateFromMap();
-    for (const { from, question, reply } of this.#pendingRequests) {
-      reply(ageResponse.encode(this.#responseTo(from, question)));
+    for (const { from, request, reply } of this.#pendingRequests) {
+      reply(ageResponse.encode(this.#responseTo(from, request)));
     }
     this.#pendingRequests = [];
   }
@@ -112,7 +112,7 @@ export class AgeDriver {
     this.#usedAt = this.#options.clock.now();
     const replica = this.#options.shards.get(shard);
     if (replica === undefined) return undefined;
-    return this.#proofs.of(shard, (epoch, last) => replica.has(epoch, last));
+    return this.#proofs.latestProof(shard, (epoch, last) => replica.has(epoch, last));
   }
 
   /** An upper bound on the current age of a proof's data, in milliseconds. */
@@ -137,28 +137,28 @@ export class AgeDriver {
     const request = this.#proofs.nextRequest(to);
     if (to === self.node) {
       // A primary that loses its lease may continue as a replica whose staleness is known.
-      this.#proofs.take(to, requestedAt, this.#responseTo(to, request), clock.now());
+      this.#proofs.onResponse(to, requestedAt, this.#responseTo(to, request), clock.now());
       return;
     }
     const payload = ageRequest.encode(request);
-    const deadline = after(requestedAt.now, responseMs);
+    const deadline = after(requestedAt.now, responseTimeoutMs);
     const call = { to, method: "age", payload, deadline, decode: ageResponse.decode } as const;
     calls.call(call, (outcome) => {
       if (outcome.kind !== "answered") return;
       // ⚑ age-from-request
-      this.#proofs.take(to, requestedAt, outcome.answer, clock.now());
+      this.#proofs.onResponse(to, requestedAt, outcome.answer, clock.now());
     });
   }
 
   #responseTo(requester: NodeId, request: AgeRequest): ReturnType<AgeResponses["respond"]> {
     const { clock, shards } = this.#options;
     const now = clock.now();
-    const led = this.#shardsByReplica.get(requester) ?? [];
+    const shardIds = this.#shardsByReplica.get(requester) ?? [];
     // Read positions after the request has arrived, or a stale one would appear fresh ⚑.
     // ⚑ age-response-in-one-turn
-    const positions = led.map((shard) => {
+    const positions = shardIds.map((shard) => {
       const position = shards.get(shard)?.position(now);
-      return position === undefined ? unserved(shard) : { shard, ...position };
+      return position === undefined ? unservedPosition(shard) : { shard, ...position };
     });
     return this.#responses.respond(requester, request, positions, now);
   }
@@ -176,10 +176,10 @@ export class AgeDriver {
       if (primary === undefined || table.get(id) === undefined) continue;
       primaries.add(primary.node);
       if (!sameMember(primary, self)) continue;
-      for (const { node } of holdersOf(shard)) {
-        const led = shardsByReplica.get(node);
-        if (led === undefined) shardsByReplica.set(node, [id]);
-        else led.push(id);
+      for (const { node } of allReplicasOf(shard)) {
+        const shardIds = shardsByReplica.get(node);
+        if (shardIds === undefined) shardsByReplica.set(node, [id]);
+        else shardIds.push(id);
       }
     }
     this.#primaries = primaries;

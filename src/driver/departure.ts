@@ -24,17 +24,21 @@ export type DepartureOptions = {
 const pollMs = 25;
 
 /** How long a departing node waits for the others to take over its work. */
-export type Timeouts = {
+export type DepartureDeadlines = {
   readonly until: Instant;
   /** The deadline while this node has a shard's only live replica and another node can take it. */
-  readonly untilCopied: Instant;
+  readonly untilReplicated: Instant;
 };
 
 /**
  * Calls `done` when the node is no longer needed, or the timeout passes. Meanwhile, the heartbeats
  * must report that the node is leaving.
  */
-export function depart(options: DepartureOptions, timeouts: Timeouts, done: () => void): void {
+export function depart(
+  options: DepartureOptions,
+  timeouts: DepartureDeadlines,
+  done: () => void,
+): void {
   const { self, raft, clock, timers, state } = options;
   const now = clock.now();
   const isNeeded = state().shards.some((shard) => dependsOnNode(shard, self, state()));
@@ -47,10 +51,10 @@ export function depart(options: DepartureOptions, timeouts: Timeouts, done: () =
   const isLast =
     leader !== undefined && state().shards.some((shard) => isLastReplica(shard, self, state()));
   // ⚑ last-replica-stays
-  const deadline = isLast ? timeouts.untilCopied : timeouts.until;
-  const isFree = (!isNeeded && !isVoter && role !== "leader") || isOnlyNode;
+  const deadline = isLast ? timeouts.untilReplicated : timeouts.until;
+  const canExit = (!isNeeded && !isVoter && role !== "leader") || isOnlyNode;
   // ⚑ leave-after-hand-over
-  if ((isFree && !isAnnouncing(options, leader)) || now >= deadline) {
+  if ((canExit && !isShutdownUnrecorded(options, leader)) || now >= deadline) {
     done();
     return;
   }
@@ -62,7 +66,10 @@ export function depart(options: DepartureOptions, timeouts: Timeouts, done: () =
  * Whether the Raft log does not yet record this graceful shutdown, but may soon. When a whole
  * cluster is stopped, no node would otherwise know of it afterwards.
  */
-function isAnnouncing({ self, state }: DepartureOptions, leader: NodeId | undefined): boolean {
+function isShutdownUnrecorded(
+  { self, state }: DepartureOptions,
+  leader: NodeId | undefined,
+): boolean {
   const { nodes, clusterVersion } = state();
   const hasOthers = [...nodes.values()].some(({ id, state }) => id !== self && state !== "GONE");
   // ⚑ announced-before-the-end
@@ -80,14 +87,14 @@ function dependsOnNode({ primary, inSync }: Shard, self: NodeId, state: ControlS
   // A replica is about to take over, perhaps this node.
   if (primary === undefined) return inSync.some((member) => member.node === self);
   if (primary.node === self) return true;
-  const stays = state.nodes.get(primary.node)?.state === "ACTIVE";
-  return stays && inSync.some((member) => member.node === self);
+  const isStaying = state.nodes.get(primary.node)?.state === "ACTIVE";
+  return isStaying && inSync.some((member) => member.node === self);
 }
 
 /** Whether the shard would be lost with this node, although another node could take it. */
 function isLastReplica({ inSync }: Shard, self: NodeId, { nodes }: ControlState): boolean {
-  const stays = (node: NodeId): boolean => node !== self && nodes.get(node)?.state === "ACTIVE";
-  return inSync.some(({ node }) => node === self) && !inSync.some(({ node }) => stays(node));
+  const isStaying = (node: NodeId): boolean => node !== self && nodes.get(node)?.state === "ACTIVE";
+  return inSync.some(({ node }) => node === self) && !inSync.some(({ node }) => isStaying(node));
 }
 
 /**
@@ -97,14 +104,14 @@ function isLastReplica({ inSync }: Shard, self: NodeId, { nodes }: ControlState)
 function isVoteNeeded({ raft, self, state }: DepartureOptions): boolean {
   const { nodes, settings, clusterVersion } = state();
   const { voters, votersOutgoing } = raft.membership();
-  const votes = (id: NodeId): boolean => voters.some((one) => one.id === id);
+  const isVoter = (id: NodeId): boolean => voters.some((one) => one.id === id);
   // ⚑ leaves-after-the-change
   if (votersOutgoing !== undefined) return true;
-  if (clusterVersion < 3 || settings.autoVoters !== true || !votes(self)) return false;
+  if (clusterVersion < 3 || settings.autoVoters !== true || !isVoter(self)) return false;
   const staying = [...nodes.values()].filter(({ id, state }) => id !== self && state === "ACTIVE");
-  const left = staying.filter(({ id }) => votes(id)).length;
+  const remainingVoters = staying.filter(({ id }) => isVoter(id)).length;
   // ⚑ vote-is-passed-on-first
-  return left < majority(voters.length) && left < staying.length;
+  return remainingVoters < majority(voters.length) && remainingVoters < staying.length;
 }
 
 /** Transfers leadership to the voter with the longest log. */

@@ -13,7 +13,7 @@ import type { Journals } from "./journal/journals.js";
 import type { NodePorts } from "./node-options.js";
 
 type DiskPorts = Pick<NodePorts, "clock" | "logger" | "logStore" | "journalFiles">;
-type Done = (error: StoreError | undefined) => void;
+type SyncCallback = (error: StoreError | undefined) => void;
 type Unsynced = { readonly since: Instant; bytes: number };
 type Sync = {
   readonly of: "Raft log" | "journal";
@@ -52,7 +52,7 @@ export class DiskWatch {
     const { logStore, journalFiles: files } = ports;
     this.#ports = ports;
     this.logStore = {
-      write: (batch, done) => logStore.write(batch, this.#begin("Raft log", done)),
+      write: (batch, done) => logStore.write(batch, this.#trackSync("Raft log", done)),
     };
     this.journalFiles = {
       bootId: files.bootId,
@@ -60,15 +60,16 @@ export class DiskWatch {
       list: () => files.list(),
       create: () => files.create(),
       append: (file, bytes) => this.#append(file, bytes),
-      sync: (file, done) => files.sync(file, this.#begin("journal", done, this.#take(file))),
+      sync: (file, done) =>
+        files.sync(file, this.#trackSync("journal", done, this.#takeUnsynced(file))),
       close: (file) => {
-        this.#unsyncedBytes -= this.#take(file)?.bytes ?? 0;
+        this.#unsyncedBytes -= this.#takeUnsynced(file)?.bytes ?? 0;
         files.close(file);
       },
       read: (file, range, done) => files.read(file, range, done),
       remove: (file) => files.remove(file),
       syncedBytes: (file, done) => files.syncedBytes(file, done),
-      setAside: (some, name, done) => files.setAside(some, name, done),
+      setAside: (ids, name, done) => files.setAside(ids, name, done),
       listSetAside: () => files.listSetAside(),
       freeBytes: () => files.freeBytes(),
       pathOf: (file) => files.pathOf(file),
@@ -103,17 +104,19 @@ export class DiskWatch {
     const hasSuccessor = ({ inSync }: Shard): boolean =>
       inSync.some((member) => !sameMember(member, self) && isEligible(nodes, member));
     const own = shards.filter(({ inSync }) => hasMember(inSync, self));
-    const frees = own.some((shard) => sameMember(shard.primary, self) && hasSuccessor(shard));
+    const enablesFailover = own.some(
+      (shard) => sameMember(shard.primary, self) && hasSuccessor(shard),
+    );
     // ⚑ last-replica-outlasts-its-disk
-    return frees || own.every(hasSuccessor);
+    return enablesFailover || own.every(hasSuccessor);
   }
 
   #findHanging(now: Instant): Sync | undefined {
     if (this.#hanging !== undefined) return this.#hanging;
     for (const sync of this.#syncs) {
       if (now < sync.dueAt) continue;
-      const isAwaited = sync.of === "Raft log" || this.journals?.isHoldingReplies === true;
-      if (isAwaited || now >= after(sync.dueAt, backgroundMs)) return sync;
+      const isBlocking = sync.of === "Raft log" || this.journals?.isHoldingReplies === true;
+      if (isBlocking || now >= after(sync.dueAt, backgroundMs)) return sync;
     }
     return undefined;
   }
@@ -130,13 +133,13 @@ export class DiskWatch {
     if (tookMs >= blockedMs) logger.error("a journal write blocked the event loop", { tookMs });
   }
 
-  #take(file: number): Unsynced | undefined {
+  #takeUnsynced(file: number): Unsynced | undefined {
     const unsynced = this.#unsynced.get(file);
     this.#unsynced.delete(file);
     return unsynced;
   }
 
-  #begin(of: Sync["of"], done: Done, covers?: Unsynced): Done {
+  #trackSync(of: Sync["of"], done: SyncCallback, covers?: Unsynced): SyncCallback {
     const { clock, logger } = this.#ports;
     const since = clock.now();
     const dueAt = after(since, hangMs + this.#unsyncedBytes / slowBytesPerMs);

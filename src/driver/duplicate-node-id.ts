@@ -6,7 +6,7 @@ import { after, type Duration, type Instant } from "../base/time.js";
 import type { Command, CommandResult } from "../control/commands/command.js";
 import type { ControlState, NodeRecord } from "../control/state/control-state.js";
 import type { NodeId } from "../model/ids.js";
-import { fullLease } from "../model/settings.js";
+import { maxLeaseDuration } from "../model/settings.js";
 import type { Member } from "../model/shard-map.js";
 import type { Admission, PeerProcess } from "../ports/peer-transport.js";
 import type { NodeOptions } from "./node-options.js";
@@ -77,8 +77,8 @@ export class DuplicateNodeIds {
     calls.serve("process", ({ reply }) => {
       const { process = "", address } = node;
       // A process that is shutting down yields its node ID to the newcomer.
-      const stays = holdsLease() && !isLeaving();
-      reply(responseFormat.encode({ process, address, holdsLease: stays }));
+      const keepsId = holdsLease() && !isLeaving();
+      reply(responseFormat.encode({ process, address, holdsLease: keepsId }));
     });
   }
 
@@ -96,9 +96,9 @@ export class DuplicateNodeIds {
   }
 
   /** Whether this node has dialed that process itself. */
-  isReached(node: NodeId, process: string): boolean {
-    const facts = this.#options.node.ports.transport.factsOf(node);
-    return facts?.address !== undefined && (facts.process ?? "") === process;
+  hasDialed(node: NodeId, process: string): boolean {
+    const info = this.#options.node.ports.transport.peerInfo(node);
+    return info?.address !== undefined && (info.process ?? "") === process;
   }
 
   /**
@@ -125,8 +125,8 @@ export class DuplicateNodeIds {
 
   /** Whether the process responds at the registered address, as its predecessor did. */
   #isAtRegisteredAddress({ id, address, bootId }: NodeRecord, process: string): boolean {
-    const facts = this.#options.node.ports.transport.factsOf(id);
-    if (facts?.address !== address || facts.process !== process) return false;
+    const info = this.#options.node.ports.transport.peerInfo(id);
+    if (info?.address !== address || info.process !== process) return false;
     const before = processOf(bootId);
     // ⚑ previous-process-had-this-address
     return (
@@ -157,8 +157,8 @@ export class DuplicateNodeIds {
     const duplicates = others.filter((other) => other.process !== "");
     if (process === "" || isRegistered || duplicates.length === 0) return "welcome";
     const now = this.#now();
-    const timeoutMs = fullLease(this.#options.state().settings);
-    const conflict = this.#conflictOf(process, { now, silenceMs: timeoutMs });
+    const timeoutMs = maxLeaseDuration(this.#options.state().settings);
+    const conflict = this.#conflictOf(process, { now, timeoutMs });
     if (conflict.refusal !== undefined) return { refusal: conflict.refusal };
     const { unansweredSince: since = now } = conflict;
     // ⚑ unresponsive-duplicate-id-is-replaced
@@ -169,11 +169,11 @@ export class DuplicateNodeIds {
 
   #conflictOf(
     process: string,
-    { now, silenceMs }: { readonly now: Instant; readonly silenceMs: Duration },
+    { now, timeoutMs }: { readonly now: Instant; readonly timeoutMs: Duration },
   ): Conflict {
     const existing = this.#conflicts.get(process);
     // The existing process was not probed while the new one was disconnected.
-    if (existing !== undefined && now < after(existing.connectedAt, silenceMs)) {
+    if (existing !== undefined && now < after(existing.connectedAt, timeoutMs)) {
       existing.connectedAt = now;
       return existing;
     }
@@ -219,7 +219,7 @@ export class DuplicateNodeIds {
       return;
     }
     this.#conflictReports.delete(by);
-    const { process = "", address } = this.#options.node.ports.transport.factsOf(by) ?? {};
+    const { process = "", address } = this.#options.node.ports.transport.peerInfo(by) ?? {};
     if (address === undefined) return;
     const observations = this.#observations.get(by) ?? [];
     this.#observations.set(by, [...observations, { process, address }].slice(-observationsMax));
@@ -230,8 +230,10 @@ export class DuplicateNodeIds {
     // The sender did not know yet that this process has replaced the other one.
     if (holdsLease()) return;
     const { listen = node.address, address } = node;
-    const here = listen === address ? address : `${address}, listening on ${listen}`;
-    onFatal(`${refusal}; this process (${here}) exits: use another --id, or stop the other one`);
+    const location = listen === address ? address : `${address}, listening on ${listen}`;
+    onFatal(
+      `${refusal}; this process (${location}) exits: use another --id, or stop the other one`,
+    );
   }
 
   #now(): Instant {

@@ -53,7 +53,7 @@ export class HeldConfirmations {
 
   /** Sends all held confirmations. */
   release(): void {
-    this.#holders.forEach(this.#release);
+    this.#holders.forEach(this.#sendHeld);
   }
 
   /** Releases and forgets all held confirmations when the node stops being leader. */
@@ -62,7 +62,7 @@ export class HeldConfirmations {
     this.#holders.clear();
   }
 
-  readonly #release = (holder: Holder, node: NodeId): void => {
+  readonly #sendHeld = (holder: Holder, node: NodeId): void => {
     const { held } = holder;
     holder.held = undefined;
     if (held !== undefined) this.#send(node, held);

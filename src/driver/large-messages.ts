@@ -3,7 +3,7 @@
 // blocked. If one fails, the whole message counts as lost.
 
 import { emptyBytes } from "../base/bytes.js";
-import { bytes, counter, message, struct, within, word } from "../base/shape.js";
+import { bytes, counter, enumOf, intRange, message, struct } from "../base/shape.js";
 import { after, type Instant } from "../base/time.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
@@ -15,16 +15,16 @@ type Kind = "call" | "answer";
 export const unsplitBytesMax = limits.messageBytesMax - 1024;
 const partBytes = 256 * 1024;
 const partsInFlight = 8;
-const partMs = 5000;
+const partTimeoutMs = 5000;
 /** The limit on the total size of buffered messages in each direction. */
 const bufferedBytesMax = 256 * 1024 * 1024;
 
 const part = message(
   struct({
     id: counter(),
-    kind: word<Kind>(["call", "answer"]),
+    kind: enumOf<Kind>(["call", "answer"]),
     offset: counter(),
-    total: within(0, bufferedBytesMax),
+    total: intRange(0, bufferedBytesMax),
     bytes,
   }),
 );
@@ -75,7 +75,7 @@ export class LargeMessages {
       const chunk = data.subarray(offset, offset + partBytes);
       const payload = part.encode({ id, kind, offset, total, bytes: chunk }, chunk.length + 64);
       offset += chunk.length;
-      call({ to, payload, deadline: after(clock.now(), partMs) }, next);
+      call({ to, payload, deadline: after(clock.now(), partTimeoutMs) }, next);
     };
     for (let lane = 0; lane < partsInFlight; lane++) next(true);
     return true;
@@ -90,7 +90,7 @@ export class LargeMessages {
     if (incoming?.received !== offset || offset + chunk.length > incoming.data.length) return;
     incoming.data.set(chunk, offset);
     incoming.received += chunk.length;
-    incoming.until = after(this.#options.clock.now(), partMs);
+    incoming.until = after(this.#options.clock.now(), partTimeoutMs);
     reply(emptyBytes);
     if (incoming.received < incoming.data.length) return;
     this.#incoming.delete(name);
@@ -103,10 +103,10 @@ export class LargeMessages {
   }
 
   #begin(name: string, total: number): Incoming | undefined {
-    let held = total;
-    for (const { data } of this.#incoming.values()) held += data.length;
-    if (held > bufferedBytesMax) return undefined;
-    const until = after(this.#options.clock.now(), partMs);
+    let buffered = total;
+    for (const { data } of this.#incoming.values()) buffered += data.length;
+    if (buffered > bufferedBytesMax) return undefined;
+    const until = after(this.#options.clock.now(), partTimeoutMs);
     const incoming = { data: new Uint8Array(total), received: 0, until };
     this.#incoming.set(name, incoming);
     return incoming;

@@ -5,7 +5,7 @@
 import type { Instant } from "../base/time.js";
 import { encodeLoggedCommand } from "../control/codec.js";
 import type { Bootstrap, Command, CommandResult } from "../control/commands/command.js";
-import { missingNote } from "../control/commands/note-change.js";
+import { missingHistoryRow } from "../control/commands/note-change.js";
 import { Coordinator } from "../control/leader/coordinator.js";
 import type { LeaseMessage } from "../control/lease/message.js";
 import type { ControlState } from "../control/state/control-state.js";
@@ -39,22 +39,22 @@ export type LeaderDriverOptions = {
   readonly bootstrap: () => Bootstrap;
 };
 
-type Seen = { readonly state: ControlState; readonly membership: Membership };
+type StateAndMembership = { readonly state: ControlState; readonly membership: Membership };
 
 /** Does nothing while another node is the leader. */
 export class LeaderDriver {
   readonly #options: LeaderDriverOptions;
   readonly #coordinator: Coordinator;
   readonly #held: HeldConfirmations;
-  #leading = false;
+  #isLeader = false;
   /** The Raft term for which the coordinator was started. */
   #term: Term | undefined;
-  #bootstrapping = false;
+  #isBootstrapping = false;
   #isRecording = false;
-  #raising = false;
+  #isUpgrading = false;
   /** The last state and membership that the history and the Raft group fully reflect. */
-  #recorded: Seen | undefined;
-  #joined: Seen | undefined;
+  #lastRecorded: StateAndMembership | undefined;
+  #lastReconciled: StateAndMembership | undefined;
 
   constructor(options: LeaderDriverOptions) {
     this.#options = options;
@@ -63,7 +63,7 @@ export class LeaderDriver {
   }
 
   get leading(): boolean {
-    return this.#leading;
+    return this.#isLeader;
   }
 
   /** When the next tick is needed to process a pending heartbeat. */
@@ -76,20 +76,20 @@ export class LeaderDriver {
     this.#held.end();
     // A node may win two consecutive terms without a role change. Restart the coordinator then too.
     if (leading && this.#term !== term) this.#coordinator.becomeLeader(term, now);
-    if (leading !== this.#leading) this.#options.upgrade.changeRole(leading);
-    if (!leading && this.#leading) this.#coordinator.stepDown();
-    this.#leading = leading;
+    if (leading !== this.#isLeader) this.#options.upgrade.changeRole(leading);
+    if (!leading && this.#isLeader) this.#coordinator.stepDown();
+    this.#isLeader = leading;
     this.#term = leading ? term : undefined;
-    this.#bootstrapping = false;
+    this.#isBootstrapping = false;
     this.#isRecording = false;
-    this.#raising = false;
-    this.#recorded = undefined;
+    this.#isUpgrading = false;
+    this.#lastRecorded = undefined;
   }
 
   /** Handles a newly applied state. */
-  applied(state: ControlState, before: ControlState, now: Instant): void {
-    if (this.#leading) logDecisions(state, before, this.#options.logger);
-    this.#coordinator.applied(state, now);
+  onApplied(state: ControlState, before: ControlState, now: Instant): void {
+    if (this.#isLeader) logDecisions(state, before, this.#options.logger);
+    this.#coordinator.onApplied(state, now);
   }
 
   /** Whether this node is the leader and the process may still be alive. */
@@ -120,7 +120,7 @@ export class LeaderDriver {
 
   /** Handles deadlines. */
   tick(now: Instant): void {
-    if (!this.#leading) return;
+    if (!this.#isLeader) return;
     this.#held.release();
     this.#coordinator.tick(now, this.#voters());
     this.settle(now);
@@ -128,7 +128,7 @@ export class LeaderDriver {
 
   /** Starts due membership changes and cluster version upgrades. */
   maintain(now: Instant): void {
-    if (!this.#leading) return;
+    if (!this.#isLeader) return;
     this.#bootstrapOnce(now);
     this.#recordChanges(now);
     this.#raiseVersion(now);
@@ -138,7 +138,7 @@ export class LeaderDriver {
 
   /** Carries out the coordinator's effects. Returns whether there were any. */
   settle(now: Instant): boolean {
-    if (!this.#leading) return false;
+    if (!this.#isLeader) return false;
     const ready = this.#coordinator.ready();
     if (ready === undefined) return false;
     for (const token of ready.readIndex) {
@@ -182,26 +182,30 @@ export class LeaderDriver {
 
   #bootstrapOnce(now: Instant): void {
     const { machine, bootstrap, upgrade } = this.#options;
-    if (machine.state.clusterId !== undefined || this.#bootstrapping) return;
+    if (machine.state.clusterId !== undefined || this.#isBootstrapping) return;
     const version = upgrade.firstVersion(now);
     if (version === undefined) return;
-    this.#bootstrapping = true;
+    this.#isBootstrapping = true;
     this.#propose(version === 1 ? bootstrap() : { ...bootstrap(), version }, now, () => {
-      this.#bootstrapping = false;
+      this.#isBootstrapping = false;
     });
   }
 
   /** Records the current leader and voters in the history. */
   #recordChanges(now: Instant): void {
     const { machine, raft } = this.#options;
-    const seen = { state: machine.state, membership: raft.membership() };
-    if (isSame(this.#recorded, seen)) return;
+    const current = { state: machine.state, membership: raft.membership() };
+    if (isSame(this.#lastRecorded, current)) return;
     const { leader, term } = raft.status();
-    const { voters, votersOutgoing } = seen.membership;
+    const { voters, votersOutgoing } = current.membership;
     if (this.#isRecording || leader === undefined || votersOutgoing !== undefined) return;
-    const note = missingNote(machine.state, { leader, term, voters: voters.map(({ id }) => id) });
+    const note = missingHistoryRow(machine.state, {
+      leader,
+      term,
+      voters: voters.map(({ id }) => id),
+    });
     if (note === undefined) {
-      this.#recorded = seen;
+      this.#lastRecorded = current;
       return;
     }
     this.#isRecording = true;
@@ -211,13 +215,13 @@ export class LeaderDriver {
   }
 
   #raiseVersion(now: Instant): void {
-    if (this.#raising) return;
-    const command = this.#options.upgrade.due(now);
+    if (this.#isUpgrading) return;
+    const command = this.#options.upgrade.dueCommand(now);
     if (command === undefined) return;
-    this.#raising = true;
+    this.#isUpgrading = true;
     this.#options.logger.info("cluster version raised", { to: command.to });
     this.#propose(command, now, () => {
-      this.#raising = false;
+      this.#isUpgrading = false;
     });
   }
 
@@ -225,8 +229,8 @@ export class LeaderDriver {
   #addLearner(now: Instant): void {
     const { raft, machine } = this.#options;
     const membership = raft.membership();
-    const seen = { state: machine.state, membership };
-    if (isSame(this.#joined, seen)) return;
+    const current = { state: machine.state, membership };
+    if (isSame(this.#lastReconciled, current)) return;
     const members = [...membership.voters, ...membership.learners];
     for (const node of machine.state.nodes.values()) {
       if (node.state === "GONE") continue;
@@ -242,7 +246,7 @@ export class LeaderDriver {
         return;
       }
     }
-    this.#joined = seen;
+    this.#lastReconciled = current;
   }
 
   #propose(command: Command, now: Instant, done: (result: CommandResult | "lost") => void): void {
@@ -255,14 +259,14 @@ export class LeaderDriver {
     };
     const bytes = encodeLoggedCommand(logged, driver.version);
     let index = 0;
-    const proposed = driver.propose([bytes], now, (end) => {
-      done(end === "applied" ? (machine.resultAt(index) ?? "lost") : "lost");
+    const proposed = driver.propose([bytes], now, (outcome) => {
+      done(outcome === "applied" ? (machine.resultAt(index) ?? "lost") : "lost");
     });
     if (proposed.ok) index = proposed.firstIndex;
     else done("lost");
   }
 }
 
-function isSame(one: Seen | undefined, other: Seen): boolean {
+function isSame(one: StateAndMembership | undefined, other: StateAndMembership): boolean {
   return one?.state === other.state && one.membership === other.membership;
 }

@@ -1,7 +1,7 @@
 // The node's side of leases. It sends heartbeats to the leader, handles confirmations, and decides
 // before every reply whether this process may serve the shard now.
 
-import { after, type Duration, type Instant, longAgo } from "../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../base/time.js";
 import { LeaseHolder } from "../control/lease/holder.js";
 import type { Confirmation, LeaseMessage } from "../control/lease/message.js";
 import { TakeoverWaits } from "../control/lease/takeover.js";
@@ -10,7 +10,7 @@ import type { ControlState } from "../control/state/control-state.js";
 import { stateHash } from "../control/state/state-hash.js";
 import { idRanges } from "../model/id-ranges.js";
 import type { Epoch, MapVersion, NodeId, ShardId, Term } from "../model/ids.js";
-import { isReplaced, type Member, type Shard, sameMember } from "../model/shard-map.js";
+import { isShardIdReused, type Member, type Shard, sameMember } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
@@ -39,10 +39,10 @@ export class LeaseDriver {
   readonly #options: LeaseDriverOptions;
   readonly #holder: LeaseHolder;
   readonly #waits: TakeoverWaits;
-  #leaving = false;
+  #isLeaving = false;
   #lagMs = 0;
-  #confirmedAt: Instant = longAgo;
-  #held = false;
+  #confirmedAt: Instant = distantPast;
+  #wasHeld = false;
   /** When this process had to stop serving its shards; undefined while it is serving. */
   #notServingSince: Instant | undefined;
 
@@ -70,12 +70,12 @@ export class LeaseDriver {
   isHeldFor(now: Instant, ms: Duration): boolean {
     const { clock, state } = this.#options;
     const { mapVersion } = state();
-    return this.#holder.holds({ now: after(now, ms), wall: clock.wall() + ms, mapVersion });
+    return this.#holder.isHeld({ now: after(now, ms), wall: clock.wall() + ms, mapVersion });
   }
 
   /** Whether this process held a lease at the last tick. */
   get wasHeld(): boolean {
-    return this.#held;
+    return this.#wasHeld;
   }
 
   /** Whether this process holds any lease now. */
@@ -99,7 +99,7 @@ export class LeaseDriver {
    */
   isCutOff(): boolean {
     const { leaseMs, home } = this.#options.state().settings;
-    if (home === "" || this.#confirmedAt === longAgo) return false;
+    if (home === "" || this.#confirmedAt === distantPast) return false;
     return this.#options.clock.now() - this.#confirmedAt > leaseMs + partitionedAfterMs;
   }
 
@@ -111,12 +111,12 @@ export class LeaseDriver {
     }
     if (after.shards === before.shards) return;
     for (const { id, epoch } of before.shards) {
-      if (isReplaced(epoch, after.shards[id])) this.#waits.lost(id);
+      if (isShardIdReused(epoch, after.shards[id])) this.#waits.remove(id);
     }
     for (const shard of after.shards) {
       const old = before.shards[shard.id];
       if (old === shard) continue;
-      if (!sameMember(shard.primary, this.#options.self)) this.#waits.lost(shard.id);
+      if (!sameMember(shard.primary, this.#options.self)) this.#waits.remove(shard.id);
       else if (old?.epoch !== shard.epoch) this.#beginTakeover(shard, now);
     }
   }
@@ -135,7 +135,7 @@ export class LeaseDriver {
     if (outcome !== "foreign") {
       const { settings } = this.#options.state();
       const { heartbeatSeq, origins = [] } = confirmation;
-      this.#options.origins.granted(heartbeatSeq, origins, { settings, now });
+      this.#options.origins.applyGrants(heartbeatSeq, origins, { settings, now });
     }
     if (outcome !== "renewed") return false;
     this.#confirmedAt = now;
@@ -149,7 +149,7 @@ export class LeaseDriver {
 
   /** Asks the leader to hand over all shards of this process. */
   leave(): void {
-    this.#leaving = true;
+    this.#isLeaving = true;
     this.expedite();
   }
 
@@ -174,7 +174,7 @@ export class LeaseDriver {
   /** Sends a heartbeat if one is due within `soonMs` and there is a leader. */
   sendHeartbeat(now: Instant, soonMs: Duration = 0): void {
     const leader = this.#options.leader();
-    if (leader === undefined || !this.#holder.heartbeatDue(after(now, soonMs))) return;
+    if (leader === undefined || !this.#holder.isHeartbeatDue(after(now, soonMs))) return;
     const state = this.#options.state();
     const { reports, released, memory } = this.#options.shards().reports();
     const gaveUpBefore = this.#holder.gaveUpThrough;
@@ -188,7 +188,7 @@ export class LeaseDriver {
         mapVersion: state.mapVersion,
         reports,
         released,
-        leaving: this.#leaving,
+        leaving: this.#isLeaving,
         lagging: false,
         origins: this.#options.origins.report(now),
         raftTerm: this.#options.raftTerm(),
@@ -211,24 +211,24 @@ export class LeaseDriver {
     const { state, self, leader, logger } = this.#options;
     // A node that is shutting down does not report changes of its lease.
     if (this.#options.shards().isSealed) return;
-    const held = this.#held;
-    this.#held = this.#holdsAt(now);
-    if (this.#held && this.#notServingSince !== undefined) {
+    const held = this.#wasHeld;
+    this.#wasHeld = this.#holdsAt(now);
+    if (this.#wasHeld && this.#notServingSince !== undefined) {
       logger.info("lease regained; serving shards again", { afterMs: now - this.#notServingSince });
       this.#notServingSince = undefined;
     }
-    if (this.#held || !held || this.#leaving) return;
-    const led = state().shards.filter(({ primary }) => sameMember(primary, self));
-    if (led.length === 0) return;
+    if (this.#wasHeld || !held || this.#isLeaving) return;
+    const primaryShards = state().shards.filter(({ primary }) => sameMember(primary, self));
+    if (primaryShards.length === 0) return;
     this.#notServingSince = now;
-    const shards = idRanges(led.map(({ id }) => id));
+    const shards = idRanges(primaryShards.map(({ id }) => id));
     const reason = "no Raft leader renewed the lease";
-    const fields = { leader: leader() ?? "none", shards, shardCount: led.length, reason };
+    const fields = { leader: leader() ?? "none", shards, shardCount: primaryShards.length, reason };
     logger.warn("lease lost; not serving shards", fields);
   }
 
   #holdsAt(now: Instant): boolean {
     const mapVersion: MapVersion = this.#options.state().mapVersion;
-    return this.#holder.holds({ now, wall: this.#options.clock.wall(), mapVersion });
+    return this.#holder.isHeld({ now, wall: this.#options.clock.wall(), mapVersion });
   }
 }

@@ -19,7 +19,7 @@ export class LossNotices {
     this.#send = send;
   }
 
-  callReceived(from: NodeId, id: number): void {
+  recordCall(from: NodeId, id: number): void {
     this.#received.set(from, id);
   }
 

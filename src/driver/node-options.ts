@@ -15,7 +15,7 @@ import type { PeerTransport } from "../ports/peer-transport.js";
 import type { StepRunner } from "../ports/step-runner.js";
 import type { Timers } from "../ports/timers.js";
 import type { RaftConfig } from "../raft/config.js";
-import type { JournalPace } from "./journal/shard-journal.js";
+import type { JournalTuning } from "./journal/shard-journal.js";
 import type { CompactionPolicy } from "./raft/raft-driver.js";
 
 export type NodePorts = {
@@ -77,7 +77,7 @@ export type NodeOptions = {
   /** When to compact the log. Default: {@link defaultCompaction}. */
   readonly compaction?: CompactionPolicy;
   /** For simulations, whose journals are tiny. */
-  readonly journalPace?: JournalPace;
+  readonly journalPace?: JournalTuning;
   /** The seed for election timeouts. */
   readonly seed: number;
   readonly engine: CacheEngine;

@@ -16,13 +16,13 @@ import { noSequence } from "../model/sequence.js";
 import type { Member, ShardMap } from "../model/shard-map.js";
 import type { PeerMessage } from "../ports/peer-transport.js";
 import type { LogEntry } from "../raft/log-entry.js";
-import { isLegitimateVoter } from "../raft/membership.js";
+import { isValidVoter } from "../raft/membership.js";
 import { Raft } from "../raft/raft.js";
 import type { RoleState } from "../raft/ready.js";
 import type { Snapshot } from "../raft/snapshot.js";
 import type { RaftStatus } from "../raft/status.js";
 import type { AgeDriver } from "./age-driver.js";
-import { depart, type Timeouts } from "./departure.js";
+import { type DepartureDeadlines, depart } from "./departure.js";
 import { DiskWatch } from "./disk-watch.js";
 import { DuplicateNodeIds } from "./duplicate-node-id.js";
 import { HotKeys } from "./hot-keys/hot-keys.js";
@@ -37,11 +37,11 @@ import { ControlMachine } from "./raft/control-machine.js";
 import { LostVotes } from "./raft/lost-votes.js";
 import { RaftDriver } from "./raft/raft-driver.js";
 import { recoverLog } from "./raft/recover-log.js";
-import { type Submitted, Submitter } from "./raft/submitter.js";
+import { type SubmitResult, Submitter } from "./raft/submitter.js";
 import { VoterChanges } from "./raft/voter-changes.js";
 import { openProcess, positionResponse, type RegisteredProcess } from "./registered-process.js";
-import { bootstrapOf, Registration } from "./registration.js";
-import { Restart } from "./restart.js";
+import { bootstrapCommand, Registration } from "./registration.js";
+import { WarmRestart } from "./restart.js";
 import type { ShardDriver } from "./shard/shard-driver.js";
 import type { ShardTable } from "./shard/shard-table.js";
 import { type TickDepth, Ticker } from "./ticker.js";
@@ -65,7 +65,7 @@ export class NodeDriver {
   readonly #leaderDriver: LeaderDriver;
   readonly #submitter: Submitter;
   readonly #registration: Registration;
-  readonly #restart: Restart;
+  readonly #restart: WarmRestart;
   readonly #directory: PeerDirectory;
   readonly #bootstrap: BootstrapDriver;
   readonly #lostVotes: LostVotes;
@@ -91,13 +91,15 @@ export class NodeDriver {
     this.self = options.self.id;
     this.#ticker = this.#newTicker();
     const { clock, timers, transport, logger, metrics } = options.ports;
-    this.#restart = new Restart(options.ports, () => this.#registration.restart());
+    this.#restart = new WarmRestart(options.ports, () => this.#registration.restart());
     const { stored, bootstrap: recovered } = recoverLog(options);
     const [random, now] = [new Random(options.seed), clock.now()];
     this.#raft = new Raft({ self: options.self, config: options.raftConfig, stored, random, now });
     this.#pacing = new Pacing(this, this.#raft, options.settings);
     this.#role = { role: "follower", term: this.#raft.status().term, leader: undefined };
-    this.machine = new ControlMachine((index, reason) => this.#cannotApply(index, reason));
+    this.machine = new ControlMachine((index, reason) =>
+      this.#fail(`entry ${index} of the Raft log cannot be applied: ${reason}`),
+    );
     const onFatal = (reason: string) => this.#fail(reason);
     this.calls = new PeerCalls(options.ports);
     this.#raftDriver = new RaftDriver({
@@ -158,7 +160,7 @@ export class NodeDriver {
   #resume(now: Instant): void {
     const { state } = this;
     this.#pacing.retime(state);
-    this.#leaderDriver.applied(state, state, now);
+    this.#leaderDriver.onApplied(state, state, now);
     this.#listen();
   }
 
@@ -188,7 +190,7 @@ export class NodeDriver {
       expectedNodes: options.expectedNodes,
       send: (to, message) => this.#sendLease(to, message),
       isQuiet: () => this.#ticker.pace === "quiet",
-      bootstrap: () => bootstrapOf(options),
+      bootstrap: () => bootstrapCommand(options),
     });
   }
 
@@ -199,19 +201,19 @@ export class NodeDriver {
     this.machine.listen((state, before) => this.#onApplied(state, before));
     this.options.ports.transport.onMessage((from, message, process) => {
       // Before bootstrap, a node accepts messages only from peers that it has dialed (R10).
-      const isKnown = !this.#isBootstrappingWith(from) || this.#duplicates.isReached(from, process);
+      const isKnown = !this.#isBootstrappingWith(from) || this.#duplicates.hasDialed(from, process);
       if (isKnown) this.#receive(from, message);
     });
   }
 
   /** Whether the peer may belong to another cluster with the same node ids. */
   #isBootstrappingWith(peer: NodeId): boolean {
-    if (this.#bootstrap.isOpen) return true;
+    if (this.#bootstrap.isPending) return true;
     // Configured store ids fix the membership, but do not verify who connects with those ids ⚑.
     // ⚑ listed-voter-probes-too
     if (this.state.clusterId !== undefined) return false;
     const { self, voters } = this.options;
-    const isListed = isLegitimateVoter({ voters, learners: [] }, self);
+    const isListed = isValidVoter({ voters, learners: [] }, self);
     return isListed && voters.some(({ id }) => id === peer) && this.raftStatus().lastIndex === 0;
   }
 
@@ -245,7 +247,7 @@ export class NodeDriver {
    * Hands over this node's primaries and Raft leadership. Calls `done` when that is complete or has
    * timed out. The node is still running then.
    */
-  leave(timeouts: Timeouts, done: () => void): void {
+  leave(timeouts: DepartureDeadlines, done: () => void): void {
     this.#leaving = true;
     this.#process?.leases.leave();
     const { clock, timers } = this.options.ports;
@@ -278,7 +280,7 @@ export class NodeDriver {
 
   /** Voters whose data directory differs from the registered one, so that they cannot vote. */
   get lostVotes(): readonly NodeId[] {
-    return this.#lostVotes.in(this.machine.state);
+    return this.#lostVotes.list(this.machine.state);
   }
 
   /** This process in the control state; undefined until it is registered. */
@@ -326,8 +328,8 @@ export class NodeDriver {
   }
 
   /** The last record of a replica, which may still be loading from disk. For checkers. */
-  lastOf(id: ShardId): Sequence {
-    return this.shard(id)?.replica.last() ?? this.#restart.lastOf(id) ?? noSequence;
+  lastSequenceOf(id: ShardId): Sequence {
+    return this.shard(id)?.replica.last() ?? this.#restart.lastSequenceOf(id) ?? noSequence;
   }
 
   copies(): Iterable<ShardDriver> {
@@ -342,7 +344,7 @@ export class NodeDriver {
   /** The origin of a namespace, as this node's shards use it; undefined if it has no budget. */
   origin(namespace: string): Origin | undefined {
     const id = this.state.namespaces.get(namespace)?.id;
-    return id && this.#process?.origins.of(id);
+    return id && this.#process?.origins.get(id);
   }
 
   /** The shards that this process serves as primary now. */
@@ -353,9 +355,11 @@ export class NodeDriver {
   }
 
   /** Incremented whenever a local request has to wait before taking effect. */
-  get writesInWait(): number {
+  get deferredWrites(): number {
     const shards = this.#process?.shards;
-    return shards ? shards.room.waits.begun + shards.longSteps.begun + shards.throttles.begun : 0;
+    return shards
+      ? shards.evictor.waits.waitCount + shards.longSteps.waitCount + shards.throttles.waitCount
+      : 0;
   }
 
   get isThrottled(): boolean {
@@ -367,7 +371,7 @@ export class NodeDriver {
   }
 
   /** The local replicas, if this process's lease is valid for `forMs` from `now`. */
-  leased(now: Instant, forMs: Duration): ShardTable | undefined {
+  leasedShards(now: Instant, forMs: Duration): ShardTable | undefined {
     const process = this.#process;
     return process?.leases.isHeldFor(now, forMs) ? process.shards : undefined;
   }
@@ -422,13 +426,13 @@ export class NodeDriver {
       /** The requesting user. */
       readonly by?: string | undefined;
     },
-    done: (submitted: Submitted) => void,
+    done: (submitted: SubmitResult) => void,
   ): void {
     const { requestId, deadline, by } = options;
     const basisIndex = options.basisIndex ?? this.machine.state.appliedIndex;
     const now = this.options.ports.clock.now();
-    const leaderBy = after(now, (deadline - now) * leaderWaitRatio);
-    this.#submitter.submit({ command, requestId, by, basisIndex, deadline, leaderBy }, done);
+    const leaderDeadline = after(now, (deadline - now) * leaderWaitRatio);
+    this.#submitter.submit({ command, requestId, by, basisIndex, deadline, leaderDeadline }, done);
   }
 
   /** Requests a read index: once it is applied locally, all earlier commits are visible. */
@@ -443,7 +447,7 @@ export class NodeDriver {
     // The effects of a tick are carried out at its end, unless a turn is scheduled anyway.
     const isScheduled = this.#scheduled;
     this.#scheduled = true;
-    this.#pacing.ticked(lateMs);
+    this.#pacing.recordTick(lateMs);
     // Lease heartbeats come first: the leader's own starts a ReadIndex round, which also serves as
     // Raft's heartbeat. And if the shards' tick completes a release, it must be reported only after
     // the held replies are sent (I13).
@@ -474,7 +478,7 @@ export class NodeDriver {
     this.#bootstrap.tick(now);
     this.#restart.tick(now);
     this.#lostVotes.report(this.machine.state);
-    if (!this.#bootstrap.isOpen) this.#registration.tick(now);
+    if (!this.#bootstrap.isPending) this.#registration.tick(now);
   }
 
   /** Schedules a turn that performs all pending effects. */
@@ -493,9 +497,9 @@ export class NodeDriver {
   readonly #turn = (): void => {
     this.#scheduled = false;
     const { clock } = this.options.ports;
-    if (this.#ticker.join(clock.now())) return;
+    if (this.#ticker.tickEarly(clock.now())) return;
     const hasActivity = this.#settle();
-    if (!this.#stopped) this.#ticker.review(clock.now(), hasActivity);
+    if (!this.#stopped) this.#ticker.reschedule(clock.now(), hasActivity);
   };
 
   /** Performs all cores' effects, once per turn. Returns false if there were only heartbeats. */
@@ -578,7 +582,7 @@ export class NodeDriver {
         break;
       case "release-request":
       case "drop-request":
-        this.#process?.requests.take(message, now);
+        this.#process?.requests.receive(message, now);
         break;
     }
     this.#wake();
@@ -593,7 +597,7 @@ export class NodeDriver {
     const isRoutine = this.#ticker.pace !== "busy" && isRenewalOnly && process.leases.isHeld();
     const isRenewed = process.leases.confirm(confirmation, now);
     if (isRoutine) return;
-    if (isRenewed) process.shards.leaseRenewed();
+    if (isRenewed) process.shards.onLeaseRenewed();
     this.#wake();
   }
 
@@ -635,20 +639,20 @@ export class NodeDriver {
     this.#ticker.scheduleMaintenance();
     this.#directory.update(state);
     this.#pacing.retime(state);
-    this.#becomeRegistered(state, before, now);
+    this.#updateRegistration(state, before, now);
     this.#process?.leases.reconfigure(state, before, now);
     this.#process?.shards.reconfigure(state, before, now);
-    this.#process?.requests.act(now);
-    this.#leaderDriver.applied(state, before, now);
+    this.#process?.requests.processPending(now);
+    this.#leaderDriver.onApplied(state, before, now);
     this.#wake();
   }
 
-  #becomeRegistered(state: ControlState, before: ControlState, now: Instant): void {
+  #updateRegistration(state: ControlState, before: ControlState, now: Instant): void {
     const incarnation = this.#registration.incarnation(state);
-    const present = this.#process?.member;
-    if (incarnation === present?.incarnation) return;
+    const current = this.#process?.member;
+    if (incarnation === current?.incarnation) return;
     // A process that registers again keeps running until then: others still rely on its replicas.
-    if (incarnation === undefined && present && isCurrent(state.nodes, present)) return;
+    if (incarnation === undefined && current && isCurrent(state.nodes, current)) return;
     this.#restart.interrupt();
     this.#process?.shards.stop();
     this.#process = undefined;
@@ -687,10 +691,6 @@ export class NodeDriver {
     const deadline = after(clock.now(), lossReportMs);
     const submission = { command, basisIndex, requestId: identity.unique(), deadline };
     this.#submitter.submit(submission, () => undefined);
-  }
-
-  #cannotApply(index: number, reason: string): void {
-    this.#fail(`entry ${index} of the Raft log cannot be applied: ${reason}`);
   }
 
   #fail(reason: string): void {

@@ -1,7 +1,7 @@
 // Chooses the node's tick rate from its pending work, and derives Raft's timing from the lease
 // duration (ADR 39). ticker.ts schedules the ticks.
 
-import { after, type Duration, earlier, type Instant, longAgo } from "../base/time.js";
+import { after, type Duration, distantPast, earlier, type Instant } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId } from "../model/ids.js";
 import type { Settings } from "../model/settings.js";
@@ -10,10 +10,10 @@ import type { Raft } from "../raft/raft.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import type { PeerCalls } from "./peer-calls.js";
 import type { RegisteredProcess } from "./registered-process.js";
-import type { Pace } from "./ticker.js";
+import type { TickRate } from "./ticker.js";
 
 /** The first cluster version in which all nodes expect an idle leader's infrequent heartbeats. */
-const idleSince = 3;
+const idleTimingVersion = 3;
 /** How long an idle node's heartbeat waits to be piggybacked on a response to the leader. */
 const piggybackMs = 50;
 /** A process at this utilization does not count as idle, even if nothing changes. */
@@ -27,28 +27,28 @@ type PacedNode = {
   readonly leader: NodeId | undefined;
   readonly leaving: boolean;
   readonly state: ControlState;
-  readonly calls: Pick<PeerCalls, "isAwaited">;
+  readonly calls: Pick<PeerCalls, "hasPendingCalls">;
   readonly hotKeys: Pick<HotKeys, "busy">;
 };
 
 export class Pacing {
   readonly #node: PacedNode;
-  readonly #raft: Pick<Raft, "dueAt" | "retime">;
+  readonly #raft: Pick<Raft, "dueAt" | "setTiming">;
   readonly #listeners: TickListener[] = [];
   readonly #waiters: (() => boolean)[] = [];
   /** Whether any listener returned "again", and the longest tick delay since then. */
   #hasPendingWork = false;
   #lateMs: Duration = 0;
   /** The settings from which Raft's current timing was derived. */
-  #timedFor: Pick<Settings, "leaseMs" | "home"> & { readonly mayIdle: boolean };
+  #timingInputs: Pick<Settings, "leaseMs" | "home"> & { readonly mayIdle: boolean };
   /** Whether that timing allows Raft heartbeats to slow to the lease heartbeat interval. */
   #mayBeQuiet = false;
 
   /** @param settings the settings from which Raft's initial timing was derived */
-  constructor(node: PacedNode, raft: Pick<Raft, "dueAt" | "retime">, settings: Settings) {
+  constructor(node: PacedNode, raft: Pick<Raft, "dueAt" | "setTiming">, settings: Settings) {
     this.#node = node;
     this.#raft = raft;
-    this.#timedFor = { leaseMs: settings.leaseMs, home: settings.home, mayIdle: false };
+    this.#timingInputs = { leaseMs: settings.leaseMs, home: settings.home, mayIdle: false };
   }
 
   listen(listener: TickListener, isWaiting: (() => boolean) | undefined): void {
@@ -57,7 +57,7 @@ export class Pacing {
   }
 
   /** Records a tick's delay. Call this for every tick. */
-  ticked(lateMs: Duration): void {
+  recordTick(lateMs: Duration): void {
     this.#lateMs = Math.max(this.#lateMs, lateMs);
   }
 
@@ -72,32 +72,32 @@ export class Pacing {
   /** Adjusts Raft's timing, since an election must be shorter than a lease. */
   retime({ clusterId, clusterVersion, settings }: ControlState): void {
     const { leaseMs, home } = settings;
-    const [before, mayIdle] = [this.#timedFor, clusterVersion >= idleSince];
+    const [before, mayIdle] = [this.#timingInputs, clusterVersion >= idleTimingVersion];
     const isSame = leaseMs === before.leaseMs && home === before.home && mayIdle === before.mayIdle;
     if (clusterId === undefined || isSame) return;
-    this.#timedFor = { leaseMs, home, mayIdle };
+    this.#timingInputs = { leaseMs, home, mayIdle };
     const timing = (mayIdle ? idleTimingFor : timingForLease)(leaseMs, home !== "");
-    this.#mayBeQuiet = timing.restMs !== undefined;
-    this.#raft.retime(timing);
+    this.#mayBeQuiet = timing.idleHeartbeatMs !== undefined;
+    this.#raft.setTiming(timing);
   }
 
-  pace(process: RegisteredProcess | undefined, now: Instant): Pace {
+  pace(process: RegisteredProcess | undefined, now: Instant): TickRate {
     const { leaving, leader, state, calls, hotKeys } = this.#node;
     if (process?.shards.isIdle !== true || leaving || leader === undefined) return "busy";
-    if (state.inProgress.size > 0 || calls.isAwaited) return "busy";
+    if (state.inProgress.size > 0 || calls.hasPendingCalls) return "busy";
     for (const isWaiting of this.#waiters) if (isWaiting()) return "busy";
     const isUsed =
       this.#hasPendingWork || hotKeys.busy > idleUtilizationMax || process.ages.isUsed(now);
     // Origin permits are piggybacked on heartbeats and confirmations, which then must not be
     // delayed.
-    const mayWait = this.#mayBeQuiet && process.leases.wasHeld && !process.origins.areBudgeted;
+    const mayWait = this.#mayBeQuiet && process.leases.wasHeld && !process.origins.hasLimits;
     return mayWait && !isUsed ? "quiet" : "watchful";
   }
 
   /** When Raft or the lease needs the next tick of an idle node. */
-  dueAt(process: RegisteredProcess | undefined, pace: Pace): Instant {
-    const leaseAt = process?.leases.dueAt ?? longAgo;
-    const isWoken = pace === "quiet" && this.#node.leader !== this.#node.self;
-    return earlier(isWoken ? after(leaseAt, piggybackMs) : leaseAt, this.#raft.dueAt);
+  dueAt(process: RegisteredProcess | undefined, pace: TickRate): Instant {
+    const leaseAt = process?.leases.dueAt ?? distantPast;
+    const canPiggyback = pace === "quiet" && this.#node.leader !== this.#node.self;
+    return earlier(canPiggyback ? after(leaseAt, piggybackMs) : leaseAt, this.#raft.dueAt);
   }
 }

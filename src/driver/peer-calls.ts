@@ -86,7 +86,7 @@ export type CallMethod = (typeof methods)[number];
 type LateResponse = {
   readonly to: NodeId;
   readonly until: Instant;
-  readonly take: (payload: Uint8Array) => void;
+  readonly deliver: (payload: Uint8Array) => void;
 };
 
 type Pending = {
@@ -131,10 +131,10 @@ export type PeerCall<Result> = {
 export type ResendReason = "lost" | "overdue";
 
 /** Milliseconds for which late responses are accepted. */
-const lateMs: Duration = 30_000;
+const lateWindowMs: Duration = 30_000;
 
 export class PeerCalls {
-  readonly #transport: Pick<PeerTransport, "send" | "factsOf">;
+  readonly #transport: Pick<PeerTransport, "send" | "peerInfo">;
   readonly #clock: Clock;
   readonly #handlers = new Map<CallMethod, CallHandler>();
   readonly #pending = new Map<number, Pending>();
@@ -147,7 +147,7 @@ export class PeerCalls {
   #lastId: number;
 
   constructor(options: {
-    readonly transport: Pick<PeerTransport, "send" | "onLoss" | "factsOf">;
+    readonly transport: Pick<PeerTransport, "send" | "onLoss" | "peerInfo">;
     readonly clock: Clock;
     readonly identity: Identity;
   }) {
@@ -194,9 +194,9 @@ export class PeerCalls {
   }
 
   #sendNotice(to: NodeId, lastCall: number): boolean {
-    const facts = this.#transport.factsOf(to);
-    if (facts === undefined) return false;
-    if (facts.versions.newest < lossNoticesSince) return true;
+    const info = this.#transport.peerInfo(to);
+    if (info === undefined) return false;
+    if (info.versions.newest < lossNoticesSince) return true;
     const id = ++this.#lastId;
     const payload = encodeCall(id, "answers-lost", 0, new Writer(8).varint(lastCall).finish());
     return this.#send(to, "call", id, payload);
@@ -243,7 +243,7 @@ export class PeerCalls {
 
   /** Handles a peer's "call" message. @throws {DecodeError} when it is malformed */
   receiveCall(from: NodeId, payload: Uint8Array): void {
-    this.#notices.callReceived(from, new Reader(payload).varint());
+    this.#notices.recordCall(from, new Reader(payload).varint());
     this.#serveCall(from, payload);
   }
 
@@ -269,7 +269,7 @@ export class PeerCalls {
     if (pending?.call === undefined) {
       const late = this.#lateResponses.get(id);
       if (late?.to === from && this.#lateResponses.delete(id)) {
-        late.take(reader.raw(reader.remaining));
+        late.deliver(reader.raw(reader.remaining));
       }
       return;
     }
@@ -281,7 +281,7 @@ export class PeerCalls {
   }
 
   /** Whether any call other than periodic polling is in flight. */
-  get isAwaited(): boolean {
+  get hasPendingCalls(): boolean {
     for (const { call } of this.#pending.values()) if (call?.request.method !== "age") return true;
     return false;
   }
@@ -300,8 +300,8 @@ export class PeerCalls {
       }
       this.#close(id, pending);
       if (late !== undefined && this.#lateResponses.size < limits.peerCallsMax) {
-        const take = (response: Uint8Array): void => late(decode(response));
-        this.#lateResponses.set(id, { to, until: after(now, lateMs), take });
+        const deliver = (response: Uint8Array): void => late(decode(response));
+        this.#lateResponses.set(id, { to, until: after(now, lateWindowMs), deliver });
       }
       call.done({ kind: "timed-out" });
     }

@@ -76,7 +76,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     logger,
     metrics,
     hasLease: (shard, epoch) => leases.hasLease(shard, epoch),
-    isAlone: (shard, epoch) => leases.isTakeoverWaitOver(shard, epoch),
+    isTakeoverWaitOver: (shard, epoch) => leases.isTakeoverWaitOver(shard, epoch),
     mapVersion: () => state().mapVersion,
     confirmedRecently: () => leases.confirmedRecently(),
     submit,

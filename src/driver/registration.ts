@@ -1,7 +1,7 @@
 // Registers this process with the control plane. It retries until the registration appears in the
 // control state, and registers again if a delayed registration of an earlier process replaced it.
 
-import { after, type Instant, longAgo } from "../base/time.js";
+import { after, distantPast, type Instant } from "../base/time.js";
 import type { Bootstrap, SealedReplicas } from "../control/commands/command.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { clusterId, type Incarnation } from "../model/ids.js";
@@ -16,36 +16,36 @@ const attemptMs = 2000;
  * The retry delay for a registration that is logged but not yet applied locally. The delay doubles
  * each time, since each retry may add an entry to the log that this node is waiting for.
  */
-const arrivalMs = { first: 2000, max: 60_000 };
+const applyWaitMs = { first: 2000, max: 60_000 };
 /** The retry delay while the node's previous process may still be alive. */
-const refusedMs = 50;
+const conflictRetryMs = 50;
 /**
  * After this many milliseconds without a known leader, a registered process repeats its idempotent
  * registration. This is its only way to detect that its node was removed while unreachable.
  */
-const silenceMs = 5000;
+const leaderTimeoutMs = 5000;
 
 export class Registration {
   readonly #options: NodeOptions;
   readonly #submitter: Submitter;
   readonly #machine: ControlMachine;
   readonly #voters: () => readonly GroupMember[];
-  readonly #votes: () => boolean;
+  readonly #isVoter: () => boolean;
   readonly #knowsLeader: () => boolean;
   /** When a leader was last known, or last searched for. */
-  #leaderAt: Instant = longAgo;
+  #leaderSeenAt: Instant = distantPast;
   /** When this process lost track of the leader; undefined while a leader is known. */
-  #aloneSince: Instant | undefined;
+  #leaderlessSince: Instant | undefined;
   /** The random id of this process, and the number of times that it has re-registered. */
   readonly #process: string;
   #bootId: string;
   #restarts = 0;
-  /** The checkpoint summary to register with; see {@link Restart}. */
+  /** The checkpoint summary to register with; see {@link WarmRestart}. */
   #sealed: (() => SealedReplicas | undefined) | undefined;
   #wasRegistered = false;
-  #busyUntil: Instant = longAgo;
+  #nextAttemptAt: Instant = distantPast;
   /** The number of registrations that are logged but not yet applied locally. */
-  #awaited = 0;
+  #unappliedCount = 0;
 
   constructor(
     options: NodeOptions,
@@ -63,7 +63,7 @@ export class Registration {
   ) {
     this.#sealed = sources.sealed;
     this.#voters = sources.voters;
-    this.#votes = sources.votes;
+    this.#isVoter = sources.votes;
     this.#knowsLeader = sources.knowsLeader;
     this.#options = options;
     this.#submitter = submitter;
@@ -82,7 +82,7 @@ export class Registration {
     this.#sealed = undefined;
     this.#wasRegistered = false;
     this.#bootId = `${this.#process}/${++this.#restarts}`;
-    this.#busyUntil = longAgo;
+    this.#nextAttemptAt = distantPast;
   }
 
   /** The incarnation of this process in a state; undefined while it is not registered. */
@@ -91,7 +91,7 @@ export class Registration {
     const own = record?.bootId === this.#bootId ? record.incarnation : undefined;
     if (own !== undefined) {
       this.#wasRegistered = true;
-      this.#awaited = 0;
+      this.#unappliedCount = 0;
     }
     if (own === undefined && this.#wasRegistered) {
       // A delayed registration of an earlier process replaced this one: register as a new one.
@@ -104,21 +104,22 @@ export class Registration {
   tick(now: Instant): void {
     const state = this.#machine.state;
     const { self: own, onFatal } = this.#options;
-    const isLed = this.#knowsLeader();
-    if (isLed) this.#leaderAt = now;
-    this.#aloneSince = isLed ? undefined : (this.#aloneSince ?? now);
-    const isForgotten = now >= after(this.#leaderAt, silenceMs);
+    const hasLeader = this.#knowsLeader();
+    if (hasLeader) this.#leaderSeenAt = now;
+    this.#leaderlessSince = hasLeader ? undefined : (this.#leaderlessSince ?? now);
+    const isRecheckDue = now >= after(this.#leaderSeenAt, leaderTimeoutMs);
     const record = state.nodes.get(own.id);
-    if (record?.state === "GONE" && record.bootId === this.#bootId && !isForgotten) {
+    if (record?.state === "GONE" && record.bootId === this.#bootId && !isRecheckDue) {
       // The leader first replaces this node's vote. Until then, a quorum may need it.
-      if (this.#votes()) return;
+      if (this.#isVoter()) return;
       onFatal("it was removed from the cluster; it can rejoin with an empty data directory");
       return;
     }
     const successor = this.#options.ports.transport.successor();
     // A known leader of its own cluster proves that the cluster is not lost, so wait for one.
-    const isAlone = this.#aloneSince !== undefined && now >= after(this.#aloneSince, silenceMs);
-    if (isAlone && successor !== undefined) {
+    const isLeaderless =
+      this.#leaderlessSince !== undefined && now >= after(this.#leaderlessSince, leaderTimeoutMs);
+    if (isLeaderless && successor !== undefined) {
       const reason = `it was removed: its cluster was replaced by cluster ${successor}`;
       onFatal(`${reason}; it can rejoin with an empty data directory`);
       return;
@@ -128,12 +129,16 @@ export class Registration {
     // removed it.
     // ⚑ voter-by-store
     const voter = this.#voters().some((one) => one.id === own.id && one.storeId === own.storeId);
-    if ((voter && state.clusterId === undefined) || now < this.#busyUntil) return;
+    if ((voter && state.clusterId === undefined) || now < this.#nextAttemptAt) return;
     // ⚑ removal-is-delivered
-    if (this.incarnation(state) !== undefined && !isForgotten) return;
-    this.#leaderAt = now;
-    this.#busyUntil = after(now, attemptMs);
-    const { self, address, httpAddress, region, zone, memoryBytes } = this.#options;
+    if (this.incarnation(state) !== undefined && !isRecheckDue) return;
+    this.#leaderSeenAt = now;
+    this.#nextAttemptAt = after(now, attemptMs);
+    this.#submit(state.appliedIndex);
+  }
+
+  #submit(basisIndex: number): void {
+    const { self, onFatal, address, httpAddress, region, zone, memoryBytes } = this.#options;
     const submission = {
       command: {
         kind: "register",
@@ -149,23 +154,23 @@ export class Registration {
       },
       // The boot id makes it idempotent. With a request id, an earlier refusal would be repeated.
       requestId: undefined,
-      basisIndex: state.appliedIndex,
-      deadline: this.#busyUntil,
+      basisIndex,
+      deadline: this.#nextAttemptAt,
     } as const;
     this.#submitter.submit(submission, (submitted) => {
-      this.#busyUntil = longAgo;
+      this.#nextAttemptAt = distantPast;
       if (!submitted.ok) return;
       if (submitted.result.ok) {
-        const doubled = arrivalMs.first * 2 ** Math.min(this.#awaited++, 10);
-        const timeout = Math.min(arrivalMs.max, doubled);
-        this.#busyUntil = after(this.#options.ports.clock.now(), timeout);
+        const doubled = applyWaitMs.first * 2 ** Math.min(this.#unappliedCount++, 10);
+        const timeout = Math.min(applyWaitMs.max, doubled);
+        this.#nextAttemptAt = after(this.#options.ports.clock.now(), timeout);
         return;
       }
       // The node was removed, perhaps by an entry that has not been applied locally. It exits once
       // its vote is no longer needed.
-      if (this.#votes() && this.#knowsLeader()) return;
+      if (this.#isVoter() && this.#knowsLeader()) return;
       if (submitted.result.code === "CONFLICT") {
-        this.#busyUntil = after(this.#options.ports.clock.now(), refusedMs);
+        this.#nextAttemptAt = after(this.#options.ports.clock.now(), conflictRetryMs);
       }
       // An invalid registration will never succeed.
       if (submitted.result.code === "INVALID_ARGUMENT") onFatal(submitted.result.message);
@@ -174,7 +179,7 @@ export class Registration {
 }
 
 /** The command that creates a new cluster with this node's options. */
-export function bootstrapOf(options: NodeOptions): Bootstrap {
+export function bootstrapCommand(options: NodeOptions): Bootstrap {
   const { ports, settings, shardCount } = options;
   return { kind: "bootstrap", clusterId: clusterId(ports.identity.unique()), settings, shardCount };
 }

@@ -28,12 +28,12 @@ export const checkpointSummary = message(
 
 /** The timeout for reading the next part of the checkpoint. */
 const readTimeoutMs: Duration = 30_000;
-const unusable = "cannot read the shutdown checkpoint; starting empty";
+const unreadableMessage = "cannot read the shutdown checkpoint; starting empty";
 
 type RestartPorts = Pick<NodePorts, "checkpoints" | "clock" | "logger">;
 
 /** Writes this process's shutdown checkpoint, and restores the previous process's. */
-export class Restart {
+export class WarmRestart {
   readonly #ports: RestartPorts;
   readonly #onDamage: () => void;
   #previous: ReturnType<typeof checkpointSummary.decode> | undefined;
@@ -47,7 +47,7 @@ export class Restart {
   constructor(ports: RestartPorts, onDamage: () => void) {
     this.#ports = ports;
     this.#onDamage = onDamage;
-    this.#previous = this.#summary();
+    this.#previous = this.#readSummary();
   }
 
   /** The checkpointed replicas, if they belong to this cluster, for the registration. */
@@ -58,7 +58,7 @@ export class Restart {
   }
 
   /** The last record of a checkpointed replica that is still being read. For checkers. */
-  lastOf(shard: ShardId): Sequence | undefined {
+  lastSequenceOf(shard: ShardId): Sequence | undefined {
     if (this.#reading === undefined) return undefined;
     return this.#previous?.copies.copies.find((replica) => replica.shard === shard)?.last;
   }
@@ -68,8 +68,8 @@ export class Restart {
     const { checkpoints, clock, logger } = this.#ports;
     const previous = this.#previous;
     if (previous === undefined || checkpoints === undefined) return;
-    const awaited = this.#awaited(shards.self, state);
-    if (awaited.length === 0) {
+    const toRestore = this.#shardsToRestore(shards.self, state);
+    if (toRestore.length === 0) {
       this.#previous = undefined;
       const isForeign = previous.clusterId !== state.clusterId;
       const reason = isForeign ? "it belongs to another cluster" : "it is outdated";
@@ -80,11 +80,11 @@ export class Restart {
     if (downtimeMs < 0) {
       logger.warn("the clock moved backwards during the downtime; expiring all items with a TTL");
     }
-    shards.awaitReplicas(awaited);
+    shards.expectRestore(toRestore);
     const startedAt = clock.now();
     let partial = 0;
     const reader = new CheckpointReader(
-      (shard) => shards.openAwaited(shard),
+      (shard) => shards.openForRestore(shard),
       (store, replica) => {
         if (replica.isPartial) partial++;
         shards.restore(store, withDowntime(replica, downtimeMs), clock.now());
@@ -93,22 +93,22 @@ export class Restart {
     );
     const reading = { shards, lastContactAt: startedAt };
     this.#reading = reading;
-    const take = (part: Uint8Array): boolean => {
+    const onPart = (part: Uint8Array): boolean => {
       if (this.#reading !== reading) return false;
       reading.lastContactAt = clock.now();
       try {
-        reader.take(part);
+        reader.addPart(part);
         return true;
       } catch (error) {
         this.#abandon(error instanceof Error ? error.message : String(error));
         return false;
       }
     };
-    checkpoints.read(take, (error) => {
+    checkpoints.read(onPart, (error) => {
       if (this.#reading !== reading) return;
       // Damage in the evictable section loses only evictable items.
       reader.finish();
-      const reason = shards.missing() && (error?.message ?? shards.missing());
+      const reason = shards.restoreProblem() && (error?.message ?? shards.restoreProblem());
       if (reason !== undefined) {
         this.#abandon(reason);
         return;
@@ -116,13 +116,13 @@ export class Restart {
       this.#reading = undefined;
       const tookMs = Math.round(clock.now() - startedAt);
       logger.info("shutdown checkpoint restored", {
-        shards: awaited.length,
+        shards: toRestore.length,
         awayMs: downtimeMs,
         tookMs,
       });
       if (error === undefined) checkpoints.discard?.();
       if (partial === 0) return;
-      const cause = error?.message ?? reader.shortage ?? "the checkpoint was cut short";
+      const cause = error?.message ?? reader.memoryError ?? "the checkpoint was cut short";
       logger.warn("some evictable items were not restored", { shards: partial, reason: cause });
     });
   }
@@ -143,18 +143,18 @@ export class Restart {
   #abandon(reason: string): void {
     this.#reading = undefined;
     this.#previous = undefined;
-    this.#ports.logger.warn(unusable, { reason });
+    this.#ports.logger.warn(unreadableMessage, { reason });
     this.#onDamage();
   }
 
   /**
    * Freezes the replicas and writes as many as possible to the checkpoint before the deadline.
-   * `ended` receives the number that were saved, once the journal is synced as well.
+   * `onComplete` receives the number that were saved, once the journal is synced as well.
    */
   write(
     shards: ShardTable,
     { state, deadline }: { readonly state: ControlState; readonly deadline: Instant },
-    ended: (retained: number) => void,
+    onComplete: (retained: number) => void,
   ): void {
     const { checkpoints, clock, logger } = this.#ports;
     const { clusterId } = state;
@@ -167,7 +167,7 @@ export class Restart {
     let retained = 0;
     const done = (count = retained): void => {
       retained = count;
-      if (--pending === 0) ended(retained);
+      if (--pending === 0) onComplete(retained);
     };
     shards.journals.syncClosed(() => done());
     if (!isRetained || sealed.length === 0) {
@@ -181,11 +181,11 @@ export class Restart {
     const isAborted = (): boolean => clock.now() >= deadline || shards.isStopped;
     const isOrdered = state.clusterVersion >= unevictableFirstSince;
     const format = isOrdered ? formats.unevictableFirst : formats.byShard;
-    let whole = 0;
+    let complete = 0;
     /** Returns whether all parts were written. */
-    function* untilDeadline(some: Generator<Uint8Array>): Generator<Uint8Array, boolean> {
+    function* untilDeadline(source: Generator<Uint8Array>): Generator<Uint8Array, boolean> {
       while (!isAborted()) {
-        const next = some.next();
+        const next = source.next();
         if (next.done === true) return true;
         yield next.value;
       }
@@ -196,7 +196,7 @@ export class Restart {
         if (yield* untilDeadline(isOrdered ? own.essential : own.whole)) copies.push(copy);
       }
       for (const { parts: own } of sealed) {
-        if (!isOrdered || (yield* untilDeadline(own.evictable))) whole++;
+        if (!isOrdered || (yield* untilDeadline(own.evictable))) complete++;
       }
       const { incarnation } = shards.self;
       const all = { incarnation, copies };
@@ -212,15 +212,15 @@ export class Restart {
       if (lost > 0) {
         const reason = error?.message ?? "the shutdown deadline passed";
         logger.warn("shutdown checkpoint failed", { shards: lost, reason });
-      } else if (whole < sealed.length) {
-        const fields = { shards: sealed.length - whole, reason: "the shutdown deadline passed" };
+      } else if (complete < sealed.length) {
+        const fields = { shards: sealed.length - complete, reason: "the shutdown deadline passed" };
         logger.warn("shutdown checkpoint lacks some evictable items", fields);
       }
       done(error === undefined ? copies.length : 0);
     });
   }
 
-  #summary(): ReturnType<typeof checkpointSummary.decode> | undefined {
+  #readSummary(): ReturnType<typeof checkpointSummary.decode> | undefined {
     const { checkpoints, logger } = this.#ports;
     let reason = checkpoints?.damage;
     try {
@@ -231,19 +231,20 @@ export class Restart {
     } catch (error) {
       reason = String(error);
     }
-    if (reason !== undefined) logger.warn(unusable, { reason });
+    if (reason !== undefined) logger.warn(unreadableMessage, { reason });
     return undefined;
   }
 
   /** The shards in which this process has replaced the one that wrote the checkpoint. */
-  #awaited(self: Member, state: ControlState): readonly Shard[] {
-    const awaited: Shard[] = [];
+  #shardsToRestore(self: Member, state: ControlState): readonly Shard[] {
+    const toRestore: Shard[] = [];
     for (const { shard: id, lo, hi } of this.replicasOf(state.clusterId)?.copies ?? []) {
       const shard = state.shards[id];
       const isSame = shard?.slots.lo === lo && shard.slots.hi === hi;
-      if (isSame && hasMember([...shard.backups, ...followersOf(shard)], self)) awaited.push(shard);
+      if (isSame && hasMember([...shard.backups, ...followersOf(shard)], self))
+        toRestore.push(shard);
     }
-    return awaited;
+    return toRestore;
   }
 }
 

@@ -5,11 +5,11 @@
 import {
   after,
   type Duration,
+  distantPast,
   earlier,
   type Instant,
   isSameInterval,
   later,
-  longAgo,
 } from "../base/time.js";
 import type { Clock } from "../ports/clock.js";
 import type { Timer, Timers } from "../ports/timers.js";
@@ -18,7 +18,7 @@ import type { Timer, Timers } from "../ports/timers.js";
  * `busy`: work is in progress. `watchful`: idle, but clients or other regions need timely ticks.
  * `quiet`: only heartbeats are exchanged.
  */
-export type Pace = "busy" | "watchful" | "quiet";
+export type TickRate = "busy" | "watchful" | "quiet";
 
 /** `beat`: heartbeats only. `full`: all deadlines. `tend`: also maintenance. */
 export type TickDepth = "beat" | "full" | "tend";
@@ -27,7 +27,7 @@ export type TickDepth = "beat" | "full" | "tend";
 const tickMs = 25;
 const watchMs = 100;
 /** After this long, an idle node ticks whenever it is awake for another reason. */
-const joinMs = 60;
+const earlyTickMs = 60;
 /** The interval between an idle node's maintenance ticks. */
 const maintenanceMs = 500;
 
@@ -35,22 +35,22 @@ export type TickerOptions = {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly tick: (now: Instant, lateMs: Duration, depth: TickDepth) => void;
-  readonly pace: (now: Instant) => Pace;
+  readonly pace: (now: Instant) => TickRate;
   /** When heartbeats need the next tick of an idle node, if no message causes one before. */
-  readonly dueAt: (pace: Pace) => Instant;
+  readonly dueAt: (pace: TickRate) => Instant;
 };
 
 export class Ticker {
   readonly #options: TickerOptions;
   /** The timer of the next tick, and when that is due. */
   #timer: Timer | undefined;
-  #tickAt: Instant = longAgo;
+  #tickAt: Instant = distantPast;
   /** The times of the last tick and of the last maintenance tick. */
-  #tickedAt: Instant = longAgo;
-  #maintainedAt: Instant = longAgo;
+  #tickedAt: Instant = distantPast;
+  #maintainedAt: Instant = distantPast;
   #isStopped = false;
   /** The pace at which the next tick was scheduled. */
-  pace: Pace = "busy";
+  pace: TickRate = "busy";
 
   constructor(options: TickerOptions) {
     this.#options = options;
@@ -68,12 +68,12 @@ export class Ticker {
 
   /** Makes the next tick a maintenance tick. */
   scheduleMaintenance(): void {
-    this.#maintainedAt = longAgo;
+    this.#maintainedAt = distantPast;
   }
 
   /** On an idle node, runs a tick early if it is due soon. Returns whether it did. */
-  join(now: Instant): boolean {
-    if (this.pace === "busy" || this.#isStopped || now < this.#tickedAt + joinMs) return false;
+  tickEarly(now: Instant): boolean {
+    if (this.pace === "busy" || this.#isStopped || now < this.#tickedAt + earlyTickMs) return false;
     this.#timer?.cancel();
     this.#tick();
     return true;
@@ -83,7 +83,7 @@ export class Ticker {
    * Brings the next tick forward if a turn between two ticks has made that necessary.
    * @param hasActivity whether anything other than heartbeats has happened
    */
-  review(now: Instant, hasActivity: boolean): void {
+  reschedule(now: Instant, hasActivity: boolean): void {
     if (this.pace === "busy") return;
     if (hasActivity) this.pace = this.#options.pace(now);
     const tickAt = this.#dueAt(now);

@@ -33,7 +33,7 @@ export class ExportFile implements Disposable {
   constructor(path: string) {
     this.#path = path;
     this.#temporary = `${path}.${randomUUID().slice(0, 8)}.partial`;
-    this.#descriptor = this.#attempt(() => {
+    this.#descriptor = this.#withErrorMapping(() => {
       // A rename would replace a device or a pipe.
       if (statSync(path, { throwIfNoEntry: false })?.isFile() === false)
         throw new Error("not a regular file");
@@ -46,7 +46,7 @@ export class ExportFile implements Disposable {
   finish(format: string): number {
     const file = this.#descriptor;
     this.output.byte(opcodes.end).flush();
-    return this.#attempt(() => {
+    return this.#withErrorMapping(() => {
       writeSync(file, format, 0);
       const { size } = fstatSync(file);
       const read = (offset: number, count: number): Buffer => {
@@ -71,12 +71,12 @@ export class ExportFile implements Disposable {
   }
 
   #append(bytes: Uint8Array): void {
-    this.#attempt(() => {
+    this.#withErrorMapping(() => {
       for (let at = 0; at < bytes.length; ) at += writeSync(this.#descriptor, bytes, at);
     });
   }
 
-  #attempt<T>(work: () => T): T {
+  #withErrorMapping<T>(work: () => T): T {
     try {
       return work();
     } catch (error) {

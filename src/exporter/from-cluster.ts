@@ -13,18 +13,18 @@ import { systemClock } from "../platform/system-clock.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import type { RdbExport, ShardImage } from "./rdb-export.js";
 
-const requestMs = 15_000;
+const requestTimeoutMs = 15_000;
 /** A shard's export is retried until it has failed for this long. */
 const retryMs = { pause: 500, total: 60_000 };
 /** How long the replicas may take to acknowledge the exported data. */
 const acknowledgementMs = { pause: 10, total: 30_000 };
-const permanent: readonly ErrorCode[] = [
+const permanentErrors: readonly ErrorCode[] = [
   "INVALID_ARGUMENT",
   "PERMISSION_DENIED",
   "UNAUTHENTICATED",
   "UNKNOWN_NAMESPACE",
 ];
-const scratch = 0 as ShardId;
+const scratchShard = 0 as ShardId;
 
 /** @throws {CacheError} if the user may not read a namespace, or a shard stays unavailable */
 export async function exportCluster(cache: CacheClient, target: RdbExport): Promise<void> {
@@ -34,7 +34,7 @@ export async function exportCluster(cache: CacheClient, target: RdbExport): Prom
   const engine = createCacheEngine();
   let deadline: number | undefined;
   for (let slot = 0; slot < slotCount; ) {
-    const image = await readShard(cache, target, slot as Slot, engine.open(scratch)).catch(
+    const image = await readShard(cache, target, slot as Slot, engine.open(scratchShard)).catch(
       (error: unknown) => {
         deadline ??= systemClock.now() + retryMs.total;
         requireTransient(error);
@@ -47,13 +47,13 @@ export async function exportCluster(cache: CacheClient, target: RdbExport): Prom
       slot = image.slots.hi + 1;
       deadline = undefined;
     }
-    engine.drop(scratch);
+    engine.drop(scratchShard);
     while (engine.maintain());
   }
 }
 
 function requireTransient(error: unknown): void {
-  if (!(error instanceof CacheError) || permanent.includes(error.code)) throw error;
+  if (!(error instanceof CacheError) || permanentErrors.includes(error.code)) throw error;
   if (error.code !== "UNIMPLEMENTED") return;
   throw new CacheError("UNIMPLEMENTED", "a node is too old to export items; finish the upgrade");
 }
@@ -72,7 +72,7 @@ async function readShard(
     const reply = await cache.admin.exportShard(
       address,
       { session, part, ...request },
-      { signal, timeoutMs: requestMs },
+      { signal, timeoutMs: requestTimeoutMs },
     );
     const { frames, lastSlot, progress, wall } = reply;
     const last = reply.last as Sequence;

@@ -10,8 +10,8 @@ import { Catalog, type Segment, slotsOf } from "../driver/journal/catalog.js";
 import { Replay } from "../driver/journal/replay.js";
 import { overlapOf, withoutRange } from "../driver/journal/slot-ranges.js";
 import { Scanner } from "../driver/journal/survey.js";
-import { settleTask, type Task } from "../driver/journal/task.js";
-import { lastStateIn } from "../driver/raft/recover-cluster.js";
+import { runToCompletion, type Task } from "../driver/journal/task.js";
+import { replayStoredLog } from "../driver/raft/recover-cluster.js";
 import { checkpointSummary } from "../driver/restart.js";
 import { CacheError } from "../model/cache-error.js";
 import type { Slot, StoreId } from "../model/ids.js";
@@ -24,11 +24,12 @@ import { openLogStore, requireUnlocked } from "../platform/level-log-store.js";
 import { nodeTimers } from "../platform/node-timers.js";
 import type { StoreError } from "../ports/log-store.js";
 import { CheckpointReader } from "../replication/checkpoint-reader.js";
-import { looksOneSlot, type RdbExport, type ShardImage } from "./rdb-export.js";
+import { inferOneSlot, type RdbExport, type ShardImage } from "./rdb-export.js";
 
 type Metadata = { readonly state: ControlState; readonly storeId: StoreId };
 
-const recovering = "some shards were recovering, so another node's journal may have newer data";
+const recoveringWarning =
+  "some shards were recovering, so another node's journal may have newer data";
 
 export class DataExport {
   readonly #directory: string;
@@ -73,7 +74,7 @@ export class DataExport {
     try {
       const { stored, storeId, close } = await openLogStore(this.#directory);
       await close();
-      this.#metadata = { state: lastStateIn(stored).state, storeId };
+      this.#metadata = { state: replayStoredLog(stored).state, storeId };
     } catch (error) {
       this.#reportDamage(`cannot read the Raft log: ${(error as Error).message}`);
     }
@@ -104,18 +105,20 @@ export class DataExport {
       },
       () => true,
     );
-    const take = (part: Uint8Array): boolean => {
-      reader.take(part);
+    const onPart = (part: Uint8Array): boolean => {
+      reader.addPart(part);
       return !this.#target.options.signal.aborted;
     };
-    const error = await new Promise<StoreError | undefined>((done) => checkpoint.read(take, done));
+    const error = await new Promise<StoreError | undefined>((done) =>
+      checkpoint.read(onPart, done),
+    );
     if (error !== undefined) this.#reportDamage(`the checkpoint: ${error.message}`);
     reader.finish();
     for (const image of images) {
       const { store, slots } = image;
       // A shard that awaits recovery has its durable items only in the journal.
       const isClosed = store.durable.length === 0 && state && durableIdsIn(state, slots).length > 0;
-      if (isClosed) this.#target.warnings.add(recovering);
+      if (isClosed) this.#target.warnings.add(recoveringWarning);
       else await this.#add(image);
     }
   }
@@ -157,10 +160,12 @@ export class DataExport {
     }
     const isBroken = scan.damage !== undefined || verdict === "broken";
     if (part.isSalvaged ? !isBroken || !this.#allowsDamage : verdict !== "usable") return;
-    const scans = part.isSalvaged ? new Map([[file, { ...scan, baseEndAt: 0 }]]) : scanner.scans;
+    const scans = part.isSalvaged
+      ? new Map([[file, { ...scan, baseEndOffset: 0 }]])
+      : scanner.scans;
     const parts = { engine: this.#engine, files, timers: nodeTimers, isFull: () => false };
     const replay = new Replay({ ...parts, scratch: { opened: 0 } }, scans);
-    const store = await runTask(replay.storeOf({ file, bytes: scan.bytes, slots: part.slots }));
+    const store = await runTask(replay.buildStore({ file, bytes: scan.bytes, slots: part.slots }));
     await this.#add({ store, ...part, ...scan.position });
   }
 
@@ -180,7 +185,7 @@ export class DataExport {
     const target = this.#target;
     for (const namespace of image.store.namespaces()) {
       const { name, id } = namespace;
-      const oneSlot = target.names.includes(name) ? undefined : looksOneSlot(image, namespace);
+      const oneSlot = target.names.includes(name) ? undefined : inferOneSlot(image, namespace);
       if (oneSlot === undefined) continue;
       const durable = image.store.durable.includes(id);
       const config = { ...newNamespaceConfig, ...namespace.config, oneSlot, durable };
@@ -196,5 +201,5 @@ export class DataExport {
 }
 
 function runTask<T>(task: Task<T>): Promise<T> {
-  return new Promise((resolve, reject) => settleTask(task, resolve, reject));
+  return new Promise((resolve, reject) => runToCompletion(task, resolve, reject));
 }

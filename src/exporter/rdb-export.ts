@@ -8,12 +8,12 @@ import { CacheError } from "../model/cache-error.js";
 import { isCoordinationValue } from "../model/coordination/coordinate.js";
 import { defaultNamespaceName, type NamespaceConfig } from "../model/namespace-config.js";
 import { configTexts } from "../model/namespace-schema.js";
-import { homeTagOf, withoutAlias } from "../model/one-slot.js";
+import { namespaceTagOf, unaliasEmptyKey } from "../model/one-slot.js";
 import type { SlotRange } from "../model/shard-map.js";
-import { type ResolvedNamespace, type ShardStore, walkEnd } from "../model/shard-store.js";
+import { type ResolvedNamespace, type ShardStore, scanEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
 import type { StepItems, StepProgram } from "../model/step.js";
-import { type ExportedNamespace, opcodes, ownFields } from "../redis/rdb/rdb-layout.js";
+import { auxFields, type ExportedNamespace, opcodes } from "../redis/rdb/rdb-layout.js";
 import { RdbOutput } from "../redis/rdb/rdb-output.js";
 import type { Vendor } from "../redis/rdb/rdb-values.js";
 import { type ValueWriter, valueWriterOf } from "../redis/rdb/value-writers.js";
@@ -99,8 +99,8 @@ export class RdbExport implements Disposable {
       const report = { name, database, keys: 0, locks: 0, damaged: 0 };
       this.#targets.set(name, { report, isOneSlot: config.oneSlot });
       const settings = configTexts({ ...config, import: "none" });
-      const described: ExportedNamespace = { name, database, settings };
-      writeField(this.#file.output, ownFields.namespace, described);
+      const metadata: ExportedNamespace = { name, database, settings };
+      writeField(this.#file.output, auxFields.namespace, metadata);
       if (config.import === "following") {
         this.warnings.add(`${name} is being migrated, and its source server may have newer data`);
       }
@@ -119,7 +119,7 @@ export class RdbExport implements Disposable {
       const target = this.#targets.get(namespace.name);
       if (target === undefined) continue;
       const source = { image, namespace, ...target };
-      for (const keys of keysOf(image, namespace)) {
+      for (const keys of scanKeys(image, namespace)) {
         if (keys.length > 0)
           this.#file.output.byte(opcodes.database).length(target.report.database);
         for (const key of keys) this.#addKey(source, key);
@@ -156,12 +156,12 @@ export class RdbExport implements Disposable {
   #addKey(source: KeySource, key: Uint8Array): void {
     try {
       if (source.image.isSalvaged)
-        read(source, key, (view) => this.#write(this.#nullOutput, source, view));
+        withItemView(source, key, (view) => this.#write(this.#nullOutput, source, view));
     } catch {
       source.report.damaged++;
       return;
     }
-    read(source, key, (view) => {
+    withItemView(source, key, (view) => {
       const item = view.get(key);
       if (item === undefined) return;
       if (item.expiresAt !== 0 && isCoordinationValue(item.value)) source.report.locks++;
@@ -183,22 +183,22 @@ export class RdbExport implements Disposable {
       kind === "string"
         ? { type: 0, write: () => output.string(value) }
         : valueWriterOf(kind, { key, items, batchSize }, this.options.dialect);
-    this.#hasFieldExpiry ||= writer.isDialect === true;
+    this.#hasFieldExpiry ||= writer.isVendorSpecific === true;
     const tags = image.store.tagsOf({ namespace: namespace.id, key });
-    if (tags.length > 0) writeField(output, ownFields.tags, tags);
+    if (tags.length > 0) writeField(output, auxFields.tags, tags);
     const ttlMs = items().ttlOf(key) ?? Number.POSITIVE_INFINITY;
     if (Number.isFinite(ttlMs)) output.byte(opcodes.expiresMs).time(image.wall + ttlMs);
-    const tag = isOneSlot ? homeTagOf(namespace.id) : emptyBytes;
-    const name = withoutAlias(hasPrefix(key, tag) ? key.subarray(tag.length) : key);
+    const tag = isOneSlot ? namespaceTagOf(namespace.id) : emptyBytes;
+    const name = unaliasEmptyKey(hasPrefix(key, tag) ? key.subarray(tag.length) : key);
     writer.write(output.byte(writer.type).string(name));
   }
 }
 
 /** Whether all keys have the hidden prefix of `one_slot`; undefined if there are none. */
-export function looksOneSlot(image: ShardImage, namespace: ResolvedNamespace): boolean | undefined {
-  const tag = homeTagOf(namespace.id);
+export function inferOneSlot(image: ShardImage, namespace: ResolvedNamespace): boolean | undefined {
+  const tag = namespaceTagOf(namespace.id);
   let hasKeys = false;
-  for (const keys of keysOf(image, namespace)) {
+  for (const keys of scanKeys(image, namespace)) {
     if (!keys.every((key) => hasPrefix(key, tag))) return false;
     hasKeys ||= keys.length > 0;
   }
@@ -209,11 +209,11 @@ function hasPrefix(key: Uint8Array, prefix: Uint8Array): boolean {
   return bytesEqual(key.subarray(0, prefix.length), prefix);
 }
 
-function* keysOf(
+function* scanKeys(
   { store, slots, time }: ShardImage,
   { id }: ResolvedNamespace,
 ): Iterable<Uint8Array[]> {
-  for (let from = 0; from < walkEnd; ) {
+  for (let from = 0; from < scanEnd; ) {
     const { entries, to } = store.keys(id, from, keyQuery, time);
     // After a merge, the first slots may have been exported with another shard.
     yield entries.map(({ key }) => key).filter((key) => slotOf(key) >= slots.lo);
@@ -222,7 +222,7 @@ function* keysOf(
 }
 
 /** Only an atomic operation sees the pages of a collection. */
-function read(
+function withItemView(
   { image, namespace }: KeySource,
   key: Uint8Array,
   use: (view: StepItems) => void,

@@ -5,9 +5,9 @@ import { bytesOf, type Connection, listOf, textOf, Unreachable } from "./connect
 import type { RedisServer } from "./redis-server.js";
 
 export type ChangeListener = {
-  readonly changed: (key: Uint8Array) => void;
+  readonly onKeyChanged: (key: Uint8Array) => void;
   /** Called when any key may have changed. */
-  readonly missed: () => void;
+  readonly onChangesMissed: () => void;
 };
 
 export class ChangeWatch {
@@ -36,8 +36,8 @@ export class ChangeWatch {
         connection.onPush = (message) => {
           const [kind, keys] = listOf(message);
           if (textOf(kind) !== "invalidate") return;
-          if (keys === null) listener.missed();
-          for (const key of listOf(keys)) listener.changed(bytesOf(key));
+          if (keys === null) listener.onChangesMissed();
+          for (const key of listOf(keys)) listener.onKeyChanged(bytesOf(key));
         };
         await connection.call("CLIENT", "TRACKING", "ON", "BCAST");
       }
@@ -52,7 +52,7 @@ export class ChangeWatch {
    * Resolves once the listener has received every change that was acknowledged before this call.
    * @throws {Unreachable} when notifications have stopped
    */
-  async caughtUp(): Promise<void> {
+  async catchUp(): Promise<void> {
     if (this.#server.primaries.join() !== this.#primaries) {
       throw new Unreachable("the primaries of the source cluster have changed", false);
     }

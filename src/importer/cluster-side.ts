@@ -27,10 +27,10 @@ type StreamHeader = {
 };
 
 /** The timeout for opening a stream. The node itself may wait for up to five seconds. */
-const openMsMax = 7000;
+const openTimeoutMs = 7000;
 
 /** Connects to any responsive node, and fails over to another if it goes down. */
-export function clusterSide(cluster: Cluster, header: StreamHeader): RedisServer {
+export function clusterAsRedis(cluster: Cluster, header: StreamHeader): RedisServer {
   const server = new RedisServer("the cluster", async (_address, version) => {
     const addresses = liveNodes(cluster);
     let failure: unknown = new Unreachable("no node of the cluster is reachable", false);
@@ -56,21 +56,21 @@ export function clusterSide(cluster: Cluster, header: StreamHeader): RedisServer
  * importers' streams, and has finished all earlier writes.
  * @throws {Unreachable} naming a node that has not confirmed
  */
-export async function settleNodes(cluster: Cluster, header: StreamHeader): Promise<void> {
-  const settle = async (address: string) => (await open(cluster, address, header)).close();
-  await Promise.all(liveNodes(cluster).map(settle));
+export async function syncAllNodes(cluster: Cluster, header: StreamHeader): Promise<void> {
+  const sync = async (address: string) => (await open(cluster, address, header)).close();
+  await Promise.all(liveNodes(cluster).map(sync));
 }
 
 /** Whether nodes accept this importer for a namespace, which need not exist. */
 export async function mayImportInto(cluster: Cluster, namespace: string): Promise<boolean> {
-  const side = clusterSide(cluster, { namespace, term: 0, configVersion: 0 });
+  const server = clusterAsRedis(cluster, { namespace, term: 0, configVersion: 0 });
   try {
-    await side.callAll("PING");
+    await server.callAll("PING");
     return true;
   } catch {
     return false;
   } finally {
-    side.close();
+    server.close();
   }
 }
 
@@ -101,7 +101,7 @@ function open({ dial }: Cluster, address: string, header: StreamHeader): Promise
   return new Promise((resolve, reject) => {
     const timeout = setTimeout(
       () => connection.close("timed out waiting for a response"),
-      openMsMax,
+      openTimeoutMs,
     );
     connection.onClose = (reason) => {
       clearTimeout(timeout);

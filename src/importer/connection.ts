@@ -39,7 +39,7 @@ export class Connection {
   #repliedCount = 0;
   #unsent: Uint8Array[] = [];
   #lastContactAt = 0;
-  #endReason: string | undefined;
+  #closeReason: string | undefined;
 
   /** @param name the server's name in error messages */
   constructor(stream: Duplex, name: string) {
@@ -57,13 +57,13 @@ export class Connection {
   }
 
   get isClosed(): boolean {
-    return this.#endReason !== undefined;
+    return this.#closeReason !== undefined;
   }
 
   /** Returns the raw reply, which may be an error reply. @throws {Unreachable} */
   send(command: Command): Promise<Uint8Array> {
-    if (this.#endReason !== undefined) {
-      return Promise.reject(new Unreachable(this.#endReason, false));
+    if (this.#closeReason !== undefined) {
+      return Promise.reject(new Unreachable(this.#closeReason, false));
     }
     if (this.#unsent.length === 0) setImmediate(() => this.#flush());
     if (this.#waiters.length === this.#repliedCount) this.#lastContactAt = performance.now();
@@ -73,7 +73,7 @@ export class Connection {
 
   /** The reply's content. @throws {ServerError} @throws {Unreachable} */
   async call(...command: Command): Promise<ParsedReply> {
-    return contentOf(await this.send(command));
+    return unwrapReply(await this.send(command));
   }
 
   /** Subscribes to a pattern. The connection must use RESP3. @throws {ServerError} */
@@ -88,13 +88,13 @@ export class Connection {
   }
 
   close(reason = "connection closed by the importer"): void {
-    if (this.#endReason !== undefined) return;
-    this.#endReason = `${this.#name}: ${reason}`;
+    if (this.#closeReason !== undefined) return;
+    this.#closeReason = `${this.#name}: ${reason}`;
     clearInterval(this.#watchdog);
     this.#stream.destroy();
-    const error = new Unreachable(this.#endReason, true);
+    const error = new Unreachable(this.#closeReason, true);
     for (const waiter of this.#waiters.splice(0).slice(this.#repliedCount)) waiter.reject(error);
-    this.onClose(this.#endReason);
+    this.onClose(this.#closeReason);
   }
 
   #flush(): void {
@@ -134,7 +134,7 @@ function encodeInto(parts: Uint8Array[], command: Command): void {
 }
 
 /** The content of a reply. @throws {ServerError} when it is an error */
-export function contentOf(reply: Uint8Array): ParsedReply {
+export function unwrapReply(reply: Uint8Array): ParsedReply {
   const content = parseReply(reply);
   if (content instanceof ServerError) throw content;
   return content;

@@ -4,16 +4,16 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { limits } from "../model/limits.js";
-import { type KeyContent, NotCopyable, type Part } from "../redis/rdb/key-content.js";
+import { type KeyCommand, type KeyContent, NotCopyable } from "../redis/rdb/key-content.js";
 import { ServerError } from "../resp/reply-parser.js";
 import { ChangeWatch } from "./change-watch.js";
 import { displayKey, messageOf, textOf } from "./connection.js";
 import { readKey } from "./key-reader.js";
 import { isTransient, writeKey } from "./key-writer.js";
 import { MemberCopies, membersOf } from "./member-copies.js";
-import type { RedisServer, Sides } from "./redis-server.js";
+import type { RedisServer, ServerPair } from "./redis-server.js";
 
-export type CopierOptions = Sides & {
+export type CopierOptions = ServerPair & {
   /**
    * Whether `to` is the cluster. The first pass then takes priority over changes, and every pass
    * removes the keys that `from` lacks. Otherwise only `prune` does that.
@@ -32,7 +32,7 @@ const skippedMax = 10_000;
 const coalesceMs = 20;
 const checkMs = 1000;
 /** How long a failure remains in the status. */
-const problemMs = 6000;
+const errorDisplayMs = 6000;
 /**
  * After a large or slow key is copied in full, its next copy is delayed by five times that
  * duration.
@@ -72,8 +72,8 @@ export class Copier {
   #watch: ChangeWatch | undefined;
   /** Counts the events that require a full pass, and how many are covered. Startup is the first. */
   #passesRequested = 1;
-  #covered = 0;
-  #drains = 0;
+  #passesCompleted = 0;
+  #activeDrains = 0;
   #failure: { readonly reason: string; readonly at: number } | undefined;
 
   constructor(options: CopierOptions) {
@@ -85,13 +85,13 @@ export class Copier {
 
   /** Whether a pass has covered all missed changes. */
   get isComplete(): boolean {
-    return this.#covered === this.#passesRequested;
+    return this.#passesCompleted === this.#passesRequested;
   }
 
   /** The reason for a recent failure. */
-  get problem(): string | undefined {
+  get recentError(): string | undefined {
     const { reason, at = 0 } = this.#failure ?? {};
-    return performance.now() - at < problemMs ? reason : undefined;
+    return performance.now() - at < errorDisplayMs ? reason : undefined;
   }
 
   /** Changed keys that are not copied yet. */
@@ -110,16 +110,16 @@ export class Copier {
    * Subscribes to changes. After a failure, a full pass follows the next success. Never rejects.
    */
   async listen(): Promise<void> {
-    await this.#check();
+    await this.#checkSource();
   }
 
   /** Starts copying. @param isEqual whether both sides were equal when tracking began */
   start(isEqual: boolean): void {
-    if (isEqual) this.#covered = 1;
+    if (isEqual) this.#passesCompleted = 1;
     else this.requestFullPass();
     void this.#repeat(coalesceMs, () => this.#copyChanged());
     void this.#repeat(coalesceMs, () => this.#passIfDue());
-    void this.#repeat(checkMs, () => this.#check());
+    void this.#repeat(checkMs, () => this.#checkSource());
     void this.#repeat(checkMs, () => this.#checkTarget());
   }
 
@@ -130,7 +130,7 @@ export class Copier {
     await Promise.all(this.#running.values());
   }
 
-  changed(key: Uint8Array, extent: "whole" | "members" = "whole"): void {
+  onKeyChanged(key: Uint8Array, extent: "whole" | "members" = "whole"): void {
     const name = textOf(key);
     this.#notifyChange(key);
     if (extent === "whole" || !this.#changed.has(name)) this.#changed.set(name, extent);
@@ -147,10 +147,11 @@ export class Copier {
     );
     return (mayHaveChanged) => {
       for (const [name, end] of ends)
-        this.changed(Buffer.from(name, "latin1"), end?.() ? "members" : "whole");
-      if (members === undefined && mayHaveChanged) for (const key of written) this.changed(key);
+        this.onKeyChanged(Buffer.from(name, "latin1"), end?.() ? "members" : "whole");
+      if (members === undefined && mayHaveChanged)
+        for (const key of written) this.onKeyChanged(key);
       if (!commands.some(([name]) => opaqueCommands.test(textOf(name)))) return;
-      for (const name of this.#members.uncertain()) this.#changed.set(name, "whole");
+      for (const name of this.#members.uncertainKeys()) this.#changed.set(name, "whole");
     };
   }
 
@@ -172,7 +173,7 @@ export class Copier {
     this.#unchanged.add(names);
     try {
       const results = await Promise.all(copied.map(test));
-      if (results.includes(true)) await this.caughtUp();
+      if (results.includes(true)) await this.catchUp();
       return copied.filter((key, at) => results[at] && names.has(textOf(key)));
     } finally {
       this.#unchanged.delete(names);
@@ -180,12 +181,12 @@ export class Copier {
   }
 
   /** Resolves once all earlier changes have been received. @throws {Error} on failure */
-  async caughtUp(): Promise<void> {
+  async catchUp(): Promise<void> {
     const watch = this.#watch;
     if (watch === undefined && this.trackingError !== undefined) return;
-    if (watch === undefined) throw new Error(this.problem ?? "change tracking is not active");
+    if (watch === undefined) throw new Error(this.recentError ?? "change tracking is not active");
     try {
-      await watch.caughtUp();
+      await watch.catchUp();
     } catch (error) {
       if (watch === this.#watch) {
         watch.close();
@@ -201,9 +202,9 @@ export class Copier {
    * @throws {Error} if a change cannot be copied, or a full pass is needed
    */
   async drain(): Promise<void> {
-    this.#drains++;
+    this.#activeDrains++;
     try {
-      await this.caughtUp();
+      await this.catchUp();
       await Promise.all(this.#running.values());
       const names = [...this.#changed.keys()].values();
       let failure: string | undefined;
@@ -219,7 +220,7 @@ export class Copier {
       if (failure !== undefined) throw new Error(failure);
       if (!this.isComplete) throw new Error("changes were missed; copying all keys again");
     } finally {
-      this.#drains--;
+      this.#activeDrains--;
     }
   }
 
@@ -269,12 +270,12 @@ export class Copier {
   }
 
   /** Detects and replaces a connection that has failed silently. */
-  async #check(): Promise<void> {
+  async #checkSource(): Promise<void> {
     const { from } = this.#options;
     try {
       if (from.isCluster) await from.discover();
       if (this.#watch === undefined && this.trackingError === undefined) await this.#beginWatch();
-      await this.caughtUp();
+      await this.catchUp();
     } catch (error) {
       this.#recordFailure(messageOf(error));
       if (this.#watch === undefined) this.requestFullPass();
@@ -294,9 +295,11 @@ export class Copier {
 
   async #beginWatch(): Promise<void> {
     const listener = {
-      changed: (key: Uint8Array) =>
-        this.#members.attribute(textOf(key)) ? this.#notifyChange(key) : this.changed(key),
-      missed: () => this.requestFullPass(),
+      onKeyChanged: (key: Uint8Array) =>
+        this.#members.attributeToWrite(textOf(key))
+          ? this.#notifyChange(key)
+          : this.onKeyChanged(key),
+      onChangesMissed: () => this.requestFullPass(),
     };
     try {
       this.#watch = await ChangeWatch.begin(this.#options.from, listener);
@@ -311,7 +314,7 @@ export class Copier {
     if (this.isComplete) return;
     this.passes++;
     // Later changes are either reported or trigger another pass.
-    await this.caughtUp();
+    await this.catchUp();
     const requested = this.#passesRequested;
     this.scanned = 0;
     this.skipped.clear();
@@ -320,7 +323,7 @@ export class Copier {
       this.scanned++;
     });
     if (this.#options.isForward) await this.prune();
-    this.#covered = requested;
+    this.#passesCompleted = requested;
   }
 
   async #eachKey(server: RedisServer, visit: (key: Uint8Array) => Promise<void>): Promise<void> {
@@ -339,15 +342,15 @@ export class Copier {
   async #copyChanged(): Promise<void> {
     // Frequently changed keys would otherwise stall the pass.
     const mayWait = this.#options.isForward && this.#changed.size < changedMax / 2;
-    if (mayWait && this.#covered === 0) return;
+    if (mayWait && this.#passesCompleted === 0) return;
     const now = performance.now();
     for (const [name, until] of this.#pausedUntil) if (until <= now) this.#pausedUntil.delete(name);
-    if (this.#drains > 0) return;
-    for (const name of this.#members.overdue(memberwiseMsMax)) this.#changed.set(name, "whole");
+    if (this.#activeDrains > 0) return;
+    for (const name of this.#members.overdueKeys(memberwiseMsMax)) this.#changed.set(name, "whole");
     let left = this.#changed.size;
     for (const name of this.#changed.keys()) {
       while (this.#running.size >= 2 * concurrency) await delay(1);
-      if (left-- === 0 || this.#drains > 0 || this.#stopping.signal.aborted) return;
+      if (left-- === 0 || this.#activeDrains > 0 || this.#stopping.signal.aborted) return;
       const extent = this.#changed.get(name);
       const isDue = extent === "members" || (extent === "whole" && !this.#pausedUntil.has(name));
       if (isDue && !this.#running.has(name)) void this.#copy(name);
@@ -375,7 +378,7 @@ export class Copier {
   }
 
   async #writeMembers(name: string): Promise<void> {
-    if (!(await this.#members.copy(name, () => this.caughtUp()))) await this.#write(name);
+    if (!(await this.#members.copy(name, () => this.catchUp()))) await this.#write(name);
   }
 
   async #write(name: string): Promise<void> {
@@ -388,7 +391,7 @@ export class Copier {
     try {
       const content = await readKey(from, key, { isTracked: true });
       const isLarge = content !== undefined && content.length >= largeLength;
-      const observed = isLarge ? { ...content, parts: recording(content, commands) } : content;
+      const observed = isLarge ? { ...content, parts: recordCommands(content, commands) } : content;
       const end = observed && (await writeKey(to, key, observed, "in-place"));
       this.#members.endFullCopy(name, commands);
       const tookMs = performance.now() - startedAt;
@@ -406,7 +409,10 @@ export class Copier {
 }
 
 /** Passes the parts of a key through, and collects the names of their commands. */
-async function* recording({ parts }: KeyContent, commands: Set<string>): AsyncIterable<Part> {
+async function* recordCommands(
+  { parts }: KeyContent,
+  commands: Set<string>,
+): AsyncIterable<KeyCommand> {
   for await (const part of parts) {
     commands.add(part[0]);
     yield part;

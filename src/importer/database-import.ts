@@ -6,25 +6,25 @@ import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
-import type { Board, ImportStatus, PhaseRequest } from "./board.js";
-import { type Cluster, clusterSide, settleNodes } from "./cluster-side.js";
-import { isEqual } from "./comparison.js";
+import { type Cluster, clusterAsRedis, syncAllNodes } from "./cluster-side.js";
+import { compareKey } from "./comparison.js";
 import { bytesOf, displayKey, messageOf } from "./connection.js";
 import { Copier } from "./copier.js";
 import { EventForwarder } from "./event-forwarder.js";
-import type { RedisServer, Sides } from "./redis-server.js";
+import type { ImportStateStore, ImportStatus, PhaseRequest } from "./import-state-store.js";
+import type { RedisServer, ServerPair } from "./redis-server.js";
 import { Relay } from "./relay.js";
-import { sourceClientsOf } from "./source-clients.js";
+import { listSourceClients } from "./source-clients.js";
 import { clusterTarget, forceHint, sourceTarget, Verification } from "./verification.js";
 
-export type DatabaseImportParts = {
+export type DatabaseImportDeps = {
   readonly cluster: Cluster;
-  readonly board: Board;
-  readonly old: RedisServer;
+  readonly stateStore: ImportStateStore;
+  readonly sourceServer: RedisServer;
   readonly source: string;
   readonly database: number;
   /** The databases that the operator named; undefined means all are migrated. */
-  readonly chosen: readonly number[] | undefined;
+  readonly selected: readonly number[] | undefined;
   /** Looks for new databases, and returns why one of them cannot be migrated. */
   readonly checkDatabases: () => Promise<string | undefined>;
   readonly term: number;
@@ -46,7 +46,7 @@ const examplesMax = 5;
 
 export class DatabaseImport {
   readonly relay: Relay;
-  readonly #parts: DatabaseImportParts;
+  readonly #deps: DatabaseImportDeps;
   readonly #target: RedisServer;
   #namespace: NamespaceView;
   #copier: Copier;
@@ -61,18 +61,18 @@ export class DatabaseImport {
     switchedAt: null as string | null,
   };
 
-  constructor(parts: DatabaseImportParts, namespace: NamespaceView) {
-    this.#parts = parts;
+  constructor(deps: DatabaseImportDeps, namespace: NamespaceView) {
+    this.#deps = deps;
     this.#namespace = namespace;
-    this.#target = clusterSide(parts.cluster, this.#streamHeader());
+    this.#target = clusterAsRedis(deps.cluster, this.#streamHeader());
     this.#copier = this.#copierFor(namespace.config.import);
-    this.#events = new EventForwarder(this.#sides("following"), parts.database);
+    this.#events = new EventForwarder(this.#sides("following"), deps.database);
     this.relay = new Relay({
-      old: parts.old,
+      sourceServer: deps.sourceServer,
       onWritten: (key) =>
-        key === undefined ? this.#copier.requestFullPass() : this.#copier.changed(key),
+        key === undefined ? this.#copier.requestFullPass() : this.#copier.onKeyChanged(key),
       beginWrite: (write) => this.#copier.beginWrite(write),
-      caughtUp: () => this.#copier.caughtUp(),
+      catchUp: () => this.#copier.catchUp(),
       ttls: () => this.#namespace.config,
     });
   }
@@ -83,14 +83,14 @@ export class DatabaseImport {
 
   /** Takes over the import, assuming nothing about what an earlier importer copied. */
   async begin(): Promise<void> {
-    const { board, cluster } = this.#parts;
+    const { stateStore, cluster } = this.#deps;
     // The source has served nothing since the rollback began, and may lack the latest changes.
-    if (this.#namespace.config.import === "returning") await this.#enter("switched");
+    if (this.#namespace.config.import === "returning") await this.#setPhase("switched");
     await this.forwardEvents().catch(() => undefined);
     this.#openRelay();
-    this.#stats.switchedAt = (await board.record(this.#namespace.name))?.switchedAt ?? null;
+    this.#stats.switchedAt = (await stateStore.getRecord(this.#namespace.name))?.switchedAt ?? null;
     // A node that does not respond now must do so before the next phase change.
-    await settleNodes(cluster, this.#streamHeader()).catch(() => undefined);
+    await syncAllNodes(cluster, this.#streamHeader()).catch(() => undefined);
     await this.#copier.listen();
     this.#copier.start(false);
   }
@@ -104,7 +104,7 @@ export class DatabaseImport {
   }
 
   progress(): Progress {
-    const { isComplete, scanned, pending, skipped, problem, trackingError } = this.#copier;
+    const { isComplete, scanned, pending, skipped, recentError, trackingError } = this.#copier;
     const skippedKeys = this.#copier.skippedExamples(examplesMax);
     return {
       ...this.#stats,
@@ -113,18 +113,18 @@ export class DatabaseImport {
       phase: this.#namespace.config.import,
       relayed: this.relay.relayed,
       deafness: trackingError ?? null,
-      trouble: problem ?? this.#scriptProblem ?? null,
+      trouble: recentError ?? this.#scriptProblem ?? null,
     };
   }
 
   /**
    * Reads the namespace's settings again. Returns false if another process has changed its phase.
    */
-  async isCurrent(): Promise<boolean> {
-    const present = await this.#parts.cluster.cache.admin.namespace(this.#namespace.name);
-    if (present.configVersion <= this.#namespace.configVersion) return true;
-    if (present.config.import !== this.#namespace.config.import) return false;
-    this.#namespace = present;
+  async reloadSettings(): Promise<boolean> {
+    const latest = await this.#deps.cluster.cache.admin.namespace(this.#namespace.name);
+    if (latest.configVersion <= this.#namespace.configVersion) return true;
+    if (latest.config.import !== this.#namespace.config.import) return false;
+    this.#namespace = latest;
     this.#openRelay();
     return true;
   }
@@ -136,10 +136,10 @@ export class DatabaseImport {
 
   /** After the cutover, removes flushed keys from the source server. */
   async applyFlushes(): Promise<void> {
-    const [{ board }, { name }, copier] = [this.#parts, this.#namespace, this.#copier];
+    const [{ stateStore }, { name }, copier] = [this.#deps, this.#namespace, this.#copier];
     if (copier.isForward) return;
-    const latest = await board.latestFlushes(name);
-    const applied = await board.appliedFlushes(name);
+    const latest = await stateStore.latestFlushes(name);
+    const applied = await stateStore.appliedFlushes(name);
     // A missing flush marker indicates data loss, which must not propagate to the source.
     const isFlushed =
       applied !== undefined &&
@@ -148,50 +148,50 @@ export class DatabaseImport {
       await copier.prune();
       await copier.drain();
     }
-    if (isFlushed || applied === undefined) await board.setAppliedFlushes(name, latest);
+    if (isFlushed || applied === undefined) await stateStore.setAppliedFlushes(name, latest);
   }
 
   /** Counts keys and clients, and compares a few keys. */
   async inspect(): Promise<void> {
     const copier = this.#copier;
     const sides = this.#sides(copier.isForward ? "following" : "switched");
-    const facts = this.#stats;
+    const stats = this.#stats;
     const { name } = this.#namespace;
     this.#scriptProblem = copier.isForward
-      ? await this.#parts.board.scriptProblem(name)
+      ? await this.#deps.stateStore.scriptProblem(name)
       : undefined;
-    facts.oldClients = await sourceClientsOf(this.#parts.old, this.#parts.chosen);
+    stats.oldClients = await listSourceClients(this.#deps.sourceServer, this.#deps.selected);
     // The cluster's own count would scan small namespaces in full.
-    facts.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
+    stats.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
     for (let index = 0; index < compareBatchSize; index++) {
       if (!copier.isComplete || copier.trackingError !== undefined) return;
       const keys = (await sides.from.callAll("RANDOMKEY")).filter((one) => one !== null);
       if (keys.length === 0) return;
       const key = bytesOf(keys[index % keys.length]);
       const different = await copier.findUnchanged([key], async () => {
-        const verdict = await isEqual(sides, key);
-        if (verdict === true) facts.compared++;
-        return verdict === false;
+        const isMatch = await compareKey(sides, key);
+        if (isMatch === true) stats.compared++;
+        return isMatch === false;
       });
       if (different.length === 0 || !copier.isComplete || copier !== this.#copier) continue;
-      facts.compared++;
-      facts.different++;
-      facts.differentKeys = [...facts.differentKeys, displayKey(key)].slice(-examplesMax);
-      copier.changed(key);
+      stats.compared++;
+      stats.different++;
+      stats.differentKeys = [...stats.differentKeys, displayKey(key)].slice(-examplesMax);
+      copier.onKeyChanged(key);
     }
   }
 
   /** @throws {Refusal} when the phase change is rejected without effect */
-  async changePhase({ turn, isForced }: PhaseRequest, isWanted: () => boolean): Promise<void> {
+  async changePhase({ turn, isForced }: PhaseRequest, isAwaited: () => boolean): Promise<void> {
     if (this.#isSwitched() === (turn === "switch")) return;
     const throwIfCancelled = (): void => {
-      this.#parts.signal.throwIfAborted();
-      if (!isWanted())
+      this.#deps.signal.throwIfAborted();
+      if (!isAwaited())
         throw new Refusal("the cutover or rollback request was cancelled or expired");
     };
     const verification = await rejectOnError(async () => {
       const prepared = await this.#prepare(isForced, throwIfCancelled);
-      await settleNodes(this.#parts.cluster, this.#streamHeader());
+      await syncAllNodes(this.#deps.cluster, this.#streamHeader());
       throwIfCancelled();
       return prepared;
     });
@@ -204,10 +204,10 @@ export class DatabaseImport {
       throw error;
     }
     const { name } = this.#namespace;
-    const { board, source } = this.#parts;
+    const { stateStore, source } = this.#deps;
     const switchedAt = turn === "switch" ? new Date().toISOString() : null;
     this.#stats.switchedAt = switchedAt;
-    await board.setRecord(name, { source, switchedAt }).catch(() => undefined);
+    await stateStore.setRecord(name, { source, switchedAt }).catch(() => undefined);
   }
 
   /** Returns the verification to confirm while requests are held; undefined if it is forced. */
@@ -215,10 +215,12 @@ export class DatabaseImport {
     isForced: boolean,
     throwIfCancelled: () => void,
   ): Promise<Verification | undefined> {
-    const { old, cluster } = this.#parts;
+    const { sourceServer, cluster } = this.#deps;
     const { name, config } = this.#namespace;
     const copier = this.#copier;
-    const target = copier.isForward ? clusterTarget(cluster.cache, name) : sourceTarget(old);
+    const target = copier.isForward
+      ? clusterTarget(cluster.cache, name)
+      : sourceTarget(sourceServer);
     const verification = new Verification({
       ...this.#sides(config.import),
       copier,
@@ -226,7 +228,7 @@ export class DatabaseImport {
       throwIfCancelled,
     });
     if (isForced) {
-      await this.#parts.checkDatabases();
+      await this.#deps.checkDatabases();
       // A forced rollback must not remove the keys that the cluster has lost.
       if (copier.isForward) await verification.recopy();
       return undefined;
@@ -240,21 +242,21 @@ export class DatabaseImport {
   }
 
   async #checkConditions(): Promise<void> {
-    const problem = (await this.#parts.checkDatabases()) ?? (await this.#blocker());
+    const problem = (await this.#deps.checkDatabases()) ?? (await this.#findBlocker());
     if (problem !== undefined) throw new Refusal(`${problem}${forceHint}`);
   }
 
-  async #blocker(): Promise<string | undefined> {
+  async #findBlocker(): Promise<string | undefined> {
     const { name, config } = this.#namespace;
     if (this.#isSwitched()) {
       if (config.nearAllowed) return undefined;
       return "changes to the namespace cannot be tracked with near_allowed=false";
     }
-    const clients = (await sourceClientsOf(this.#parts.old, this.#parts.chosen))
+    const clients = (await listSourceClients(this.#deps.sourceServer, this.#deps.selected))
       ?.slice(0, examplesMax)
       .join(", ");
     if (clients) return `clients are still using the source server directly: ${clients}`;
-    return this.#parts.board.scriptProblem(name);
+    return this.#deps.stateStore.scriptProblem(name);
   }
 
   async #copyLastChanges(verification: Verification | undefined): Promise<void> {
@@ -263,9 +265,9 @@ export class DatabaseImport {
   }
 
   async #switch(verification: Verification | undefined): Promise<void> {
-    const [{ board }, { name }] = [this.#parts, this.#namespace];
+    const [{ stateStore }, { name }] = [this.#deps, this.#namespace];
     await rejectOnError(async () => {
-      await board.setAppliedFlushes(name, await board.latestFlushes(name));
+      await stateStore.setAppliedFlushes(name, await stateStore.latestFlushes(name));
       await withHoldTimeout(this.relay.hold().then(() => this.#copyLastChanges(verification)));
     });
     // A late copy, such as of a key that expires now, would overwrite new client writes.
@@ -273,7 +275,7 @@ export class DatabaseImport {
     const next = this.#copierFor("switched");
     try {
       await next.listen();
-      await this.#enter("switched");
+      await this.#setPhase("switched");
     } catch (error) {
       await next.stop();
       throw error;
@@ -285,29 +287,29 @@ export class DatabaseImport {
 
   async #rollBack(verification: Verification | undefined): Promise<void> {
     await this.relay.hold();
-    await this.#enter("returning");
+    await this.#setPhase("returning");
     try {
-      await withHoldTimeout(settleNodes(this.#parts.cluster, this.#streamHeader()));
+      await withHoldTimeout(syncAllNodes(this.#deps.cluster, this.#streamHeader()));
       await withHoldTimeout(this.#copyLastChanges(verification)).catch((error: unknown) => {
         if (verification !== undefined) throw error;
       });
     } catch (error) {
-      await this.#enter("switched");
+      await this.#setPhase("switched");
       throw new Refusal(messageOf(error));
     }
     // A late copy would overwrite new writes by the source server's clients.
     await this.#copier.stop();
-    await this.#enter("following");
+    await this.#setPhase("following");
     this.#copier = this.#copierFor("following");
     await this.forwardEvents().catch(() => undefined);
     await this.#copier.listen();
     this.#copier.start(false);
   }
 
-  async #enter(phase: ImportPhase): Promise<void> {
-    const { admin } = this.#parts.cluster.cache;
+  async #setPhase(phase: ImportPhase): Promise<void> {
+    const { admin } = this.#deps.cluster.cache;
     const { name, configVersion: expectVersion, config } = this.#namespace;
-    this.#parts.signal.throwIfAborted();
+    this.#deps.signal.throwIfAborted();
     const { index } = await admin.setNamespace(name, { import: phase }, { expectVersion });
     const changed = { configVersion: index, config: { ...config, import: phase } };
     this.#namespace = { ...this.#namespace, ...changed };
@@ -320,26 +322,26 @@ export class DatabaseImport {
 
   #streamHeader() {
     const { name: namespace, configVersion } = this.#namespace;
-    return { namespace, configVersion, term: this.#parts.term };
+    return { namespace, configVersion, term: this.#deps.term };
   }
 
-  #sides(phase: ImportPhase): Sides {
-    const { old } = this.#parts;
+  #sides(phase: ImportPhase): ServerPair {
+    const { sourceServer } = this.#deps;
     return phase === "following"
-      ? { from: old, to: this.#target }
-      : { from: this.#target, to: old };
+      ? { from: sourceServer, to: this.#target }
+      : { from: this.#target, to: sourceServer };
   }
 
   #copierFor(phase: ImportPhase): Copier {
     const onChange = (key: Uint8Array | undefined): void => {
-      if (phase === "following") this.relay.items.changed(key);
+      if (phase === "following") this.relay.items.onKeyChanged(key);
     };
     // If the cluster loses its items, the source keeps them until an operator rolls back.
     return new Copier({ ...this.#sides(phase), isForward: phase === "following", onChange });
   }
 
   async #itemCount(): Promise<number> {
-    const { admin } = this.#parts.cluster.cache;
+    const { admin } = this.#deps.cluster.cache;
     return (await admin.namespaceStats({ name: this.#namespace.name })).stats[0]?.items ?? 0;
   }
 }
@@ -358,14 +360,14 @@ async function rejectOnError<T>(work: () => Promise<T>): Promise<T> {
  * held
  */
 async function withHoldTimeout(work: Promise<void>): Promise<void> {
-  const ended = new AbortController();
-  const timeout = delay(holdMsMax, undefined, { signal: ended.signal }).then(() => {
+  const cancellation = new AbortController();
+  const timeout = delay(holdMsMax, undefined, { signal: cancellation.signal }).then(() => {
     const cause = "a large key may be changing constantly, or a server is slow";
     throw new CacheError("DEADLINE_EXCEEDED", `copying the final changes took over 3 s: ${cause}`);
   });
   try {
     await Promise.race([work, timeout]);
   } finally {
-    ended.abort();
+    cancellation.abort();
   }
 }

@@ -18,8 +18,8 @@ export type DatabaseChoice = {
 };
 
 /** @throws {CacheError} ORIGIN_FAILED when it cannot be reached, or refuses the importer */
-export async function openSource(old: SourceAddress, database: number): Promise<RedisServer> {
-  const server = new RedisServer(old.address, sourceDial(old, database));
+export async function openSource(source: SourceAddress, database: number): Promise<RedisServer> {
+  const server = new RedisServer(source.address, sourceDial(source, database));
   try {
     await server.discover();
     return server;
@@ -66,7 +66,7 @@ export async function createDatabase(
  * @param exported each database's original namespace, which is matched by name
  * @throws {CacheError} INVALID_ARGUMENT when one namespace is named for several databases
  */
-export async function namespacesOf(
+export async function ensureNamespaces(
   cache: CacheClient,
   databases: readonly number[],
   named: string | undefined,
@@ -81,11 +81,11 @@ export async function namespacesOf(
   const names = new Map<number, string>();
   const views = await cache.admin.namespaces();
   for (const database of databases.toSorted((a, b) => a - b)) {
-    const own = exported?.get(database);
-    if (own !== undefined) {
-      names.set(database, own.name);
-      const exists = views.some((view) => view.name === own.name);
-      if (!exists) await cache.admin.createNamespace(own.name, own.settings);
+    const original = exported?.get(database);
+    if (original !== undefined) {
+      names.set(database, original.name);
+      const exists = views.some((view) => view.name === original.name);
+      if (!exists) await cache.admin.createNamespace(original.name, original.settings);
       continue;
     }
     const name = database === 0 ? defaultNamespaceName : namespaceOf(views, database)?.name;

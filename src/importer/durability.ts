@@ -18,11 +18,13 @@ export async function durabilityWarning(
     cache.admin.namespaces().catch(() => []),
   ]);
   catalog.close();
-  const exposed = targets.filter((name) => !views.find((one) => one.name === name)?.config.durable);
-  if (persistence === undefined || exposed.length === 0) return undefined;
+  const volatile = targets.filter(
+    (name) => !views.find((one) => one.name === name)?.config.durable,
+  );
+  if (persistence === undefined || volatile.length === 0) return undefined;
   return (
     `the source keeps its data in ${persistence}, but these namespaces are not durable and lose ` +
-    `it if all replicas crash: ${exposed.join(", ")}. To journal one, run ` +
+    `it if all replicas crash: ${volatile.join(", ")}. To journal one, run ` +
     "`cachectl namespace set NAME eviction=none write_concern=insync durable=true --wait`"
   );
 }

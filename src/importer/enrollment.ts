@@ -5,16 +5,16 @@
 import { CacheError } from "../model/cache-error.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import type { CacheClient } from "../sdk/cache-client.js";
-import { Board } from "./board.js";
 import { type Cluster, mayImportInto } from "./cluster-side.js";
 import { listOf, messageOf, textOf } from "./connection.js";
 import {
   createDatabase,
   type DatabaseChoice,
+  ensureNamespaces,
   namespaceOf,
-  namespacesOf,
   openSource,
 } from "./databases.js";
+import { ImportStateStore } from "./import-state-store.js";
 import type { RedisServer } from "./redis-server.js";
 import type { SourceAddress } from "./source-address.js";
 import { SourceCatalog } from "./source-catalog.js";
@@ -24,10 +24,10 @@ export type EnrolledDatabase = {
   readonly namespace: string;
   /** "host:port/database". */
   readonly source: string;
-  readonly old: RedisServer;
+  readonly sourceServer: RedisServer;
 };
 
-export type EnrollmentParts = Cluster & {
+export type EnrollmentDeps = Cluster & {
   /** Whether to restart a finished import. A process that merely restarts must not do so. */
   readonly isExplicit?: boolean;
 };
@@ -40,37 +40,42 @@ export class Enrollment {
   /** Namespaces that do not exist yet. Nodes relay their requests instead of creating them. */
   reserved: readonly string[] = [];
   /** Why a database that is in use may be missing from the migration. */
-  problem: string | undefined;
-  readonly chosen: readonly number[] | undefined;
+  lastError: string | undefined;
+  readonly selected: readonly number[] | undefined;
   readonly #sourceAddress: SourceAddress;
-  readonly #choice: DatabaseChoice;
-  readonly #parts: EnrollmentParts;
-  readonly #board: Board;
+  readonly #selection: DatabaseChoice;
+  readonly #deps: EnrollmentDeps;
+  readonly #stateStore: ImportStateStore;
   readonly #catalog: SourceCatalog;
   /** Databases that were empty on both sides when the migration began. */
   #unused: readonly number[] = [];
   readonly #requested = new Set<string>();
   #refreshing: Promise<void> | undefined;
 
-  constructor(old: SourceAddress, choice: DatabaseChoice, parts: EnrollmentParts) {
-    this.#sourceAddress = old;
-    this.#choice = choice;
-    this.#parts = parts;
-    this.#board = new Board(parts.cache);
-    this.#catalog = new SourceCatalog(old);
-    this.chosen = choice.databases ?? (old.database === undefined ? undefined : [old.database]);
+  constructor(server: SourceAddress, selection: DatabaseChoice, deps: EnrollmentDeps) {
+    this.#sourceAddress = server;
+    this.#selection = selection;
+    this.#deps = deps;
+    this.#stateStore = new ImportStateStore(deps.cache);
+    this.#catalog = new SourceCatalog(server);
+    this.selected =
+      selection.databases ?? (server.database === undefined ? undefined : [server.database]);
   }
 
   /** Checks all initial databases before it changes the phase of any. @throws {CacheError} */
   async start(): Promise<void> {
-    const { cache } = this.#parts;
-    const numbers = this.chosen ?? (await this.#initialDatabases());
-    for (const [database, name] of await namespacesOf(cache, numbers, this.#choice.namespace)) {
+    const { cache } = this.#deps;
+    const numbers = this.selected ?? (await this.#initialDatabases());
+    for (const [database, name] of await ensureNamespaces(
+      cache,
+      numbers,
+      this.#selection.namespace,
+    )) {
       this.databases.push(await this.#open(database, name));
     }
-    await this.#board.create();
+    await this.#stateStore.create();
     const views = await Promise.all(this.databases.map((one) => this.#validate(one, "following")));
-    if (this.chosen === undefined && this.#choice.namespace === undefined) {
+    if (this.selected === undefined && this.#selection.namespace === undefined) {
       this.#unused = await this.#unusedDatabases(!views.includes(undefined));
     }
     for (const [at, one] of this.databases.entries())
@@ -85,12 +90,12 @@ export class Enrollment {
 
   /** Enrolls the databases that came into use before this call. Never rejects. */
   async refresh(): Promise<void> {
-    if (this.chosen !== undefined) return;
+    if (this.selected !== undefined) return;
     await this.#refreshing;
     this.#refreshing ??= this.#enrollNew()
       .catch(messageOf)
       .then((problem) => {
-        this.problem = problem;
+        this.lastError = problem;
         this.#refreshing = undefined;
       });
     await this.#refreshing;
@@ -99,12 +104,12 @@ export class Enrollment {
   async close(): Promise<void> {
     await this.#refreshing;
     this.#catalog.close();
-    for (const { old } of this.databases) old.close();
+    for (const { sourceServer } of this.databases) sourceServer.close();
   }
 
   async #initialDatabases(): Promise<number[]> {
-    const running = await this.#inProgress(await this.#parts.cache.admin.namespaces());
-    const databases = new Set([...running.values(), ...(await this.#catalog.used())]);
+    const running = await this.#inProgress(await this.#deps.cache.admin.namespaces());
+    const databases = new Set([...running.values(), ...(await this.#catalog.listNonEmpty())]);
     return databases.size > 0 ? [...databases] : [0];
   }
 
@@ -113,36 +118,35 @@ export class Enrollment {
     const prefix = `${this.#sourceAddress.address}/`;
     const running = new Map<string, number>();
     for (const { name } of views.filter(isInProgress)) {
-      const { source = "" } = (await this.#board.record(name)) ?? {};
+      const { source = "" } = (await this.#stateStore.getRecord(name)) ?? {};
       if (source.startsWith(prefix)) running.set(name, Number(source.slice(prefix.length)));
     }
     return running;
   }
 
   async #unusedDatabases(isNewMigration: boolean): Promise<readonly number[]> {
-    const { cache } = this.#parts;
+    const { cache } = this.#deps;
     const views = await cache.admin.namespaces();
     const recorded = isNewMigration
       ? undefined
-      : await this.#board.unused(this.#sourceAddress.address);
-    const checks = (recorded ?? (await this.#catalog.selectable())).map(async (database) => {
+      : await this.#stateStore.unusedDatabases(this.#sourceAddress.address);
+    const checks = (recorded ?? (await this.#catalog.listSelectable())).map(async (database) => {
       if (this.#has(database)) return [];
       const name = namespaceOf(views, database)?.name;
       // A node disconnects an importer that reserves a namespace without a role there.
       if (name === undefined)
-        return database > 0 && (await mayImportInto(this.#parts, `db${database}`))
-          ? [database]
-          : [];
+        return database > 0 && (await mayImportInto(this.#deps, `db${database}`)) ? [database] : [];
       return recorded || (await isEmpty(cache, name).catch(() => false)) ? [database] : [];
     });
     const unused = (await Promise.all(checks)).flat();
-    if (recorded === undefined) await this.#board.setUnused(this.#sourceAddress.address, unused);
+    if (recorded === undefined)
+      await this.#stateStore.setUnusedDatabases(this.#sourceAddress.address, unused);
     return unused;
   }
 
   /** Returns why a database could not be enrolled. */
   async #enrollNew(): Promise<string | undefined> {
-    const views = await this.#parts.cache.admin.namespaces();
+    const views = await this.#deps.cache.admin.namespaces();
     const active = views.filter(
       (view) => isInProgress(view) && this.databases.some((one) => one.namespace === view.name),
     );
@@ -152,7 +156,10 @@ export class Enrollment {
     const absent = this.#unused.filter((one) => !this.#has(one) && !namespaceOf(views, one));
     this.reserved = phase === "following" ? absent.map((database) => `db${database}`) : [];
     if (active.length === 0) return undefined;
-    const [used, running] = await Promise.all([this.#catalog.used(), this.#inProgress(views)]);
+    const [used, running] = await Promise.all([
+      this.#catalog.listNonEmpty(),
+      this.#inProgress(views),
+    ]);
     let problem: string | undefined;
     for (const database of new Set([...used, ...running.values(), ...this.#unused])) {
       if (this.#has(database)) continue;
@@ -164,7 +171,8 @@ export class Enrollment {
           : !isNeeded && view?.name === `db${database}`;
       // Another importer has enrolled it, possibly with a namespace of its own choice.
       if ([...running.values()].includes(database)) {
-        isDue = this.#choice.namespace === undefined && running.get(view?.name ?? "") === database;
+        isDue =
+          this.#selection.namespace === undefined && running.get(view?.name ?? "") === database;
       }
       if (!isDue) continue;
       await this.#enroll(database, view, phase).catch((error: unknown) => {
@@ -175,7 +183,7 @@ export class Enrollment {
   }
 
   async #enroll(database: number, view: NamespaceView | undefined, phase: Phase): Promise<void> {
-    const { namespace } = this.#choice;
+    const { namespace } = this.#selection;
     if (namespace !== undefined) {
       throw invalid(
         `namespace ${namespace} can hold only one Redis database; choose it with --databases`,
@@ -185,13 +193,13 @@ export class Enrollment {
     try {
       // The namespace is created in its import phase, so it never serves a request prematurely.
       if (view === undefined) {
-        await createDatabase(this.#parts.cache, database, phase);
-        await this.#board.begin(one.namespace, one.source);
+        await createDatabase(this.#deps.cache, database, phase);
+        await this.#stateStore.begin(one.namespace, one.source);
       }
       await this.#begin(one, await this.#validate(one, phase), phase);
       this.databases.push(one);
     } catch (error) {
-      one.old.close();
+      one.sourceServer.close();
       throw error;
     }
   }
@@ -202,20 +210,25 @@ export class Enrollment {
 
   async #open(database: number, namespace: string): Promise<EnrolledDatabase> {
     const source = `${this.#sourceAddress.address}/${database}`;
-    return { database, namespace, source, old: await openSource(this.#sourceAddress, database) };
+    return {
+      database,
+      namespace,
+      source,
+      sourceServer: await openSource(this.#sourceAddress, database),
+    };
   }
 
   /** Returns the namespace if its import has not begun. @throws {CacheError} if it is unsuitable */
   async #validate(one: EnrolledDatabase, phase: Phase): Promise<NamespaceView | undefined> {
-    const { cache, isExplicit } = this.#parts;
-    const { namespace: name, old, source } = one;
-    const roles = await old.callAll("ROLE").catch(() => []);
+    const { cache, isExplicit } = this.#deps;
+    const { namespace: name, sourceServer, source } = one;
+    const roles = await sourceServer.callAll("ROLE").catch(() => []);
     if (roles.some((role) => textOf(listOf(role)[0]) !== "master")) {
       throw invalid(`${source} is a read-only replica; use the primary that applications write to`);
     }
     const namespace = await cache.admin.namespace(name);
     const { config } = namespace;
-    if (isInProgress(namespace)) await requireSource(one, this.#board);
+    if (isInProgress(namespace)) await requireSource(one, this.#stateStore);
     if (isInProgress(namespace) || (config.import === "finished" && !isExplicit)) return undefined;
     if (config.origin !== "none" || config.writePolicy !== "cache" || !config.nearAllowed) {
       const needed = "origin=none write_policy=cache near_allowed=true";
@@ -236,8 +249,8 @@ export class Enrollment {
     phase: Phase,
   ): Promise<void> {
     if (view === undefined) return;
-    const { admin } = this.#parts.cache;
-    await this.#board.begin(namespace, source);
+    const { admin } = this.#deps.cache;
+    await this.#stateStore.begin(namespace, source);
     try {
       await admin.setNamespace(namespace, { import: phase }, { expectVersion: view.configVersion });
     } catch (error) {
@@ -254,9 +267,9 @@ export function isInProgress({ config }: NamespaceView): boolean {
 /** Checks the recorded source, so that copying cannot overwrite the keys of an unrelated server. */
 export async function requireSource(
   { namespace, source }: EnrolledDatabase,
-  board: Board,
+  stateStore: ImportStateStore,
 ): Promise<void> {
-  const record = await board.record(namespace);
+  const record = await stateStore.getRecord(namespace);
   if (record === undefined || record.source === source) return;
   throw invalid(`namespace ${namespace} is being imported from ${record.source}, not ${source}`);
 }

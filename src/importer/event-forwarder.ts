@@ -4,20 +4,20 @@
 import { defaultNamespaceName } from "../model/namespace-config.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
 import { bytesOf, type Connection, listOf, messageOf, textOf } from "./connection.js";
-import type { Sides } from "./redis-server.js";
+import type { ServerPair } from "./redis-server.js";
 
 /** Events beyond this limit are dropped, as a node does for slow subscribers. */
 const inFlightMax = 50_000;
 
 export class EventForwarder {
-  readonly #sides: Sides;
+  readonly #sides: ServerPair;
   readonly #database: number;
   /** The connections, and a description of what they were opened for. */
   #session: { readonly route: string; readonly connections: Connection[] } | undefined;
   #inFlight = 0;
 
   /** @param database the database number on the source server */
-  constructor(sides: Sides, database: number) {
+  constructor(sides: ServerPair, database: number) {
     this.#sides = sides;
     this.#database = database;
   }
@@ -25,14 +25,15 @@ export class EventForwarder {
   /** Starts, repairs or stops forwarding, as the namespace's settings require. */
   async update({ name, config }: NamespaceView): Promise<void> {
     const hasNumber = name === defaultNamespaceName || config.redisDb > 0;
-    const isWanted = hasNumber && config.import === "following" && config.keyspaceEvents !== "none";
+    const isEnabled =
+      hasNumber && config.import === "following" && config.keyspaceEvents !== "none";
     const { from, to } = this.#sides;
     const route = [config.redisDb, ...from.primaries].join();
     const isIntact =
       this.#session?.route === route && !this.#session.connections.some((one) => one.isClosed);
-    if (isWanted && isIntact) return;
+    if (isEnabled && isIntact) return;
     this.stop();
-    if (!isWanted) return;
+    if (!isEnabled) return;
     const session = { route, connections: [] as Connection[] };
     this.#session = session;
     try {

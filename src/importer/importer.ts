@@ -10,33 +10,33 @@ import type { cache } from "../gen/messages.js";
 import { type RelayResponse, relayRequest, relayResponse } from "../model/relay.js";
 import type { Logger } from "../ports/logger.js";
 import { NodeLinks } from "../sdk/node-links.js";
-import { Board, type ImportStatus, type PhaseRequest } from "./board.js";
 import { messageOf } from "./connection.js";
 import { DatabaseImport, type Progress, Refusal } from "./database-import.js";
 import type { DatabaseChoice } from "./databases.js";
 import {
   type EnrolledDatabase,
   Enrollment,
-  type EnrollmentParts,
+  type EnrollmentDeps,
   isInProgress,
   requireSource,
 } from "./enrollment.js";
+import { ImportStateStore, type ImportStatus, type PhaseRequest } from "./import-state-store.js";
 import { type OldServerOptions, sourceAddressOf } from "./source-address.js";
 
 export type ImportOptions = OldServerOptions & DatabaseChoice;
 
-export type ImporterParts = EnrollmentParts & { readonly logger?: Logger | undefined };
+export type ImporterDeps = EnrollmentDeps & { readonly logger?: Logger | undefined };
 
 /** A database to import, whether or not this importer currently holds its claim. */
 type Assignment = EnrolledDatabase & {
-  term: { readonly number: number; readonly work: DatabaseImport } | undefined;
+  term: { readonly number: number; readonly migration: DatabaseImport } | undefined;
   answer: ImportStatus["answer"];
   trouble: string | undefined;
   isFinished: boolean;
 };
 
 /** The intervals of claim attempts and of inspections. */
-const claimMs = 250;
+const claimIntervalMs = 250;
 const inspectionMs = 1000;
 /** The term for a reserved namespace, which any claim exceeds. */
 const reservationTerm = 1;
@@ -51,21 +51,21 @@ export class Importer implements AsyncDisposable {
   /** Resolves once all its imports are finished, or it is closed. */
   readonly ended: Promise<unknown>;
   readonly #name = `${hostname()}.${process.pid}.${randomBytes(2).toString("hex")}`;
-  readonly #parts: ImporterParts;
-  readonly #board: Board;
+  readonly #deps: ImporterDeps;
+  readonly #stateStore: ImportStateStore;
   readonly #enrollment: Enrollment;
   readonly #assignments: Assignment[] = [];
   readonly #campaigns: Promise<void>[] = [];
   readonly #links: NodeLinks;
-  readonly #end = new AbortController();
+  readonly #shutdown = new AbortController();
 
-  private constructor(parts: ImporterParts, enrollment: Enrollment) {
-    this.#parts = parts;
-    this.#board = new Board(parts.cache);
+  private constructor(deps: ImporterDeps, enrollment: Enrollment) {
+    this.#deps = deps;
+    this.#stateStore = new ImportStateStore(deps.cache);
     this.#enrollment = enrollment;
-    setMaxListeners(0, this.#end.signal);
+    setMaxListeners(0, this.#shutdown.signal);
     const describe = () => this.#describe();
-    this.#links = new NodeLinks({ ...parts, describe, perform: (task) => this.#perform(task) });
+    this.#links = new NodeLinks({ ...deps, describe, perform: (task) => this.#perform(task) });
     this.ended = this.#run();
   }
 
@@ -74,11 +74,11 @@ export class Importer implements AsyncDisposable {
    * @throws {CacheError} ORIGIN_FAILED when the source server cannot be used
    * @throws {CacheError} INVALID_ARGUMENT when a namespace is unsuitable for the import
    */
-  static async start(options: ImportOptions, parts: ImporterParts): Promise<Importer> {
-    const enrollment = new Enrollment(sourceAddressOf(options), options, parts);
+  static async start(options: ImportOptions, deps: ImporterDeps): Promise<Importer> {
+    const enrollment = new Enrollment(sourceAddressOf(options), options, deps);
     try {
       await enrollment.start();
-      return new Importer(parts, enrollment);
+      return new Importer(deps, enrollment);
     } catch (error) {
       await enrollment.close();
       throw error;
@@ -98,7 +98,7 @@ export class Importer implements AsyncDisposable {
 
   /** Stops, and lets another importer take over at once. */
   async close(): Promise<void> {
-    this.#end.abort();
+    this.#shutdown.abort();
     await this.ended;
     this.#links.close();
     await this.#enrollment.close();
@@ -109,7 +109,7 @@ export class Importer implements AsyncDisposable {
   }
 
   async #run(): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#shutdown;
     this.#assignNewDatabases();
     for (;;) {
       await delay(inspectionMs, undefined, { signal }).catch(() => undefined);
@@ -121,12 +121,12 @@ export class Importer implements AsyncDisposable {
 
   /** Enrolls new databases. Returns why one of them cannot be migrated. */
   async #checkDatabases(): Promise<string | undefined> {
-    if (this.#end.signal.aborted) return undefined;
+    if (this.#shutdown.signal.aborted) return undefined;
     const before = this.#enrollment.reserved.join();
     await this.#enrollment.refresh();
     this.#assignNewDatabases();
     if (before !== this.#enrollment.reserved.join()) this.#links.report();
-    return this.#enrollment.problem;
+    return this.#enrollment.lastError;
   }
 
   #assignNewDatabases(): void {
@@ -144,13 +144,13 @@ export class Importer implements AsyncDisposable {
   }
 
   #statusOf({ namespace, source, term, answer, trouble }: Assignment): ImportStatus {
-    const progress = term?.work.progress() ?? noProgress;
+    const progress = term?.migration.progress() ?? noProgress;
     const identity = { namespace, source, importer: this.#name };
     return {
       ...identity,
       ...progress,
       answer,
-      trouble: trouble ?? this.#enrollment.problem ?? progress.trouble,
+      trouble: trouble ?? this.#enrollment.lastError ?? progress.trouble,
     };
   }
 
@@ -173,7 +173,7 @@ export class Importer implements AsyncDisposable {
 
   async #perform(task: cache.v1.OriginTask): Promise<cache.v1.TaskResult.$Properties> {
     const assignment = this.#assignments.find(({ namespace }) => namespace === task.namespace);
-    const relay = assignment?.term?.work.relay;
+    const relay = assignment?.term?.migration.relay;
     let reason = "the importer has stopped";
     if (assignment === undefined && this.#enrollment.reserved.includes(task.namespace)) {
       this.#enrollment.request(task.namespace);
@@ -195,66 +195,80 @@ export class Importer implements AsyncDisposable {
 
   /** Runs successive terms, waiting while another importer holds the claim. */
   async #campaign(assignment: Assignment): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#shutdown;
     while (!signal.aborted && !assignment.isFinished) {
       try {
-        const term = await this.#board.claim(this.#statusOf(assignment));
+        const term = await this.#stateStore.claim(this.#statusOf(assignment));
         if (term !== undefined) await this.#serve(assignment, term);
       } catch (error) {
         this.#recordError(assignment, error);
       }
-      await delay(claimMs, undefined, { signal }).catch(() => undefined);
+      await delay(claimIntervalMs, undefined, { signal }).catch(() => undefined);
     }
-    await this.#board.release(assignment.namespace, this.#name).catch(() => undefined);
+    await this.#stateStore.release(assignment.namespace, this.#name).catch(() => undefined);
   }
 
   async #serve(assignment: Assignment, number: number): Promise<void> {
-    const { cache, logger } = this.#parts;
+    const { cache, logger } = this.#deps;
     const namespace = await cache.admin.namespace(assignment.namespace);
     assignment.isFinished = !isInProgress(namespace);
     if (assignment.isFinished) return;
-    await requireSource(assignment, this.#board);
+    await requireSource(assignment, this.#stateStore);
     const termEnd = new AbortController();
-    const signal = AbortSignal.any([termEnd.signal, this.#end.signal]);
-    const parts = { ...assignment, cluster: this.#parts, board: this.#board, term: number, signal };
-    const work = new DatabaseImport(
-      { checkDatabases: () => this.#checkDatabases(), chosen: this.#enrollment.chosen, ...parts },
+    const signal = AbortSignal.any([termEnd.signal, this.#shutdown.signal]);
+    const parts = {
+      ...assignment,
+      cluster: this.#deps,
+      stateStore: this.#stateStore,
+      term: number,
+      signal,
+    };
+    const migration = new DatabaseImport(
+      {
+        checkDatabases: () => this.#checkDatabases(),
+        selected: this.#enrollment.selected,
+        ...parts,
+      },
       namespace,
     );
     let request: PhaseRequest | undefined;
-    assignment.term = { number, work };
+    assignment.term = { number, migration };
     assignment.trouble = undefined;
     this.#links.report();
     logger?.info("import started", { namespace: assignment.namespace, source: assignment.source });
     // Requests continue while the state store cannot be reached: nodes prefer the highest term
     // anyway.
-    const claiming = this.#every(claimMs, signal, assignment, async () => {
-      if ((await this.#board.claim(this.#statusOf(assignment))) === undefined) termEnd.abort();
-      request = await this.#board.phaseRequest(assignment.namespace);
+    const claiming = this.#repeat(claimIntervalMs, signal, assignment, async () => {
+      if ((await this.#stateStore.claim(this.#statusOf(assignment))) === undefined) termEnd.abort();
+      request = await this.#stateStore.phaseRequest(assignment.namespace);
     });
     let inspecting: Promise<void>[] = [];
     try {
-      await work.begin();
-      const tasks = [() => work.inspect(), () => work.applyFlushes(), () => work.forwardEvents()];
-      inspecting = tasks.map((task) => this.#every(inspectionMs, signal, assignment, task));
-      while (!signal.aborted && (await work.isCurrent().catch(() => true))) {
+      await migration.begin();
+      const tasks = [
+        () => migration.inspect(),
+        () => migration.applyFlushes(),
+        () => migration.forwardEvents(),
+      ];
+      inspecting = tasks.map((task) => this.#repeat(inspectionMs, signal, assignment, task));
+      while (!signal.aborted && (await migration.reloadSettings().catch(() => true))) {
         if (request !== undefined && request.id !== assignment.answer?.id) {
           const { id } = request;
           assignment.answer = await this.#handlePhaseRequest(
-            work,
+            migration,
             request,
             () => request?.id === id,
           );
         }
-        await delay(claimMs, undefined, { signal }).catch(() => undefined);
+        await delay(claimIntervalMs, undefined, { signal }).catch(() => undefined);
       }
     } finally {
       termEnd.abort();
       assignment.term = undefined;
       this.#links.report();
       // Finish running requests, so that a graceful shutdown causes no client errors.
-      await work.relay.hold();
-      await Promise.all([work.close(), claiming, ...inspecting]);
+      await migration.relay.hold();
+      await Promise.all([migration.close(), claiming, ...inspecting]);
     }
   }
 
@@ -263,7 +277,7 @@ export class Importer implements AsyncDisposable {
       await work.changePhase(request, isWanted);
       // Reservations depend on the phase.
       await this.#checkDatabases();
-      this.#parts.logger?.info("import phase changed", { phase: work.progress().phase });
+      this.#deps.logger?.info("import phase changed", { phase: work.progress().phase });
       return { id: request.id, refusal: null };
     } catch (error) {
       if (error instanceof Refusal) return { id: request.id, refusal: error.message };
@@ -271,7 +285,12 @@ export class Importer implements AsyncDisposable {
     }
   }
 
-  async #every(ms: number, signal: AbortSignal, assignment: Assignment, work: () => Promise<void>) {
+  async #repeat(
+    ms: number,
+    signal: AbortSignal,
+    assignment: Assignment,
+    work: () => Promise<void>,
+  ) {
     let reason: string | undefined;
     while (!signal.aborted) {
       try {
@@ -287,7 +306,7 @@ export class Importer implements AsyncDisposable {
   #recordError(assignment: Assignment, error: unknown): string {
     const reason = messageOf(error);
     if (reason !== assignment.trouble)
-      this.#parts.logger?.warn("import failed; retrying", { reason });
+      this.#deps.logger?.warn("import failed; retrying", { reason });
     assignment.trouble = reason;
     return reason;
   }

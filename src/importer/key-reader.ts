@@ -3,20 +3,20 @@
 
 import { limits } from "../model/limits.js";
 import {
-  batchedParts,
-  fieldParts,
+  batchCommands,
+  fieldCommands,
+  type KeyCommand,
   type KeyContent,
   NotCopyable,
-  type Part,
 } from "../redis/rdb/key-content.js";
-import { dumpParts } from "../redis/rdb/rdb-values.js";
+import { decodeDump } from "../redis/rdb/rdb-values.js";
 import {
   type ConsumerGroup,
   type PendingEntry,
   StreamContent,
 } from "../redis/rdb/stream-content.js";
 import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
-import { bytesOf, type Command, contentOf, listOf, textOf } from "./connection.js";
+import { bytesOf, type Command, listOf, textOf, unwrapReply } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";
 
 /** The number of elements requested per page. */
@@ -30,7 +30,11 @@ export type ReadOptions = {
   readonly isTracked: boolean;
 };
 
-type Reader = (server: RedisServer, key: Uint8Array, options: ReadOptions) => AsyncIterable<Part>;
+type Reader = (
+  server: RedisServer,
+  key: Uint8Array,
+  options: ReadOptions,
+) => AsyncIterable<KeyCommand>;
 
 const collections = new Map<string, { readonly count: string; readonly read: Reader }>([
   ["hash", { count: "HLEN", read: readHash }],
@@ -56,7 +60,7 @@ export async function readKey(
       ["TYPE", key],
       ["PTTL", key],
     ])
-  ).map(contentOf);
+  ).map(unwrapReply);
   const name = textOf(type);
   if (name === "none") return undefined;
   const expiresAt = Number(ttlMs) < 0 ? undefined : requestedAt + Number(ttlMs);
@@ -75,13 +79,13 @@ export async function readKey(
   ];
   // A read-only user may not use MULTI. GET distinguishes an empty string from a key that was just
   // deleted.
-  const [range, left] = (await server.run(key, commands)).map(contentOf);
+  const [range, remainingMs] = (await server.run(key, commands)).map(unwrapReply);
   const reply = bytesOf(range).length > 0 ? range : await server.call(key, "GET", key);
-  if (left === -2 || reply === null) return undefined;
+  if (remainingMs === -2 || reply === null) return undefined;
   const value = bytesOf(reply);
   if (value.length > limits.valueBytesMax) throw new NotCopyable("the value exceeds 8 MiB");
   return {
-    expiresAt: left === -1 ? undefined : requestedAt + Number(left),
+    expiresAt: remainingMs === -1 ? undefined : requestedAt + Number(remainingMs),
     length: 1,
     parts: [["SET", value]],
   };
@@ -90,11 +94,11 @@ export async function readKey(
 async function* readDump(
   server: RedisServer,
   key: Uint8Array,
-  fallback: AsyncIterable<Part>,
-): AsyncIterable<Part> {
+  fallback: AsyncIterable<KeyCommand>,
+): AsyncIterable<KeyCommand> {
   const payload = await callIfAvailable(server, key, "DUMP");
   if (payload === null) return;
-  yield* (payload instanceof Uint8Array ? dumpParts(payload, Date.now) : undefined) ?? fallback;
+  yield* (payload instanceof Uint8Array ? decodeDump(payload, Date.now) : undefined) ?? fallback;
 }
 
 /** Returns undefined if the server does not offer the command. */
@@ -129,7 +133,7 @@ function pairsOf<T>(args: readonly T[]): (readonly [T, T])[] {
   return args.flatMap((arg, at) => (at % 2 === 0 ? [[arg, args[at + 1] as T] as const] : []));
 }
 
-async function* readHash(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
+async function* readHash(server: RedisServer, key: Uint8Array): AsyncIterable<KeyCommand> {
   for await (const args of scanElements(server, key, "HSCAN")) {
     const pairs = pairsOf(args);
     const requestedAt = Date.now();
@@ -139,7 +143,7 @@ async function* readHash(server: RedisServer, key: Uint8Array): AsyncIterable<Pa
       const ms = Number(ttls[at] ?? -1);
       return { name, value, expiresAt: ms === -1 ? undefined : requestedAt + ms };
     });
-    yield* fieldParts(fields, Date.now());
+    yield* fieldCommands(fields, Date.now());
   }
 }
 
@@ -149,18 +153,18 @@ async function fieldTtls(server: RedisServer, key: Uint8Array, names: readonly U
   return listOf(await callIfAvailable(server, key, "HPTTL", "FIELDS", names.length, ...names));
 }
 
-async function* readSet(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
+async function* readSet(server: RedisServer, key: Uint8Array): AsyncIterable<KeyCommand> {
   for await (const members of scanElements(server, key, "SSCAN")) {
-    yield* batchedParts(
+    yield* batchCommands(
       "SADD",
       members.map((member) => [member]),
     );
   }
 }
 
-async function* readSortedSet(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
+async function* readSortedSet(server: RedisServer, key: Uint8Array): AsyncIterable<KeyCommand> {
   for await (const args of scanElements(server, key, "ZSCAN")) {
-    yield* batchedParts(
+    yield* batchCommands(
       "ZADD",
       pairsOf(args).map(([member, score]) => [score, member]),
     );
@@ -175,11 +179,11 @@ async function* readList(
   server: RedisServer,
   key: Uint8Array,
   { isTracked }: ReadOptions,
-): AsyncIterable<Part> {
+): AsyncIterable<KeyCommand> {
   for (let from = 0; ; from += pageSize) {
     const to = isTracked ? from + pageSize - 1 : -1;
     const elements = listOf(await server.call(key, "LRANGE", key, from, to));
-    yield* batchedParts(
+    yield* batchCommands(
       "RPUSH",
       elements.map((element) => [bytesOf(element)]),
     );
@@ -188,7 +192,7 @@ async function* readList(
 }
 
 /** The rows of a command that takes a range of ids and a count. Each begins with its id. */
-async function* byId(query: (from: string) => Promise<ParsedReply>) {
+async function* pageById(query: (from: string) => Promise<ParsedReply>) {
   for (let from = "-"; ; ) {
     const rows = listOf(await query(from)).map(listOf);
     yield* rows;
@@ -202,14 +206,14 @@ function fieldsOf(reply: ParsedReply): ReadonlyMap<string, ParsedReply> {
   return new Map(pairsOf(listOf(reply)).map(([name, value]) => [textOf(name), value]));
 }
 
-async function* readStream(server: RedisServer, key: Uint8Array): AsyncIterable<Part> {
+async function* readStream(server: RedisServer, key: Uint8Array): AsyncIterable<KeyCommand> {
   const query = (...command: Command) => server.call(key, ...command);
   const groups: ConsumerGroup[] = [];
   for (const row of listOf(await query("XINFO", "GROUPS", key))) {
     groups.push(await readGroup(server, key, fieldsOf(row)));
   }
   const stream = new StreamContent(groups);
-  const entries = byId((from) => query("XRANGE", key, from, "+", "COUNT", pageSize));
+  const entries = pageById((from) => query("XRANGE", key, from, "+", "COUNT", pageSize));
   for await (const [id, fields] of entries)
     yield* stream.entry(textOf(id), listOf(fields).map(bytesOf));
   const info = fieldsOf(await query("XINFO", "STREAM", key));
@@ -226,7 +230,7 @@ async function readGroup(
   const [name, read] = [bytesOf(info.get("name")), info.get("entries-read")];
   const consumers = listOf(await server.call(key, "XINFO", "CONSUMERS", key, name));
   const pending: PendingEntry[] = [];
-  const rows = byId((from) => server.call(key, "XPENDING", key, name, from, "+", pageSize));
+  const rows = pageById((from) => server.call(key, "XPENDING", key, name, from, "+", pageSize));
   for await (const [id, consumer, idleMs, deliveries] of rows) {
     const counts = { idleMs: Number(idleMs), deliveries: Number(deliveries) };
     pending.push({ id: textOf(id), consumer: bytesOf(consumer), ...counts });

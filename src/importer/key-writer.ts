@@ -4,15 +4,15 @@ import { randomUUID } from "node:crypto";
 import { concatBytes } from "../base/bytes.js";
 import { slotOf, tagOf } from "../model/slot.js";
 import {
+  batchArgsMax,
+  batchBytesMax,
+  type KeyCommand,
   type KeyContent,
   NotCopyable,
-  type Part,
-  partArgsMax,
-  partBytesMax,
   sizeOf,
 } from "../redis/rdb/key-content.js";
 import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
-import { type Command, contentOf, Unreachable } from "./connection.js";
+import { type Command, Unreachable, unwrapReply } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";
 
 /**
@@ -47,22 +47,22 @@ export async function writeKey(
   { expiresAt, parts, tags = [] }: KeyContent,
   mode: WriteMode,
 ): Promise<WriteOutcome> {
-  const leftMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
-  if ((leftMs() ?? 1) <= 0) return "empty";
+  const remainingMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
+  if ((remainingMs() ?? 1) <= 0) return "empty";
   const temp = new TempCollection(server, key, mode);
   try {
     for await (const part of parts) {
       if (part[0] === "SET") {
         const reply = await server.call(
           key,
-          ...setCommand(key, part, { ms: leftMs(), mode, tags }),
+          ...setCommand(key, part, { ms: remainingMs(), mode, tags }),
         );
         return reply === null ? "kept" : "written";
       }
       if (tags.length > 0) throw new NotCopyable("only strings can be imported with tags");
       await temp.add(part);
     }
-    return await temp.finish(leftMs());
+    return await temp.finish(remainingMs());
   } catch (error) {
     await temp.discard();
     throw error;
@@ -71,7 +71,7 @@ export async function writeKey(
 
 function setCommand(
   key: Uint8Array,
-  [, ...value]: Part,
+  [, ...value]: KeyCommand,
   { ms, mode, tags }: { ms: number | undefined; mode: WriteMode; tags: readonly string[] },
 ): Command {
   const ttl = ms === undefined ? [] : ["PX", Math.max(1, ms)];
@@ -86,7 +86,7 @@ class TempCollection {
   readonly #mode: WriteMode;
   #name: Uint8Array | undefined;
   #commands: Command[] = [];
-  #args = 0;
+  #argCount = 0;
   #bytes = 0;
   #isStarted = false;
 
@@ -96,26 +96,27 @@ class TempCollection {
     this.#mode = mode;
   }
 
-  async add([name, ...args]: Part): Promise<void> {
+  async add([name, ...args]: KeyCommand): Promise<void> {
     const bytes = sizeOf(args);
-    const isFull = this.#args >= partArgsMax || this.#bytes + bytes > partBytesMax;
+    const isFull = this.#argCount >= batchArgsMax || this.#bytes + bytes > batchBytesMax;
     if (isFull && this.#name !== undefined) await this.#send([["PEXPIRE", this.#name, tempTtlMs]]);
     this.#name ??= this.#mode === "in-place" ? this.#key : tempKeyOf(this.#key);
     this.#commands.push([...name.split(" "), this.#name, ...args]);
-    this.#args += args.length;
+    this.#argCount += args.length;
     this.#bytes += bytes;
   }
 
-  /** @param leftMs the key's remaining TTL */
-  async finish(leftMs: number | undefined): Promise<WriteOutcome> {
+  /** @param remainingMs the key's remaining TTL */
+  async finish(remainingMs: number | undefined): Promise<WriteOutcome> {
     const name = this.#name;
     if (name === undefined) return "empty";
-    const ending: Command[] = [];
-    if (leftMs !== undefined) ending.push(["PEXPIRE", name, Math.max(1, leftMs)]);
-    else if (this.#isStarted) ending.push(["PERSIST", name]);
-    if (this.#mode === "replace") ending.push(["RENAME", name, this.#key]);
-    if (this.#mode === "if-absent") ending.push(["RENAMENX", name, this.#key], ["UNLINK", name]);
-    const replies = await this.#send(ending);
+    const finalCommands: Command[] = [];
+    if (remainingMs !== undefined) finalCommands.push(["PEXPIRE", name, Math.max(1, remainingMs)]);
+    else if (this.#isStarted) finalCommands.push(["PERSIST", name]);
+    if (this.#mode === "replace") finalCommands.push(["RENAME", name, this.#key]);
+    if (this.#mode === "if-absent")
+      finalCommands.push(["RENAMENX", name, this.#key], ["UNLINK", name]);
+    const replies = await this.#send(finalCommands);
     return this.#mode === "if-absent" && replies.at(-2) === 0 ? "kept" : "written";
   }
 
@@ -126,15 +127,15 @@ class TempCollection {
     await this.#server.call(name, "UNLINK", name).catch(() => undefined);
   }
 
-  async #send(ending: readonly Command[]): Promise<readonly ParsedReply[]> {
+  async #send(finalCommands: readonly Command[]): Promise<readonly ParsedReply[]> {
     const name = this.#name ?? this.#key;
     const isFirst = !this.#isStarted;
-    const commands = [[isFirst ? "UNLINK" : "EXISTS", name], ...this.#commands, ...ending];
+    const commands = [[isFirst ? "UNLINK" : "EXISTS", name], ...this.#commands, ...finalCommands];
     this.#isStarted = true;
     this.#commands = [];
-    this.#args = 0;
+    this.#argCount = 0;
     this.#bytes = 0;
-    const replies = (await this.#server.run(name, commands, { isAtomic: true })).map(contentOf);
+    const replies = (await this.#server.run(name, commands, { isAtomic: true })).map(unwrapReply);
     // If the temporary key is gone, the remaining parts would look like the whole collection.
     if (!isFirst && replies[0] === 0)
       throw new NotCopyable("the key was evicted while it was being copied");

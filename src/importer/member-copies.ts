@@ -7,20 +7,20 @@
 // cutover.
 
 import { ServerError } from "../resp/reply-parser.js";
-import { bytesOf, type Command, contentOf, listOf, textOf } from "./connection.js";
-import type { Sides } from "./redis-server.js";
+import { bytesOf, type Command, listOf, textOf, unwrapReply } from "./connection.js";
+import type { ServerPair } from "./redis-server.js";
 
 type Args = readonly Uint8Array[];
-type Access = {
+type TypeCommands = {
   readonly add: string;
   readonly read: string;
   readonly remove: string;
   readonly count: string;
 };
 /** Relayed writes in flight, and the members of completed ones that are not copied yet. */
-type OpenKey = { writes: number; readonly members: Set<string> };
+type PendingKey = { writes: number; readonly members: Set<string> };
 
-const accesses: readonly Access[] = [
+const typeCommands: readonly TypeCommands[] = [
   { add: "HSET", read: "HMGET", remove: "HDEL", count: "HLEN" },
   { add: "SADD", read: "SMISMEMBER", remove: "SREM", count: "SCARD" },
   { add: "ZADD", read: "ZMSCORE", remove: "ZREM", count: "ZCARD" },
@@ -44,22 +44,22 @@ export function membersOf(commands: readonly Args[]): ReadonlyMap<string, Args> 
   for (const [name, key, ...args] of commands) {
     const select = selectors.find(([names]) => names.test(textOf(name)))?.[1];
     if (select === undefined) return undefined;
-    const ofKey = members.get(textOf(key)) ?? [];
-    for (const member of select(args)) ofKey.push(member);
-    members.set(textOf(key), ofKey);
+    const keyMembers = members.get(textOf(key)) ?? [];
+    for (const member of select(args)) keyMembers.push(member);
+    members.set(textOf(key), keyMembers);
   }
   return members;
 }
 
 /** Keys are identified by their {@link textOf} encoding. */
 export class MemberCopies {
-  readonly #sides: Sides;
-  readonly #large = new Map<string, Access>();
-  readonly #open = new Map<string, OpenKey>();
+  readonly #sides: ServerPair;
+  readonly #largeKeys = new Map<string, TypeCommands>();
+  readonly #pendingKeys = new Map<string, PendingKey>();
   /** When a notification was first attributed since the key's last full copy. */
   readonly #attributedAt = new Map<string, number>();
 
-  constructor(sides: Sides) {
+  constructor(sides: ServerPair) {
     this.#sides = sides;
   }
 
@@ -68,37 +68,37 @@ export class MemberCopies {
    * the write has ended. It returns false if too many members are waiting.
    */
   beginWrite(name: string, members: Args): (() => boolean) | undefined {
-    if (!this.#large.has(name)) return undefined;
-    const open = this.#open.get(name) ?? { writes: 0, members: new Set() };
-    this.#open.set(name, open);
-    open.writes++;
+    if (!this.#largeKeys.has(name)) return undefined;
+    const pending = this.#pendingKeys.get(name) ?? { writes: 0, members: new Set() };
+    this.#pendingKeys.set(name, pending);
+    pending.writes++;
     return () => {
-      open.writes--;
-      if (open.members.size + members.length > membersMax) return false;
-      for (const member of members) open.members.add(textOf(member));
+      pending.writes--;
+      if (pending.members.size + members.length > membersMax) return false;
+      for (const member of members) pending.members.add(textOf(member));
       return true;
     };
   }
 
   /** Attributes a notification to an open write, if there is one. */
-  attribute(name: string): boolean {
-    if (!this.#open.has(name)) return false;
+  attributeToWrite(name: string): boolean {
+    if (!this.#pendingKeys.has(name)) return false;
     if (!this.#attributedAt.has(name)) this.#attributedAt.set(name, performance.now());
     return true;
   }
 
   /** Whether the copy of a key may lack a change. */
   isUncertain(name: string): boolean {
-    return this.#open.has(name) || this.#attributedAt.has(name);
+    return this.#pendingKeys.has(name) || this.#attributedAt.has(name);
   }
 
   /** All keys whose copy may lack a change. */
-  uncertain(): string[] {
-    return [...this.#open.keys(), ...this.#attributedAt.keys()];
+  uncertainKeys(): string[] {
+    return [...this.#pendingKeys.keys(), ...this.#attributedAt.keys()];
   }
 
   /** The keys with a notification that was attributed more than `ms` ago. */
-  overdue(ms: number): string[] {
+  overdueKeys(ms: number): string[] {
     const before = performance.now() - ms;
     return [...this.#attributedAt].flatMap(([name, at]) => (at < before ? name : []));
   }
@@ -106,37 +106,33 @@ export class MemberCopies {
   /** Call before a full copy of a key. */
   beginFullCopy(name: string): void {
     this.#attributedAt.delete(name);
-    this.#open.get(name)?.members.clear();
+    this.#pendingKeys.get(name)?.members.clear();
     this.#closeIfIdle(name);
   }
 
   /** @param commands the commands of a large key's full copy; empty for other keys */
   endFullCopy(name: string, commands: ReadonlySet<string>): void {
-    const access = commands.size === 1 ? accesses.find(({ add }) => commands.has(add)) : undefined;
-    this.#large.delete(name);
-    if (access !== undefined && this.#large.size < keysMax) this.#large.set(name, access);
+    const type =
+      commands.size === 1 ? typeCommands.find(({ add }) => commands.has(add)) : undefined;
+    this.#largeKeys.delete(name);
+    if (type !== undefined && this.#largeKeys.size < keysMax) this.#largeKeys.set(name, type);
   }
 
   /**
    * Copies the pending members and the TTL. Returns false if the key needs a full copy.
-   * @param caughtUp resolves once the notifications of completed writes have arrived
+   * @param catchUp resolves once the notifications of completed writes have arrived
    */
-  async copy(name: string, caughtUp: () => Promise<void>): Promise<boolean> {
-    const access = this.#large.get(name);
-    if (access === undefined) return false;
-    const waiting = this.#open.get(name)?.members;
+  async copy(name: string, catchUp: () => Promise<void>): Promise<boolean> {
+    const type = this.#largeKeys.get(name);
+    if (type === undefined) return false;
+    const waiting = this.#pendingKeys.get(name)?.members;
     const members = Array.from(waiting ?? [], (member) => Buffer.from(member, "latin1"));
     waiting?.clear();
-    await caughtUp();
+    await catchUp();
     const key = Buffer.from(name, "latin1");
     try {
       for (;;) {
-        const surplus = await copyMembers(
-          this.#sides,
-          key,
-          access,
-          members.splice(-memberBatchSize),
-        );
+        const surplus = await copyMembers(this.#sides, key, type, members.splice(-memberBatchSize));
         if (surplus === undefined) return false;
         // The sizes can only be compared once no write is open.
         if (members.length === 0) return !this.#closeIfIdle(name) || surplus === 0;
@@ -148,18 +144,18 @@ export class MemberCopies {
   }
 
   #closeIfIdle(name: string): boolean {
-    const open = this.#open.get(name);
-    if (open !== undefined && open.writes + open.members.size > 0) return false;
-    this.#open.delete(name);
+    const pending = this.#pendingKeys.get(name);
+    if (pending !== undefined && pending.writes + pending.members.size > 0) return false;
+    this.#pendingKeys.delete(name);
     return true;
   }
 }
 
 /** Returns how many more members the target has; undefined means one side lacks the key. */
 async function copyMembers(
-  { from, to }: Sides,
+  { from, to }: ServerPair,
   key: Uint8Array,
-  { add, read, remove, count }: Access,
+  { add, read, remove, count }: TypeCommands,
   members: Args,
 ): Promise<number | undefined> {
   const reads: Command[] = [
@@ -167,7 +163,7 @@ async function copyMembers(
     [count, key],
   ];
   if (members.length > 0) reads.push([read, key, ...members]);
-  const [ttlMs, size, values] = (await from.run(key, reads, { isAtomic: true })).map(contentOf);
+  const [ttlMs, size, values] = (await from.run(key, reads, { isAtomic: true })).map(unwrapReply);
   if (ttlMs === -2) return undefined;
   const changes = members.map((member, at): Command => {
     const value = listOf(values)[at];
@@ -177,6 +173,6 @@ async function copyMembers(
   });
   const expiry = ttlMs === -1 ? ["PERSIST", key] : ["PEXPIRE", key, Number(ttlMs)];
   const writes = [["EXISTS", key], ...changes, expiry, [count, key]];
-  const replies = (await to.run(key, writes, { isAtomic: true })).map(contentOf);
+  const replies = (await to.run(key, writes, { isAtomic: true })).map(unwrapReply);
   return replies[0] === 0 ? undefined : Number(replies.at(-1)) - Number(size);
 }

@@ -6,8 +6,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
 import type { CacheClient } from "../sdk/cache-client.js";
-import { Board, type ImportStatus, type PhaseRequest } from "./board.js";
 import { isInProgress } from "./enrollment.js";
+import { ImportStateStore, type ImportStatus, type PhaseRequest } from "./import-state-store.js";
 
 export type ImportView = {
   readonly namespace: string;
@@ -16,18 +16,22 @@ export type ImportView = {
   readonly status: ImportStatus | null;
 };
 
-const pauseMs = 100;
+const pollIntervalMs = 100;
 /** How long callers wait while no importer is running. */
-const absentMsMax = 6000;
+const importerTimeoutMs = 6000;
 
 /** Lists the imports in progress, optionally for one namespace. */
-export async function importsOf(cache: CacheClient, only?: string): Promise<ImportView[]> {
-  const board = new Board(cache);
+export async function listImports(cache: CacheClient, only?: string): Promise<ImportView[]> {
+  const stateStore = new ImportStateStore(cache);
   const namespaces = (await cache.admin.namespaces()).filter(isInProgress);
   const views = namespaces
     .filter(({ name }) => (only ?? name) === name)
     .map(async ({ name, config }) => {
-      return { namespace: name, phase: config.import, status: (await board.status(name)) ?? null };
+      return {
+        namespace: name,
+        phase: config.import,
+        status: (await stateStore.status(name)) ?? null,
+      };
     });
   return Promise.all(views);
 }
@@ -41,20 +45,20 @@ export async function changeImportPhase(
   namespace: string,
   {
     onStatus,
-    ...wanted
+    ...change
   }: Omit<PhaseRequest, "id"> & { readonly onStatus?: (now: ImportStatus) => void },
 ): Promise<void> {
-  const board = new Board(cache);
-  const request = { id: randomUUID(), ...wanted };
-  for (let seenAt = performance.now(); performance.now() - seenAt < absentMsMax; ) {
-    await board.setPhaseRequest(namespace, request);
-    await delay(pauseMs);
-    const status = await board.status(namespace);
+  const stateStore = new ImportStateStore(cache);
+  const request = { id: randomUUID(), ...change };
+  for (let seenAt = performance.now(); performance.now() - seenAt < importerTimeoutMs; ) {
+    await stateStore.setPhaseRequest(namespace, request);
+    await delay(pollIntervalMs);
+    const status = await stateStore.status(namespace);
     if (status === undefined) continue;
     seenAt = performance.now();
     onStatus?.(status);
     if (status.answer?.id !== request.id) continue;
-    await board.setPhaseRequest(namespace, undefined);
+    await stateStore.setPhaseRequest(namespace, undefined);
     const { refusal } = status.answer;
     if (refusal === null) return;
     throw new CacheError(
@@ -62,7 +66,7 @@ export async function changeImportPhase(
       `the import phase of namespace ${namespace} was not changed: ${refusal}`,
     );
   }
-  await board.setPhaseRequest(namespace, undefined);
+  await stateStore.setPhaseRequest(namespace, undefined);
   const fix = "restart cachectl import --follow or holdfast origin";
   throw new CacheError(
     "ORIGIN_FAILED",

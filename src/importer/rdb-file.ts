@@ -1,9 +1,9 @@
 // Reads the keys of an RDB snapshot file written by Redis up to 8.8 or Valkey up to 9.
 
 import { CacheError } from "../model/cache-error.js";
-import { type KeyContent, NotCopyable, type Part } from "../redis/rdb/key-content.js";
+import { type KeyCommand, type KeyContent, NotCopyable } from "../redis/rdb/key-content.js";
 import { DamagedFile, RdbInput, type RdbSource } from "../redis/rdb/rdb-input.js";
-import { type ExportedNamespace, opcodes, ownFields } from "../redis/rdb/rdb-layout.js";
+import { auxFields, type ExportedNamespace, opcodes } from "../redis/rdb/rdb-layout.js";
 import { skipModuleData, type Vendor, valueReaderOf } from "../redis/rdb/rdb-values.js";
 import { displayKey, messageOf } from "./connection.js";
 import { fileSource } from "./rdb-source.js";
@@ -12,11 +12,11 @@ import { fileSource } from "./rdb-source.js";
 export type RdbKey = KeyContent & {
   readonly database: number;
   readonly key: Uint8Array;
-  readonly parts: Iterable<Part>;
+  readonly parts: Iterable<KeyCommand>;
 };
 
 const checksumSince = 5;
-const alternative = "load it into the server that wrote it, then import from that server";
+const workaround = "load it into the server that wrote it, then import from that server";
 
 export type RdbOptions = {
   /** Reads the base of an append-only file, without the changes that follow it. */
@@ -24,7 +24,7 @@ export type RdbOptions = {
 };
 
 /** Functions that skip records unrelated to keys, by opcode. */
-const skips: Readonly<Record<number, (input: RdbInput) => unknown>> = {
+const skipByOpcode: Readonly<Record<number, (input: RdbInput) => unknown>> = {
   // A slot's sizes.
   244: (input) => [input.length(), input.length(), input.length()],
   // A library of functions.
@@ -58,7 +58,7 @@ export class RdbFile implements Disposable {
     try {
       file = new RdbFile(await fileSource(path));
       input = new RdbInput(file.#source, Date.now);
-      const keys = keysIn(input, options, file.namespaces);
+      const keys = readKeys(input, options, file.namespaces);
       let next = keys.next();
       for (; next.done !== true; next = keys.next()) {
         file.counts.set(next.value.database, 1 + (file.counts.get(next.value.database) ?? 0));
@@ -66,7 +66,7 @@ export class RdbFile implements Disposable {
       if (next.value >= checksumSince) requireChecksum(input, options);
       return file;
     } catch (error) {
-      const suffix = (input?.offset ?? 0) > headBytes ? ` at byte ${input?.offset}` : "";
+      const suffix = (input?.offset ?? 0) > headerBytes ? ` at byte ${input?.offset}` : "";
       file?.[Symbol.dispose]();
       throw new CacheError("INVALID_ARGUMENT", `cannot read ${path}${suffix}: ${messageOf(error)}`);
     }
@@ -74,7 +74,7 @@ export class RdbFile implements Disposable {
 
   keys(): Iterable<RdbKey> {
     // `open` has checked the file.
-    return keysIn(new RdbInput(this.#source, Date.now), { allowIncomplete: true }, new Map());
+    return readKeys(new RdbInput(this.#source, Date.now), { allowIncomplete: true }, new Map());
   }
 
   [Symbol.dispose](): void {
@@ -82,26 +82,26 @@ export class RdbFile implements Disposable {
   }
 }
 
-const headBytes = 9;
+const headerBytes = 9;
 
-function headOf(input: RdbInput): { readonly vendor: Vendor; readonly version: number } {
-  const head = input.bytes(Math.min(headBytes, input.size)).toString("latin1");
+function readHeader(input: RdbInput): { readonly vendor: Vendor; readonly version: number } {
+  const head = input.bytes(Math.min(headerBytes, input.size)).toString("latin1");
   const [, redis, valkey] = /^(?:REDIS(\d{4})|VALKEY(\d{3}))$/.exec(head) ?? [];
   if (redis !== undefined) return { vendor: "Redis", version: Number(redis) };
   if (valkey !== undefined) return { vendor: "Valkey", version: Number(valkey) };
   if (head === "") throw new DamagedFile("the file is empty");
   if (/^(?:\*\d+\r\n|#TS:)/.test(head))
-    throw new DamagedFile(`this is an append-only file (AOF); ${alternative}`);
+    throw new DamagedFile(`this is an append-only file (AOF); ${workaround}`);
   throw new DamagedFile("not an RDB file: it does not begin with REDIS or VALKEY");
 }
 
 /** Returns the version of the format. */
-function* keysIn(
+function* readKeys(
   input: RdbInput,
   options: RdbOptions,
   namespaces: Map<number, ExportedNamespace>,
 ): Generator<RdbKey, number> {
-  const { vendor, version } = headOf(input);
+  const { vendor, version } = readHeader(input);
   let database = 0;
   let tags: readonly string[] | undefined;
   let expiresAt: number | undefined;
@@ -110,15 +110,15 @@ function* keysIn(
     else if (type === opcodes.expiresMs) expiresAt = input.time();
     else if (type === opcodes.expiresSeconds) expiresAt = 1000 * input.bytes(4).readUInt32LE();
     else if (type === opcodes.auxiliary) tags = readProperty(input, options, namespaces);
-    else if (skips[type] !== undefined) skips[type]?.(input);
+    else if (skipByOpcode[type] !== undefined) skipByOpcode[type]?.(input);
     else {
       const reader = valueReaderOf(type, vendor);
       if (reader === undefined) throw unknownType(input, type, `${vendor} RDB version ${version}`);
       const key = input.string();
       const parts = reader(input)[Symbol.iterator]();
       // Omit `return`, so that a consumer that stops early does not close the reader.
-      const open = { [Symbol.iterator]: () => ({ next: () => parts.next() }) };
-      yield { database, key, expiresAt, tags, parts: open };
+      const iterable = { [Symbol.iterator]: () => ({ next: () => parts.next() }) };
+      yield { database, key, expiresAt, tags, parts: iterable };
       skipRest(parts);
       expiresAt = undefined;
       tags = undefined;
@@ -130,7 +130,7 @@ function* keysIn(
 function unknownType(input: RdbInput, type: number, format: string): DamagedFile {
   const subject = type < 0x80 ? `key ${displayKey(input.string())} has ` : "";
   const what = `unknown type ${type} in ${format}`;
-  return new DamagedFile(`${subject}${what}. If the file is not corrupt, ${alternative}`);
+  return new DamagedFile(`${subject}${what}. If the file is not corrupt, ${workaround}`);
 }
 
 /** Returns the next key's tags if the field contains them. */
@@ -141,17 +141,17 @@ function readProperty(
 ): readonly string[] | undefined {
   const [field, value] = [String(input.string()), String(input.string())];
   checkProperty(field, value, options);
-  if (field !== ownFields.tags && field !== ownFields.namespace) return undefined;
+  if (field !== auxFields.tags && field !== auxFields.namespace) return undefined;
   const malformed = (): DamagedFile => new DamagedFile(`malformed field ${field}`);
-  const areTexts = (all: readonly unknown[]): boolean =>
+  const areStrings = (all: readonly unknown[]): boolean =>
     all.every((one) => typeof one === "string");
   const parsed: unknown = JSON.parse(value);
-  if (field === ownFields.tags) {
-    if (Array.isArray(parsed) && areTexts(parsed)) return parsed;
+  if (field === auxFields.tags) {
+    if (Array.isArray(parsed) && areStrings(parsed)) return parsed;
     throw malformed();
   }
   const { name, database, settings } = Object(parsed) as ExportedNamespace;
-  if (!Number.isInteger(database) || !settings || !areTexts([name, ...Object.values(settings)]))
+  if (!Number.isInteger(database) || !settings || !areStrings([name, ...Object.values(settings)]))
     throw malformed();
   namespaces.set(database, { name, database, settings });
   return undefined;
@@ -166,7 +166,7 @@ function checkProperty(name: string, value: string, { allowIncomplete }: RdbOpti
   );
 }
 
-function skipRest(parts: Iterator<Part>): void {
+function skipRest(parts: Iterator<KeyCommand>): void {
   try {
     while (parts.next().done !== true);
   } catch (error) {
@@ -185,7 +185,7 @@ function requireChecksum(input: RdbInput, { allowIncomplete }: RdbOptions): void
   if (!allowIncomplete && input.offset < input.size && "*#".includes(input.bytes(1).toString())) {
     throw new DamagedFile(
       "the RDB data is followed by append-only file (AOF) commands; " +
-        `${alternative}, or use --allow-incomplete`,
+        `${workaround}, or use --allow-incomplete`,
     );
   }
 }

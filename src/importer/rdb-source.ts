@@ -24,11 +24,11 @@ export async function fileSource(path: string): Promise<RdbSource & Disposable> 
   const source = sourceOf(openSync(path, "r"));
   if (source.size < 2 || source.read(0, 2).readUInt16BE() !== gzipMagic) return source;
   source[Symbol.dispose]();
-  return sourceOf(await decompressed(path));
+  return sourceOf(await decompressToTempFile(path));
 }
 
 /** The content is read several times and may exceed memory, so it goes to a temporary file. */
-async function decompressed(path: string): Promise<number> {
+async function decompressToTempFile(path: string): Promise<number> {
   const temporary = join(tmpdir(), `holdfast-import-${randomUUID()}`);
   const file = openSync(temporary, "wx+", 0o600);
   try {

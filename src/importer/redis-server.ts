@@ -2,23 +2,30 @@
 // the node that owns their key, follows redirections and opens connections on demand.
 
 import { slotCount, slotOf } from "../model/slot.js";
-import { errorIn, type ParsedReply, repliesIn } from "../resp/reply-parser.js";
-import { bytesOf, type Command, type Connection, contentOf, listOf, textOf } from "./connection.js";
+import { errorTextOf, type ParsedReply, splitArrayReply } from "../resp/reply-parser.js";
+import {
+  bytesOf,
+  type Command,
+  type Connection,
+  listOf,
+  textOf,
+  unwrapReply,
+} from "./connection.js";
 
-export type Version = 2 | 3;
+export type ProtocolVersion = 2 | 3;
 
 /** Opens a connection that is ready for commands. @throws {Unreachable} @throws {ServerError} */
-export type Dial = (address: string, version: Version) => Promise<Connection>;
+export type Dial = (address: string, version: ProtocolVersion) => Promise<Connection>;
 
 export type RunOptions = {
   /** Whether the commands are one transaction. */
   readonly isAtomic?: boolean;
   /** Default: 2. */
-  readonly version?: Version;
+  readonly version?: ProtocolVersion;
 };
 
 /** The authoritative server, and the one that is kept in sync with it. */
-export type Sides = { readonly from: RedisServer; readonly to: RedisServer };
+export type ServerPair = { readonly from: RedisServer; readonly to: RedisServer };
 
 export type KeyPage = { readonly cursor: bigint; readonly keys: readonly Uint8Array[] };
 
@@ -51,7 +58,8 @@ export class RedisServer {
       try {
         const reply = await (await this.#connection(address, 2)).send(["CLUSTER", "SLOTS"]);
         // A standalone server rejects this command, and a managed one may not support it.
-        if (errorIn(reply) === undefined) this.#owners = ownersIn(contentOf(reply), address);
+        if (errorTextOf(reply) === undefined)
+          this.#owners = parseSlotOwners(unwrapReply(reply), address);
         return;
       } catch (error) {
         failure ??= error;
@@ -85,7 +93,7 @@ export class RedisServer {
       const connection = await this.#connection(address, version);
       const replies: readonly Uint8Array[] =
         (await sendAll(connection, commands, { isAtomic, isAsking })) ?? [];
-      const errors = replies.flatMap((reply) => errorIn(reply) ?? []);
+      const errors = replies.flatMap((reply) => errorTextOf(reply) ?? []);
       // Reconnect: after a failover, the same host name resolves to the new primary.
       if (errors.some((error) => error.startsWith("READONLY")))
         connection.close("the server is a read-only replica");
@@ -101,7 +109,7 @@ export class RedisServer {
   /** The content of one command's reply. @throws {ServerError} @throws {Unreachable} */
   async call(key: Uint8Array, ...command: Command): Promise<ParsedReply> {
     const [reply = new Uint8Array()] = await this.run(key, [command]);
-    return contentOf(reply);
+    return unwrapReply(reply);
   }
 
   /** The replies of all primaries. @throws {ServerError} @throws {Unreachable} */
@@ -124,8 +132,8 @@ export class RedisServer {
     const reply = await connection.call("SCAN", `${cursor / nodes}`, ...options);
     const [nodeCursor, keys] = listOf(reply);
     const next = BigInt(textOf(nodeCursor)) * nodes;
-    const following = next !== 0n ? next + node : (node + 1n) % BigInt(primaries.length);
-    return { cursor: following, keys: listOf(keys).map(bytesOf) };
+    const nextCursor = next !== 0n ? next + node : (node + 1n) % BigInt(primaries.length);
+    return { cursor: nextCursor, keys: listOf(keys).map(bytesOf) };
   }
 
   /** Scans all keys. @param attempt runs each request, and may retry it */
@@ -145,7 +153,7 @@ export class RedisServer {
   }
 
   /** Opens a dedicated connection, which the caller must close. */
-  dial(address: string, version: Version): Promise<Connection> {
+  dial(address: string, version: ProtocolVersion): Promise<Connection> {
     return this.#dial(address, version);
   }
 
@@ -156,10 +164,10 @@ export class RedisServer {
     }
   }
 
-  #connection(address: string, version: Version): Promise<Connection> {
+  #connection(address: string, version: ProtocolVersion): Promise<Connection> {
     const name = `${version} ${address}`;
-    const present = this.#connections.get(name);
-    if (present !== undefined) return present;
+    const existing = this.#connections.get(name);
+    if (existing !== undefined) return existing;
     const opening = this.#dial(address, version);
     const forget = (): void => void this.#connections.delete(name);
     this.#connections.set(name, opening);
@@ -188,15 +196,15 @@ export async function sendAll(
     return connection.send(command);
   };
   if (!isAtomic) return Promise.all(commands.map(sendOne));
-  const begun = sendOne(["MULTI"]);
+  const multiReply = sendOne(["MULTI"]);
   const rest = [...commands, ["EXEC"]].map((command) => connection.send(command));
-  const replies = await Promise.all([begun, ...rest]);
-  const refusal = replies.find((reply) => errorIn(reply) !== undefined);
+  const replies = await Promise.all([multiReply, ...rest]);
+  const refusal = replies.find((reply) => errorTextOf(reply) !== undefined);
   if (refusal !== undefined) return commands.map(() => refusal);
-  return repliesIn(replies.at(-1) ?? new Uint8Array());
+  return splitArrayReply(replies.at(-1) ?? new Uint8Array());
 }
 
-function ownersIn(ranges: ParsedReply, requested: string): string[] {
+function parseSlotOwners(ranges: ParsedReply, requested: string): string[] {
   const owners = new Array<string>(slotCount).fill(requested);
   for (const range of listOf(ranges)) {
     const [lo, hi, primary] = listOf(range);

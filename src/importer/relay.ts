@@ -7,11 +7,11 @@ import { CacheError } from "../model/cache-error.js";
 import type { RelayRequest, RelayResponse } from "../model/relay.js";
 import { ServerError } from "../resp/reply-parser.js";
 import { type Command, type Connection, messageOf, textOf, Unreachable } from "./connection.js";
-import { type RedisServer, sendAll, type Version } from "./redis-server.js";
+import { type ProtocolVersion, type RedisServer, sendAll } from "./redis-server.js";
 import { RelayedItems } from "./relayed-items.js";
 
-export type RelayParts = {
-  readonly old: RedisServer;
+export type RelayDeps = {
+  readonly sourceServer: RedisServer;
   /** Called with keys that may have been changed; undefined means all. */
   readonly onWritten: (key: Uint8Array | undefined) => void;
   /**
@@ -19,7 +19,7 @@ export type RelayParts = {
    */
   readonly beginWrite: (write: Commands) => (mayHaveChanged: boolean) => void;
   /** Resolves once all earlier changes of the source server were received. */
-  readonly caughtUp: () => Promise<void>;
+  readonly catchUp: () => Promise<void>;
   /** The namespace's TTL settings in milliseconds; 0 means none. */
   readonly ttls: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
 };
@@ -33,18 +33,18 @@ export type Route = "old" | Extract<RelayResponse, { kind: "switched" | "again" 
 type Commands = Extract<RelayRequest, { kind: "commands" }>;
 
 /** A request is not started within this time of its deadline. */
-const responseMs = 200;
+const deadlineMarginMs = 200;
 /** The maximum number of pooled connections for transactions that watch keys. */
 const idleConnectionsMax = 16;
 /** Nodes accept SCAN cursors below 2^52. Values from this one up are aliases for larger cursors. */
 const firstAlias = 2 ** 51;
-const mayBlock = /^(?:B[LRZ]|XREAD)/i;
+const blockingCommands = /^(?:B[LRZ]|XREAD)/i;
 
 export class Relay {
   /** The number of requests served by the source. */
   relayed = 0;
   readonly items: RelayedItems;
-  readonly #parts: RelayParts;
+  readonly #deps: RelayDeps;
   readonly #running = new Set<Promise<unknown>>();
   readonly #idleConnections: { readonly name: string; readonly connection: Connection }[] = [];
   readonly #cursors = new LRUCache<number, bigint>({ max: 10_000 });
@@ -52,10 +52,10 @@ export class Relay {
   #route: Route | undefined;
   #held: (() => void)[] = [];
 
-  constructor(parts: RelayParts) {
-    this.#parts = parts;
-    const runIf = (request: Commands) => this.#run(request);
-    this.items = new RelayedItems({ ...parts, runIf, digestOf });
+  constructor(deps: RelayDeps) {
+    this.#deps = deps;
+    const runIfUnchanged = (request: Commands) => this.#run(request);
+    this.items = new RelayedItems({ ...deps, runIfUnchanged, digestOf });
   }
 
   /** Holds new requests. Resolves once the running ones have completed. */
@@ -77,10 +77,10 @@ export class Relay {
 
   /** Never rejects. @param waitMs the node's timeout */
   async execute(request: RelayRequest, waitMs: number): Promise<RelayResponse> {
-    const until = performance.now() + waitMs - responseMs;
-    while (this.#route === undefined && performance.now() < until) {
+    const deadline = performance.now() + waitMs - deadlineMarginMs;
+    while (this.#route === undefined && performance.now() < deadline) {
       await new Promise<void>((release) => {
-        const timeout = setTimeout(release, until - performance.now());
+        const timeout = setTimeout(release, deadline - performance.now());
         this.#held.push(() => {
           clearTimeout(timeout);
           release();
@@ -89,7 +89,7 @@ export class Relay {
     }
     if (this.#route === undefined) return { kind: "again", reason: "the importer is not ready" };
     if (this.#route !== "old") return this.#route;
-    const running = this.#perform(request).catch((error: unknown) => failure(error, request));
+    const running = this.#perform(request).catch((error: unknown) => errorResponse(error, request));
     this.#running.add(running);
     this.relayed++;
     const response = await running;
@@ -98,14 +98,14 @@ export class Relay {
   }
 
   async #perform(request: RelayRequest): Promise<RelayResponse> {
-    const { old } = this.#parts;
+    const { sourceServer } = this.#deps;
     switch (request.kind) {
       case "commands":
         return this.#run(request);
       case "item":
         return { kind: "item", reply: await this.items.execute(request.request) };
       case "marks": {
-        const dumps = request.keys.map((key) => old.run(key, [["DUMP", key]]));
+        const dumps = request.keys.map((key) => sourceServer.run(key, [["DUMP", key]]));
         const marks = (await Promise.all(dumps)).map(([dump]) => digestOf(dump));
         const replies = marks.map((mark) => Buffer.from(`$${mark.length}\r\n${mark}\r\n`));
         return { kind: "replies", isAborted: false, replies };
@@ -115,14 +115,16 @@ export class Relay {
         const options = ["MATCH", pattern, "COUNT", count, ...(type === "" ? [] : ["TYPE", type])];
         // An unknown alias, as from another importer, restarts the scan so that no key is missed.
         const from = cursor < firstAlias ? BigInt(cursor) : (this.#cursors.get(cursor) ?? 0n);
-        const page = await old.scan(from, ...options);
+        const page = await sourceServer.scan(from, ...options);
         return { kind: "keys", keys: page.keys, cursor: this.#shortCursor(page.cursor) };
       }
       case "delete": {
         const { keys } = request;
-        const unlink = (key: Uint8Array) => old.call(key, "UNLINK", key);
+        const unlink = (key: Uint8Array) => sourceServer.call(key, "UNLINK", key);
         const work = () =>
-          keys.length > 0 ? Promise.all(keys.map(unlink)) : old.callAll("FLUSHDB", "ASYNC");
+          keys.length > 0
+            ? Promise.all(keys.map(unlink))
+            : sourceServer.callAll("FLUSHDB", "ASYNC");
         await this.#trackWrite(keys.length > 0 ? keys : [undefined], work);
         return { kind: "replies", isAborted: false, replies: [] };
       }
@@ -141,11 +143,11 @@ export class Relay {
     keys: readonly (Uint8Array | undefined)[],
     work: () => Promise<T>,
   ): Promise<T> {
-    for (const key of keys) this.items.changed(key);
+    for (const key of keys) this.items.onKeyChanged(key);
     try {
       return await work();
     } finally {
-      for (const key of keys) this.#parts.onWritten(key);
+      for (const key of keys) this.#deps.onWritten(key);
     }
   }
 
@@ -158,15 +160,15 @@ export class Relay {
         "tags are not available during a live migration until the cutover (cachectl import switch)",
       );
     }
-    const isPoll = commands.length === 1 && mayBlock.test(names[0] ?? "");
+    const isPoll = commands.length === 1 && blockingCommands.test(names[0] ?? "");
     // Nothing blocks inside a transaction.
     const isAtomic = commands.length > 1 || isPoll;
-    for (const one of written) this.items.changed(one);
-    const endWrite = this.#parts.beginWrite(request);
+    for (const one of written) this.items.onKeyChanged(one);
+    const endWrite = this.#deps.beginWrite(request);
     const running =
       watched.length > 0
         ? this.#runWatched(request)
-        : this.#parts.old.run(key, commands, { isAtomic, version });
+        : this.#deps.sourceServer.run(key, commands, { isAtomic, version });
     const replies = await running.catch((error: unknown) => {
       endWrite(true);
       throw error;
@@ -180,7 +182,7 @@ export class Relay {
    * A client's WATCH is emulated with key digests. A real WATCH covers the gap from check to EXEC.
    */
   async #runWatched({ key, commands, version, watched }: Commands) {
-    const { name, connection } = await this.#borrow(this.#parts.old.ownerOf(key), version);
+    const { name, connection } = await this.#borrow(this.#deps.sourceServer.ownerOf(key), version);
     try {
       const keys = watched.map((one) => one.key);
       const reads: Command[] = [["WATCH", ...keys], ...keys.map((one) => ["DUMP", one])];
@@ -197,7 +199,7 @@ export class Relay {
     }
   }
 
-  async #borrow(address: string, version: Version) {
+  async #borrow(address: string, version: ProtocolVersion) {
     const name = `${version} ${address}`;
     for (;;) {
       const at = this.#idleConnections.findIndex((spare) => spare.name === name);
@@ -205,7 +207,7 @@ export class Relay {
       if (spare === undefined) break;
       if (!spare.connection.isClosed) return spare;
     }
-    return { name, connection: await this.#parts.old.dial(address, version) };
+    return { name, connection: await this.#deps.sourceServer.dial(address, version) };
   }
 }
 
@@ -219,7 +221,7 @@ function isNull(reply: Uint8Array | undefined): boolean {
   return reply?.[0] === 0x5f || reply?.[1] === 0x2d;
 }
 
-function failure(error: unknown, request: RelayRequest): RelayResponse {
+function errorResponse(error: unknown, request: RelayRequest): RelayResponse {
   if (error instanceof CacheError)
     return { kind: "failed", code: error.code, message: error.message };
   const message = `request to the source server failed: ${messageOf(error)}`;

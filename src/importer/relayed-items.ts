@@ -12,16 +12,16 @@ import { limits } from "../model/limits.js";
 import type { RelayRequest, RelayResponse } from "../model/relay.js";
 import { crc16 } from "../model/slot.js";
 import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
-import { bytesOf, type Command, contentOf, textOf } from "./connection.js";
+import { bytesOf, type Command, textOf, unwrapReply } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";
 
-export type RelayedItemsParts = {
-  readonly old: RedisServer;
+export type RelayedItemsDeps = {
+  readonly sourceServer: RedisServer;
   readonly onWritten: (key: Uint8Array) => void;
-  readonly caughtUp: () => Promise<void>;
+  readonly catchUp: () => Promise<void>;
   readonly ttls: () => { readonly ttlDefaultMs: number; readonly ttlNegativeMs: number };
   /** Runs commands unless a watched key's mark differs from its earlier {@link digestOf} result. */
-  readonly runIf: (
+  readonly runIfUnchanged: (
     request: Extract<RelayRequest, { kind: "commands" }>,
   ) => Promise<Extract<RelayResponse, { kind: "replies" }>>;
   readonly digestOf: (dump: Uint8Array | undefined) => string;
@@ -32,8 +32,8 @@ type Load = { readonly stamp: number; readonly isAbsent: boolean };
 
 /** A placeholder that the node fills in. */
 const fence = { shard: 0 as ShardId, epoch: 0 as Epoch, mapVersion: 0 as MapVersion, sequence: 0 };
-const written = { fence, achieved: 1 };
-const noValue: data.GetReply = {
+const writeAck = { fence, achieved: 1 };
+const missReply: data.GetReply = {
   kind: "get",
   fence,
   status: "MISS",
@@ -48,7 +48,7 @@ const noValue: data.GetReply = {
 const stampsMax = 2 ** 31;
 
 export class RelayedItems {
-  readonly #parts: RelayedItemsParts;
+  readonly #deps: RelayedItemsDeps;
   /** The last change by key hash. Collisions only cause spurious rejections of loads. */
   readonly #changedAt = new Uint32Array(2 ** 16);
   readonly #loads = new LRUCache<string, Load>({ max: limits.loadWaitersPerNodeMax });
@@ -57,12 +57,12 @@ export class RelayedItems {
   #firstStamp = randomInt(1, stampsMax / 2);
   #stamp = this.#firstStamp;
 
-  constructor(parts: RelayedItemsParts) {
-    this.#parts = parts;
+  constructor(deps: RelayedItemsDeps) {
+    this.#deps = deps;
   }
 
   /** Cancels the loads of a key, or of all keys if undefined. */
-  changed(key: Uint8Array | undefined): void {
+  onKeyChanged(key: Uint8Array | undefined): void {
     if (key === undefined) {
       this.#loads.clear();
       this.#firstStamp = this.#nextStamp();
@@ -107,14 +107,14 @@ export class RelayedItems {
         return this.#increment(request);
       case "delete": {
         const [count] = await this.#write(request.key, [["UNLINK", request.key]]);
-        return { kind: "delete", existed: count === 1, ...written };
+        return { kind: "delete", existed: count === 1, ...writeAck };
       }
       case "touch": {
         const { key } = request;
         const ttlMs = this.#ttlOf(request.ttl);
         const change = ttlMs === undefined ? ["PERSIST", key] : ["PEXPIRE", key, ttlMs];
         const [count] = await this.#write(key, [["EXISTS", key], change]);
-        return { kind: "touch", status: count === 1 ? "TOUCHED" : "MISS", ttlMs, ...written };
+        return { kind: "touch", status: count === 1 ? "TOUCHED" : "MISS", ttlMs, ...writeAck };
       }
       default:
         throw new CacheError(
@@ -133,41 +133,47 @@ export class RelayedItems {
       ["PTTL", key],
     ]);
     if (value instanceof Uint8Array) {
-      return { ...noValue, status: "HIT", value, version: versionOf(value), ttlMs: msOf(pttl) };
+      return {
+        ...missReply,
+        status: "HIT",
+        value,
+        version: versionOf(value),
+        ttlMs: parsePttl(pttl),
+      };
     }
     // The cause of the miss, such as an expiry, must not count as a change during the load.
-    await this.#parts.caughtUp().catch(() => undefined);
+    await this.#deps.catchUp().catch(() => undefined);
     const loadStamp = this.#nextStamp();
-    if (request.kind === "get") return { ...noValue, loadStamp };
+    if (request.kind === "get") return { ...missReply, loadStamp };
     const load = this.#loads.get(name);
-    if (load !== undefined) return { ...noValue, status: load.isAbsent ? "NEGATIVE" : "LOADING" };
-    if (request.lease === "none") return { ...noValue, loadStamp };
+    if (load !== undefined) return { ...missReply, status: load.isAbsent ? "NEGATIVE" : "LOADING" };
+    if (request.lease === "none") return { ...missReply, loadStamp };
     // Another caller's load may have ended since the request.
     const hasChanged = (this.#changedAt[crc16(key)] ?? 0) > before;
-    if (hasChanged && (await this.#parts.old.call(key, "EXISTS", key)) === 1) {
+    if (hasChanged && (await this.#deps.sourceServer.call(key, "EXISTS", key)) === 1) {
       return this.#read(request);
     }
-    if (this.#loads.has(name)) return { ...noValue, status: "LOADING" };
+    if (this.#loads.has(name)) return { ...missReply, status: "LOADING" };
     const leaseMs = request.leaseMs || limits.loadLeaseMs;
     this.#loads.set(name, { stamp: loadStamp, isAbsent: false }, { ttl: leaseMs });
-    return { ...noValue, loadStamp, lease: { stamp: loadStamp as Sequence, leaseMs } };
+    return { ...missReply, loadStamp, lease: { stamp: loadStamp as Sequence, leaseMs } };
   }
 
   async #fill({ key, lease, loaded, ttl }: data.FillRequest): Promise<data.DataReply> {
     const name = textOf(key);
-    const reply = { kind: "fill", version: 0, ...written } as const;
+    const reply = { kind: "fill", version: 0, ...writeAck } as const;
     const isCaughtUp = await this.#isCaughtUp();
     if (this.#loads.get(name)?.stamp !== lease) return { ...reply, status: "SUPERSEDED" };
     if (loaded.kind === "value" && isCaughtUp) {
       const { value } = loaded;
-      const storing = this.#write(key, [["SET", key, value, ...this.#ttlMsOf(ttl), "NX"]]);
+      const storing = this.#write(key, [["SET", key, value, ...this.#ttlArgs(ttl), "NX"]]);
       const [stored] = await storing;
       if (stored === null) return { ...reply, status: "SUPERSEDED" };
       return { ...reply, status: "STORED", version: versionOf(value) };
     }
     this.#loads.delete(name);
     if (loaded.kind !== "not-found") return { ...reply, status: "ENDED" };
-    const ms = typeof ttl === "number" ? ttl : this.#parts.ttls().ttlNegativeMs;
+    const ms = typeof ttl === "number" ? ttl : this.#deps.ttls().ttlNegativeMs;
     if (ms > 0) this.#loads.set(name, { stamp: 0, isAbsent: true }, { ttl: ms });
     return { ...reply, status: "STORED" };
   }
@@ -179,64 +185,74 @@ export class RelayedItems {
         "sourceVersion is not available until the migration's cutover (cachectl import switch)";
       throw new CacheError("INVALID_ARGUMENT", text);
     }
-    const refused = { kind: "set", status: "CONDITION_NOT_MET", version: 0, ...written } as const;
+    const refused = { kind: "set", status: "CONDITION_NOT_MET", version: 0, ...writeAck } as const;
     const stored = { ...refused, status: "STORED", version: versionOf(value) } as const;
     const isOutdated = (stamp: number): boolean =>
       stamp < this.#firstStamp || stamp > this.#stamp || (this.#changedAt[crc16(key)] ?? 0) > stamp;
     if (loadStamp !== undefined && (!(await this.#isCaughtUp()) || isOutdated(loadStamp)))
       return refused;
-    const set = ["SET", key, value, ...this.#ttlMsOf(request.ttl)];
+    const set = ["SET", key, value, ...this.#ttlArgs(request.ttl)];
     if (condition.kind === "none") {
       await this.#write(key, [set]);
       return stored;
     }
     if (condition.kind !== "if-version") {
       const conditional = [...set, condition.kind === "if-absent" ? "NX" : "XX"];
-      const [present, reply] = await this.#write(key, [["GET", key], conditional]);
-      return reply === null ? { ...refused, version: versionOf(present) } : stored;
+      const [current, reply] = await this.#write(key, [["GET", key], conditional]);
+      return reply === null ? { ...refused, version: versionOf(current) } : stored;
     }
     const reads = [["GET", key] as const, ["DUMP", key] as const];
-    const [present = emptyBytes, dump] = await this.#parts.old.run(key, reads, { isAtomic: true });
-    const version = versionOf(contentOf(present));
+    const [current = emptyBytes, dump] = await this.#deps.sourceServer.run(key, reads, {
+      isAtomic: true,
+    });
+    const version = versionOf(unwrapReply(current));
     if (version !== condition.version) return { ...refused, version };
-    const { isAborted, replies } = await this.#parts.runIf({
+    const { isAborted, replies } = await this.#deps.runIfUnchanged({
       kind: "commands",
       version: 2,
       key,
       commands: [set.map((arg) => (arg instanceof Uint8Array ? arg : Buffer.from(`${arg}`)))],
       isRead: false,
-      watched: [{ key, mark: this.#parts.digestOf(dump) }],
+      watched: [{ key, mark: this.#deps.digestOf(dump) }],
       written: [key],
     });
-    for (const reply of replies) contentOf(reply);
+    for (const reply of replies) unwrapReply(reply);
     if (!isAborted) return stored;
-    return { ...refused, version: versionOf(await this.#parts.old.call(key, "GET", key)) };
+    return { ...refused, version: versionOf(await this.#deps.sourceServer.call(key, "GET", key)) };
   }
 
   async #increment({ key, delta, initial, ttl }: data.IncrementRequest): Promise<data.DataReply> {
     const [, value, pttl] = await this.#write(key, [
-      ["SET", key, initial, ...this.#ttlMsOf(ttl), "NX"],
+      ["SET", key, initial, ...this.#ttlArgs(ttl), "NX"],
       ["INCRBY", key, delta],
       ["PTTL", key],
     ]);
     const version = versionOf(bytesOf(value));
-    return { kind: "increment", value: Number(value), version, ttlMs: msOf(pttl), ...written };
+    return {
+      kind: "increment",
+      value: Number(value),
+      version,
+      ttlMs: parsePttl(pttl),
+      ...writeAck,
+    };
   }
 
   /** The commands are sent in this turn, so no delete overtakes a load that was just allowed. */
   async #write(key: Uint8Array, commands: readonly Command[]): Promise<readonly ParsedReply[]> {
-    this.changed(key);
+    this.onKeyChanged(key);
     try {
       return await this.#run(key, commands);
     } finally {
-      this.#parts.onWritten(key);
+      this.#deps.onWritten(key);
     }
   }
 
   async #run(key: Uint8Array, commands: readonly Command[]): Promise<readonly ParsedReply[]> {
-    const replies = await this.#parts.old.run(key, commands, { isAtomic: commands.length > 1 });
+    const replies = await this.#deps.sourceServer.run(key, commands, {
+      isAtomic: commands.length > 1,
+    });
     try {
-      return replies.map(contentOf);
+      return replies.map(unwrapReply);
     } catch (error) {
       if (!(error instanceof ServerError)) throw error;
       const { message } = error;
@@ -247,7 +263,7 @@ export class RelayedItems {
   }
 
   #isCaughtUp(): Promise<boolean> {
-    return this.#parts.caughtUp().then(
+    return this.#deps.catchUp().then(
       () => true,
       () => false,
     );
@@ -255,10 +271,10 @@ export class RelayedItems {
 
   #ttlOf(ttl: data.TtlChoice): number | undefined {
     if (ttl === "none") return undefined;
-    return ttl === "default" ? this.#parts.ttls().ttlDefaultMs || undefined : ttl;
+    return ttl === "default" ? this.#deps.ttls().ttlDefaultMs || undefined : ttl;
   }
 
-  #ttlMsOf(ttl: data.TtlChoice): Command {
+  #ttlArgs(ttl: data.TtlChoice): Command {
     const ms = this.#ttlOf(ttl);
     return ms === undefined ? [] : ["PX", ms];
   }
@@ -279,6 +295,6 @@ function versionOf(value: ParsedReply | undefined): number {
   return 1 + (createHash("sha1").update(value).digest().readUInt32LE() % stampsMax);
 }
 
-function msOf(pttl: ParsedReply | undefined): number | undefined {
+function parsePttl(pttl: ParsedReply | undefined): number | undefined {
   return typeof pttl === "number" && pttl >= 0 ? pttl : undefined;
 }

@@ -5,15 +5,15 @@ import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import {
+  batchBytesMax,
+  type KeyCommand,
   type KeyContent,
   NotCopyable,
-  type Part,
-  partBytesMax,
   sizeOf,
 } from "../redis/rdb/key-content.js";
-import { type Cluster, clusterSide } from "./cluster-side.js";
+import { type Cluster, clusterAsRedis } from "./cluster-side.js";
 import { displayKey, messageOf } from "./connection.js";
-import { type DatabaseChoice, evictionsOf, namespacesOf, openSource } from "./databases.js";
+import { type DatabaseChoice, ensureNamespaces, evictionsOf, openSource } from "./databases.js";
 import type { ImportOptions } from "./importer.js";
 import { readKey } from "./key-reader.js";
 import { isTransient, writeKey } from "./key-writer.js";
@@ -39,7 +39,7 @@ export type DatabaseReport = {
   missing: number;
 };
 
-export type SingleImportParts = Cluster & {
+export type SingleImportDeps = Cluster & {
   readonly replaces: boolean;
   /** Called with the total number of keys; returns a progress callback. */
   readonly onBegin: (total: number) => (done: number) => void;
@@ -53,24 +53,25 @@ const timeoutMs = 20_000;
 /** @throws {CacheError} when a side cannot be used, or keeps failing */
 export async function importServer(
   options: ImportOptions,
-  parts: SingleImportParts,
+  deps: SingleImportDeps,
 ): Promise<DatabaseReport[]> {
-  const old = sourceAddressOf(options);
-  const named = options.databases ?? (old.database === undefined ? undefined : [old.database]);
+  const source = sourceAddressOf(options);
+  const selected =
+    options.databases ?? (source.database === undefined ? undefined : [source.database]);
   const servers = new Map<number, RedisServer>();
-  const catalog = new SourceCatalog(old);
+  const catalog = new SourceCatalog(source);
   try {
-    for (const database of named ?? (await catalog.used())) {
-      servers.set(database, await openSource(old, database));
+    for (const database of selected ?? (await catalog.listNonEmpty())) {
+      servers.set(database, await openSource(source, database));
     }
     const counts = await Promise.all(
       [...servers.values()].map((one) => one.count().catch(() => 0)),
     );
-    using loader = await KeyLoader.open([...servers.keys()], options, parts);
+    using loader = await KeyLoader.open([...servers.keys()], options, deps);
     loader.begin(counts);
     for (const [database, server] of servers) {
       const copy = (key: Uint8Array) =>
-        loader.take(database, key, () => readKey(server, key, { isTracked: false }));
+        loader.importKey(database, key, () => readKey(server, key, { isTracked: false }));
       for await (const keys of server.keyPages(withRetries)) await Promise.all(keys.map(copy));
     }
     return await loader.reports((database) => servers.get(database)?.keyPages(withRetries) ?? []);
@@ -83,30 +84,31 @@ export async function importServer(
 /** @throws {CacheError} INVALID_ARGUMENT when the file is damaged; nothing was imported then */
 export async function importFile(
   path: string,
-  choice: DatabaseChoice & RdbOptions,
-  parts: SingleImportParts,
+  selection: DatabaseChoice & RdbOptions,
+  deps: SingleImportDeps,
 ): Promise<DatabaseReport[]> {
-  using file = await RdbFile.open(path, choice);
-  const described = choice.namespace === undefined ? file.namespaces.keys() : [];
-  const databases = choice.databases ?? [...new Set([...file.counts.keys(), ...described])];
-  using loader = await KeyLoader.open(databases, choice, parts, file.namespaces);
+  using file = await RdbFile.open(path, selection);
+  const declared = selection.namespace === undefined ? file.namespaces.keys() : [];
+  const databases = selection.databases ?? [...new Set([...file.counts.keys(), ...declared])];
+  using loader = await KeyLoader.open(databases, selection, deps, file.namespaces);
   loader.begin(databases.map((database) => file.counts.get(database) ?? 0));
-  let small: (() => Promise<void>)[] = [];
+  let batch: (() => Promise<void>)[] = [];
   let bytes = 0;
   const flush = async (): Promise<void> => {
-    await Promise.all(small.map((take) => take()));
-    small = [];
+    await Promise.all(batch.map((importKey) => importKey()));
+    batch = [];
     bytes = 0;
   };
   for (const { database, key, expiresAt, tags, parts: unread } of file.keys()) {
     if (!databases.includes(database)) continue;
-    const head = headOf(unread);
+    const head = bufferParts(unread);
     bytes += head.bytes;
-    const take = () => loader.take(database, key, () => ({ expiresAt, tags, parts: head.parts() }));
+    const importKey = () =>
+      loader.importKey(database, key, () => ({ expiresAt, tags, parts: head.parts() }));
     // A large key is read while it is written, so the next one has to wait.
-    if (head.isWhole) small.push(take);
-    else await take();
-    if (small.length === concurrency || bytes > 16 * partBytesMax) await flush();
+    if (head.isComplete) batch.push(importKey);
+    else await importKey();
+    if (batch.length === concurrency || bytes > 16 * batchBytesMax) await flush();
   }
   await flush();
   return await loader.reports((database) => liveKeysIn(file, database));
@@ -122,67 +124,67 @@ function* liveKeysIn(file: RdbFile, wanted: number): Iterable<readonly Uint8Arra
 }
 
 /** Buffers the first parts of a key. A fully buffered key can be rewritten after a failure. */
-function headOf(unread: Iterable<Part>) {
-  const first: Part[] = [];
-  let [bytes, isWhole, isUsed] = [0, true, false];
+function bufferParts(unread: Iterable<KeyCommand>) {
+  const first: KeyCommand[] = [];
+  let [bytes, isComplete, isUsed] = [0, true, false];
   let readError: unknown;
   try {
     for (const part of unread) {
       first.push(part);
       bytes += sizeOf(part) + 16 * part.length;
-      isWhole = bytes < 8 * partBytesMax || part[0] === "SET";
-      if (!isWhole) break;
+      isComplete = bytes < 8 * batchBytesMax || part[0] === "SET";
+      if (!isComplete) break;
     }
   } catch (error) {
     readError = error;
   }
-  function* parts(): Iterable<Part> {
+  function* parts(): Iterable<KeyCommand> {
     if (readError !== undefined) throw readError;
     if (first[0]?.[0] === "SET" && sizeOf(first[0].slice(1)) > limits.valueBytesMax) {
       throw new NotCopyable("the value exceeds 8 MiB");
     }
-    if (isUsed && !isWhole)
+    if (isUsed && !isComplete)
       throw new NotCopyable(
         "the cluster failed while this key was being written; run the import again",
       );
     isUsed = true;
     yield* first;
-    if (!isWhole) yield* unread;
+    if (!isComplete) yield* unread;
   }
-  return { parts, bytes, isWhole };
+  return { parts, bytes, isComplete };
 }
 
 type KeyPages = AsyncIterable<readonly Uint8Array[]> | Iterable<readonly Uint8Array[]>;
 type Target = {
   readonly server: RedisServer;
   /** Whether keys without a TTL need PERSIST to override the namespace's default TTL. */
-  readonly persists: boolean;
+  readonly needsPersist: boolean;
   readonly report: DatabaseReport;
 };
 
 /** Writes keys into the namespaces of their databases, and counts the results. */
 class KeyLoader implements Disposable {
-  readonly #parts: SingleImportParts;
+  readonly #deps: SingleImportDeps;
   readonly #targets = new Map<number, Target>();
   #onProgress: (done: number) => void = () => undefined;
   #done = 0;
 
-  private constructor(parts: SingleImportParts) {
-    this.#parts = parts;
+  private constructor(deps: SingleImportDeps) {
+    this.#deps = deps;
   }
 
   static async open(
     databases: readonly number[],
-    choice: DatabaseChoice,
-    parts: SingleImportParts,
+    selection: DatabaseChoice,
+    deps: SingleImportDeps,
     exported?: RdbFile["namespaces"],
   ): Promise<KeyLoader> {
-    const loader = new KeyLoader(parts);
-    const { cache } = parts;
-    const names = await namespacesOf(cache, databases, choice.namespace, exported);
+    const loader = new KeyLoader(deps);
+    const { cache } = deps;
+    const names = await ensureNamespaces(cache, databases, selection.namespace, exported);
     for (const [database, namespace] of names) {
       const { configVersion, config } = await cache.admin.namespace(namespace);
-      const server = clusterSide(parts, { namespace, configVersion, term: 0 });
+      const server = clusterAsRedis(deps, { namespace, configVersion, term: 0 });
       const evicted = -(await evictionsOf(cache, namespace));
       const counts = {
         copied: 0,
@@ -193,10 +195,10 @@ class KeyLoader implements Disposable {
         evicted,
         missing: 0,
       };
-      const persists = config.ttlDefaultMs > 0 && exported?.has(database) === true;
+      const needsPersist = config.ttlDefaultMs > 0 && exported?.has(database) === true;
       loader.#targets.set(database, {
         server,
-        persists,
+        needsPersist,
         report: { database, namespace, ...counts },
       });
     }
@@ -211,28 +213,28 @@ class KeyLoader implements Disposable {
   }
 
   begin(counts: readonly number[]): void {
-    this.#onProgress = this.#parts.onBegin(counts.reduce((sum, count) => sum + count, 0));
+    this.#onProgress = this.#deps.onBegin(counts.reduce((sum, count) => sum + count, 0));
   }
 
-  async take(
+  async importKey(
     database: number,
     key: Uint8Array,
     read: () => Promise<KeyContent | undefined> | KeyContent,
   ): Promise<void> {
     const target = this.#targets.get(database);
     if (target === undefined) return;
-    const { server, report, persists } = target;
-    const mode = this.#parts.replaces ? "replace" : "if-absent";
+    const { server, report, needsPersist } = target;
+    const mode = this.#deps.replaces ? "replace" : "if-absent";
     try {
-      const end = await withRetries(async () => {
+      const outcome = await withRetries(async () => {
         const content = await read();
         const result = content === undefined ? "empty" : await writeKey(server, key, content, mode);
-        if (persists && result === "written" && content?.expiresAt === undefined) {
+        if (needsPersist && result === "written" && content?.expiresAt === undefined) {
           await withRetries(() => server.call(key, "PERSIST", key));
         }
         return result;
       });
-      report[({ written: "copied", kept: "kept", empty: "expired" } as const)[end]]++;
+      report[({ written: "copied", kept: "kept", empty: "expired" } as const)[outcome]]++;
     } catch (error) {
       if (error instanceof CacheError) throw error;
       const example = `${displayKey(key)}: ${messageOf(error)}`;
@@ -244,7 +246,7 @@ class KeyLoader implements Disposable {
   /** After evictions, looks up every key, because the victims may or may not be imported ones. */
   reports(keysOf: (database: number) => KeyPages): Promise<DatabaseReport[]> {
     const reports = [...this.#targets.values()].map(async ({ server, report }) => {
-      const evicted = report.evicted + (await evictionsOf(this.#parts.cache, report.namespace));
+      const evicted = report.evicted + (await evictionsOf(this.#deps.cache, report.namespace));
       const lookUp = async (key: Uint8Array): Promise<void> => {
         const isValid = key.length > 0 && key.length <= limits.keyBytesMax;
         if (!isValid || (await withRetries(() => server.call(key, "EXISTS", key))) === 0)

@@ -9,7 +9,7 @@ import { decodeTextFile } from "../base/saved-text.js";
 import { CacheError } from "../model/cache-error.js";
 import { ServerError } from "../resp/reply-parser.js";
 import { encodingHint } from "../sdk/http-target.js";
-import { certificatesIn, keyPairIn, PemError, type PemText } from "../tls/pem.js";
+import { PemError, type PemText, parseCertificates, parseKeyPair } from "../tls/pem.js";
 import { Connection, messageOf, Unreachable } from "./connection.js";
 import type { Dial } from "./redis-server.js";
 
@@ -50,18 +50,21 @@ export function sourceAddressOf({ url, password, ...files }: OldServerOptions): 
   const isSecure = parsed.protocol.endsWith("ss:") || parsed.protocol === "valkeys:";
   const named = (["ca", "cert", "key"] as const).find((name) => files[name] !== undefined);
   if (named && !isSecure) throw invalid(`${named} requires a rediss:// URL`);
-  const [user, secret] = [decoded(parsed.username), decoded(parsed.password) || password];
+  const [user, secret] = [
+    percentDecode(parsed.username),
+    percentDecode(parsed.password) || password,
+  ];
   return {
     address: `${parsed.hostname}:${parsed.port || 6379}`,
     database: database[1] === undefined ? undefined : Number(database[1]),
     // As in redis-cli, a user name without a password is treated as the password.
     credentials: [user, secret ?? ""].filter((arg) => arg !== ""),
-    tls: isSecure ? tlsOf(files) : undefined,
+    tls: isSecure ? loadTlsFiles(files) : undefined,
   };
 }
 
 /** Reads the PEM files and normalizes their encoding for OpenSSL. */
-function tlsOf({
+function loadTlsFiles({
   ca,
   cert,
   key,
@@ -69,8 +72,8 @@ function tlsOf({
   if ((cert === undefined) !== (key === undefined))
     throw invalid("cert and key must be given together");
   try {
-    const authorities = ca === undefined ? undefined : certificatesIn(pemIn("ca", ca));
-    const pair = cert && key && keyPairIn(pemIn("cert", cert), pemIn("key", key));
+    const authorities = ca === undefined ? undefined : parseCertificates(readPem("ca", ca));
+    const pair = cert && key && parseKeyPair(readPem("cert", cert), readPem("key", key));
     return {
       ...(authorities && { ca: authorities.join("") }),
       ...(pair && { cert: pair.chain.join("") }),
@@ -81,7 +84,7 @@ function tlsOf({
   }
 }
 
-function pemIn(name: string, path: string): PemText {
+function readPem(name: string, path: string): PemText {
   try {
     return { text: decodeTextFile(readFileSync(path)), source: path };
   } catch (error) {
@@ -90,33 +93,36 @@ function pemIn(name: string, path: string): PemText {
 }
 
 /** Opens connections to one database of the source server, or of another node of its cluster. */
-export function sourceDial(old: SourceAddress, database: number): Dial {
+export function sourceDial(source: SourceAddress, database: number): Dial {
   return async (address, version) => {
-    const connection = new Connection(await socketTo(address, old), address);
+    const connection = new Connection(await openSocket(address, source), address);
     try {
-      if (old.credentials.length > 0) await connection.call("AUTH", ...old.credentials);
+      if (source.credentials.length > 0) await connection.call("AUTH", ...source.credentials);
       if (version === 3) await connection.call("HELLO", 3);
       if (database > 0) await connection.call("SELECT", database);
       // Managed servers may refuse these, and the import works without them.
-      const parameters = [
+      const setupCommands = [
         ["CLIENT", "SETNAME", clientName],
         ["CLIENT", "NO-EVICT", "ON"],
       ];
       await Promise.all([
         connection.call("PING"),
-        ...parameters.map((one) => connection.send(one)),
+        ...setupCommands.map((one) => connection.send(one)),
       ]);
       return connection;
     } catch (error) {
       connection.close();
       if (error instanceof ServerError) throw new ServerError(`${error.message} (${address})`);
-      const hint = old.tls === undefined ? "; if the server uses TLS, use rediss://" : "";
+      const hint = source.tls === undefined ? "; if the server uses TLS, use rediss://" : "";
       throw new Unreachable(`${messageOf(error)}${hint}`, false);
     }
   };
 }
 
-async function socketTo(address: string, { tls, address: first }: SourceAddress): Promise<Socket> {
+async function openSocket(
+  address: string,
+  { tls, address: first }: SourceAddress,
+): Promise<Socket> {
   const hostOf = (one: string) => one.slice(0, one.lastIndexOf(":")).replace(/^\[|\]$/g, "");
   const host = hostOf(address);
   const endpoint = { host, port: Number(address.slice(address.lastIndexOf(":") + 1)) };
@@ -132,14 +138,14 @@ async function socketTo(address: string, { tls, address: first }: SourceAddress)
     return socket.setNoDelay(true).setKeepAlive(true, 10_000);
   } catch (error) {
     socket.on("error", () => undefined).destroy();
-    const isLate = error instanceof Error && error.name === "AbortError";
-    const reason = isLate ? `connection timed out after ${connectMsMax} ms` : messageOf(error);
+    const isTimeout = error instanceof Error && error.name === "AbortError";
+    const reason = isTimeout ? `connection timed out after ${connectMsMax} ms` : messageOf(error);
     throw new Unreachable(`${address}: ${reason}`, false);
   }
 }
 
 /** A percent sign that is not followed by a code is kept literally. */
-function decoded(part: string): string {
+function percentDecode(part: string): string {
   try {
     return decodeURIComponent(part);
   } catch {

@@ -1,8 +1,8 @@
 // Lists the databases of a source server, even if an ACL or a managed service blocks INFO.
 
 import { CacheError } from "../model/cache-error.js";
-import { errorIn, parseReply } from "../resp/reply-parser.js";
-import { type Connection, contentOf, listOf, messageOf, textOf } from "./connection.js";
+import { errorTextOf, parseReply } from "../resp/reply-parser.js";
+import { type Connection, listOf, messageOf, textOf, unwrapReply } from "./connection.js";
 import { type SourceAddress, sourceDial } from "./source-address.js";
 
 /** Redis has this many databases by default, and the cluster creates this many on demand. */
@@ -17,12 +17,12 @@ export class SourceCatalog {
   /** Not shared, because probing changes the selected database. */
   #connection: Connection | undefined;
 
-  constructor(old: SourceAddress) {
-    this.#sourceAddress = old;
+  constructor(source: SourceAddress) {
+    this.#sourceAddress = source;
   }
 
   /** The databases that have keys. */
-  used(): Promise<number[]> {
+  listNonEmpty(): Promise<number[]> {
     return this.#withConnection(async (connection) => {
       const info = textOf(await connection.send(["INFO"]));
       // One node of a Redis Cluster knows only its own keys.
@@ -33,11 +33,13 @@ export class SourceCatalog {
   }
 
   /** Returns the default databases that the importer can select. */
-  selectable(): Promise<number[]> {
+  listSelectable(): Promise<number[]> {
     return this.#withConnection(async (connection) => {
       const numbers = Array.from({ length: defaultCount }, (_, database) => database);
       const replies = await Promise.all(numbers.map((one) => connection.send(["SELECT", one])));
-      return replies.flatMap((reply, at) => (at === 0 || errorIn(reply) === undefined ? at : []));
+      return replies.flatMap((reply, at) =>
+        at === 0 || errorTextOf(reply) === undefined ? at : [],
+      );
     });
   }
 
@@ -73,14 +75,14 @@ async function probe(connection: Connection): Promise<number[]> {
       connection.send(["SELECT", database]),
       connection.send(["DBSIZE"]),
     ]);
-    const error = errorIn(selected);
+    const error = errorTextOf(selected);
     if (error?.startsWith("ERR")) return database <= 1 ? [0] : used;
-    const denial = error ?? errorIn(size);
+    const denial = error ?? errorTextOf(size);
     if (denial !== undefined) {
       const fix = "grant the user INFO, or SELECT and DBSIZE, or choose databases with --databases";
       throw new Error(`its databases cannot be listed (${denial}); ${fix}`);
     }
-    if (contentOf(size) !== 0) used.push(database);
+    if (unwrapReply(size) !== 0) used.push(database);
   }
   throw new Error("its databases cannot be listed; choose them with --databases");
 }

@@ -9,7 +9,7 @@ import { clientName } from "./source-address.js";
 /** How many seconds a client counts as active after its last command. */
 const activeSeconds = 5;
 /** Commands sent by monitors, replicas and idle pools. */
-const harmless = new Set([
+const ignoredCommands = new Set([
   ...["NULL", "ping", "info", "client", "config", "cluster", "command", "hello", "auth", "select"],
   ...["replconf", "psync", "slowlog", "latency", "memory", "role", "dbsize", "time"],
 ]);
@@ -18,13 +18,13 @@ const harmless = new Set([
  * Lists the source's clients by address and last command; null if it does not report them.
  * @param databases those that are migrated; undefined means all
  */
-export async function sourceClientsOf(
-  old: RedisServer,
+export async function listSourceClients(
+  server: RedisServer,
   databases: readonly number[] | undefined,
 ): Promise<string[] | null> {
   let lines: string[];
   try {
-    lines = (await old.callAll("CLIENT", "LIST")).flatMap((list) => textOf(list).split("\n"));
+    lines = (await server.callAll("CLIENT", "LIST")).flatMap((list) => textOf(list).split("\n"));
   } catch (error) {
     if (error instanceof ServerError) return null;
     throw error;
@@ -39,7 +39,7 @@ export async function sourceClientsOf(
     if (command === "" || isSentinel || isOwn || !isActive) return [];
     // Channels belong to no database.
     if (!flags.includes("P") && databases?.includes(Number(field("db"))) === false) return [];
-    const isHarmless = harmless.has(command.split("|")[0] ?? "") && !flags.includes("P");
-    return isHarmless ? [] : `${field("addr")} (${command})`;
+    const isIgnored = ignoredCommands.has(command.split("|")[0] ?? "") && !flags.includes("P");
+    return isIgnored ? [] : `${field("addr")} (${command})`;
   });
 }

@@ -8,7 +8,7 @@ import type { CacheClient } from "../sdk/cache-client.js";
 import { displayKey, textOf } from "./connection.js";
 import type { Copier } from "./copier.js";
 import { evictionsOf } from "./databases.js";
-import type { RedisServer, Sides } from "./redis-server.js";
+import type { RedisServer, ServerPair } from "./redis-server.js";
 
 /** The side that is about to become authoritative. */
 export type Target = {
@@ -16,10 +16,10 @@ export type Target = {
   /** The setting that limits its memory. */
   readonly limit: string;
   /** Returns a token that changes whenever it may have lost keys. */
-  readonly losses: () => Promise<string>;
+  readonly lossToken: () => Promise<string>;
 };
 
-export type VerificationParts = Sides & {
+export type VerificationDeps = ServerPair & {
   readonly copier: Copier;
   readonly target: Target;
   /** Throws if the operator has cancelled the request. */
@@ -32,21 +32,21 @@ const passesMax = 5;
 /** Missing keys are copied again, so verification fails only if the loss recurs. */
 const attemptsMax = 2;
 /** Milliseconds by which a copy may expire before its original. */
-const earlyMsMax = 2000;
+const expiryToleranceMs = 2000;
 
 export function clusterTarget(cache: CacheClient, namespace: string): Target {
-  const losses = async (): Promise<string> => {
+  const lossToken = async (): Promise<string> => {
     const [{ generation }, evictions] = await Promise.all([
       cache.admin.namespace(namespace),
       evictionsOf(cache, namespace),
     ]);
     return [generation, evictions, ...cache.map.shards.map(({ epoch }) => epoch)].join();
   };
-  return { name: "the namespace", limit: "max_bytes", losses };
+  return { name: "the namespace", limit: "max_bytes", lossToken };
 }
 
 export function sourceTarget(server: RedisServer): Target {
-  const losses = async (): Promise<string> => {
+  const lossToken = async (): Promise<string> => {
     const info = await server.callAll("INFO", "all").catch((error: unknown) => {
       if (error instanceof ServerError) return [];
       throw error;
@@ -54,21 +54,21 @@ export function sourceTarget(server: RedisServer): Target {
     const counters = /^(?:run_id:|evicted_keys:|cmdstat_(?:flushall|flushdb|swapdb):calls=)\w+/gm;
     return [server.disconnects, info.map(textOf).join("\n").match(counters)?.sort()].join();
   };
-  return { name: "the source server", limit: "maxmemory", losses };
+  return { name: "the source server", limit: "maxmemory", lossToken };
 }
 
 /** Call `recopy`, `check` and `confirm` in this order. Each throws the reason for a refusal. */
 export class Verification {
-  readonly #parts: VerificationParts;
-  #losses: string | undefined;
+  readonly #deps: VerificationDeps;
+  #lossToken: string | undefined;
 
-  constructor(parts: VerificationParts) {
-    this.#parts = parts;
+  constructor(deps: VerificationDeps) {
+    this.#deps = deps;
   }
 
   /** Copies every key again, and removes those that only the target has. */
   async recopy(): Promise<void> {
-    const { copier, from, to, throwIfCancelled } = this.#parts;
+    const { copier, from, to, throwIfCancelled } = this.#deps;
     const lastPass = copier.passes + passesMax;
     await Promise.all([from.callAll("PING"), to.callAll("PING")]);
     copier.requestFullPass();
@@ -76,7 +76,7 @@ export class Verification {
       throwIfCancelled();
       if (copier.passes > lastPass) {
         const cause =
-          copier.problem ?? "flushes, tag invalidations or failovers keep restarting the copy";
+          copier.recentError ?? "flushes, tag invalidations or failovers keep restarting the copy";
         throw new Error(`cannot finish copying all keys: ${cause}`);
       }
       await Promise.all([from.callAll("PING"), to.callAll("PING"), delay(50)]);
@@ -87,29 +87,30 @@ export class Verification {
 
   /** Checks that the target has kept every key. */
   async check(): Promise<void> {
-    const { copier, target } = this.#parts;
+    const { copier, target } = this.#deps;
     for (let attempt = 1; ; attempt++) {
       this.#throwIfSkipped();
-      this.#losses = await target.losses();
+      this.#lossToken = await target.lossToken();
       const problem = await this.#findMissing();
       const isLast = attempt === attemptsMax;
       if (isLast && problem !== undefined) throw new Error(problem);
       await copier.drain();
-      if (isLast || (problem === undefined && this.#losses === (await target.losses()))) return;
+      if (isLast || (problem === undefined && this.#lossToken === (await target.lossToken())))
+        return;
     }
   }
 
   /** Checks, while requests are held, that nothing was lost since `check` began. */
   async confirm(): Promise<void> {
-    const { name, limit, losses } = this.#parts.target;
+    const { name, limit, lossToken } = this.#deps.target;
     this.#throwIfSkipped();
-    if (this.#losses === (await losses())) return;
+    if (this.#lossToken === (await lossToken())) return;
     const event = `${name} had evictions, a flush or a failover during the verification`;
     throw new Error(`${event}; check its ${limit} and try again${forceHint}`);
   }
 
   #throwIfSkipped(): void {
-    const { copier } = this.#parts;
+    const { copier } = this.#deps;
     const [example] = copier.skippedExamples(1);
     if (example === undefined) return;
     throw new Error(
@@ -119,7 +120,7 @@ export class Verification {
 
   /** Queues the missing keys for copying, and describes them. */
   async #findMissing(): Promise<string | undefined> {
-    const { from, copier, target, throwIfCancelled } = this.#parts;
+    const { from, copier, target, throwIfCancelled } = this.#deps;
     let [total, missing, example] = [0, 0, ""];
     for await (const keys of from.keyPages()) {
       throwIfCancelled();
@@ -127,7 +128,7 @@ export class Verification {
       for (const key of await copier.findUnchanged(keys, (one) => this.#isMissing(one))) {
         missing++;
         example ||= displayKey(key);
-        copier.changed(key);
+        copier.onKeyChanged(key);
       }
     }
     if (missing === 0) return undefined;
@@ -136,9 +137,9 @@ export class Verification {
   }
 
   async #isMissing(key: Uint8Array): Promise<boolean> {
-    const { from, to } = this.#parts;
+    const { from, to } = this.#deps;
     if ((await to.call(key, "EXISTS", key)) === 1) return false;
     const ttlMs = Number(await from.call(key, "PTTL", key));
-    return ttlMs === -1 || ttlMs > earlyMsMax;
+    return ttlMs === -1 || ttlMs > expiryToleranceMs;
   }
 }

@@ -68,7 +68,7 @@ export type Secret = {
   replace(files: SecretFiles): Promise<void>;
 };
 
-const responseMsMax = 10_000;
+const requestTimeoutMs = 10_000;
 
 /** Every method throws an Error that names the object and Kubernetes' reason. */
 export class KubernetesApi {
@@ -115,13 +115,13 @@ export class KubernetesApi {
       (await this.#call<SecretObject>("PATCH", `${path}?fieldManager=holdfast`, empty));
     return {
       name,
-      files: recoded(secret.data ?? {}, { from: "base64", to: "utf8" }),
+      files: transcode(secret.data ?? {}, { from: "base64", to: "utf8" }),
       // The object is written back with its resourceVersion, so a concurrent update is not
       // overwritten.
       replace: async (files) => {
         await this.#call("PUT", path, {
           ...secret,
-          data: recoded(files, { from: "utf8", to: "base64" }),
+          data: transcode(files, { from: "utf8", to: "base64" }),
         });
       },
     };
@@ -138,7 +138,7 @@ export class KubernetesApi {
       "content-length": Buffer.byteLength(body),
     };
     const target = `${url.replace(/\/$/, "")}${path}`;
-    const signal = AbortSignal.timeout(responseMsMax);
+    const signal = AbortSignal.timeout(requestTimeoutMs);
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request(target, { method, headers, ca, signal }, resolve).on("error", reject).end(body);
     }).catch((error: Error) => {
@@ -164,7 +164,7 @@ function stateOf({ metadata, status }: PodObject): Pod["state"] {
   return node?.state?.running === undefined ? "stopped" : "unready";
 }
 
-function recoded(
+function transcode(
   files: SecretFiles,
   { from, to }: { readonly from: BufferEncoding; readonly to: BufferEncoding },
 ): SecretFiles {

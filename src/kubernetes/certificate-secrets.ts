@@ -51,27 +51,31 @@ export class CertificateSecrets {
    */
   async step(replicas: number): Promise<void> {
     const { api, name } = this.#options;
-    const authority = await this.#authority(await api.secret(`${name}-authority`));
+    const authority = await this.#loadAuthority(await api.secret(`${name}-authority`));
     const admin = new Map<string, Subject>([["client-admin", { kind: "user", name: "admin" }]]);
-    await this.#fill(await api.secret(`${name}-admin`), admin, authority);
+    await this.#updateSecret(await api.secret(`${name}-admin`), admin, authority);
     const pods = await api.secret(`${name}-tls`);
     // Pods beyond `replicas` may still be handing over.
     const issued = Object.keys(pods.files).filter((file) => file.endsWith(".key")).length;
     const count = Math.max(issued, replicas + sparePods);
-    const nodes = Array.from({ length: count }, (_, pod) => this.#nodeOf(pod));
-    await this.#fill(pods, new Map(nodes.map((node) => [`node-${node.name}`, node])), authority);
+    const nodes = Array.from({ length: count }, (_, pod) => this.#subjectOfPod(pod));
+    await this.#updateSecret(
+      pods,
+      new Map(nodes.map((node) => [`node-${node.name}`, node])),
+      authority,
+    );
     const { bundle } = authority;
     if (this.#published.bundle !== bundle) this.#published = { bundle, at: this.#options.now() };
   }
 
-  async #authority(secret: Secret): Promise<Authority> {
+  async #loadAuthority(secret: Secret): Promise<Authority> {
     let { "ca.pem": bundle, "ca.key": key } = secret.files;
     if (Object.keys(secret.files).length === 0) {
       ({ cert: bundle, key } = await this.#options.makeAuthority());
       await secret.replace({ "ca.pem": bundle, "ca.key": key });
       this.#options.onWritten(secret.name, ["ca.pem", "ca.key"]);
     }
-    const trusted = certificatesIn(bundle);
+    const trusted = parseCertificates(bundle);
     const [first] = trusted;
     if (bundle === undefined || key === undefined || first === undefined) {
       throw new Error(`secret ${secret.name} must be empty, or contain ca.pem and ca.key as PEM`);
@@ -81,7 +85,7 @@ export class CertificateSecrets {
     return { cert: first.toString(), key, bundle, trusted, isPropagated };
   }
 
-  async #fill(
+  async #updateSecret(
     secret: Secret,
     subjects: ReadonlyMap<string, Subject>,
     authority: Authority,
@@ -105,7 +109,7 @@ export class CertificateSecrets {
     subject: Subject,
     { trusted, isPropagated }: Authority,
   ): boolean {
-    const [certificate] = certificatesIn(files[`${file}.pem`]);
+    const [certificate] = parseCertificates(files[`${file}.pem`]);
     if (certificate === undefined || files[`${file}.key`] === undefined) return false;
     const signer = trusted.find((one) => certificate.verify(one.publicKey));
     if (signer === undefined) return false;
@@ -118,7 +122,7 @@ export class CertificateSecrets {
     return to >= Date.parse(signer.validTo) || this.#options.now() < to - (to - from) / 3;
   }
 
-  #nodeOf(pod: number): Subject {
+  #subjectOfPod(pod: number): Subject {
     const { name, namespace, domain } = this.#options;
     const services = [`${name}-${pod}.${name}`, name, `${name}-redis`];
     const hosts = services.flatMap((host) => {
@@ -130,7 +134,7 @@ export class CertificateSecrets {
 }
 
 /** Returns an empty list if the text is missing or malformed. */
-function certificatesIn(text = ""): readonly X509Certificate[] {
+function parseCertificates(text = ""): readonly X509Certificate[] {
   try {
     const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
     return blocks.map((block) => new X509Certificate(block));

@@ -33,7 +33,7 @@ export class Controller {
   readonly #options: ControllerOptions;
   readonly #problems = new Map<string, string | undefined>();
   #client: CacheClient | undefined;
-  #certified = { replicas: -1, at: 0 };
+  #lastIssued = { replicas: -1, at: 0 };
 
   constructor(options: ControllerOptions) {
     this.#options = options;
@@ -45,7 +45,7 @@ export class Controller {
     for (;;) {
       await this.#attempt("read the StatefulSet", async () => {
         const { replicas } = await api.statefulSet(name);
-        await this.#attempt("issue certificates", () => this.#certify(replicas));
+        await this.#attempt("issue certificates", () => this.#issueCertificates(replicas));
         await this.#attempt("look for nodes to remove", async () =>
           scaleDown.step(this.#admin(), replicas),
         );
@@ -58,12 +58,12 @@ export class Controller {
     }
   }
 
-  async #certify(replicas: number): Promise<void> {
+  async #issueCertificates(replicas: number): Promise<void> {
     const at = performance.now();
-    const last = this.#certified;
+    const last = this.#lastIssued;
     if (replicas === last.replicas && at < last.at + certificatesEveryMs) return;
     await this.#options.certificates?.step(replicas);
-    this.#certified = { replicas, at };
+    this.#lastIssued = { replicas, at };
   }
 
   /** @throws {CacheError} until the credentials have reached this pod */

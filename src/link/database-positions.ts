@@ -2,8 +2,8 @@
 // region can be delayed until then. A position is a PostgreSQL LSN, or a time if only a fixed delay
 // is configured.
 
-import { type LogPosition, logPosition, positionText } from "../changes/log-position.js";
-import { Database, databaseProblem } from "../postgres/database.js";
+import { formatLsn, type LogPosition, parseLsn } from "../changes/log-position.js";
+import { Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { flushWalQuery, walEndQuery } from "../sdk/query-board.js";
 import type { TargetSettings } from "./link-options.js";
@@ -18,14 +18,14 @@ export type DatabasePositions = {
 
 /** The position reported for a promoted replica, which has all surviving changes. */
 const maxPosition: LogPosition = 1n << 64n;
-const queryMs = 5000;
+const queryTimeoutMs = 5000;
 const flushIntervalMs = 200;
 
-export async function positionsFor(
+export async function openDatabasePositions(
   { replicas: urls, delayMs }: Pick<TargetSettings, "replicas" | "delayMs">,
   database: string | undefined,
 ): Promise<DatabasePositions> {
-  if (urls.length === 0 || database === undefined) return delayed(delayMs);
+  if (urls.length === 0 || database === undefined) return fixedDelayPositions(delayMs);
   const pg = await loadPg();
   const primary = new Database(pg, database, 2);
   const wal = new PrimaryWal(primary);
@@ -59,7 +59,7 @@ class PrimaryWal {
 
   async end(signal: AbortSignal): Promise<LogPosition> {
     const [row] = await this.#database.rows<{ at: string }>(walEndQuery, [], signal);
-    this.#end = logPosition(row?.at ?? "");
+    this.#end = parseLsn(row?.at ?? "");
     return this.#end;
   }
 
@@ -70,20 +70,20 @@ class PrimaryWal {
       return;
     this.#flushNotBefore = Number.POSITIVE_INFINITY;
     this.#database
-      .rows(flushWalQuery("worker"), [positionText(end)], AbortSignal.timeout(queryMs))
+      .rows(flushWalQuery("worker"), [formatLsn(end)], AbortSignal.timeout(queryTimeoutMs))
       .then(
         () => {
           this.#flushed = end;
           this.#flushNotBefore = performance.now() + flushIntervalMs;
         },
         () => {
-          this.#flushNotBefore = performance.now() + queryMs;
+          this.#flushNotBefore = performance.now() + queryTimeoutMs;
         },
       );
   }
 }
 
-function delayed(delayMs: number): DatabasePositions {
+function fixedDelayPositions(delayMs: number): DatabasePositions {
   return {
     replicas: delayMs > 0 ? 1 : 0,
     position: async () => BigInt(Math.ceil(performance.now())),
@@ -97,9 +97,9 @@ async function withErrorContext<T>(
   read: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   try {
-    return await read(AbortSignal.timeout(queryMs));
+    return await read(AbortSignal.timeout(queryTimeoutMs));
   } catch (cause) {
-    throw new Error(`cannot read the WAL position of ${subject}: ${databaseProblem(cause)}`, {
+    throw new Error(`cannot read the WAL position of ${subject}: ${describeDbError(cause)}`, {
       cause,
     });
   }

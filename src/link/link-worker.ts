@@ -7,7 +7,7 @@ import { selfLink } from "../model/settings.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { feedSourceOf, runFeed } from "../sdk/near/client-feed.js";
 import { positionsSchema, StateFile } from "../sdk/worker-state.js";
-import { type DatabasePositions, positionsFor } from "./database-positions.js";
+import { type DatabasePositions, openDatabasePositions } from "./database-positions.js";
 import { Link, type LinkPorts, type LinkState, type SavedLink } from "./link.js";
 import {
   type LinkSettings,
@@ -15,10 +15,10 @@ import {
   linkSettings,
   type TargetSettings,
 } from "./link-options.js";
-import { register } from "./registration.js";
+import { registerLinks } from "./registration.js";
 import { TargetCluster } from "./target-cluster.js";
 
-export type LinkReports = {
+export type LinkLogger = {
   readonly onInfo: (message: string, fields: Readonly<Record<string, string>>) => void;
   readonly onWarning: (message: string, fields: Readonly<Record<string, string>>) => void;
 };
@@ -36,14 +36,14 @@ type WorkerState = {
   readonly links: Readonly<Record<string, SavedLink>>;
 };
 
-type Running = {
+type RunningLink = {
   readonly link: Link;
   readonly counts: { delivered: number; gaps: number };
   readonly stop: () => void;
   isStalled: boolean;
 };
 
-const saveMs = 500;
+const saveIntervalMs = 500;
 /** A large backlog is saved less often, so that saving takes at most this share of the time. */
 const savingShareMax = 0.05;
 const savePauseMsMax = 10_000;
@@ -62,19 +62,19 @@ const stateSchema: z.ZodType<WorkerState> = z.object({
 
 export class LinkWorker implements AsyncDisposable {
   readonly #cache: CacheClient;
-  readonly #reports: LinkReports;
+  readonly #logger: LinkLogger;
   readonly #stateFile: StateFile<WorkerState> | undefined;
-  readonly #running: Running[] = [];
+  readonly #running: RunningLink[] = [];
   readonly #connections: (TargetCluster | DatabasePositions)[] = [];
   #timer: NodeJS.Timeout | undefined;
   #saveError: string | undefined;
   #saveNotBefore = 0;
-  #registeredIn = "";
+  #registeredClusterId = "";
   #registerError: string | undefined;
 
-  private constructor(cache: CacheClient, state: string | undefined, reports: LinkReports) {
+  private constructor(cache: CacheClient, state: string | undefined, logger: LinkLogger) {
     this.#cache = cache;
-    this.#reports = reports;
+    this.#logger = logger;
     this.#stateFile = state === undefined ? undefined : new StateFile(state, stateSchema);
   }
 
@@ -83,10 +83,10 @@ export class LinkWorker implements AsyncDisposable {
    * @throws {CacheError} INVALID_ARGUMENT when an option is malformed or the state is unwritable
    * @throws {CacheError} NO_PRIMARY when no node of the source can be reached
    */
-  static async start(options: LinkWorkerOptions, reports: LinkReports): Promise<LinkWorker> {
+  static async start(options: LinkWorkerOptions, logger: LinkLogger): Promise<LinkWorker> {
     const settings = linkSettings(options);
     const { client, targets, state } = settings;
-    const worker = new LinkWorker(await connect(client), state, reports);
+    const worker = new LinkWorker(await connect(client), state, logger);
     try {
       const saved = await worker.#restore();
       await worker.#register(targets.map(({ name }) => name));
@@ -95,7 +95,7 @@ export class LinkWorker implements AsyncDisposable {
       await worker.#disconnect();
       throw error;
     }
-    worker.#timer = setInterval(() => void worker.#tick(), saveMs);
+    worker.#timer = setInterval(() => void worker.#tick(), saveIntervalMs);
     return worker;
   }
 
@@ -130,15 +130,15 @@ export class LinkWorker implements AsyncDisposable {
   /** Registers the links once per cluster, so that an operator's removal is not undone. */
   async #register(names: readonly string[]): Promise<void> {
     const { clusterId } = this.#cache.map;
-    if (clusterId === this.#registeredIn) return;
-    this.#registeredIn = clusterId;
+    if (clusterId === this.#registeredClusterId) return;
+    this.#registeredClusterId = clusterId;
     try {
-      const links = (await register(this.#cache, names)).join(",");
+      const links = (await registerLinks(this.#cache, names)).join(",");
       if (links === "") return;
       const fields = { links, fix: "start their worker, or run: cachectl link remove NAME" };
-      this.#reports.onWarning("the cluster has links that this worker does not serve", fields);
+      this.#logger.onWarning("the cluster has links that this worker does not serve", fields);
     } catch (error) {
-      this.#registeredIn = "";
+      this.#registeredClusterId = "";
       throw error;
     }
   }
@@ -151,7 +151,7 @@ export class LinkWorker implements AsyncDisposable {
     const { name } = settings;
     const target = new TargetCluster(settings, this.#cache);
     this.#connections.push(target);
-    const positions = await positionsFor(settings, database);
+    const positions = await openDatabasePositions(settings, database);
     this.#connections.push(positions);
     const counts = { delivered: 0, gaps: 0 };
     const replaces = state.clusterId === this.#cache.map.clusterId ? "" : state.clusterId;
@@ -186,8 +186,8 @@ export class LinkWorker implements AsyncDisposable {
     this.#running.push({ link, counts, stop: runFeed(this.#cache, link), isStalled: false });
   }
 
-  #sourcePorts(link: string, counts: Running["counts"]): Pick<LinkPorts, "source" | "onGap"> {
-    const { onWarning } = this.#reports;
+  #sourcePorts(link: string, counts: RunningLink["counts"]): Pick<LinkPorts, "source" | "onGap"> {
+    const { onWarning } = this.#logger;
     return {
       source: feedSourceOf(this.#cache, (node, error) => {
         onWarning("cannot subscribe to invalidations", { link, node, reason: String(error) });
@@ -204,7 +204,7 @@ export class LinkWorker implements AsyncDisposable {
     this.#register(this.#running.map(({ link }) => link.name)).catch((error: unknown) => {
       const reason = String(error);
       if (reason !== this.#registerError)
-        this.#reports.onWarning("cannot register the links", { reason });
+        this.#logger.onWarning("cannot register the links", { reason });
       this.#registerError = reason;
     });
     for (const running of this.#running) {
@@ -212,8 +212,8 @@ export class LinkWorker implements AsyncDisposable {
       const { error: reason } = state;
       if ((reason !== undefined) === running.isStalled) continue;
       running.isStalled = reason !== undefined;
-      if (reason === undefined) this.#reports.onInfo("link resumed", { link });
-      else this.#reports.onWarning("link stalled", { link, reason });
+      if (reason === undefined) this.#logger.onInfo("link resumed", { link });
+      else this.#logger.onWarning("link stalled", { link, reason });
     }
     const startedAt = performance.now();
     if (startedAt < this.#saveNotBefore) return;
@@ -233,7 +233,7 @@ export class LinkWorker implements AsyncDisposable {
     } catch (error) {
       const reason = String(error);
       if (reason !== this.#saveError)
-        this.#reports.onWarning("cannot write the state file", { reason });
+        this.#logger.onWarning("cannot write the state file", { reason });
       this.#saveError = reason;
     }
   }

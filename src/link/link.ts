@@ -3,7 +3,7 @@
 // All I/O is injected, so the simulator runs it too.
 
 import { byteText } from "../base/bytes.js";
-import { type Instant, instant, never } from "../base/time.js";
+import { distantFuture, type Instant, instant } from "../base/time.js";
 import { Heartbeats } from "../changes/link/heartbeats.js";
 import { Lane, type LaneOptions, type LaneTask } from "../changes/link/lane.js";
 import type { Batch, Names } from "../changes/link/name-set.js";
@@ -128,7 +128,7 @@ export class Link {
     });
     // ⚑ link-resumes-backlog
     for (const names of saved.backlog) this.#lane.add(names, this.#now());
-    this.#wake(this.#lane.wakeAt);
+    this.#scheduleWake(this.#lane.wakeAt);
   }
 
   get state(): LinkState {
@@ -157,7 +157,7 @@ export class Link {
     if (read.isAheadOfMap) return this.#lastSaved;
     // ⚑ link-saves-backlog
     const backlog = [...this.#lane.unconfirmed(), ...this.#rejected.unconfirmed()];
-    this.#lastSaved = { read: read.saved(), backlog };
+    this.#lastSaved = { read: read.snapshot(), backlog };
     return this.#lastSaved;
   }
 
@@ -182,7 +182,7 @@ export class Link {
     const now = this.#now();
     // Nodes of release 0.4 do not mark the events of a gap, and send no others with them.
     const isUnmarked = update.gap && !update.events.some(({ gap }) => gap);
-    const all = update.events.flatMap((event) => namesOf(event, isUnmarked) ?? []);
+    const all = update.events.flatMap((event) => invalidationOf(event, isUnmarked) ?? []);
     for (const names of all) this.#lane.add(names, now);
     if (update.gap) {
       this.#ports.onGap(all.flatMap(({ kind, namespace }) => (kind === "gap" ? namespace : [])));
@@ -195,7 +195,7 @@ export class Link {
       slots,
     });
     // Every shard reports a tag separately. Those that arrive together share a request.
-    this.#wake(now);
+    this.#scheduleWake(now);
   }
 
   /** The checkpoint for everything that was read so far. */
@@ -218,7 +218,7 @@ export class Link {
     this.#ports.heartbeat(beat, (reply) => {
       if (reply instanceof Error) {
         this.#errors.set("heartbeat", reply.message);
-        heartbeats.failed();
+        heartbeats.onFailure();
         return;
       }
       const now = this.#now();
@@ -227,30 +227,30 @@ export class Link {
         this.#lane.add({ namespace, kind: "gap", soft: false, names: [] }, now);
       }
       if (reply.missed.length > 0) this.#ports.onGap(reply.missed);
-      heartbeats.replied(reply, this.#lane.received, now);
-      this.#work();
+      heartbeats.onReply(reply, this.#lane.received, now);
+      this.#runReadyTasks();
     });
   }
 
-  #wake(at: Instant): void {
-    if (this.#isClosed || at >= (this.#timer?.at ?? never)) return;
+  #scheduleWake(at: Instant): void {
+    if (this.#isClosed || at >= (this.#timer?.at ?? distantFuture)) return;
     this.#timer?.cancel();
     const cancel = this.#ports.setTimer(Math.max(0, at - this.#now()), () => {
       this.#timer = undefined;
-      this.#work();
+      this.#runReadyTasks();
     });
     this.#timer = { at, cancel };
   }
 
-  #work(): void {
+  #runReadyTasks(): void {
     if (this.#isClosed) return;
     for (const task of this.#lane.ready(this.#now())) this.#start(task);
     for (const task of this.#rejected.ready(this.#now())) {
       if (task.kind === "send") this.#retry(task.batch);
     }
     this.#confirm();
-    this.#wake(this.#lane.wakeAt);
-    this.#wake(this.#rejected.wakeAt);
+    this.#scheduleWake(this.#lane.wakeAt);
+    this.#scheduleWake(this.#rejected.wakeAt);
   }
 
   #send(batch: Batch, done: (error: Error | undefined) => void): void {
@@ -262,27 +262,27 @@ export class Link {
 
   #retry(batch: Batch): void {
     this.#send(batch, (error) => {
-      this.#rejected.sent(batch, error === undefined, this.#now());
+      this.#rejected.onSent(batch, error === undefined, this.#now());
       if (error !== undefined) this.#errors.set("rejected", error.message);
       else if (this.#rejected.size === 0) this.#errors.delete("rejected");
-      this.#work();
+      this.#runReadyTasks();
     });
   }
 
   #start(task: LaneTask): void {
     const lane = this.#lane;
     /** Records whether the task failed, gives its result to the lane, and continues. */
-    const finish = <Result>(take: (result: Result | undefined, now: Instant) => void) => {
+    const finish = <Result>(onResult: (result: Result | undefined, now: Instant) => void) => {
       const subject = task.kind === "replayed" ? `${task.replica}` : task.kind;
       return (result: Result | Error): void => {
         if (result instanceof Error) this.#errors.set(subject, result.message);
         else this.#errors.delete(subject);
-        take(result instanceof Error ? undefined : result, this.#now());
-        this.#work();
+        onResult(result instanceof Error ? undefined : result, this.#now());
+        this.#runReadyTasks();
       };
     };
     if (task.kind === "send") {
-      const done = finish<true>((isConfirmed, now) => lane.sent(task.batch, !!isConfirmed, now));
+      const done = finish<true>((isConfirmed, now) => lane.onSent(task.batch, !!isConfirmed, now));
       this.#send(task.batch, (error) => {
         if (error instanceof CacheError && rejectionCodes.includes(error.code)) {
           // ⚑ link-keeps-rejected
@@ -295,7 +295,7 @@ export class Link {
       this.#ports.position(finish<LogPosition>((at, now) => lane.onPosition(at, now)));
     } else {
       const { replica } = task;
-      const done = finish<LogPosition>((at, now) => lane.replayed(replica, at, now));
+      const done = finish<LogPosition>((at, now) => lane.onReplayed(replica, at, now));
       this.#ports.replayed(replica, done);
     }
   }
@@ -320,16 +320,16 @@ export class Link {
     const [error = ""] = this.#errors.values();
     const rejected = this.#rejected.namespaces;
     const state = { error, rejected, sparingGaps: this.#sparingGaps, ...this.#backlog() };
-    this.#feed.send((follows) => {
+    this.#feed.send((isSubscribed) => {
       const delivered = shards
-        .filter(({ id }) => follows(id))
+        .filter(({ id }) => isSubscribed(id))
         .map(({ id, epoch, sequence }) => ({ shard: id, epoch, sequence }));
       return delivered.length === 0 ? undefined : { report: { delivered, ...state } };
     });
   }
 }
 
-function namesOf(event: NearUpdate["events"][number], isGap: boolean): Names | undefined {
+function invalidationOf(event: NearUpdate["events"][number], isGap: boolean): Names | undefined {
   if (event.kind === "lost") return undefined;
   const { namespace, soft = false } = event;
   if (event.kind === "key") return { namespace, soft, kind: "keys", names: [byteText(event.key)] };

@@ -6,7 +6,7 @@ import { linkStateSince } from "../model/links.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 
 /** Resolves with the cluster's other links. */
-export async function register(
+export async function registerLinks(
   { admin }: CacheClient,
   names: readonly string[],
 ): Promise<string[]> {

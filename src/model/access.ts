@@ -43,7 +43,7 @@ const rolesByAction: Readonly<Record<Exclude<Action, "peer">, readonly Role[]>> 
  * Returns a readable reason for denying the action, or undefined if it is allowed.
  * @param namespace undefined means the cluster itself
  */
-export function denial(
+export function denialReason(
   principal: Principal,
   action: Action,
   namespace?: string,
@@ -54,13 +54,13 @@ export function denial(
       if (action === "peer" || (action === "see" && namespace === undefined)) return undefined;
       return `the certificate of node ${principal.name} is valid only for peer connections`;
     case "user":
-      return denialOfUser(principal, action, namespace);
+      return userDenialReason(principal, action, namespace);
     default:
       return unreachable(principal);
   }
 }
 
-function denialOfUser(
+function userDenialReason(
   { name, grants }: Extract<Principal, { kind: "user" }>,
   action: Action,
   namespace: string | undefined,
@@ -80,14 +80,17 @@ function denialOfUser(
 }
 
 /** The namespaces on which a caller may perform an action. */
-export type NamespaceView = { has(namespace: string): boolean };
+export type AllowedNamespaces = { has(namespace: string): boolean };
 
 /**
  * Returns undefined if all namespaces are allowed. Lookups do not depend on the namespace count.
  */
-export function viewOf(principal: Principal, action: Action): NamespaceView | undefined {
+export function allowedNamespacesOf(
+  principal: Principal,
+  action: Action,
+): AllowedNamespaces | undefined {
   if (isUnlimited(principal, action)) return undefined;
-  return { has: (namespace) => denial(principal, action, namespace) === undefined };
+  return { has: (namespace) => denialReason(principal, action, namespace) === undefined };
 }
 
 function isUnlimited(principal: Principal, action: Action): boolean {
@@ -105,7 +108,7 @@ function covers(namespaces: string, namespace: string | undefined): boolean {
 }
 
 /** Applies additions and removals to the grants, without duplicates. */
-export function changedGrants(
+export function applyGrantChange(
   grants: readonly Grant[],
   change: { readonly add: readonly Grant[]; readonly remove: readonly Grant[] },
 ): readonly Grant[] {

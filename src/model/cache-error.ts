@@ -258,7 +258,7 @@ export type CacheErrorOptions = {
 };
 
 /** Brands instances across all copies of this class that a process has loaded. */
-const mark: unique symbol = Symbol.for("holdfast.CacheError") as never;
+const brand: unique symbol = Symbol.for("holdfast.CacheError") as never;
 
 /**
  * An error from the cluster or the client, identified by its `code`. `instanceof` works even if the
@@ -269,7 +269,7 @@ export class CacheError extends Error {
     // An application's subclasses keep the default `instanceof` behavior.
     // biome-ignore lint/complexity/noThisInStatic: it is the class that stands behind `instanceof`
     if (this !== CacheError) return Function.prototype[Symbol.hasInstance].call(this, value);
-    return typeof value === "object" && value !== null && mark in value;
+    return typeof value === "object" && value !== null && brand in value;
   }
 
   override readonly name = "CacheError";
@@ -308,7 +308,7 @@ export class CacheError extends Error {
   }
 
   /** @internal */
-  get [mark](): true {
+  get [brand](): true {
     return true;
   }
 }

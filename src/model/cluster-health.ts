@@ -13,7 +13,7 @@ import { rangesText } from "./id-ranges.js";
 import { type NodeDelays, slowNodeProblems } from "./slow-nodes.js";
 
 /** A snapshot of a cluster's observable state. */
-export type HealthFacts = {
+export type HealthInput = {
   readonly shards: {
     readonly total: number;
     readonly serving: number;
@@ -27,7 +27,7 @@ export type HealthFacts = {
   };
   /** The regions that in-sync writes do not wait for until they have caught up. */
   readonly leftOut?: readonly string[];
-  readonly recovering?: readonly Recovering[];
+  readonly recovering?: readonly RecoveringNamespace[];
   readonly disks?: readonly DiskStatus[];
   readonly linkProblems?: readonly string[];
   /** The cluster's members, and the subset that is unresponsive. */
@@ -46,7 +46,7 @@ export type HealthFacts = {
 };
 
 /** A namespace that some shards do not fully serve, because they lost all in-sync replicas. */
-type Recovering = JournalProblems & {
+type RecoveringNamespace = JournalProblems & {
   readonly name: string;
   readonly awaited: readonly string[];
   readonly locksOnly: boolean;
@@ -69,35 +69,35 @@ type Problem = { readonly text: string; readonly isSevere: boolean };
 const severe = (text: string): Problem => ({ text, isSevere: true });
 const notice = (text: string): Problem => ({ text, isSevere: false });
 
-export function healthOf(facts: HealthFacts): ClusterHealth {
-  const { total, serving, unserved } = facts.shards;
+export function healthOf(input: HealthInput): ClusterHealth {
+  const { total, serving, unserved } = input.shards;
   const unavailable = serving === 0 ? [] : unserved;
-  const serve = `${serving} of ${total} shards serve${shardList(", not ", unavailable)}`;
+  const servingText = `${serving} of ${total} shards serve${shardList(", not ", unavailable)}`;
   const problems = [
     ...(total === 0 ? [severe("the cluster is not set up yet")] : []),
-    ...(facts.recovering ?? []).map(recoveryProblem),
-    ...diskProblems(facts.disks ?? []).map(severe),
-    ...setAsideNotices(facts.disks ?? []).map(notice),
-    ...replicaProblems(facts),
-    ...regionProblems(facts),
-    ...(facts.hasLeader ? [] : [severe("no Raft leader, so changes and failovers are blocked")]),
-    ...unresponsiveProblems(facts),
-    ...slowNodeProblems(facts.delays ?? []),
-    ...voteProblems(facts),
+    ...(input.recovering ?? []).map(recoveryProblem),
+    ...diskProblems(input.disks ?? []).map(severe),
+    ...setAsideNotices(input.disks ?? []).map(notice),
+    ...replicaProblems(input),
+    ...regionProblems(input),
+    ...(input.hasLeader ? [] : [severe("no Raft leader, so changes and failovers are blocked")]),
+    ...unresponsiveProblems(input),
+    ...slowNodeProblems(input.delays ?? []),
+    ...voteProblems(input),
     // Another region's failure must not block a rollout in this one.
-    ...(facts.linkProblems ?? []).map(notice),
+    ...(input.linkProblems ?? []).map(notice),
   ];
   const texts = problems.map(({ text }) => text);
   const isServing = serving === total;
   return {
     isHealthy: isServing && !problems.some(({ isSevere }) => isSevere),
     isFlawless: isServing && problems.length === 0,
-    summary: [serve, ...texts].join("; "),
-    problems: isServing ? texts : [serve, ...texts],
+    summary: [servingText, ...texts].join("; "),
+    problems: isServing ? texts : [servingText, ...texts],
   };
 }
 
-function recoveryProblem({ name, awaited, locksOnly, ...journals }: Recovering): Problem {
+function recoveryProblem({ name, awaited, locksOnly, ...journals }: RecoveringNamespace): Problem {
   const command = `cachectl namespace recover ${name}`;
   if (locksOnly) {
     const wait = "grants no locks until those lost in a failure have expired";
@@ -113,7 +113,7 @@ function recoveryProblem({ name, awaited, locksOnly, ...journals }: Recovering):
   );
 }
 
-function regionProblems({ shards, leftOut = [] }: HealthFacts): Problem[] {
+function regionProblems({ shards, leftOut = [] }: HealthInput): Problem[] {
   if (leftOut.length > 0) {
     const lost = leftOut.join(", ");
     return [
@@ -126,7 +126,7 @@ function regionProblems({ shards, leftOut = [] }: HealthFacts): Problem[] {
   return [severe(`${refusing} of ${total} shards reject deletes and in-sync writes: ${why}`)];
 }
 
-function replicaProblems({ shards, members, copies }: HealthFacts): Problem[] {
+function replicaProblems({ shards, members, copies }: HealthInput): Problem[] {
   const { total, underReplicated: lacking, shortOfCopies } = shards;
   // A single node cannot hold a second replica, which is not a fault of the cluster.
   if (members.length === 1) {
@@ -147,17 +147,17 @@ function replicaProblems({ shards, members, copies }: HealthFacts): Problem[] {
   return problems;
 }
 
-const namedMax = 5;
+const listedMax = 5;
 
-function unresponsiveProblems({ silent }: HealthFacts): Problem[] {
+function unresponsiveProblems({ silent }: HealthInput): Problem[] {
   if (silent.length === 0) return [];
-  const more = silent.length > namedMax ? ` and ${silent.length - namedMax} more` : "";
+  const more = silent.length > listedMax ? ` and ${silent.length - listedMax} more` : "";
   const verb = silent.length === 1 ? "does" : "do";
-  return [severe(`${silent.slice(0, namedMax).join(", ")}${more} ${verb} not answer`)];
+  return [severe(`${silent.slice(0, listedMax).join(", ")}${more} ${verb} not answer`)];
 }
 
-function voteProblems(facts: HealthFacts): Problem[] {
-  const { voters, silentVoters, lostVotes, members } = facts;
+function voteProblems(input: HealthInput): Problem[] {
+  const { voters, silentVoters, lostVotes, members } = input;
   const problems: Problem[] = [];
   const majority = Math.floor(voters.length / 2) + 1;
   const missing = new Set([...silentVoters, ...lostVotes]);
@@ -173,7 +173,7 @@ function voteProblems(facts: HealthFacts): Problem[] {
   } else if (voters.length === 2) {
     problems.push(notice("losing either of the two voters stops the cluster: add a third node"));
   }
-  const domain = criticalDomain(facts.locations ?? [], voters);
+  const domain = criticalDomain(input.locations ?? [], voters);
   if (domain !== undefined) {
     const share = `${domain.name} has ${domain.votes} of ${voters.length} voters`;
     problems.push(notice(`${share}, so losing it stops the cluster: spread them over three`));

@@ -102,11 +102,11 @@ type Parse = (text: string) => Partial<SettingsChange> | string;
 const parsers: Readonly<Record<SettingName, Parse>> = {
   lease: (text) => {
     const leaseMs = parseDuration(text);
-    const wanted = "a duration from 200ms to 60s";
-    return leaseMs !== undefined && isLease(leaseMs) ? { leaseMs } : wanted;
+    const expected = "a duration from 200ms to 60s";
+    return leaseMs !== undefined && isValidLease(leaseMs) ? { leaseMs } : expected;
   },
   copies: (text) => {
-    const replicaCount = wholeNumber(text);
+    const replicaCount = parseCount(text);
     return isReplicationFactor(replicaCount)
       ? { copies: replicaCount }
       : `a whole number from 1 to ${limits.nodesMax}`;
@@ -123,8 +123,8 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
   links: (text) => {
     const names = text === "none" ? [] : [...new Set(text.split(",").map((one) => one.trim()))];
     const isValid = names.length <= linksMax && names.every((name) => linkNamePattern.test(name));
-    const wanted = `a list of up to ${linksMax} names such as us,ap-south-1, or none`;
-    return isValid ? { links: names.sort().join(",") } : wanted;
+    const expected = `a list of up to ${linksMax} names such as us,ap-south-1, or none`;
+    return isValid ? { links: names.sort().join(",") } : expected;
   },
   redis_events: (text) => {
     const redisEvents = eventScopes.find((scope) => scope === text);
@@ -149,7 +149,7 @@ const parsers: Readonly<Record<SettingName, Parse>> = {
   },
   survive: (text) => (text === "zone" || text === "region" ? { survive: text } : "zone or region"),
   followers: (text) => {
-    const followers = wholeNumber(text);
+    const followers = parseCount(text);
     const isAllowed = followers >= 0 && followers <= followersMax;
     return isAllowed ? { followers } : `a whole number from 0 to ${followersMax}`;
   },
@@ -189,7 +189,7 @@ function isSettingName(name: string): name is SettingName {
 }
 
 /** Returns −1 if the text is not a number of up to four digits. */
-function wholeNumber(text: string): number {
+function parseCount(text: string): number {
   return /^\d{1,4}$/.test(text) ? Number(text) : -1;
 }
 
@@ -201,7 +201,7 @@ function switchParser(key: keyof SettingsChange & `auto${string}`): Parse {
 }
 
 /** Whether a lease may have this length. */
-export function isLease(leaseMs: Duration): boolean {
+export function isValidLease(leaseMs: Duration): boolean {
   return leaseMs >= leaseMsRange.min && leaseMs <= leaseMsRange.max;
 }
 

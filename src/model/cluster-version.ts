@@ -5,7 +5,7 @@
 //
 // - a field or a kind described by base/shape.ts: `since(5, …)`, `kindSince(5, …)`;
 // - another outcome of `apply` for a known command: check `draft.clusterVersion`;
-// - a request that needs the new version: refuse it with {@link needsVersion}.
+// - a request that needs the new version: refuse it with {@link versionRequiredError}.
 
 import { CacheError } from "./cache-error.js";
 
@@ -31,7 +31,7 @@ export function supportsVersion(supported: SupportedVersions, version: ClusterVe
 }
 
 /** The error for a request that needs a later cluster version. */
-export function needsVersion(
+export function versionRequiredError(
   what: string,
   versions: { readonly needed: ClusterVersion; readonly present: ClusterVersion },
 ): CacheError {

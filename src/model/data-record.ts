@@ -7,28 +7,28 @@ import {
   bits32,
   bytes,
   counter,
+  enumOf,
   finite,
   flag,
   joined,
   list,
   omittable,
   optional,
-  rarely,
   type Shape,
   signed,
   sized,
   sparse,
+  sparseField,
   struct,
   text,
+  transient,
   union,
-  unsent,
   type ValueOf,
   without,
-  word,
 } from "../base/shape.js";
 import type { ClientId, Epoch, NamespaceId, Sequence, ShardTime, Slot } from "./ids.js";
 import { limits } from "./limits.js";
-import { storedPosition } from "./links.js";
+import { linkPosition } from "./links.js";
 import { namespaceConfig } from "./namespace-config.js";
 
 const namespace = counter<NamespaceId>();
@@ -53,7 +53,7 @@ export const mutationStatuses = [
 
 /** A mutation's result, stored so that a retry gets it without being applied again. */
 const mutationOutcome = struct({
-  status: word(mutationStatuses),
+  status: enumOf(mutationStatuses),
   /** An increment's result, or the version that failed a condition; otherwise 0. */
   value: signed,
   /** An increment's or touch's expiry in shard time; 0 means none. */
@@ -64,7 +64,7 @@ export type MutationOutcome = ValueOf<typeof mutationOutcome>;
 const clients = new InternedTexts();
 const internedClient: Shape<ClientId> = {
   write: (writer, id) => writer.string(id),
-  read: (reader) => reader.repeatedText(clients) as ClientId,
+  read: (reader) => reader.internedString(clients) as ClientId,
 };
 export const dedupeClient = sized(internedClient, 1, limits.clientIdMax);
 
@@ -80,13 +80,13 @@ const dedupe = struct({
 export type Dedupe = ValueOf<typeof dedupe>;
 
 /** The pages of an item (PROTOCOL §18). */
-const pagesOf = struct({
+const pageRef = struct({
   /** The key prefix of the pages; see page-key.ts. */
   id: bytes,
   /** The pages' total footprint, which is charged to the owning item instead of the pages. */
   footprint: counter(),
 });
-export type PagesOf = ValueOf<typeof pagesOf>;
+export type PageRef = ValueOf<typeof pageRef>;
 
 /**
  * Fields that few items have. Records, replica transfers and stored items all use this schema, so
@@ -95,18 +95,18 @@ export type PagesOf = ValueOf<typeof pagesOf>;
  */
 const itemFields = {
   /** Shard time at which it expires; 0 means never. */
-  expiresAt: rarely(recordTime, 0 as ShardTime),
-  tags: rarely(itemTags, []),
+  expiresAt: sparseField(recordTime, 0 as ShardTime),
+  tags: sparseField(itemTags, []),
   /** Milliseconds for which the value may be served stale after it expires. */
-  graceMs: rarely(counter(), 0),
+  graceMs: sparseField(counter(), 0),
   /** The highest version at the origin (source_version condition); 0 means none. */
-  sourceVersion: rarely(counter(), 0),
+  sourceVersion: sparseField(counter(), 0),
   /** Whether the write is acknowledged only when all in-sync replicas have it. */
-  insync: rarely(flag, false),
+  insync: sparseField(flag, false),
   /** The pages with the rest of its value; undefined means that there are none. */
-  pages: rarely(omittable(optional(pagesOf), undefined), undefined, 3),
+  pages: sparseField(omittable(optional(pageRef), undefined), undefined, 3),
   /** Set if a load stored it in a namespace that never evicts; see `trusted_outage=auto`. */
-  isLoaded: rarely(omittable(optional(flag), undefined), undefined, 4),
+  isLoaded: sparseField(omittable(optional(flag), undefined), undefined, 4),
 };
 export const rareFields = sparse(itemFields);
 /** The flags of the most common fields, for hand-written codecs. */
@@ -140,12 +140,12 @@ export const namespaceSettings = struct({
   shareItems: counter(),
 });
 
-export const keyName = struct({ namespace, key: itemKey });
+export const namespacedKey = struct({ namespace, key: itemKey });
 
 /**
  * One item, as catch-up and rewind transfer it. Scans use a hand-written codec; see item-run.ts.
  */
-export const itemCopy = joined(
+export const transferredItem = joined(
   struct({
     namespace,
     key: itemKey,
@@ -187,18 +187,18 @@ const group = struct({
   /** The result for retries; undefined if it is too large to store. */
   result: optional(sized(bytes, 0, limits.stepResultBytesMax)),
   /** Its keys and values are not borrowed, so a store may retain them; see `groupSlice`. */
-  isOwned: unsent<boolean>(),
+  isOwned: transient<boolean>(),
 });
 
 /** An invalidation for linked clusters. Without keys and tags, it covers the whole namespace. */
-export const linkedNames = struct({
+export const linkInvalidation = struct({
   /** The namespace's name, since its id differs between clusters. */
   name: text(),
   soft: flag,
   keys: list(bytes),
   tags: list(text()),
 });
-export type LinkedNames = ValueOf<typeof linkedNames>;
+export type LinkInvalidation = ValueOf<typeof linkInvalidation>;
 
 /** Append new kinds: the log and messages encode each as its index. */
 export const dataRecord = union({
@@ -220,9 +220,9 @@ export const dataRecord = union({
     joined(rareFields, struct({ dedupe: optional(dedupe) })),
   ),
   /** A client's delete. It also invalidates the key, by raising its stamp. */
-  delete: keyName,
+  delete: namespacedKey,
   /** Removes an item to free memory. */
-  evict: keyName,
+  evict: namespacedKey,
   /** Changes an item's expiry, but never its stamp or version. */
   touch: struct({ namespace, key: itemKey, expiresAt: recordTime, dedupe: optional(dedupe) }),
   /**
@@ -272,7 +272,7 @@ export const dataRecord = union({
     tag: text(),
   }),
   /** Makes an item stale at once. Like a delete, it raises the key's stamp. */
-  "soften-key": keyName,
+  "soften-key": namespacedKey,
   /**
    * The first record after an outage of the whole cluster. No invalidation could be sent meanwhile,
    * so the items of these namespaces may be older than their database, and are stale. Used since
@@ -324,7 +324,7 @@ export const dataRecord = union({
    * Adds to the shard's link log, and trims that to `retainedBytes` (PROTOCOL §20). Used since
    * cluster version 4.
    */
-  link: joined(linkedNames, struct({ retainedBytes: counter() })),
+  link: joined(linkInvalidation, struct({ retainedBytes: counter() })),
   /** Like `distrust`, but only for tagged and loaded items. Used since cluster version 4. */
   "distrust-loaded": struct({ namespaces: list(counter<NamespaceId>()) }),
   /**
@@ -333,7 +333,7 @@ export const dataRecord = union({
    */
   durable: struct({ namespaces: list(counter<NamespaceId>()) }),
   /** Replaces the positions of all links (PROTOCOL §20). Used since cluster version 5. */
-  "link-positions": struct({ positions: list(storedPosition) }),
+  "link-positions": struct({ positions: list(linkPosition) }),
   /**
    * Like `invalidate-namespace`, but spares rate limit counters and, if `isVolatile`, items without
    * a TTL. Used since cluster version 5.
@@ -342,34 +342,34 @@ export const dataRecord = union({
 });
 
 export type DataRecord = ValueOf<typeof dataRecord>;
-type Of<Kind extends DataRecord["kind"]> = Extract<DataRecord, { kind: Kind }>;
-export type ConfigRecord = Of<"config">;
-export type CleanRecord = Of<"clean">;
-export type DeleteRecord = Of<"delete">;
-export type DirtyRecord = Of<"dirty">;
-export type DropRecord = Of<"drop">;
-export type EvictRecord = Of<"evict">;
-export type FenceRecord = Of<"fence">;
-export type GroupRecord = Of<"group"> | Of<"paged-group">;
+type RecordOf<Kind extends DataRecord["kind"]> = Extract<DataRecord, { kind: Kind }>;
+export type ConfigRecord = RecordOf<"config">;
+export type CleanRecord = RecordOf<"clean">;
+export type DeleteRecord = RecordOf<"delete">;
+export type DirtyRecord = RecordOf<"dirty">;
+export type DropRecord = RecordOf<"drop">;
+export type EvictRecord = RecordOf<"evict">;
+export type FenceRecord = RecordOf<"fence">;
+export type GroupRecord = RecordOf<"group"> | RecordOf<"paged-group">;
 export type GroupChange = ValueOf<typeof change>;
-export type InvalidateNamespaceRecord = Of<"invalidate-namespace">;
-export type InvalidateTagRecord = Of<"invalidate-tag">;
-export type LeaseEndRecord = Of<"lease-end">;
-export type LeaseRecord = Of<"lease">;
-export type LeasesEndRecord = Of<"leases-end">;
-export type LinkRecord = Of<"link">;
-export type SetRecord = Of<"set">;
-export type SoftenKeyRecord = Of<"soften-key">;
-export type SoftenRecord = Of<"soften">;
-export type TagFloorRecord = Of<"tag-floor">;
-export type TouchRecord = Of<"touch">;
+export type InvalidateNamespaceRecord = RecordOf<"invalidate-namespace">;
+export type InvalidateTagRecord = RecordOf<"invalidate-tag">;
+export type LeaseEndRecord = RecordOf<"lease-end">;
+export type LeaseRecord = RecordOf<"lease">;
+export type LeasesEndRecord = RecordOf<"leases-end">;
+export type LinkRecord = RecordOf<"link">;
+export type SetRecord = RecordOf<"set">;
+export type SoftenKeyRecord = RecordOf<"soften-key">;
+export type SoftenRecord = RecordOf<"soften">;
+export type TagFloorRecord = RecordOf<"tag-floor">;
+export type TouchRecord = RecordOf<"touch">;
 
 /**
  * The changes in a record, for callers that only need to know what changed: the changes of a group,
  * and plain changes instead of those of dirty items. Any other record is returned unchanged. Pages
  * are left out, since they never change without their item.
  */
-export function recordsIn(record: DataRecord): readonly DataRecord[] {
+export function flattenRecord(record: DataRecord): readonly DataRecord[] {
   switch (record.kind) {
     case "group":
     case "paged-group": {
@@ -402,6 +402,6 @@ export type SequencedRecord = { readonly sequence: Sequence; readonly record: Da
 export const groupSlice = { items: 1024, bytes: 2 * 1024 * 1024 } as const;
 
 /** The number of items and pages that a group changes. */
-export function changesIn(record: GroupRecord): number {
+export function countChanges(record: GroupRecord): number {
   return record.changes.length + (record.kind === "group" ? 0 : record.pages.length);
 }

@@ -5,21 +5,21 @@ import {
   bits16,
   bytes,
   counter,
+  encodedAs,
+  enumOf,
   flag,
   list,
   omittable,
   optional,
   type Shape,
-  sentAs,
   signed,
   since,
   struct,
   text,
+  transient,
   union,
-  unsent,
   unused,
   type ValueOf,
-  word,
 } from "../base/shape.js";
 import { assertValid, numberProblem } from "./argument-check.js";
 import {
@@ -39,7 +39,7 @@ import { payloadBytes, type StepPayload, type StepProgram } from "./step.js";
 /** An item's TTL: milliseconds, no expiry, or the namespace's default. */
 export type TtlChoice = number | "none" | "default";
 
-const stepPayload = sentAs<StepPayload, Uint8Array>(bytes, {
+const stepPayload = encodedAs<StepPayload, Uint8Array>(bytes, {
   to: payloadBytes,
   from: (sent) => sent,
 });
@@ -65,25 +65,25 @@ export const slotRange = struct({ lo: bits16<Slot>(), hi: bits16<Slot>() });
  * check them by name, so a new one needs only its row here, its field below, and the code that uses
  * it.
  */
-const itemNumbers = { ttlJitterPct: 100, graceMs: limits.ttlMsMax };
-type ItemNumber = keyof typeof itemNumbers;
-type ItemNumbers = { readonly [Name in ItemNumber]: number | undefined };
+const numericOptionLimits = { ttlJitterPct: 100, graceMs: limits.ttlMsMax };
+type NumericOption = keyof typeof numericOptionLimits;
+type NumericOptions = { readonly [Name in NumericOption]: number | undefined };
 
-const itemNumberRows = Object.entries(itemNumbers) as readonly [ItemNumber, number][];
-/** The result of {@link itemNumbersOf} for most writes, so that they create no object. */
-export const noItemNumbers: ItemNumbers = { ttlJitterPct: undefined, graceMs: undefined };
+const numericOptionRows = Object.entries(numericOptionLimits) as readonly [NumericOption, number][];
+/** The result of {@link numericOptionsOf} for most writes, so that they create no object. */
+export const noNumericOptions: NumericOptions = { ttlJitterPct: undefined, graceMs: undefined };
 
 /**
  * Validates a caller's optional integer fields; undefined means the namespace's default.
  * @param nameOf the name of a field in errors
  * @throws {CacheError} INVALID_ARGUMENT when one is out of range
  */
-export function itemNumbersOf(
-  given: { readonly [Name in ItemNumber]?: number | null | undefined },
+export function numericOptionsOf(
+  given: { readonly [Name in NumericOption]?: number | null | undefined },
   nameOf: (field: string) => string = (field) => field,
-): ItemNumbers {
-  let numbers = noItemNumbers;
-  for (const [name, max] of itemNumberRows) {
+): NumericOptions {
+  let numbers = noNumericOptions;
+  for (const [name, max] of numericOptionRows) {
     const value = given[name] ?? undefined;
     if (value === undefined) continue;
     assertValid(numberProblem(nameOf(name), value, 0, max));
@@ -123,19 +123,19 @@ const loaded = union({
 
 /** Options for reads from replicas; see `get`. Primaries ignore them. */
 const readFields = {
-  readMode: unsent<ReadMode>(),
-  maxStalenessMs: unsent<number>(),
-  atLeast: unsent<Sequence>(),
+  readMode: transient<ReadMode>(),
+  maxStalenessMs: transient<number>(),
+  atLeast: transient<Sequence>(),
 };
 
 const item = { namespace: text(), key: bytes };
-const writeConcern = optional(word<WriteConcern>(["async", "coherent", "insync"]));
-export const readMode = optional(word<ReadMode>(["linearizable", "session", "bounded", "any"]));
+const writeConcern = optional(enumOf<WriteConcern>(["async", "coherent", "insync"]));
+export const readMode = optional(enumOf<ReadMode>(["linearizable", "session", "bounded", "any"]));
 /** The last fields of most writes. */
 const writeFields = { writeConcern, identity: optional(identity) };
 
 /** Encoded like a flag, with a third value that is sent only from cluster version 5. */
-const locality = sentAs<boolean | "gap", "no" | "yes" | "gap">(word(["no", "yes", "gap"]), {
+const locality = encodedAs<boolean | "gap", "no" | "yes" | "gap">(enumOf(["no", "yes", "gap"]), {
   to: (value) => (value === "gap" ? value : value ? "yes" : "no"),
   from: (sent) => (sent === "gap" ? sent : sent === "yes"),
 });
@@ -154,16 +154,16 @@ export const dataRequest = union({
     /**
      * Only for bounded reads: how old the response may be; undefined means the namespace's default.
      */
-    maxStalenessMs: unsent<number>(),
+    maxStalenessMs: transient<number>(),
     /**
      * Session reads only: the sequences that the session has seen in the key's shard, ascending.
      * These are the latest one, and any from earlier epochs that may be lost.
      */
     seen: omittable(list(counter<Sequence>()), []),
     /** For replicas: the last sequence of the key's shard that the client itself has written. */
-    atLeast: unsent<Sequence>(),
+    atLeast: transient<Sequence>(),
     /** For replicas: the results other than hits that a caller with a loader accepts. */
-    loader: unsent<"needs-fresh" | "takes-stale">(),
+    loader: transient<"needs-fresh" | "takes-stale">(),
     /** Whether the caller has a near cache and needs the caching policy. */
     near: omittable(flag, false),
   }),
@@ -207,7 +207,7 @@ export const dataRequest = union({
     slots: slotRange,
     /** Empty means the whole namespace. */
     tags: list(text()),
-    wait: word(["PRIMARY", "IN_SYNC"]),
+    wait: enumOf(["PRIMARY", "IN_SYNC"]),
     /** Whether the items may still be served as stale, within their grace. */
     soft: omittable(flag, false),
     local,
@@ -219,7 +219,7 @@ export const dataRequest = union({
   load: struct({
     ...item,
     /** When the caller wants a lease to load the value. */
-    lease: word(["none", "if-miss", "if-miss-or-stale"]),
+    lease: enumOf(["none", "if-miss", "if-miss-or-stale"]),
     /** Milliseconds that the load may take. */
     leaseMs: counter(),
     /** Milliseconds to wait for another caller's load. */
@@ -253,9 +253,9 @@ export const dataRequest = union({
     /** The input to the step program, which every node has. `key` only selects the slot. */
     call: stepPayload,
     /** Replaces the node's program. A primary uses it to read and commit for a long operation. */
-    program: unsent<StepProgram>(),
+    program: transient<StepProgram>(),
     /** Whether that program commits a long operation. */
-    isReplay: unsent<boolean>(),
+    isReplay: transient<boolean>(),
     /** Whether the step is read-only, so that replicas may serve it like a `get`. */
     isRead: flag,
     ...writeFields,
@@ -302,7 +302,7 @@ export const dataRequest = union({
     namespace: text(),
     slot: bits16<Slot>(),
     /** `retry` resends the items; `drop` discards them without writing to the origin. */
-    action: word(["list", "retry", "drop"]),
+    action: enumOf(["list", "retry", "drop"]),
     /** Restricts the action to one key; undefined means all. */
     key: optional(bytes),
   }),
@@ -319,13 +319,13 @@ const fence = struct({
 
 const servedBy = struct({
   node: nodeName,
-  role: word(["backup", "primary"]),
+  role: enumOf(["backup", "primary"]),
   /** How far this replica may be behind the primary; 0 at the primary. */
   lagMs: counter(),
 });
 
 /** The conditions under which a near cache may store a value. */
-const nearTerms = struct({
+const nearPolicy = struct({
   /** The maximum time to cache the value, in milliseconds; 0 means do not cache. */
   ttlMs: counter(),
   /** The item's tags, by which it may be invalidated. */
@@ -355,7 +355,7 @@ export const dataReply = union({
   /** The response to a read. STALE, NEGATIVE, LOADING and leases occur only for loads. */
   get: struct({
     fence,
-    status: word(["HIT", "STALE", "MISS", "NEGATIVE", "LOADING"]),
+    status: enumOf(["HIT", "STALE", "MISS", "NEGATIVE", "LOADING"]),
     value: bytes,
     version: counter(),
     ttlMs,
@@ -365,19 +365,19 @@ export const dataReply = union({
     loadStamp: counter(),
     servedBy,
     /** Set on a hit for a near cache. */
-    near: omittable(optional(nearTerms), undefined),
+    near: omittable(optional(nearPolicy), undefined),
     /** The serving replica's last sequence, set when a near cache reads from a replica. */
-    position: unsent<Sequence>(),
+    position: transient<Sequence>(),
     /** The lease, if the caller should load the value. */
     lease: omittable(optional(loadLease), undefined),
     /** Set if the key is hot on the node that responds to the client. */
-    hot: unsent<HotHint>(),
+    hot: transient<HotHint>(),
     /** With LOADING: the value is not being loaded, since the origin's budget is used up. */
     originBusy: omittable(since(2, optional(flag), undefined), undefined),
   }),
   set: struct({
     fence,
-    status: word(["CONDITION_NOT_MET", "STORED"]),
+    status: enumOf(["CONDITION_NOT_MET", "STORED"]),
     /** The version of the stored item, or of the item that failed the condition (0 = absent). */
     version: counter(),
     achieved,
@@ -388,7 +388,7 @@ export const dataReply = union({
     existed: flag,
     achieved,
   }),
-  touch: struct({ fence, status: word(["MISS", "TOUCHED"]), ttlMs, achieved }),
+  touch: struct({ fence, status: enumOf(["MISS", "TOUCHED"]), ttlMs, achieved }),
   increment: struct({ fence, value: signed, version: counter(), ttlMs, achieved }),
   invalidate: struct({
     fence,
@@ -402,7 +402,7 @@ export const dataReply = union({
   fill: struct({
     fence,
     /** ENDED means that the load failed and its lease was released. */
-    status: word(["STORED", "SUPERSEDED", "ENDED"]),
+    status: enumOf(["STORED", "SUPERSEDED", "ENDED"]),
     version: counter(),
     achieved,
   }),
@@ -411,7 +411,7 @@ export const dataReply = union({
     result: bytes,
     achieved,
     /** Whether every key that the step read was present. */
-    isWhole: unsent<boolean>(),
+    isWhole: transient<boolean>(),
   }),
   scan: struct({
     fence,
@@ -444,11 +444,11 @@ export const dataReply = union({
 });
 
 export type SetCondition = ValueOf<typeof setCondition>;
-export type Loaded = ValueOf<typeof loaded>;
+export type LoadResult = ValueOf<typeof loaded>;
 export type RequestIdentity = ValueOf<typeof identity>;
 export type ServedBy = ValueOf<typeof servedBy>;
 export type ReplyFence = ValueOf<typeof fence>;
-export type NearTerms = ValueOf<typeof nearTerms>;
+export type NearPolicy = ValueOf<typeof nearPolicy>;
 
 export type DataRequest = ValueOf<typeof dataRequest>;
 type RequestOf<Kind extends DataRequest["kind"]> = Extract<DataRequest, { kind: Kind }>;
@@ -462,8 +462,8 @@ export type IncrementRequest = RequestOf<"increment">;
 export type InvalidateShardRequest = RequestOf<"invalidate">;
 export type StepRequest = RequestOf<"step">;
 export type ScanRequest = RequestOf<"scan">;
-export type BehindRequest = RequestOf<"behind">;
-export type RefusedRequest = RequestOf<"refused">;
+export type WriteBehindRequest = RequestOf<"behind">;
+export type RejectedWritesRequest = RequestOf<"refused">;
 
 export type DataReply = ValueOf<typeof dataReply>;
 type ReplyOf<Kind extends DataReply["kind"]> = Extract<DataReply, { kind: Kind }>;
@@ -475,7 +475,7 @@ export type TouchReply = ReplyOf<"touch">;
 export type IncrementReply = ReplyOf<"increment">;
 export type StepReply = ReplyOf<"step">;
 export type ScanReply = ReplyOf<"scan">;
-export type RefusedReply = ReplyOf<"refused">;
+export type RejectedWritesReply = ReplyOf<"refused">;
 
 /** A primary's position, for a backup that wants to serve a read. */
 export const position = struct({

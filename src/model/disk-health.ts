@@ -18,7 +18,7 @@ export type JournalProblems = {
 };
 
 /** The maximum number of causes listed, since one fault may affect the files of all shards. */
-const namedMax = 3;
+const listedMax = 3;
 
 export function diskProblems(disks: readonly DiskStatus[]): string[] {
   return disks.flatMap(({ node, problem }) => (problem === "" ? [] : `${node} ${problem}`));
@@ -35,7 +35,7 @@ export function journalProblem(
   name: string,
   { damage = [], failures = [] }: JournalProblems,
 ): string | undefined {
-  const causes = [...failures, ...damage].slice(0, namedMax).join("; ");
+  const causes = [...failures, ...damage].slice(0, listedMax).join("; ");
   const text = `namespace ${name} is unavailable: ${causes}`;
   if (failures.some((failure) => failure.includes("out of memory"))) {
     return `${text}: the journal does not fit, so restart that node with more --memory`;

@@ -15,25 +15,25 @@ const backslash = 0x5c;
  */
 export function matchesGlob(pattern: Uint8Array, key: Uint8Array): boolean {
   let at = 0;
-  let seen = 0;
+  let keyIndex = 0;
   /**
    * The pattern position after the last star, and the first input byte that it has not consumed.
    */
   let afterStar = -1;
-  let covered = 0;
-  while (seen < key.length) {
+  let backtrackIndex = 0;
+  while (keyIndex < key.length) {
     if (pattern[at] === star) {
       afterStar = ++at;
-      covered = seen;
+      backtrackIndex = keyIndex;
       continue;
     }
-    const next = at < pattern.length ? matchOne(pattern, at, key[seen] ?? 0) : -1;
+    const next = at < pattern.length ? matchOne(pattern, at, key[keyIndex] ?? 0) : -1;
     if (next >= 0) {
       at = next;
-      seen++;
+      keyIndex++;
     } else if (afterStar >= 0) {
       at = afterStar;
-      seen = ++covered;
+      keyIndex = ++backtrackIndex;
     } else return false;
   }
   while (pattern[at] === star) at++;
@@ -53,19 +53,19 @@ function matchOne(pattern: Uint8Array, at: number, byte: number): number {
 function matchSet(pattern: Uint8Array, start: number, byte: number): number {
   const isNegated = pattern[start] === caret;
   let at = isNegated ? start + 1 : start;
-  let isIn = false;
+  let isInSet = false;
   for (; at < pattern.length && pattern[at] !== close; at++) {
     if (pattern[at] === backslash && at + 1 < pattern.length) at++;
     const from = pattern[at] ?? 0;
     const to = pattern[at + 1] === dash && at + 2 < pattern.length ? pattern[at + 2] : undefined;
-    if (to === undefined) isIn ||= from === byte;
+    if (to === undefined) isInSet ||= from === byte;
     else {
-      isIn ||= Math.min(from, to) <= byte && byte <= Math.max(from, to);
+      isInSet ||= Math.min(from, to) <= byte && byte <= Math.max(from, to);
       at += 2;
     }
   }
   // An unterminated set extends to the end of the pattern.
-  return isIn !== isNegated ? Math.min(at + 1, pattern.length) : -1;
+  return isInSet !== isNegated ? Math.min(at + 1, pattern.length) : -1;
 }
 
 /** The bytes with which every match begins. */

@@ -5,7 +5,7 @@ import type { RequestIdentity } from "./data-request.js";
 import type { ClientId } from "./ids.js";
 
 /** A power of two. */
-const flagsMin = 1024;
+const capacityMin = 1024;
 
 /** Issues sequential request identities, and tracks which have completed. */
 export class IdentitySource {
@@ -16,7 +16,7 @@ export class IdentitySource {
    * A ring buffer with 1 for each number that is still in flight. Responses arrive out of order,
    * and a Set would be rehashed constantly.
    */
-  #areOpen = new Uint8Array(flagsMin);
+  #inFlight = new Uint8Array(capacityMin);
   #pending = 0;
 
   constructor(clientId: ClientId) {
@@ -32,7 +32,7 @@ export class IdentitySource {
     return this.#pending;
   }
 
-  /** Returns a new identity. Pass its sequence number to {@link conclude} exactly once. */
+  /** Returns a new identity. Pass its sequence number to {@link complete} exactly once. */
   next(): RequestIdentity {
     const requestSeq = this.nextSeq();
     // ⚑ acked-below-open
@@ -41,32 +41,32 @@ export class IdentitySource {
 
   /** Returns only the sequence number of the next identity. */
   nextSeq(): number {
-    const { length } = this.#areOpen;
+    const { length } = this.#inFlight;
     const spanned = this.#last - this.#ackedUpTo;
     if (spanned === length) this.#resize(2 * length);
-    else if (length > flagsMin && spanned < length / 8) this.#resize(length / 2);
+    else if (length > capacityMin && spanned < length / 8) this.#resize(length / 2);
     this.#pending++;
-    this.#areOpen[++this.#last & (this.#areOpen.length - 1)] = 1;
+    this.#inFlight[++this.#last & (this.#inFlight.length - 1)] = 1;
     return this.#last;
   }
 
   /** Marks a mutation as completed or abandoned. It is never resent. */
-  conclude(requestSeq: number): void {
-    const areOpen = this.#areOpen;
-    const mask = areOpen.length - 1;
+  complete(requestSeq: number): void {
+    const inFlight = this.#inFlight;
+    const mask = inFlight.length - 1;
     let acked = this.#ackedUpTo;
-    if (requestSeq <= acked || requestSeq > this.#last || areOpen[requestSeq & mask] === 0) return;
-    areOpen[requestSeq & mask] = 0;
+    if (requestSeq <= acked || requestSeq > this.#last || inFlight[requestSeq & mask] === 0) return;
+    inFlight[requestSeq & mask] = 0;
     this.#pending--;
-    while (acked < this.#last && areOpen[(acked + 1) & mask] === 0) acked++;
+    while (acked < this.#last && inFlight[(acked + 1) & mask] === 0) acked++;
     this.#ackedUpTo = acked;
   }
 
   #resize(length: number): void {
-    const before = this.#areOpen;
-    this.#areOpen = new Uint8Array(length);
+    const before = this.#inFlight;
+    this.#inFlight = new Uint8Array(length);
     for (let seq = this.#ackedUpTo + 1; seq <= this.#last; seq++) {
-      this.#areOpen[seq & (length - 1)] = before[seq & (before.length - 1)] ?? 0;
+      this.#inFlight[seq & (length - 1)] = before[seq & (before.length - 1)] ?? 0;
     }
   }
 }

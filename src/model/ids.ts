@@ -3,7 +3,7 @@
 
 import { assert } from "../base/assert.js";
 import type { Brand } from "../base/brand.js";
-import { text as plainText, sentAs } from "../base/shape.js";
+import { encodedAs, text as plainText } from "../base/shape.js";
 
 /** A node's name in its cluster: 1–64 characters of [a-z0-9-], such as `n1`. */
 export type NodeId = Brand<string, "NodeId">;
@@ -46,7 +46,7 @@ export function isNodeId(text: string): text is NodeId {
 export const nodeName = plainText({ what: "node id", is: isNodeId });
 
 /** A node's name in a message, or an empty string for none. */
-export const nodeNameOrNone = sentAs<NodeId | undefined, NodeId | "">(
+export const nodeNameOrNone = encodedAs<NodeId | undefined, NodeId | "">(
   plainText({
     what: "node id",
     is: (name: string): name is NodeId | "" => name === "" || isNodeId(name),

@@ -1,24 +1,30 @@
 // A batch of encoded items for a replica or a checkpoint. They stay encoded between stores, since
-// an object per item would cost more than the copy. The encoding equals a list of `itemCopy`; a
-// test compares them. Hot path: bench:reshard.
+// an object per item would cost more than the copy. The encoding equals a list of
+// `transferredItem`; a test compares them. Hot path: bench:reshard.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { viewOf } from "../base/byte-ranges.js";
 import { concatBytes } from "../base/bytes.js";
 import type { Shape, ValueOf } from "../base/shape.js";
-import { expiryBit, insyncBit, itemCopy, type RareFields, rareFields } from "./data-record.js";
+import {
+  expiryBit,
+  insyncBit,
+  type RareFields,
+  rareFields,
+  transferredItem,
+} from "./data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "./ids.js";
 import { hasInvalidTags } from "./invalid-items.js";
 import { limits } from "./limits.js";
 import { PlainItem } from "./plain-item.js";
 
-type ItemCopy = ValueOf<typeof itemCopy>;
+type TransferredItem = ValueOf<typeof transferredItem>;
 
 /** The fixed cost of storing an item, so that small items are not counted as free. */
 export const itemWeight = 40;
 
 /** A sequence of encoded items. */
-export class ItemRun implements Iterable<ItemCopy> {
+export class ItemRun implements Iterable<TransferredItem> {
   readonly length: number;
   readonly bytes: Uint8Array;
   /** How many invalid items were left out when it was read. */
@@ -31,9 +37,9 @@ export class ItemRun implements Iterable<ItemCopy> {
     this.bytes = bytes;
   }
 
-  static of(items: readonly ItemCopy[]): ItemRun {
+  static of(items: readonly TransferredItem[]): ItemRun {
     const writer = new Writer();
-    for (const item of items) itemCopy.write(writer, item);
+    for (const item of items) transferredItem.write(writer, item);
     return new ItemRun(items.length, writer.finish());
   }
 
@@ -43,9 +49,9 @@ export class ItemRun implements Iterable<ItemCopy> {
   }
 
   /** Keys and values are views of the bytes. */
-  *[Symbol.iterator](): Iterator<ItemCopy> {
+  *[Symbol.iterator](): Iterator<TransferredItem> {
     const reader = new Reader(this.bytes);
-    for (let left = this.length; left > 0; left--) yield itemCopy.read(reader);
+    for (let left = this.length; left > 0; left--) yield transferredItem.read(reader);
   }
 }
 
@@ -77,7 +83,7 @@ export class ItemCursor {
     const keyLength = reader.varint();
     const keyAt = reader.offset;
     reader.skipTo(keyAt + keyLength);
-    item.point(this.#view, keyAt, reader.offset);
+    item.setKeyRange(this.#view, keyAt, reader.offset);
     const valueLength = reader.varint();
     item.valueAt = reader.offset;
     reader.skipTo(item.valueAt + valueLength);
@@ -116,11 +122,11 @@ export const itemRun: Shape<ItemRun> = {
       const itemAt = reader.offset;
       cursor.next();
       if (cursor.rare === undefined || !hasInvalidTags(cursor.rare)) continue;
-      valid.push(reader.since(start).subarray(0, itemAt - start));
+      valid.push(reader.bytesSince(start).subarray(0, itemAt - start));
       start = reader.offset;
     }
     const dropped = valid.length;
-    const rest = reader.since(start);
+    const rest = reader.bytesSince(start);
     const bytes = dropped === 0 ? rest : concatBytes([...valid, rest]);
     return new ItemRun(length - dropped, bytes, dropped);
   },

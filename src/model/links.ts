@@ -28,14 +28,17 @@ export const incomingLink = struct({
 });
 export type IncomingLink = ValueOf<typeof incomingLink>;
 
-export function incomingName({
+export function incomingLinkName({
   name,
   clusterId,
 }: Pick<IncomingLink, "name" | "clusterId">): string {
   return name || clusterId.slice(0, 8);
 }
 
-export function covers({ namespaces }: Pick<IncomingLink, "namespaces">, name: string): boolean {
+export function coversNamespace(
+  { namespaces }: Pick<IncomingLink, "namespaces">,
+  name: string,
+): boolean {
   return namespaces.includes("*") || namespaces.includes(name);
 }
 
@@ -57,13 +60,13 @@ export type Heartbeat = {
 export type HeartbeatReply = { readonly clocks: Clocks; readonly missed: readonly string[] };
 
 /** How far a link's target has confirmed a shard's link log. */
-export const storedPosition = struct({
+export const linkPosition = struct({
   link: text(),
   sequence: counter<Sequence>(),
   /** The lower positions of the namespaces that the target rejects. */
   held: list(struct({ namespace: text(), sequence: counter<Sequence>() })),
 });
-export type StoredPosition = ValueOf<typeof storedPosition>;
+export type StoredPosition = ValueOf<typeof linkPosition>;
 
 /** The position in one namespace; 0 means none. */
 export function positionIn(position: StoredPosition | undefined, namespace: string): Sequence {
@@ -72,7 +75,7 @@ export function positionIn(position: StoredPosition | undefined, namespace: stri
 }
 
 /** Combines a position with a worker's report. Both are valid, so the higher one wins. */
-export function advanced(
+export function advancePosition(
   before: StoredPosition | undefined,
   report: {
     readonly link: string;
@@ -104,14 +107,14 @@ export type LinkHealth = ValueOf<typeof linkHealth>;
  * The lag at which a link counts as late. A link with an error has a lower threshold, just above a
  * restart's duration.
  */
-const lateMs = 30_000;
-const failingMs = 10_000;
+const lagThresholdMs = 30_000;
+const errorLagThresholdMs = 10_000;
 
 /** Describes each late link once, by the worst of its views. */
 export function linkProblems(views: readonly LinkHealth[]): string[] {
   const problems = new Map<string, string>();
   for (const { name, isIncoming, lagMs, error } of [...views].sort((a, b) => a.lagMs - b.lagMs)) {
-    if (lagMs < (error === "" ? lateMs : failingMs)) continue;
+    if (lagMs < (error === "" ? lagThresholdMs : errorLagThresholdMs)) continue;
     const link = `the link ${isIncoming ? "from" : "to"} ${name}`;
     const lag = formatDuration(lagMs - (lagMs % (lagMs < 120_000 ? 1000 : 60_000)));
     const effect = `${isIncoming ? "this" : "that"} region may serve old values`;

@@ -3,13 +3,13 @@
 
 import {
   counter,
+  enumOf,
   flag,
   type Shape,
   type Struct,
   since,
   struct,
   text,
-  word,
 } from "../base/shape.js";
 import type { ClusterVersion } from "./cluster-version.js";
 import { limits } from "./limits.js";
@@ -92,7 +92,7 @@ function choice<T extends string>(
   words: readonly T[],
   spec: SettingSpec<T> & Pick<Choice<T>, "later">,
 ): Choice<T> {
-  return { kind: "choice", name, allowed: words, shape: versioned(word(words), spec), ...spec };
+  return { kind: "choice", name, allowed: words, shape: versioned(enumOf(words), spec), ...spec };
 }
 
 function quantity(
@@ -370,10 +370,13 @@ export const settingRows = Object.entries(namespaceSettings) as readonly (readon
 const newDefaultsSince = 4;
 
 /** A setting with a value that clusters of an earlier version cannot store. */
-export type TooNew = { readonly what: string; readonly needed: ClusterVersion };
+export type UnsupportedSetting = { readonly what: string; readonly needed: ClusterVersion };
 
 /** The first setting that a cluster of this version would lose or misread; undefined means none. */
-export function tooNewIn(config: NamespaceConfig, version: ClusterVersion): TooNew | undefined {
+export function findUnsupportedSetting(
+  config: NamespaceConfig,
+  version: ClusterVersion,
+): UnsupportedSetting | undefined {
   for (const [key, setting] of settingRows) {
     const value = config[key];
     const later = setting.kind === "choice" ? setting.later?.[value as string] : undefined;
@@ -405,7 +408,7 @@ export function newNamespaceConfigAt(version: ClusterVersion): NamespaceConfig {
 export const defaultNamespaceName = "default";
 
 /** The config of the first namespace. */
-export const firstNamespaceConfig: NamespaceConfig = {
+export const initialNamespaceConfig: NamespaceConfig = {
   ...defaultNamespaceConfig,
   maxBytes: 128 * mib,
 };
@@ -419,7 +422,7 @@ export const namespaceConfig = struct(
  * The config, with defaults for all settings that {@link StoredConfig} lacks. The records of shards
  * are written without these, and all replicas must have the same config.
  */
-export function firstSettingsOf(config: NamespaceConfig): NamespaceConfig {
+export function toStoredConfig(config: NamespaceConfig): NamespaceConfig {
   const first = settingRows.map(([key, setting]) => {
     return [key, setting.since === undefined ? config[key] : setting.default];
   });

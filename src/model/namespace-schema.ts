@@ -15,7 +15,7 @@ import type { SlotRange } from "./shard-map.js";
 import { slotCount } from "./slot.js";
 
 /** The parsed config, or all problems found. Each problem names its field. */
-export type NamespaceParse =
+export type NamespaceParseResult =
   | { readonly ok: true; readonly config: NamespaceConfig }
   | { readonly ok: false; readonly problems: readonly string[] };
 
@@ -41,7 +41,7 @@ export function namespaceNameProblem(name: string): string | undefined {
 export function parseNamespaceAssignments(
   assignments: readonly string[],
   base: NamespaceConfig,
-): NamespaceParse {
+): NamespaceParseResult {
   const { fields, malformed } = splitAssignments(assignments);
   return parseFields(fields, base, malformed);
 }
@@ -75,7 +75,7 @@ function splitAssignments(assignments: readonly string[]) {
 export function configFromApi(
   fields: Readonly<Record<string, unknown>>,
   base: NamespaceConfig,
-): NamespaceParse {
+): NamespaceParseResult {
   const named = Object.entries(fields).map(
     ([name, value]) => [canonicalName(name), value] as const,
   );
@@ -115,7 +115,7 @@ export function configToMessage(
  * Reads a config from such a message. A node of an older version lacks newer settings, which get
  * their defaults.
  */
-export function configFromMessage(message: object): NamespaceParse {
+export function configFromMessage(message: object): NamespaceParseResult {
   const values = message as Readonly<Record<string, unknown>>;
   const fields = settingRows.map(([key, setting]) => {
     const value = values[camelCase(setting.name)];
@@ -155,7 +155,7 @@ function parseFields(
   base: NamespaceConfig,
   malformed: readonly string[],
   check = findProblems,
-): NamespaceParse {
+): NamespaceParseResult {
   const problems = [...malformed];
   const changes: Partial<Record<keyof NamespaceConfig, unknown>> = {};
   for (const [name, value] of fields) {
@@ -178,7 +178,7 @@ function parseFields(
     }
     const read = readValue(setting, value);
     if (read !== undefined) changes[key] = read;
-    else problems.push(`${name}: ${shown(value)} is not ${rangeText(setting)}`);
+    else problems.push(`${name}: ${quote(value)} is not ${rangeText(setting)}`);
   }
   const config: NamespaceConfig = { ...base, ...(changes as Partial<NamespaceConfig>) };
   problems.push(...check(config));
@@ -240,13 +240,14 @@ function problemOf(setting: NamespaceSetting, value: unknown): string | undefine
   const { name } = setting;
   if (setting.kind === "toggle") return undefined;
   if (setting.kind !== "choice") {
-    const fits = setting.kind === "letters" ? hasOnly(setting, value) : inRange(setting, value);
+    const fits =
+      setting.kind === "letters" ? hasValidFlags(setting, value) : inRange(setting, value);
     if (fits) return undefined;
-    return `${name}: ${shown(value)} is not ${rangeText(setting)}`;
+    return `${name}: ${quote(value)} is not ${rangeText(setting)}`;
   }
   const { allowed } = setting;
   if (allowed.includes(value as string)) return undefined;
-  return `${name}: ${shown(value)} is unknown; use ${allowed.join(", ")}`;
+  return `${name}: ${quote(value)} is unknown; use ${allowed.join(", ")}`;
 }
 
 /** Converts a value of the API or the command line, or returns undefined when it is malformed. */
@@ -279,7 +280,7 @@ function readQuantity({ kind, noneAllowed }: Quantity, text: string): number | u
   }
 }
 
-function hasOnly({ letters }: Letters, value: unknown): boolean {
+function hasValidFlags({ letters }: Letters, value: unknown): boolean {
   if (typeof value !== "string" || value.length > letters.length) return false;
   return value === "none" || [...value].every((letter) => letters.includes(letter));
 }
@@ -315,7 +316,7 @@ function unknownField(name: string): string {
     }
   }
   const hint = nearest === "" ? "" : ` (did you mean ${nearest}?)`;
-  return `unknown field ${shown(name)}${hint}; valid fields are ${namespaceFieldNames.join(", ")}`;
+  return `unknown field ${quote(name)}${hint}; valid fields are ${namespaceFieldNames.join(", ")}`;
 }
 
 /** The Levenshtein distance between two strings. */
@@ -332,12 +333,12 @@ function editDistance(a: string, b: string): number {
   return row[b.length] ?? 0;
 }
 
-function shown(value: unknown): string {
+function quote(value: unknown): string {
   return (JSON.stringify(value) ?? String(value)).slice(0, 100);
 }
 
 /** Whether a field is among these names, which may be spelled as on the command line. */
-export function namesField(field: string, names: readonly string[]): boolean {
+export function includesField(field: string, names: readonly string[]): boolean {
   return names.some((name) => canonicalName(name) === field);
 }
 

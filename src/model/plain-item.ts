@@ -14,7 +14,7 @@ const storedWithoutExpiry: MutationOutcome = {
   value: 0,
   expiresAt: 0 as ShardTime,
 };
-const always = { kind: "none" } as const;
+const noCondition = { kind: "none" } as const;
 
 /** The client of a set that cannot be retried. */
 export const noClient = "" as ClientId;
@@ -30,7 +30,7 @@ export class PlainItem implements SetRecord, Dedupe {
   /** The key's hash as a signed integer, once a store has looked the key up. */
   hash = 0;
   /** The handle of the item that the store will overwrite; 0 if it must be looked up. */
-  replaces = 0;
+  replacedHandle = 0;
 
   // Fields from the client's request.
   ttl: TtlChoice = "default";
@@ -64,19 +64,19 @@ export class PlainItem implements SetRecord, Dedupe {
   #value: Uint8Array | undefined = undefined;
 
   /** Points this object at another key. */
-  point(view: DataView, keyAt: number, keyEnd: number): void {
+  setKeyRange(view: DataView, keyAt: number, keyEnd: number): void {
     // Storing a young object in an old one triggers a GC write barrier, and consecutive keys
     // usually share a frame.
     if (this.view !== view) this.view = view;
     this.keyAt = keyAt;
     this.keyEnd = keyEnd;
-    this.replaces = 0;
+    this.replacedHandle = 0;
     this.#key = undefined;
     this.#value = undefined;
   }
 
   /** @param at the offset of the client id in `view` */
-  identify({ clientId, requestSeq, ackedUpTo }: RequestIdentity, at: number, end: number): void {
+  setIdentity({ clientId, requestSeq, ackedUpTo }: RequestIdentity, at: number, end: number): void {
     this.clientId = clientId;
     this.clientAt = at;
     this.clientEnd = end;
@@ -85,7 +85,7 @@ export class PlainItem implements SetRecord, Dedupe {
   }
 
   /** Converts this set to a general request. Key and value are views. */
-  request(namespace: string): SetRequest {
+  toRequest(namespace: string): SetRequest {
     const { key, value, ttl, ttlJitterPct, writeConcern, clientId, requestSeq, ackedUpTo } = this;
     return {
       kind: "set",
@@ -96,7 +96,7 @@ export class PlainItem implements SetRecord, Dedupe {
       ttlJitterPct,
       tags: this.tags,
       graceMs: undefined,
-      condition: always,
+      condition: noCondition,
       writeConcern,
       loadStamp: undefined,
       identity: clientId === noClient ? undefined : { clientId, requestSeq, ackedUpTo },

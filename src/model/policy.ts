@@ -50,14 +50,20 @@ export type ParsedPolicy = {
 };
 
 export function parsePolicy({ cluster = {}, namespaces = [], users = [] }: Policy): ParsedPolicy {
-  const problems = [...duplicates("namespaces", namespaces), ...duplicates("users", users)];
+  const problems = [
+    ...duplicateProblems("namespaces", namespaces),
+    ...duplicateProblems("users", users),
+  ];
   const settings = parseSettings(cluster, problems);
   const configs = namespaces.map((one) => ({ name: one.name, config: parseConfig(one, problems) }));
   problems.push(...users.flatMap(userProblems));
   return { settings, namespaces: configs, users, problems };
 }
 
-function duplicates(section: string, entries: readonly { readonly name: string }[]): string[] {
+function duplicateProblems(
+  section: string,
+  entries: readonly { readonly name: string }[],
+): string[] {
   const names = entries.map(({ name }) => name).sort();
   const repeated = names.filter((name, at) => name === names[at - 1]);
   return repeated.map((name) => `${section}.${name}: specified twice`);
@@ -69,7 +75,7 @@ function parseSettings(cluster: SettingTexts, problems: string[]): SettingsChang
     if (name === "lost_region") {
       problems.push("cluster.lost_region: managed by `cachectl region`; remove it");
     } else if ("problems" in parsed) {
-      problems.push(...parsed.problems.map((problem) => located("cluster", name, problem)));
+      problems.push(...parsed.problems.map((problem) => withPath("cluster", name, problem)));
     }
   }
   const parsed = parseClusterSettings(cluster);
@@ -83,7 +89,7 @@ function parseConfig({ name, settings }: PolicyNamespace, problems: string[]): N
   if (nameProblem !== undefined) problems.push(`${path}: ${nameProblem}`);
   const fields = Object.keys(settings).map(canonicalName);
   const named = fields.map((field) => ({ name: field }));
-  problems.push(...duplicates(path, named));
+  problems.push(...duplicateProblems(path, named));
   if (fields.includes("import")) {
     problems.push(`${path}.import: managed by \`cachectl import\`; remove it`);
   }
@@ -98,7 +104,7 @@ function parseConfig({ name, settings }: PolicyNamespace, problems: string[]): N
   const unknown = fields.filter((field) => !settingRows.some(([, row]) => row.name === field));
   for (const problem of parsed.problems) {
     const field = /^(\w+): /.exec(problem)?.[1] ?? unknown.shift() ?? "";
-    problems.push(located(path, field, problem));
+    problems.push(withPath(path, field, problem));
   }
   return base;
 }
@@ -113,7 +119,7 @@ function userProblems({ name, grants }: PolicyUser): string[] {
   });
 }
 
-function located(path: string, field: string, problem: string): string {
+function withPath(path: string, field: string, problem: string): string {
   return `${path}.${problem.startsWith(`${field}: `) ? problem : `${field}: ${problem}`}`;
 }
 

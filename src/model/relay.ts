@@ -5,13 +5,13 @@ import {
   bytes,
   counter,
   flag,
+  intRange,
   list,
   message,
   struct,
   text,
   union,
   type ValueOf,
-  within,
 } from "../base/shape.js";
 import { errorCode } from "./cache-error.js";
 import { dataReply, dataRequest } from "./data-request.js";
@@ -22,7 +22,7 @@ const requestShape = union({
   /** A Redis client's commands. Multiple commands run as a transaction, and none blocks. */
   commands: struct({
     /** The version of the protocol in which the client wants its replies. */
-    version: within<2 | 3>(2, 3),
+    version: intRange<2 | 3>(2, 3),
     /** Selects the slot. */
     key: bytes,
     commands: list(args),
@@ -67,11 +67,11 @@ export const importsNamespace = "imports";
  * An event that a node records for importers, so that it survives their restarts. `flush`: clients
  * flushed the namespace after the cutover. `script`: a relayed script would fail after the cutover.
  */
-export type ImportNote = "flush" | "script";
+export type ImportMarker = "flush" | "script";
 
 /**
  * The key in {@link importsNamespace} of the latest marker of a kind. Its value is a JSON string.
  */
-export function noteKey(note: ImportNote, namespace: string): string {
-  return `${note}:${namespace}`;
+export function importMarkerKey(marker: ImportMarker, namespace: string): string {
+  return `${marker}:${namespace}`;
 }

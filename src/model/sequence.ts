@@ -3,7 +3,7 @@
 // everything before it (PROTOCOL §1).
 
 import { assert } from "../base/assert.js";
-import { type Shape, within } from "../base/shape.js";
+import { intRange, type Shape } from "../base/shape.js";
 import type { Sequence } from "./ids.js";
 
 const countersPerEpoch = 2 ** 32;
@@ -12,7 +12,7 @@ const countersPerEpoch = 2 ** 32;
 export const ordinalLimit = 2 ** 21;
 
 /** A sequence in records and messages of replication. */
-export const streamSequence: Shape<Sequence> = within(0, ordinalLimit * countersPerEpoch - 1);
+export const streamSequence: Shape<Sequence> = intRange(0, ordinalLimit * countersPerEpoch - 1);
 
 /** At this counter, the primary requests a new epoch. */
 export const counterCeiling = countersPerEpoch - 2 ** 20;

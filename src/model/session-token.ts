@@ -7,7 +7,7 @@ import { noSequence, ordinalOf } from "./sequence.js";
 import type { SlotRange } from "./shard-map.js";
 import { slotCount } from "./slot.js";
 
-type Seen = {
+type ObservedRange = {
   readonly lo: number;
   readonly hi: number;
   /**
@@ -23,7 +23,7 @@ const epochsMax = 4;
 /** Accumulates the sequences that a session observes. */
 export class SessionToken {
   /** Ranges without overlap, in ascending order. */
-  #seen: readonly Seen[] = [];
+  #ranges: readonly ObservedRange[] = [];
 
   /** Reads a token. @throws {DecodeError} when the bytes are malformed */
   static read(bytes: Uint8Array): SessionToken {
@@ -33,46 +33,46 @@ export class SessionToken {
       const lo = reader.varint();
       const hi = reader.varint();
       if (lo > hi || hi >= slotCount) throw new DecodeError(`invalid slot range ${lo} to ${hi}`);
-      token.note({ lo: slot(lo), hi: slot(hi) }, sequence(reader.varint()));
+      token.observe({ lo: slot(lo), hi: slot(hi) }, sequence(reader.varint()));
     }
     return token;
   }
 
   /** The last sequence seen of a slot's shard; 0 means none. */
-  of(keySlot: Slot): Sequence {
-    return this.all(keySlot).at(-1) ?? noSequence;
+  latestFor(keySlot: Slot): Sequence {
+    return this.sequencesFor(keySlot).at(-1) ?? noSequence;
   }
 
   /**
    * All sequences that must still exist, ascending. A later epoch does not prove that it includes
    * an earlier one, until a read finds that in the shard's history ⚑.
    */
-  all(keySlot: Slot): readonly Sequence[] {
+  sequencesFor(keySlot: Slot): readonly Sequence[] {
     return (
-      this.#seen.find(({ lo, hi }) => lo <= keySlot && keySlot <= hi)?.sequences ?? noSequences
+      this.#ranges.find(({ lo, hi }) => lo <= keySlot && keySlot <= hi)?.sequences ?? noSequences
     );
   }
 
   /** Records that the session has seen these slots at a sequence of their shard. */
-  note(slots: SlotRange, at: Sequence): void {
-    if (at !== 0) this.#change(slots, (sequences) => withSequence(sequences, at));
+  observe(slots: SlotRange, at: Sequence): void {
+    if (at !== 0) this.#update(slots, (sequences) => withSequence(sequences, at));
   }
 
   /**
    * Discards sequences lost in a failover: those of earlier epochs, or all if there is only one
    * epoch.
    */
-  forget(slots: SlotRange): void {
-    this.#change(slots, (sequences) => (sequences.length > 1 ? sequences.slice(-1) : noSequences));
+  discardLost(slots: SlotRange): void {
+    this.#update(slots, (sequences) => (sequences.length > 1 ? sequences.slice(-1) : noSequences));
   }
 
   /** Records that a read of the slot confirmed the shard's history up to a sequence. */
   confirm(keySlot: Slot, upTo: Sequence): void {
-    this.#seen = coalesced(
-      this.#seen.map((seen) => {
-        if (keySlot < seen.lo || seen.hi < keySlot || seen.sequences.length < 2) return seen;
-        const last = seen.sequences.at(-1);
-        return { ...seen, sequences: seen.sequences.filter((at) => at >= upTo || at === last) };
+    this.#ranges = coalesce(
+      this.#ranges.map((range) => {
+        if (keySlot < range.lo || range.hi < keySlot || range.sequences.length < 2) return range;
+        const last = range.sequences.at(-1);
+        return { ...range, sequences: range.sequences.filter((at) => at >= upTo || at === last) };
       }),
     );
   }
@@ -80,31 +80,31 @@ export class SessionToken {
   /** The token in the form that {@link SessionToken.read} reads. */
   bytes(): Uint8Array {
     const writer = new Writer(64);
-    for (const { lo, hi, sequences } of this.#seen) {
+    for (const { lo, hi, sequences } of this.#ranges) {
       for (const at of sequences) writer.varint(lo).varint(hi).varint(at);
     }
     return writer.finish();
   }
 
-  #change(slots: SlotRange, change: (present: readonly Sequence[]) => readonly Sequence[]): void {
-    const parts: Seen[] = [];
+  #update(slots: SlotRange, change: (current: readonly Sequence[]) => readonly Sequence[]): void {
+    const parts: ObservedRange[] = [];
     let next: number = slots.lo;
-    for (const seen of this.#seen) {
-      const lo = Math.max(seen.lo, slots.lo);
-      const hi = Math.min(seen.hi, slots.hi);
+    for (const range of this.#ranges) {
+      const lo = Math.max(range.lo, slots.lo);
+      const hi = Math.min(range.hi, slots.hi);
       if (lo > hi) {
-        parts.push(seen);
+        parts.push(range);
         continue;
       }
       if (next < lo) parts.push({ lo: next, hi: lo - 1, sequences: change(noSequences) });
-      if (seen.lo < lo) parts.push({ ...seen, hi: lo - 1 });
-      parts.push({ lo, hi, sequences: change(seen.sequences) });
-      if (seen.hi > hi) parts.push({ ...seen, lo: hi + 1 });
+      if (range.lo < lo) parts.push({ ...range, hi: lo - 1 });
+      parts.push({ lo, hi, sequences: change(range.sequences) });
+      if (range.hi > hi) parts.push({ ...range, lo: hi + 1 });
       next = hi + 1;
     }
     if (next <= slots.hi) parts.push({ lo: next, hi: slots.hi, sequences: change(noSequences) });
     const filled = parts.filter(({ sequences }) => sequences.length > 0);
-    this.#seen = coalesced(filled.sort((a, b) => a.lo - b.lo));
+    this.#ranges = coalesce(filled.sort((a, b) => a.lo - b.lo));
   }
 }
 
@@ -121,8 +121,8 @@ function withSequence(sequences: readonly Sequence[], at: Sequence): readonly Se
 }
 
 /** Merges adjacent ranges with equal sequences. */
-function coalesced(parts: readonly Seen[]): Seen[] {
-  const merged: Seen[] = [];
+function coalesce(parts: readonly ObservedRange[]): ObservedRange[] {
+  const merged: ObservedRange[] = [];
   for (const part of parts) {
     const last = merged.at(-1);
     const isSame =

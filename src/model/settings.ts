@@ -4,6 +4,7 @@
 import {
   counter,
   double,
+  enumOf,
   flag,
   list,
   optional,
@@ -11,7 +12,6 @@ import {
   struct,
   text,
   type ValueOf,
-  word,
 } from "../base/shape.js";
 import type { Duration } from "../base/time.js";
 import { incomingLink } from "./links.js";
@@ -40,7 +40,7 @@ export const settings = struct({
   /** Replicas of each shard, the primary included. */
   copies: counter(),
   /** The rule for a shard when no in-sync replica can be promoted, but one may still return. */
-  onNoReplica: word(["wait", "cold"]),
+  onNoReplica: enumOf(["wait", "cold"]),
   /** With onNoReplica = cold: how long to wait for a replica to return. */
   coldAfterMs: double(),
   /** How long to wait for a fenced node's replicas before rebuilding them elsewhere. */
@@ -64,7 +64,7 @@ export const settings = struct({
    * The failure that an acknowledged write survives; with "region", one replica is in another
    * region.
    */
-  survive: since(2, word(["zone", "region"]), "zone"),
+  survive: since(2, enumOf(["zone", "region"]), "zone"),
   /** Read replicas of each shard in every region that has no primary or backup of it. */
   followers: since(2, counter(), 1),
   /**
@@ -73,7 +73,7 @@ export const settings = struct({
    */
   regionPatienceMs: since(2, double(), 60_000),
   /** Whether those shards restart empty, or with the read replicas' items marked stale. */
-  onHomeLost: since(2, word(["cold", "stale"]), "cold"),
+  onHomeLost: since(2, enumOf(["cold", "stale"]), "cold"),
   /**
    * The fallback region, which holds the remote replica and replaces home. If empty, the region
    * with the most memory.
@@ -97,13 +97,13 @@ export const settings = struct({
   autoBalance: since(3, flag, false),
   /** Whether hot or large shards are split without `cachectl shard split`. */
   autoSplit: since(3, flag, false),
-  journal: since(4, word<JournalMode>(journalModes), "written"),
+  journal: since(4, enumOf<JournalMode>(journalModes), "written"),
   /** How long a closed shard waits for the journals of its last replicas; 0 means no limit. */
   recoveryTimeoutMs: since(4, double(), 120_000),
   /** The targets of this cluster's links, separated by commas (PROTOCOL §20). Empty means none. */
   links: since(4, text(), ""),
   /** Whose keys a cluster port announces in keyspace notifications. */
-  redisEvents: since(5, word<EventScope>(eventScopes), "cluster"),
+  redisEvents: since(5, enumOf<EventScope>(eventScopes), "cluster"),
   /** The links that operators have removed, latest last. A policy does not add them again. */
   removedLinks: since(5, list(text()), []),
   incomingLinks: since(5, list(incomingLink), []),
@@ -111,7 +111,7 @@ export const settings = struct({
 export type Settings = ValueOf<typeof settings>;
 
 /** The regions that in-sync writes do not wait for. */
-export function leftOutOf({ leftOut }: Pick<Settings, "leftOut">): string[] {
+export function excludedRegionsOf({ leftOut }: Pick<Settings, "leftOut">): string[] {
   return leftOut.split(",").filter(Boolean);
 }
 
@@ -168,12 +168,12 @@ export function settingsForLease(leaseMs: Duration): Settings {
 }
 
 /** The longest time that a granted lease can last on another node's clock (PROTOCOL §4). */
-export function fullLease(settings: Settings): Duration {
-  return stretched(settings.leaseWaitMs, settings) + settings.slackMs;
+export function maxLeaseDuration(settings: Settings): Duration {
+  return withClockDrift(settings.leaseWaitMs, settings) + settings.slackMs;
 }
 
 /** Lengthens a wait that another clock measures, by the largest difference of clock rates. */
-export function stretched(wait: Duration, settings: Settings): Duration {
+export function withClockDrift(wait: Duration, settings: Settings): Duration {
   const drift = settings.driftPct / 100;
   return (wait * (1 + drift)) / (1 - drift);
 }

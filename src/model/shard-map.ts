@@ -3,17 +3,17 @@
 
 import {
   counter,
+  encodedAs,
+  enumOf,
   flag,
   list,
   omittable,
   optional,
   type Shape,
-  sentAs,
   since,
   struct,
   text,
   type ValueOf,
-  word,
 } from "../base/shape.js";
 import type {
   ConfigVersion,
@@ -58,7 +58,7 @@ export type Takeover = "clean" | "fenced";
 export type Beginning = "kept" | "cold";
 
 /** undefined instead of an empty list, so that equal records are equal values. */
-const someMembers = sentAs<readonly Member[] | undefined, readonly Member[]>(list(member), {
+const someMembers = encodedAs<readonly Member[] | undefined, readonly Member[]>(list(member), {
   to: (members) => members ?? [],
   from: (members) => (members.length === 0 ? undefined : members),
 });
@@ -71,9 +71,9 @@ export const choice = struct({
    * An operator's choice is permanent; a node that was offloaded for a hot key gets its shards
    * back.
    */
-  why: word(["asked", "hot key"]),
+  why: enumOf(["asked", "hot key"]),
 });
-export type Choice = ValueOf<typeof choice>;
+export type PrimaryOverride = ValueOf<typeof choice>;
 
 /** A source shard of a merge, as of its release. */
 const mergedPart = struct({
@@ -130,7 +130,7 @@ const offer = struct({
   /** Whether the node cannot read or replay it at present. */
   isFailed: flag,
 });
-export type Offer = ValueOf<typeof offer>;
+export type RecoveryOffer = ValueOf<typeof offer>;
 
 const recovery = struct({
   /** The entry that closed the shard, or split it while it was closed. */
@@ -188,8 +188,8 @@ export const shard = struct({
   /** Log index of the shard's last change of any kind. */
   configVersion: counter<ConfigVersion>(),
   primary: optional(member),
-  takeover: word<Takeover>(["clean", "fenced"]),
-  beginning: word<Beginning>(["kept", "cold"]),
+  takeover: enumOf<Takeover>(["clean", "fenced"]),
+  beginning: enumOf<Beginning>(["kept", "cold"]),
   /**
    * The epoch of the last cold start or merge, where the history of every valid replica begins. A
    * process that missed that epoch and later becomes primary can thus tell that its data is
@@ -260,7 +260,7 @@ export type ShardExpectation = ValueOf<typeof shardExpectation>;
 
 /** Serving, being drained, fenced by decision, or removed permanently. */
 export type NodeState = "ACTIVE" | "DRAINING" | "FENCED" | "GONE";
-export const nodeState = word<NodeState>(["ACTIVE", "DRAINING", "FENCED", "GONE"]);
+export const nodeState = enumOf<NodeState>(["ACTIVE", "DRAINING", "FENCED", "GONE"]);
 
 /** The public part of a node, which clients and peers need to reach it. */
 export type NodeAddress = {
@@ -304,7 +304,7 @@ export function replicasOf(shard: Shard): readonly Member[] {
 }
 
 /** Members of an open shard's recovery set that its primary has yet to remove from it. */
-export function departedOf({ recoverySet, recovery, inSync }: Shard): readonly Member[] {
+export function departedMembersOf({ recoverySet, recovery, inSync }: Shard): readonly Member[] {
   if (recoverySet === undefined || recovery !== undefined) return [];
   return recoverySet.filter((one) => !hasMember(inSync, one));
 }
@@ -315,7 +315,7 @@ export function followersOf(shard: Shard): readonly Member[] {
 }
 
 /** All members that receive the shard's records: primary, backups, joining and read replicas. */
-export function holdersOf(shard: Shard): readonly Member[] {
+export function allReplicasOf(shard: Shard): readonly Member[] {
   return shard.followers === undefined
     ? replicasOf(shard)
     : [...replicasOf(shard), ...shard.followers];
@@ -342,10 +342,13 @@ export function isWithin(slots: SlotRange, range: SlotRange): boolean {
 
 /**
  * Whether this shard id referred to a different shard at the given epoch.
- * @param present the shard that has the id now
+ * @param current the shard that has the id now
  */
-export function isReplaced(epoch: number, present: Pick<Shard, "idSince"> | undefined): boolean {
-  return present === undefined || epoch < (present.idSince ?? 0);
+export function isShardIdReused(
+  epoch: number,
+  current: Pick<Shard, "idSince"> | undefined,
+): boolean {
+  return current === undefined || epoch < (current.idSince ?? 0);
 }
 
 /** The last epoch at which an id was given to other slots; 0 if no shards were ever merged. */

@@ -9,14 +9,13 @@ import type { ClusterVersion } from "./cluster-version.js";
 import type {
   DataRecord,
   EvictRecord,
-  itemCopy,
-  keyName,
   LeaseRecord,
-  LinkedNames,
+  LinkInvalidation,
   MutationOutcome,
+  namespacedKey,
+  transferredItem,
 } from "./data-record.js";
 import type {
-  BehindRequest,
   DeleteRequest,
   FillRequest,
   IncrementRequest,
@@ -25,11 +24,12 @@ import type {
   SetRequest,
   StepRequest,
   TouchRequest,
+  WriteBehindRequest,
 } from "./data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "./ids.js";
 import type { ItemRun } from "./item-run.js";
 import type { StoredPosition } from "./links.js";
-import type { RoomAccount, ShardUsage } from "./memory/room.js";
+import type { MemoryAccount, ShardUsage } from "./memory/room.js";
 import type { NamespaceConfig } from "./namespace-config.js";
 import type { PlainItem } from "./plain-item.js";
 import type { Merge, MergedPart, SlotRange } from "./shard-map.js";
@@ -74,7 +74,7 @@ export type MutationRequest =
   | IncrementRequest
   | InvalidateShardRequest
   | StepRequest
-  | BehindRequest;
+  | WriteBehindRequest;
 
 /** An evicted item and the shard that must log it, which may be any local primary. */
 export type Eviction = EvictRecord & { readonly shard: ShardId };
@@ -139,9 +139,10 @@ export type Evaluation =
       /** To be logged anyway: the lease of a fill ends if its value can never be stored. */
       readonly records?: readonly DataRecord[];
       /**
-       * Whether the write will fit once other items are evicted; see {@link ShardStore.overflow}.
+       * Whether the write will fit once other items are evicted; see {@link
+       * ShardStore.dueEvictions}.
        */
-      readonly isEarly?: boolean;
+      readonly awaitsEviction?: boolean;
     };
 
 /** Whether a caller may load a key now. The record gives it the lease. */
@@ -161,13 +162,13 @@ export type EvaluationContext = {
   readonly retained?: { find(identity: RequestIdentity, record: Sequence): Uint8Array | undefined };
 };
 
-export type ItemCopy = ValueOf<typeof itemCopy>;
-export type KeyName = ValueOf<typeof keyName>;
+export type TransferredItem = ValueOf<typeof transferredItem>;
+export type NamespacedKey = ValueOf<typeof namespacedKey>;
 
 /** Whether another replica has the item with this hash, version and expiry. */
-export type IsHeld = (hash: number, version: Sequence, expiresAt: ShardTime) => boolean;
+export type ReplicaHasItem = (hash: number, version: Sequence, expiresAt: ShardTime) => boolean;
 /** Describes which items another replica holds at hashes below `to`. */
-export type HeldRange = { readonly to: number; readonly isHeld: IsHeld };
+export type HeldRange = { readonly to: number; readonly isHeld: ReplicaHasItem };
 
 /** Which keys a scan returns. */
 export type KeyQuery = {
@@ -194,7 +195,7 @@ export type SampleOptions = {
   /**
    * The maximum number of items to examine. A namespace with few of them gets less than its quota.
    */
-  readonly looksMax: number;
+  readonly visitsMax: number;
   readonly now: ShardTime;
 };
 
@@ -220,22 +221,22 @@ export type RetainedItem = {
 export type PickedItems = { readonly items: ItemRun; readonly taken: number };
 
 /** A part of a scan over all items, in the order of their hashes. */
-export type WalkChunk = {
+export type ScanChunk = {
   readonly items: ItemRun;
   /** Hashes of the items that another replica has. */
   readonly skipped: readonly number[];
   /** The exclusive end of the hash range that the chunk covers. */
   readonly to: number;
-  /** Whether the scan has reached {@link walkEnd}. */
+  /** Whether the scan has reached {@link scanEnd}. */
   readonly done: boolean;
 };
 
 /** `unevictable` items may be the only copy of their data: they are dirty, or `eviction=none`. */
-export type ItemClass = "unevictable" | "evictable" | NamespaceChoice;
-export type NamespaceChoice = "durable" | readonly NamespaceId[];
+export type ItemClass = "unevictable" | "evictable" | NamespaceSelector;
+export type NamespaceSelector = "durable" | readonly NamespaceId[];
 
 /** One above the greatest hash, since hashes are unsigned integers of 32 bits. */
-export const walkEnd = 2 ** 32;
+export const scanEnd = 2 ** 32;
 
 /** A namespace on this shard, according to its newest CONFIG record. */
 export type ResolvedNamespace = {
@@ -263,7 +264,9 @@ export type LinkLogView = {
   /** Undefined until the first `link-positions` record. */
   readonly positions: readonly StoredPosition[] | undefined;
   readonly newest: Sequence;
-  after(position: Sequence): Iterable<{ readonly sequence: Sequence; readonly names: LinkedNames }>;
+  after(
+    position: Sequence,
+  ): Iterable<{ readonly sequence: Sequence; readonly names: LinkInvalidation }>;
 };
 
 /** The items and tables of one shard on one node. */
@@ -306,10 +309,10 @@ export type ShardStore = {
   /** Removes a {@link read} from the statistics because it will be retried. */
   uncount(namespace: NamespaceId, isHit: boolean): void;
   /** Counts another lookup of a key that an atomic operation has already used. */
-  countAgain(id: NamespaceId, isHit: boolean): void;
+  countRepeatLookup(id: NamespaceId, isHit: boolean): void;
 
   /** The tags of the current item; empty without one. */
-  tagsOf(name: KeyName): readonly string[];
+  tagsOf(name: NamespacedKey): readonly string[];
   /**
    * Call this after a {@link read} that missed. Returns whether there is an expired value within
    * its grace, or a negative entry. Fills `out` if so.
@@ -325,15 +328,15 @@ export type ShardStore = {
   hasLeases(): boolean;
 
   /** Whether the shard that had this slot before a merge had lost the record by a failover. */
-  hadLost(slot: Slot, sequence: Sequence): boolean;
+  wasLostBeforeMerge(slot: Slot, sequence: Sequence): boolean;
   /** Whether a caller may load a key during the next `leaseMs`. Changes nothing. */
-  loadRight(name: KeyName, now: ShardTime, leaseMs: number): LeaseAvailability;
+  leaseAvailability(name: NamespacedKey, now: ShardTime, leaseMs: number): LeaseAvailability;
   /**
    * Call this after a {@link read} that hit. Returns whether to refresh the value early. The
    * probability grows as expiry nears and with the load duration (XFetch).
    */
-  refreshDue(name: KeyName, now: ShardTime, expiresAt: ShardTime): boolean;
-  /** Whether {@link refreshDue} could hold at this time, for any key. */
+  isRefreshDue(name: NamespacedKey, now: ShardTime, expiresAt: ShardTime): boolean;
+  /** Whether {@link isRefreshDue} could hold at this time, for any key. */
   mayBeRefreshed(namespace: NamespaceId, now: ShardTime, expiresAt: ShardTime): boolean;
 
   /** Decides what a mutation does: conditions, dedupe, budget, victims, expiry. Changes nothing. */
@@ -343,7 +346,7 @@ export type ShardStore = {
    * Evaluates a plain set, at the item's `time` and `stamp`: the item becomes its record, which
    * follows the returned evictions. Returns undefined if it needs {@link evaluate}.
    */
-  decidePlain(item: PlainItem): readonly Eviction[] | undefined;
+  evaluatePlain(item: PlainItem): readonly Eviction[] | undefined;
 
   /**
    * Applies a record, with the same result on every replica. This includes a replica that is being
@@ -354,12 +357,12 @@ export type ShardStore = {
   apply(sequence: Sequence, record: DataRecord, now: ShardTime): void;
 
   /** Whether a TIME record is due, because an item or a client session has expired. */
-  expiryDue(now: ShardTime): boolean;
+  isExpiryDue(now: ShardTime): boolean;
   /**
    * Up to `max` evictions that this node should log, because a budget of this shard has shrunk or a
    * write waits for memory. Empty when none are needed, or the policy never evicts.
    */
-  overflow(max: number): readonly Eviction[];
+  dueEvictions(max: number): readonly Eviction[];
   /**
    * Frees items removed by invalidations and TIME records at or below `acked`. Examines about `max`
    * items, and returns how many it freed.
@@ -371,28 +374,28 @@ export type ShardStore = {
   /** The namespaces with dirty items. */
   dirtyNamespaces(): readonly NamespaceId[];
   /** The dirty items of a namespace, in the order in which they became dirty. */
-  dirty(namespace: NamespaceId): Iterable<DirtyItem>;
-  dirtyItem(name: KeyName): DirtyItem | undefined;
+  dirtyItems(namespace: NamespaceId): Iterable<DirtyItem>;
+  dirtyItem(name: NamespacedKey): DirtyItem | undefined;
   /** Whether the namespace's origin rejects batches from before this shard's last data loss. */
   isFenced(namespace: NamespaceId): boolean;
 
   /** The hash of a key in the scan order: a pure function of namespace and key. */
-  hashOf(name: KeyName): number;
+  hashOf(name: NamespacedKey): number;
   /**
    * The hashes of about `max` items that would be evicted last, hottest first, since another
    * replica needs these most. Some may be gone.
    */
   hottest(max: number): readonly number[];
-  /** The items at these hashes, until about `maxBytes` are reached. `room` as in {@link walk}. */
-  pick(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems;
+  /** The items at these hashes, until about `maxBytes` are reached. `buffer` as in {@link walk}. */
+  itemsAtHashes(hashes: readonly number[], maxBytes: number, buffer?: Uint8Array): PickedItems;
   /**
    * The items from hash `from` on, without splitting a hash, until about `maxBytes` are reached.
    * Items that another replica has are only listed by hash.
-   * @param room a buffer for the items, used while it suffices; by default they are allocated
+   * @param buffer a buffer for the items, used while it suffices; by default they are allocated
    */
-  walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): WalkChunk;
+  walk(from: number, maxBytes: number, other?: HeldRange, buffer?: Uint8Array): ScanChunk;
   /** Like {@link walk}, but includes dead items not yet freed, since a rewind may revive them. */
-  walkAll(from: number, maxBytes: number, room?: Uint8Array, only?: ItemClass): WalkChunk;
+  walkAll(from: number, maxBytes: number, buffer?: Uint8Array, only?: ItemClass): ScanChunk;
   /** Removes the evictable items with pages, after a restore that may have missed some pages. */
   dropEvictableCollections(): void;
   /** The namespaces that replicas journal, by the last `durable` record, in ascending order. */
@@ -400,9 +403,9 @@ export type ShardStore = {
   /** While set, {@link evaluate} accepts only writes that help drain the durable namespaces. */
   setDiskFull(isFull: boolean): void;
   /** The namespaces that may have items here, dead or alive. */
-  populated(): readonly NamespaceId[];
+  populatedNamespaces(): readonly NamespaceId[];
   /** After a split or merge: moves up to `max` items here. Returns true once none remain. */
-  receiveWaiting(max: number): boolean;
+  movePendingItems(max: number): boolean;
   /** Counts the soft-invalidated items of these namespaces. Those with none are omitted. */
   countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
   /** The keys of live items from hash `from` on. Never splits a hash. */
@@ -413,22 +416,22 @@ export type ShardStore = {
    */
   sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
   /** The current item with this key, or undefined. */
-  copyOf(name: KeyName): ItemCopy | undefined;
+  copyOf(name: NamespacedKey): TransferredItem | undefined;
   /**
    * Writes the items of a scan and keeps their versions, stamps and expiries. Under memory
    * pressure, later items are evicted first. @throws {Error} when memory runs out
    */
   seed(items: ItemRun): void;
   /** Installs an item that was fetched by key because it changed recently. */
-  install(item: ItemCopy): void;
+  install(item: TransferredItem): void;
   /** Removes an item without a record. Only for items that are missing in another replica. */
-  remove(name: KeyName): void;
+  remove(name: NamespacedKey): void;
 
   /**
    * All state that belongs to no single key: configs, generations, tag, key and namespace stamps,
    * floors, dedupe rows, load leases. The format is private to this engine.
    */
-  exportTables(only?: NamespaceChoice): Uint8Array;
+  exportTables(only?: NamespaceSelector): Uint8Array;
   /**
    * Undoes the effect of the records after `sequence` on state that belongs to no single key,
    * except what another replica's tables replace. Then apply the common records and import those
@@ -445,7 +448,7 @@ export type ShardStore = {
    */
   setAside(): boolean;
   /** Up to `max` items that were set aside, from a hash on, and the hash after them. */
-  aside(
+  listSetAside(
     from: number,
     max: number,
   ): { readonly items: readonly RetainedItem[]; readonly to: number };
@@ -474,13 +477,13 @@ export type ShardStore = {
    * Sets a primary's memory accounts: one per node with a replica, the local node last. Other
    * replicas have none.
    */
-  chargeTo(accounts: readonly RoomAccount[]): void;
+  setMemoryAccounts(accounts: readonly MemoryAccount[]): void;
   usage(): ShardUsage;
   /**
-   * Before cluster version 4: limits {@link evaluate} and {@link overflow} to this part of the
+   * Before cluster version 4: limits {@link evaluate} and {@link dueEvictions} to this part of the
    * shares, above 0 and at most 1, because the node of some replica is short of memory.
    */
-  allow(part: number): void;
+  setAllowance(fraction: number): void;
   /** Checks every internal invariant. @throws {AssertionError} naming the broken one */
   checkInvariants(): void;
 };
@@ -536,7 +539,7 @@ export type CacheEngine = {
   /** Notifies the listener of items removed from this node's primaries. */
   listen(listener: RemovalListener): void;
   /** Sets the source of the lag that limits TTL renewals. */
-  boundRenewals(linkLagMs: LinkLag): void;
+  setLinkLagSource(linkLagMs: LinkLag): void;
   /** The counters of replicas that were dropped or emptied. */
   retiredCounters(): readonly {
     readonly shard: ShardId;
@@ -550,15 +553,17 @@ export type CacheEngine = {
   segmentsHeld(): number;
   /** Whether a shared budget is exceeded, or a write is waiting for space in one. */
   readonly needsEviction: boolean;
-  /** Call this when {@link ShardStore.overflow} has nothing more to evict in any local shard. */
+  /**
+   * Call this when {@link ShardStore.dueEvictions} has nothing more to evict in any local shard.
+   */
   finishEviction(): void;
   /**
    * Applies a change to the node's set of primaries. If shared budgets are then exceeded, eviction
    * is deferred until {@link endOverdrafts}. Returns whether that call is needed.
-   * @param areCopiesAwaited whether more replicas, and their budget shares, are about to be read
+   * @param areReplicasPending whether more replicas, and their budget shares, are about to be read
    * from the disk
    */
-  reassign(change: () => void, areCopiesAwaited: boolean): boolean;
+  reassign(change: () => void, areReplicasPending: boolean): boolean;
   endOverdrafts(): void;
   /** The highest fraction of any namespace's local budget that unevictable items fill, 0 to 1. */
   unevictableRatio(): number;
@@ -566,16 +571,16 @@ export type CacheEngine = {
   setPool(weights: ReadonlyMap<NamespaceId, number>): void;
   /**
    * The current limit on the total footprint of local items. Call this a few times a second.
-   * @param passedMs since the last call
+   * @param elapsedMs since the last call
    * @param memoryBytes the memory that the node has announced
    */
-  capacity(passedMs: number, memoryBytes: number): number;
+  capacity(elapsedMs: number, memoryBytes: number): number;
   /**
    * Before cluster version 4: the fraction of their shares that local shards may fill. It is 1
    * unless memory is short. Call this a few times a second.
-   * @param isRoomAwaited whether a replica did not fit and will be tried again
+   * @param isMemoryAwaited whether a replica did not fit and will be tried again
    */
-  allowance(isRoomAwaited: boolean): number;
+  allowance(isMemoryAwaited: boolean): number;
   /**
    * One step of maintenance, well below a millisecond: moves items of split stores, frees those of
    * dropped ones, and compacts memory. Returns false when there was nothing to do.
@@ -593,7 +598,7 @@ export type RemovalCause = "deleted" | "expired" | "evicted";
 /** Called for each item that is removed individually. Bulk invalidations are not reported. */
 export type RemovalListener = {
   /** Called for every removal, so it must be cheap. */
-  wants(namespace: string): boolean;
+  isSubscribed(namespace: string): boolean;
   /** The listener must neither retain the key nor use the engine. */
-  removed(namespace: string, key: Uint8Array, cause: RemovalCause): void;
+  onRemoved(namespace: string, key: Uint8Array, cause: RemovalCause): void;
 };

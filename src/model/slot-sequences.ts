@@ -20,7 +20,7 @@ export class SlotSequences {
   }
 
   /** The sequence that a replica must have applied to serve these slots. */
-  of(lo: Slot, hi: Slot = lo): Sequence {
+  requiredFor(lo: Slot, hi: Slot = lo): Sequence {
     if (this.#highest === undefined) return noSequence;
     let highest: number = noSequence;
     for (let group = lo >> this.#groupBits; group <= hi >> this.#groupBits; group++) {
@@ -53,7 +53,7 @@ export class SlotSequences {
   }
 
   /** Drops all sequences, which are invalid in another cluster. */
-  forget(): void {
+  clear(): void {
     this.#highest = undefined;
   }
 }

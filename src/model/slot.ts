@@ -49,7 +49,7 @@ export function slotOf(key: Uint8Array): Slot {
 }
 
 /** {@link slotOf} the key from `start` up to `end` in a view, four bytes at a time. */
-export function slotIn(view: DataView, start: number, end: number): Slot {
+export function slotInView(view: DataView, start: number, end: number): Slot {
   let value = 0;
   let braces = 0;
   let at = start;
@@ -93,7 +93,7 @@ export function slotOfAscii(key: string): Slot | undefined {
 }
 
 /** Computes the slot while copying the key to `at`, which avoids a second pass over the string. */
-export function slotOfCopied(key: string, to: Uint8Array, at: number): Slot | undefined {
+export function copyAndComputeSlot(key: string, to: Uint8Array, at: number): Slot | undefined {
   let value = 0;
   for (let i = 0; i < key.length; i++) {
     const code = key.charCodeAt(i);

@@ -19,8 +19,8 @@ type Finding = { readonly text: string; readonly isSevere: boolean };
  * A node is slow if its event loop delay reaches both this value and this multiple of its peers'
  * median.
  */
-const slow = { fromMs: 25, times: 5, severeFromMs: 200 };
-const queuedFromMs = 1000;
+const slowThresholds = { fromMs: 25, times: 5, severeFromMs: 200 };
+const queueThresholdMs = 1000;
 
 export function slowNodeProblems(delays: readonly NodeDelays[]): Finding[] {
   const all = delays.toSorted((a, b) => a.eventLoopMs - b.eventLoopMs);
@@ -28,16 +28,19 @@ export function slowNodeProblems(delays: readonly NodeDelays[]): Finding[] {
     const findings: Finding[] = [];
     const peers = all.filter(({ node }) => node !== id);
     const peersMs = peers[(peers.length - 1) >> 1]?.eventLoopMs;
-    if (peersMs !== undefined && eventLoopMs >= Math.max(slow.fromMs, peersMs * slow.times)) {
+    if (
+      peersMs !== undefined &&
+      eventLoopMs >= Math.max(slowThresholds.fromMs, peersMs * slowThresholds.times)
+    ) {
       const text = `${id} is slow: its event loop lags ${eventLoopMs} ms, its peers' ${peersMs} ms`;
-      findings.push({ text, isSevere: eventLoopMs >= slow.severeFromMs });
+      findings.push({ text, isSevere: eventLoopMs >= slowThresholds.severeFromMs });
     }
-    if (isShedding || queueMs >= queuedFromMs) {
+    if (isShedding || queueMs >= queueThresholdMs) {
       const shed = isShedding ? ", and some are rejected" : "";
       const text = `${id} or its link is overloaded: requests queue for ${queueMs} ms${shed}`;
       findings.push({ text, isSevere: true });
     }
-    if (replicationMs >= queuedFromMs) {
+    if (replicationMs >= queueThresholdMs) {
       const text = `replication from ${id} is overloaded: writes queue for ${replicationMs} ms`;
       findings.push({ text, isSevere: true });
     }

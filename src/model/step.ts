@@ -101,7 +101,7 @@ export type PlainItems = {
   /** The shard's last sequence: whatever the step writes comes after it, in every later epoch. */
   readonly last: Sequence;
   get(key: Uint8Array): StepItem | undefined;
-  set(key: Uint8Array, value: Uint8Array, how: StepWrite): void;
+  set(key: Uint8Array, value: Uint8Array, options: StepWrite): void;
   /** Returns whether there was an item. */
   delete(key: Uint8Array): boolean;
   /** Changes an item's expiry. Returns whether there was one. */
@@ -114,7 +114,7 @@ export type StepKeys = { readonly keys: readonly Uint8Array[]; readonly cursor: 
 /** Adds access to the pages of large values, for steps that may block. */
 export type StepItems = PlainItems & {
   readonly namespace: { readonly config: StoredConfig };
-  /** Whether the program may throw `exceedsSlice` to be run in the background. */
+  /** Whether the program may throw `sliceExceededError` to be run in the background. */
   readonly mayDefer: boolean;
   /** Whether all nodes accept records of up to `limits.longStepBytesMax`. */
   readonly hasLargeRecords: boolean;

@@ -13,7 +13,7 @@ import { slotOfText } from "./slot.js";
 export const tagSkipsSince = 5;
 
 /** The shard of this slot logs all tag invalidations of the namespace, for links and CDN purges. */
-export function tagHomeOf(namespace: string): Slot {
+export function tagLogSlotOf(namespace: string): Slot {
   return slotOfText(namespace);
 }
 

@@ -4,12 +4,12 @@
 import {
   counter,
   double,
+  enumOf,
   list,
   optional,
   struct,
   text,
   type ValueOf,
-  word,
 } from "../base/shape.js";
 
 /** `reader` and `writer` concern items, `operator` the cluster and its settings, `admin` all. */
@@ -22,7 +22,7 @@ export function isRole(text: string): text is Role {
 
 /** A role on some namespaces. */
 export const grant = struct({
-  role: word(roles),
+  role: enumOf(roles),
   /** A name, a prefix followed by `*`, or `*` alone: all namespaces and the cluster itself. */
   namespaces: text(),
 });
@@ -56,16 +56,16 @@ export type Users = ReadonlyMap<string, User>;
  */
 export const adminName = "admin";
 
-const everything: Grant = { role: "admin", namespaces: "*" };
+const adminGrant: Grant = { role: "admin", namespaces: "*" };
 
 /** A user without roles and tokens. The administrator has its role from the beginning. */
 export function newUser(name: string): User {
-  const grants = name === adminName ? [everything] : [];
+  const grants = name === adminName ? [adminGrant] : [];
   return { name, grants, tokens: [], certificatesSince: 0 };
 }
 
 /** The user of this name, or undefined when there is none. */
-export function userIn(users: Users, name: string): User | undefined {
+export function findUser(users: Users, name: string): User | undefined {
   return users.get(name) ?? (name === adminName ? newUser(name) : undefined);
 }
 
@@ -117,7 +117,7 @@ export function tokenIdOf(token: string): string | undefined {
  * Extracts a token from text such as a file's contents, ignoring the line ending and byte order
  * mark. Returns undefined if it is not a token.
  */
-export function tokenIn(text: string): string | undefined {
+export function parseToken(text: string): string | undefined {
   const token = text.trim();
   return tokenIdOf(token) === undefined ? undefined : token;
 }

@@ -19,20 +19,20 @@ export class NewerFormatError extends DecodeError {
 
 /** The versioned encoding of one kind of data, such as "command" or "snapshot". */
 export class VersionedFormat<T> {
-  readonly #what: string;
-  readonly #first: number;
+  readonly #name: string;
+  readonly #firstFormat: number;
   readonly #shape: Shape<T>;
 
   /** @param first the number for cluster version 1. Each later version adds one */
   constructor(what: string, first: number, shape: Shape<T>) {
-    this.#what = what;
-    this.#first = first;
+    this.#name = what;
+    this.#firstFormat = first;
     this.#shape = shape;
   }
 
   /** Encodes a value in the format of this cluster version. */
   encode(value: T, version: ClusterVersion): Uint8Array {
-    const writer = new Writer().at(version).u8(this.#first + version - 1);
+    const writer = new Writer().withVersion(version).u8(this.#firstFormat + version - 1);
     this.#shape.write(writer, value);
     return writer.finish();
   }
@@ -44,10 +44,10 @@ export class VersionedFormat<T> {
   decode(bytes: Uint8Array): T {
     const reader = new Reader(bytes);
     const actual = reader.u8();
-    const version = actual - this.#first + 1;
-    if (version < 1) throw new DecodeError(`${this.#what} has unknown format ${actual}`);
-    if (version > supportedVersions.newest) throw new NewerFormatError(this.#what, version);
-    const value = this.#shape.read(reader.at(version));
+    const version = actual - this.#firstFormat + 1;
+    if (version < 1) throw new DecodeError(`${this.#name} has unknown format ${actual}`);
+    if (version > supportedVersions.newest) throw new NewerFormatError(this.#name, version);
+    const value = this.#shape.read(reader.withVersion(version));
     reader.end();
     return value;
   }

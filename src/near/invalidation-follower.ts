@@ -5,7 +5,7 @@ import type { cache } from "../gen/messages.js";
 import type { ShardId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
 import type { NearShard } from "./near-shard.js";
-import { NearStream, type NearStreamParts, type StreamResponse } from "./near-stream.js";
+import { NearStream, type NearStreamDeps, type StreamResponse } from "./near-stream.js";
 
 /** A connection to one node's InvalidationService. */
 export type NearConnection = {
@@ -24,7 +24,7 @@ export type NearConnect = (
 
 export type FollowedShard = { readonly id: ShardId; readonly slots: SlotRange };
 
-export type FollowerParts<View> = Omit<NearStreamParts, "send" | "now"> & {
+export type FollowerDeps<View> = Omit<NearStreamDeps, "send" | "now"> & {
   readonly router: {
     readonly map: { readonly clusterId: string; readonly shards: readonly View[] };
     primaryAddress(shard: View): string | undefined;
@@ -39,26 +39,26 @@ export type FollowerParts<View> = Omit<NearStreamParts, "send" | "now"> & {
 };
 
 export class InvalidationFollower<View extends FollowedShard> {
-  readonly #parts: FollowerParts<View>;
+  readonly #deps: FollowerDeps<View>;
   readonly #streams = new Map<string, { stream: NearStream; connection: NearConnection }>();
   readonly #reconnectAt = new Map<string, number>();
   #clusterId = "";
   #closed = false;
 
-  constructor(parts: FollowerParts<View>) {
-    this.#parts = parts;
+  constructor(deps: FollowerDeps<View>) {
+    this.#deps = deps;
   }
 
   /** Whether the shard has a stream, and a recent proof that no event was missed. */
-  isCurrent(shard: NearShard): boolean {
-    const hasStream = [...this.#streams.values()].some(({ stream }) => stream.receives(shard));
-    return hasStream && this.#parts.now() < shard.freshUntil;
+  isFresh(shard: NearShard): boolean {
+    const hasStream = [...this.#streams.values()].some(({ stream }) => stream.isStreaming(shard));
+    return hasStream && this.#deps.now() < shard.freshUntil;
   }
 
   /** Subscribes to every shard at its primary. Call after every change of the map. */
   reconcile(): void {
     if (this.#closed) return;
-    const { router, follows } = this.#parts;
+    const { router, follows } = this.#deps;
     const { clusterId } = router.map;
     if (clusterId !== this.#clusterId) this.#restart(clusterId);
     const moved = new Map<string, NearShard[]>();
@@ -69,20 +69,20 @@ export class InvalidationFollower<View extends FollowedShard> {
       }
       const address = router.primaryAddress(view);
       if (address === undefined || this.#isBackingOff(address)) continue;
-      const shard = this.#parts.consumer.shard(view.id, view.slots);
-      if (this.#streams.get(address)?.stream.follows(shard)) continue;
+      const shard = this.#deps.consumer.shard(view.id, view.slots);
+      if (this.#streams.get(address)?.stream.isSubscribed(shard)) continue;
       for (const { stream } of this.#streams.values()) stream.unsubscribe(shard);
       const shards = moved.get(address);
       if (shards === undefined) moved.set(address, [shard]);
       else shards.push(shard);
     }
-    for (const [address, shards] of moved) this.#streamTo(address).follow(shards);
+    for (const [address, shards] of moved) this.#streamTo(address).subscribe(shards);
     if (follows !== undefined) this.#closeIdle();
   }
 
   #unsubscribe({ id, slots }: View): void {
     if (this.#streams.size === 0) return;
-    const shard = this.#parts.consumer.shard(id, slots);
+    const shard = this.#deps.consumer.shard(id, slots);
     for (const { stream } of this.#streams.values()) stream.unsubscribe(shard);
   }
 
@@ -96,7 +96,7 @@ export class InvalidationFollower<View extends FollowedShard> {
 
   #isBackingOff(address: string): boolean {
     const until = this.#reconnectAt.get(address) ?? Number.NEGATIVE_INFINITY;
-    return this.#parts.now() < until && !this.#streams.has(address);
+    return this.#deps.now() < until && !this.#streams.has(address);
   }
 
   /** Call periodically: reopens broken streams and sends freshness probes. */
@@ -129,15 +129,15 @@ export class InvalidationFollower<View extends FollowedShard> {
     if (this.#clusterId !== "") {
       for (const { connection } of this.#streams.values()) connection.close();
       this.#streams.clear();
-      this.#parts.consumer.clear();
+      this.#deps.consumer.clear();
     }
     this.#clusterId = clusterId;
   }
 
   #streamTo(address: string): NearStream {
-    const present = this.#streams.get(address);
-    if (present !== undefined) return present.stream;
-    const { connect, now, reconnectMs } = this.#parts;
+    const existing = this.#streams.get(address);
+    if (existing !== undefined) return existing.stream;
+    const { connect, now, reconnectMs } = this.#deps;
     const connection = connect(address, {
       message: (response) => {
         if (this.#streams.get(address) !== entry) return;
@@ -150,7 +150,7 @@ export class InvalidationFollower<View extends FollowedShard> {
         if (reconnectMs > 0) this.#reconnectAt.set(address, now() + reconnectMs);
       },
     });
-    const stream = new NearStream({ ...this.#parts, send: connection.send });
+    const stream = new NearStream({ ...this.#deps, send: connection.send });
     const entry = { stream, connection };
     this.#streams.set(address, entry);
     return stream;

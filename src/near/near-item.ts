@@ -27,7 +27,7 @@ type Owner = {
 };
 
 /** The approximate, measured memory of an item besides its key, value and tags. */
-const itemBytes = 400;
+const itemOverheadBytes = 400;
 
 export class NearItem {
   readonly namespace: Owner;
@@ -39,9 +39,9 @@ export class NearItem {
   readonly keepUntil: number;
   readonly codec: unknown;
   /** The logical time up to which the item is known to be valid. */
-  since: number;
+  validatedAt: number;
   /** Whether it was read since the eviction hand passed it. */
-  isUsed = false;
+  isVisited = false;
   older: NearItem | undefined;
   newer: NearItem | undefined;
   #response: Promise<unknown> | undefined;
@@ -57,14 +57,14 @@ export class NearItem {
     this.fields = fields;
     this.keepUntil = Math.min(fields.keepUntil, fields.expiresAt);
     this.codec = fields.codec;
-    this.since = since;
-    let bytes = itemBytes + this.key.length + fields.length;
+    this.validatedAt = since;
+    let bytes = itemOverheadBytes + this.key.length + fields.length;
     for (const tag of fields.tags) bytes += tag.length;
     this.bytes = bytes;
   }
 
   /** The value as a resolved promise, created lazily. */
-  get answer(): Promise<unknown> {
+  get promise(): Promise<unknown> {
     this.#response ??= Promise.resolve(this.fields.value);
     return this.#response;
   }

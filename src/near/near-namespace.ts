@@ -10,7 +10,7 @@ export class NearNamespace {
   readonly name: string;
   readonly items = new Map<string, NearItem>();
   /** The logical time when the whole namespace was last invalidated. */
-  #all = 0;
+  #invalidatedAt = 0;
   readonly #tags = new Map<string, number>();
   /** Tags dropped from the map count as invalidated at this logical time. */
   #floor = 0;
@@ -20,7 +20,7 @@ export class NearNamespace {
   }
 
   invalidateAll(logicalTime: number): void {
-    this.#all = logicalTime;
+    this.#invalidatedAt = logicalTime;
   }
 
   invalidateTag(tag: string, logicalTime: number): void {
@@ -36,7 +36,7 @@ export class NearNamespace {
 
   /** Whether no invalidation after logical time `since` affects an item with these tags. */
   isUnaffected(since: number, tags: readonly string[]): boolean {
-    if (this.#all > since) return false;
+    if (this.#invalidatedAt > since) return false;
     if (tags.length === 0) return true;
     if (this.#floor > since) return false;
     return tags.every((tag) => (this.#tags.get(tag) ?? 0) <= since);

@@ -30,7 +30,7 @@ export type StreamResponse = Pick<cache.v1.SubscribeResponse, "following" | "ans
   readonly shards: readonly StreamUpdate[];
 };
 
-export type NearStreamParts = {
+export type NearStreamDeps = {
   readonly consumer: InvalidationConsumer;
   readonly send: (request: cache.v1.SubscribeRequest.$Properties) => void;
   /** The monotonic clock, in milliseconds. */
@@ -45,8 +45,11 @@ export type NearStreamParts = {
 const probesMax = 16;
 
 export class NearStream {
-  readonly #parts: NearStreamParts;
-  readonly #followed = new Map<ShardId, { readonly shard: NearShard; readonly request: number }>();
+  readonly #deps: NearStreamDeps;
+  readonly #subscriptions = new Map<
+    ShardId,
+    { readonly shard: NearShard; readonly request: number }
+  >();
   /** Shards whose events the node has started to send. */
   readonly #streaming = new Set<NearShard>();
   /** Shards whose events stopped arriving here, and until when they were fresh at that time. */
@@ -54,40 +57,40 @@ export class NearStream {
   /** When the latest probes were sent, by their numbers. */
   readonly #sentAt = new Map<number, number>();
   /** The number of follow requests sent, and the latest that the node had received. */
-  #requests = 0;
-  #arrived = 0;
-  #probes = 0;
+  #requestCount = 0;
+  #ackedRequest = 0;
+  #probeCount = 0;
   #hasSentInitial = false;
   /** The latest mark that waits for an asynchronous consumer; 0 means none. */
   #pendingMark = 0;
 
-  constructor(parts: NearStreamParts) {
-    this.#parts = parts;
+  constructor(deps: NearStreamDeps) {
+    this.#deps = deps;
   }
 
-  follows(shard: NearShard): boolean {
-    return this.#followed.get(shard.id)?.shard === shard;
+  isSubscribed(shard: NearShard): boolean {
+    return this.#subscriptions.get(shard.id)?.shard === shard;
   }
 
   has(shard: ShardId): boolean {
-    return this.#followed.has(shard);
+    return this.#subscriptions.has(shard);
   }
 
   /** Whether the node has started to send the shard's events. */
-  receives(shard: NearShard): boolean {
+  isStreaming(shard: NearShard): boolean {
     return this.#streaming.has(shard);
   }
 
   get isIdle(): boolean {
-    return this.#followed.size === 0;
+    return this.#subscriptions.size === 0;
   }
 
   /** Subscribes to shards from their current positions, and sends a freshness probe immediately. */
-  follow(shards: readonly NearShard[]): void {
+  subscribe(shards: readonly NearShard[]): void {
     if (shards.length === 0) return;
-    const request = ++this.#requests;
+    const request = ++this.#requestCount;
     for (const shard of shards) {
-      this.#followed.set(shard.id, { shard, request });
+      this.#subscriptions.set(shard.id, { shard, request });
       this.#interrupt(shard);
     }
     this.#send({
@@ -103,15 +106,15 @@ export class NearStream {
 
   /** Unsubscribes from a shard. Its later events from this node are ignored. */
   unsubscribe(shard: NearShard): void {
-    this.#followed.delete(shard.id);
+    this.#subscriptions.delete(shard.id);
     this.#interrupt(shard);
   }
 
   /** Sends a probe, whose response proves that no change was missed. */
   probe(): void {
-    if (this.#followed.size === 0) return;
-    const number = ++this.#probes;
-    this.#sentAt.set(number, this.#parts.now());
+    if (this.#subscriptions.size === 0) return;
+    const number = ++this.#probeCount;
+    this.#sentAt.set(number, this.#deps.now());
     this.#sentAt.delete(number - probesMax);
     this.#send({ probe: number });
   }
@@ -122,19 +125,19 @@ export class NearStream {
    */
   receive(response: StreamResponse): NearShard[] {
     const ended: NearShard[] = [];
-    if (response.following !== 0) this.#arrived = response.following;
+    if (response.following !== 0) this.#ackedRequest = response.following;
     for (const update of response.shards) {
-      const followed = this.#followed.get(update.shard as ShardId);
+      const subscription = this.#subscriptions.get(update.shard as ShardId);
       // Updates from an earlier follow request do not prove that the present one has begun ⚑.
       // ⚑ proof-of-this-subscription
-      if (followed === undefined || followed.request > this.#arrived) continue;
-      const { shard } = followed;
+      if (subscription === undefined || subscription.request > this.#ackedRequest) continue;
+      const { shard } = subscription;
       if (update.ended) {
         this.unsubscribe(shard);
         ended.push(shard);
         continue;
       }
-      this.#parts.consumer.apply(shard, updateOf(update));
+      this.#deps.consumer.apply(shard, updateOf(update));
       this.#streaming.add(shard);
       this.#interrupted.delete(shard);
     }
@@ -158,7 +161,7 @@ export class NearStream {
       if (shard.freshUntil <= freshUntil) shard.freshUntil = Number.NEGATIVE_INFINITY;
     }
     this.#interrupted.clear();
-    const { flushed } = this.#parts.consumer;
+    const { flushed } = this.#deps.consumer;
     if (flushed === undefined) this.#send({ reached: mark });
     else void this.#confirmAfter(flushed, mark);
   }
@@ -181,12 +184,12 @@ export class NearStream {
     const sentAt = this.#sentAt.get(probe);
     if (sentAt === undefined) return;
     // ⚑ proof-from-sending
-    const until = sentAt + this.#parts.stalenessMs;
+    const until = sentAt + this.#deps.stalenessMs;
     for (const shard of this.#streaming) shard.freshUntil = Math.max(shard.freshUntil, until);
   }
 
   #send(request: cache.v1.SubscribeRequest.$Properties): void {
-    const { send, initialRequest } = this.#parts;
+    const { send, initialRequest } = this.#deps;
     send(this.#hasSentInitial ? request : { ...request, ...initialRequest });
     this.#hasSentInitial = true;
   }

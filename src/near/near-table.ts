@@ -40,7 +40,7 @@ export type NearRead = {
 
 const noShard = new NearShard(shardId(0));
 /** Names with these characters are not cached: different bytes could decode to the same text. */
-const ambiguous = /[\p{Surrogate}\uFFFD]/u;
+const ambiguousChars = /[\p{Surrogate}\uFFFD]/u;
 
 export class NearTable {
   readonly #bytesMax: number;
@@ -48,11 +48,11 @@ export class NearTable {
   readonly #shards = new Map<ShardId, NearShard>();
   readonly #bySlot: NearShard[] = new Array(slotCount).fill(noShard);
   /** The sequence of the last change in each slot. */
-  readonly #changed = new Float64Array(slotCount);
+  readonly #lastChangeBySlot = new Float64Array(slotCount);
   /** A logical clock, advanced by each batch of events. */
   #logicalTime = 1;
   /** The logical time of the last event that affected more than individual keys. */
-  #lastWideEvent = 0;
+  #lastBulkEvent = 0;
   #bytes = 0;
   #count = 0;
   #oldest: NearItem | undefined;
@@ -99,36 +99,36 @@ export class NearTable {
     if (now >= shard.freshUntil) return undefined;
     if (
       now >= item.keepUntil ||
-      (item.since < this.#lastWideEvent && !this.#revalidate(item, shard))
+      (item.validatedAt < this.#lastBulkEvent && !this.#revalidate(item, shard))
     ) {
       this.#remove(item);
       return undefined;
     }
-    item.isUsed = true;
+    item.isVisited = true;
     return item;
   }
 
   /** Call this before a read is sent. Returns undefined if its result cannot be cached. */
   beginRead(namespace: NearNamespace, key: string, slot: Slot): NearRead | undefined {
     const { sequence } = this.#bySlot[slot] ?? noShard;
-    if (sequence === 0 || ambiguous.test(key)) return undefined;
+    if (sequence === 0 || ambiguousChars.test(key)) return undefined;
     return { namespace, key, slot, since: this.#logicalTime, sequence };
   }
 
   /** Caches the result of a read, unless it was invalidated while in flight. */
   endRead(read: NearRead, fields: NearFields): void {
     const { namespace, key, slot, since } = read;
-    const changed = this.#changed[slot] ?? 0;
+    const lastChange = this.#lastChangeBySlot[slot] ?? 0;
     // ⚑ overtaken-not-kept
-    if (changed > read.sequence && changed > fields.version) return;
+    if (lastChange > read.sequence && lastChange > fields.version) return;
     // ⚑ near-item-dates-from-read
     const item = new NearItem(read, fields, since);
-    if (since < this.#lastWideEvent && !this.#revalidate(item, this.#bySlot[slot] ?? noShard))
+    if (since < this.#lastBulkEvent && !this.#revalidate(item, this.#bySlot[slot] ?? noShard))
       return;
-    const present = namespace.items.get(key);
-    if (present !== undefined) {
-      if (present.fields.version > fields.version) return;
-      this.#remove(present);
+    const existing = namespace.items.get(key);
+    if (existing !== undefined) {
+      if (existing.fields.version > fields.version) return;
+      this.#remove(existing);
     }
     if (item.bytes > this.#bytesMax) return;
     this.#add(item);
@@ -148,15 +148,15 @@ export class NearTable {
     // ⚑ gap-outdates-near-cache
     if (update.gap) {
       shard.staleBefore = logicalTime;
-      this.#lastWideEvent = logicalTime;
+      this.#lastBulkEvent = logicalTime;
     }
     for (const event of update.events) {
       if (event.kind === "key") {
         const namespace = this.#namespaces.get(event.namespace);
-        if (namespace !== undefined) this.forget(namespace, event.key, event.sequence);
+        if (namespace !== undefined) this.invalidateKey(namespace, event.key, event.sequence);
         continue;
       }
-      this.#lastWideEvent = logicalTime;
+      this.#lastBulkEvent = logicalTime;
       if (event.kind === "lost") {
         shard.recordLoss({ after: event.after, before: event.sequence }, logicalTime);
       } else if (event.kind === "tag") {
@@ -168,17 +168,17 @@ export class NearTable {
   }
 
   /** Invalidates a key's values from before a sequence number, including reads in flight. */
-  forget(namespace: NearNamespace, key: string | Uint8Array, sequence: number): void {
+  invalidateKey(namespace: NearNamespace, key: string | Uint8Array, sequence: number): void {
     const slot = typeof key === "string" ? slotOfText(key) : slotOf(key);
-    this.#changed[slot] = Math.max(this.#changed[slot] ?? 0, sequence);
-    const item = namespace.items.get(nameOf(key));
+    this.#lastChangeBySlot[slot] = Math.max(this.#lastChangeBySlot[slot] ?? 0, sequence);
+    const item = namespace.items.get(keyToString(key));
     if (item !== undefined && item.fields.version < sequence) this.#remove(item);
   }
 
   /** Applies this client's invalidation of tags, or of the whole namespace if there are none. */
   invalidate(namespace: NearNamespace, tags: readonly string[]): void {
     const logicalTime = ++this.#logicalTime;
-    this.#lastWideEvent = logicalTime;
+    this.#lastBulkEvent = logicalTime;
     for (const tag of tags) namespace.invalidateTag(tag, logicalTime);
     if (tags.length === 0) namespace.invalidateAll(logicalTime);
   }
@@ -191,8 +191,8 @@ export class NearTable {
   /** Drops everything, because the client now follows another cluster. */
   clear(): void {
     const logicalTime = ++this.#logicalTime;
-    this.#lastWideEvent = logicalTime;
-    this.#changed.fill(0);
+    this.#lastBulkEvent = logicalTime;
+    this.#lastChangeBySlot.fill(0);
     for (const shard of this.#shards.values()) {
       shard.epoch = 0 as Epoch;
       shard.sequence = 0 as Sequence;
@@ -203,10 +203,10 @@ export class NearTable {
 
   /** Checks the item against everything that has happened since its last check. */
   #revalidate(item: NearItem, shard: NearShard): boolean {
-    const { since, fields } = item;
-    if (since < shard.staleBefore || shard.hasLost(fields.version)) return false;
-    if (!item.namespace.isUnaffected(since, fields.tags)) return false;
-    item.since = this.#logicalTime;
+    const { validatedAt, fields } = item;
+    if (validatedAt < shard.staleBefore || shard.hasLost(fields.version)) return false;
+    if (!item.namespace.isUnaffected(validatedAt, fields.tags)) return false;
+    item.validatedAt = this.#logicalTime;
     return true;
   }
 
@@ -254,8 +254,8 @@ export class NearTable {
    */
   #evict(): void {
     let item = this.#hand ?? this.#oldest;
-    while (item?.isUsed) {
-      item.isUsed = false;
+    while (item?.isVisited) {
+      item.isVisited = false;
       item = item.newer ?? this.#oldest;
     }
     if (item === undefined) return;
@@ -265,7 +265,7 @@ export class NearTable {
 }
 
 /** The string form of a key. Different keys that are not UTF-8 may share one. */
-export function nameOf(key: string | Uint8Array): string {
+export function keyToString(key: string | Uint8Array): string {
   if (typeof key === "string") return key;
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString("utf8");
 }

@@ -51,7 +51,7 @@ export class ShardPositions {
   }
 
   /**
-   * Whether a node has reported a split that the map lacks. {@link saved} would then have no
+   * Whether a node has reported a split that the map lacks. {@link snapshot} would then have no
    * position for the new shard.
    */
   get isAheadOfMap(): boolean {
@@ -60,7 +60,7 @@ export class ShardPositions {
     });
   }
 
-  saved(): SavedPositions {
+  snapshot(): SavedPositions {
     return Object.fromEntries(
       this.all().map((one) => [
         one.id,

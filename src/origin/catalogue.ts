@@ -39,7 +39,7 @@ const members = perTable("jsonb_agg(oid)", "member");
  * its columns, and of its row-level security, which decides what a loader sees. The query must not
  * wait for table locks, so it avoids the view pg_publication_tables, which locks published tables.
  */
-const snapshots = `
+const snapshotsSql = `
   WITH RECURSIVE mapped AS (
     SELECT w.place, w.schema, w.name AS "table", c.oid,
       -- The owner bypasses row-level security unless it is forced.
@@ -150,10 +150,10 @@ const snapshots = `
       UNION SELECT jsonb_array_elements_text(${members})::oid) AS tables OFFSET 0) its
   )`;
 
-const fingerprint =
+const fingerprintSql =
   "COALESCE(md5(string_agg(p::text, ' ' ORDER BY place)), '') AS text FROM picture p";
 
-const valuesOf = ({ tables, publication, queries }: CatalogueQuery) => [
+const queryParameters = ({ tables, publication, queries }: CatalogueQuery) => [
   tables.map(({ schema }) => schema),
   tables.map(({ table }) => table),
   publication,
@@ -161,10 +161,10 @@ const valuesOf = ({ tables, publication, queries }: CatalogueQuery) => [
 ];
 
 /** Reads the current schema from the catalog, even if the publication does not exist. */
-export async function snapshotOf(database: Database, context: CatalogueQuery): Promise<Catalogue> {
-  const text = `${snapshots} 
-    SELECT COALESCE(jsonb_agg(to_jsonb(p) ORDER BY place), '[]') AS tables, ${fingerprint}`;
-  const [row] = await database.rows<Catalogue>(text, valuesOf(context));
+export async function querySchema(database: Database, context: CatalogueQuery): Promise<Catalogue> {
+  const text = `${snapshotsSql} 
+    SELECT COALESCE(jsonb_agg(to_jsonb(p) ORDER BY place), '[]') AS tables, ${fingerprintSql}`;
+  const [row] = await database.rows<Catalogue>(text, queryParameters(context));
   if (row === undefined) throw new Error("the catalog query returned no rows");
   return row;
 }
@@ -173,22 +173,25 @@ export async function snapshotOf(database: Database, context: CatalogueQuery): P
  * Reads the current state of the catalog.
  * @throws {Error} when there is no such publication
  */
-export async function inspect(database: Database, context: CatalogueQuery): Promise<Catalogue> {
-  const snapshot = await snapshotOf(database, context);
+export async function readCatalogue(
+  database: Database,
+  context: CatalogueQuery,
+): Promise<Catalogue> {
+  const snapshot = await querySchema(database, context);
   // PostgreSQL itself would report a missing publication only at the next change.
   if (!snapshot.tables[0]?.publication) await database.publication(context.publication);
   return snapshot;
 }
 
-/** Returns only the fingerprint of {@link inspect}, for when it is probably unchanged. */
+/** Returns only the fingerprint of {@link readCatalogue}, for when it is probably unchanged. */
 export async function fingerprintOf(database: Database, context: CatalogueQuery): Promise<string> {
-  const text = `${snapshots} SELECT ${fingerprint}`;
-  const [row] = await database.rows<Pick<Catalogue, "text">>(text, valuesOf(context));
+  const text = `${snapshotsSql} SELECT ${fingerprintSql}`;
+  const [row] = await database.rows<Pick<Catalogue, "text">>(text, queryParameters(context));
   return row?.text ?? "";
 }
 
 /** Finds the tables that have never had a row: their size is zero, and was zero at creation. */
-export async function neverFilled(
+export async function findAlwaysEmptyTables(
   database: Database,
   tables: readonly string[],
 ): Promise<ReadonlySet<string>> {

@@ -86,8 +86,8 @@ async function compare(
   if (comparison) return "right";
   for (let waitedMs = 0; waitedMs < invalidationMsMax; waitedMs += pollMs) {
     await delay(pollMs, undefined, { signal });
-    const now = await items.lookup(key, { signal });
-    if (now.status === "MISS" || now.version !== lookup.version) return "right";
+    const latest = await items.lookup(key, { signal });
+    if (latest.status === "MISS" || latest.version !== lookup.version) return "right";
   }
   // With write-behind, the row may have caught up with the item in the meantime.
   const matchesNow = matchesRow(lookup.value, await loadItem(parts, key));
@@ -105,33 +105,35 @@ export function matchesRow(cached: Uint8Array, item: SourceItem | undefined): bo
   if (!isObject(row)) return undefined;
   const shared = Object.keys(value).filter((field) => Object.hasOwn(row, field));
   if (shared.length === 0) return undefined;
-  return shared.every((field) => isSame(value[field], row[field]));
+  return shared.every((field) => mayMatch(value[field], row[field]));
 }
 
 /** Time zone offsets differ by multiples of 15 minutes, up to a maximum. */
-const quarterMs = 15 * 60_000;
-const zonesMs = 14 * 3600_000;
-const time = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d:\d\d(?:\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
+const zoneStepMs = 15 * 60_000;
+const zoneOffsetMsMax = 14 * 3600_000;
+const timePattern = /^\d{4}-\d\d-\d\d(?:[T ]\d\d:\d\d:\d\d(?:\.\d+)?(Z|[+-]\d\d(?::?\d\d)?)?)?$/;
 /** JavaScript represents all numbers with this many digits distinctly. */
 const exactDigits = 15;
 /** Values that JavaScript's JSON writes as null. */
-const noJson = /^(?:-?infinity|nan)$/i;
+const nonFinitePattern = /^(?:-?infinity|nan)$/i;
 
 /**
  * Whether a cached field may match a column. Drivers format numbers, times, intervals and bytes
  * differently, so incomparable values count as equal.
  */
-function isSame(cached: unknown, column: unknown): boolean {
+function mayMatch(cached: unknown, column: unknown): boolean {
   if (isDeepStrictEqual(cached, column)) return true;
   if (column === null) return false;
-  if (cached === null) return noJson.test(String(column));
+  if (cached === null) return nonFinitePattern.test(String(column));
   if (Array.isArray(cached) && Array.isArray(column)) {
-    return cached.length === column.length && cached.every((one, at) => isSame(one, column[at]));
+    return cached.length === column.length && cached.every((one, at) => mayMatch(one, column[at]));
   }
   if (isObject(cached) && isObject(column)) {
     const names = Object.keys(cached);
     if (names.length !== Object.keys(column).length) return false;
-    return names.every((name) => Object.hasOwn(column, name) && isSame(cached[name], column[name]));
+    return names.every(
+      (name) => Object.hasOwn(column, name) && mayMatch(cached[name], column[name]),
+    );
   }
   // The application's driver may have parsed the column's text into an object.
   if (typeof cached === "object" || typeof column === "object") return true;
@@ -152,18 +154,19 @@ function isSameNumber(cached: string, column: string): boolean {
 }
 
 function isSameTime(one: string, other: string): boolean {
-  const [a, b] = [time.exec(one), time.exec(other)];
+  const [a, b] = [timePattern.exec(one), timePattern.exec(other)];
   if (a === null || b === null) return false;
-  const differenceMs = Math.abs(msOf(one, a[1]) - msOf(other, b[1]));
+  const differenceMs = Math.abs(parseTime(one, a[1]) - parseTime(other, b[1]));
   // A date, or a time without a zone, is interpreted in the application's time zone.
   const hasZones = a[1] !== undefined && b[1] !== undefined;
   return (
-    differenceMs === 0 || (!hasZones && differenceMs <= zonesMs && differenceMs % quarterMs === 0)
+    differenceMs === 0 ||
+    (!hasZones && differenceMs <= zoneOffsetMsMax && differenceMs % zoneStepMs === 0)
   );
 }
 
 /** Unix time in milliseconds; without a zone, as if it were UTC. */
-function msOf(text: string, zone: string | undefined): number {
+function parseTime(text: string, zone: string | undefined): number {
   return Date.parse(zone === undefined && text.length > "2026-01-01".length ? `${text}Z` : text);
 }
 

@@ -1,13 +1,13 @@
 // `holdfast origin check`: finds what prevents a worker from using a database, and the SQL that
 // fixes it.
 
-import { Database, databaseProblem } from "../postgres/database.js";
+import { Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
-import { type OriginFinding, tableInSql } from "./check/finding.js";
+import { type OriginFinding, quoteTable } from "./check/finding.js";
 import { fenceFindings, replicationFindings, rowFindings } from "./check/origin-trial.js";
 import { queryFindings } from "./check/query-findings.js";
-import { serverFindings, serverOf, versionMin } from "./check/server-findings.js";
+import { readServerSettings, serverFindings, versionMin } from "./check/server-findings.js";
 import { tableFindings } from "./check/table-findings.js";
 import {
   followedTables,
@@ -20,7 +20,7 @@ export type CheckOptions = {
   /** Skips all writes to the tables, even those that would be rolled back. Default: false */
   readonly isReadOnly?: boolean;
   /** Called with each skipped check and its reason, which is not a finding about the database. */
-  readonly onRemark?: (text: string) => void;
+  readonly onNotice?: (text: string) => void;
   /** The timeout for querying which namespaces are written. */
   readonly cacheTimeoutMs?: number;
 };
@@ -33,23 +33,23 @@ export type CheckOptions = {
  */
 export async function checkOrigin(
   options: OriginOptions,
-  { isReadOnly = false, onRemark, cacheTimeoutMs = 2000 }: CheckOptions = {},
+  { isReadOnly = false, onNotice, cacheTimeoutMs = 2000 }: CheckOptions = {},
 ): Promise<readonly OriginFinding[]> {
   const settings = originSettings(options);
   const { postgres: url } = settings;
   if (url === undefined) return [];
   const pg = await loadPg();
   await using database = new Database(pg, url, 1);
-  const server = await serverOf(database);
+  const server = await readServerSettings(database);
   const findings = serverFindings(server);
   if (server.version < versionMin) return findings;
   const parts = { pg, database, url, role: server.role };
   const tables = followedTables(settings);
-  const areAllRead = settings.queries === "all";
-  if (tables.length > 0 || areAllRead) {
+  const cachesAllQueries = settings.queries === "all";
+  if (tables.length > 0 || cachesAllQueries) {
     // The replication test would only fail while a server requirement is unmet.
-    const isPossible = !findings.some(({ isNeeded }) => isNeeded);
-    if (isPossible) findings.push(...(await replicationFindings(parts)));
+    const isServerReady = !findings.some(({ isRequired }) => isRequired);
+    if (isServerReady) findings.push(...(await replicationFindings(parts)));
     const others = await queryFindings(database, settings);
     findings.push(...others);
     const problems = new Set(others.map(({ problem }) => problem));
@@ -60,8 +60,8 @@ export async function checkOrigin(
   const written = isReadOnly ? undefined : await writtenNamespaces(settings, cacheTimeoutMs);
   findings.push(...(await rowFindings(parts, settings, written?.all)));
   if (written?.hasWriteBehind) findings.push(...(await fenceFindings(parts)));
-  const notice = written?.trouble && skippedCheckText(settings, written.trouble);
-  if (notice) onRemark?.(notice);
+  const notice = written?.cacheError && skippedCheckText(settings, written.cacheError);
+  if (notice) onNotice?.(notice);
   return findings;
 }
 
@@ -71,19 +71,22 @@ function skippedCheckText({ tables }: OriginSettings, failure: string): string |
     return mappings.some(({ key, follows }) => key !== undefined && follows);
   });
   if (matching.length === 0) return undefined;
-  const problem = `cannot tell whether the cache writes to ${matching.map(tableInSql).join(", ")}`;
+  const problem = `cannot tell whether the cache writes to ${matching.map(quoteTable).join(", ")}`;
   return `${problem}, so writes were not tested: ${failure}`;
 }
 
-type Written = {
+type WrittenNamespaces = {
   readonly all: ReadonlySet<string>;
   readonly hasWriteBehind: boolean;
   /** Why the cache did not respond. */
-  readonly trouble?: string;
+  readonly cacheError?: string;
 };
 
 /** Namespaces whose writes go to a table. If the cache is unavailable, the mapping is used. */
-async function writtenNamespaces(settings: OriginSettings, timeoutMs: number): Promise<Written> {
+async function writtenNamespaces(
+  settings: OriginSettings,
+  timeoutMs: number,
+): Promise<WrittenNamespaces> {
   const mappings = settings.tables.flatMap((table) => table.mappings);
   const unfollowed = mappings.filter(({ follows }) => !follows).map(({ namespace }) => namespace);
   let cache: CacheClient | undefined;
@@ -98,8 +101,8 @@ async function writtenNamespaces(settings: OriginSettings, timeoutMs: number): P
     );
     return { all: new Set(written.map(({ name }) => name)), hasWriteBehind };
   } catch (error) {
-    const trouble = databaseProblem(error).replaceAll(/\s+/g, " ");
-    return { all: new Set(unfollowed), hasWriteBehind: unfollowed.length > 0, trouble };
+    const cacheError = describeDbError(error).replaceAll(/\s+/g, " ");
+    return { all: new Set(unfollowed), hasWriteBehind: unfollowed.length > 0, cacheError };
   } finally {
     await cache?.close();
   }

@@ -12,10 +12,10 @@ import { encodingHint, httpTargetOf } from "../sdk/http-target.js";
 import type { ConnectOptions } from "../sdk/options.js";
 import {
   booleanField,
+  coerceBoolean,
   connectOptionsOf,
   parseOptions,
   reject,
-  unquotedBoolean,
   type WorkerOptions,
   workerFields,
 } from "../sdk/worker-options.js";
@@ -145,7 +145,7 @@ const template = z.string().transform((text, context) => {
 
 const mappingSchema = z
   .strictObject({
-    namespace: z.string().transform(namespaceOf),
+    namespace: z.string().transform(validateNamespace),
     key: template.optional(),
     tags: z.array(template).default([]),
     value: z.string().optional(),
@@ -170,7 +170,7 @@ const tablesSchema = z
 
 const queriesSchema = z
   .preprocess(
-    unquotedBoolean,
+    coerceBoolean,
     z.union([z.boolean(), z.array(z.string())], "must be true or a list of tables"),
   )
   .transform((queries, context): OriginSettings["queries"] => {
@@ -206,7 +206,9 @@ const serviceSchema = z
   });
 
 const servicesSchema = z.record(z.string(), serviceSchema).transform((services, context) => {
-  return new Map(Object.entries(services).map(([name, one]) => [namespaceOf(name, context), one]));
+  return new Map(
+    Object.entries(services).map(([name, one]) => [validateNamespace(name, context), one]),
+  );
 });
 
 const databasesRule = "must be a list of database numbers, such as [0, 2]";
@@ -288,7 +290,7 @@ export function originSettings(options: OriginOptions): OriginSettings {
     // This text identifies the slots of existing workers, so it uses the tables verbatim.
     mapping: JSON.stringify(
       [publication, options.tables, ...(queries ? [queries] : [])],
-      (field, value: unknown) => (field === "follow" ? unquotedBoolean(value) : value),
+      (field, value: unknown) => (field === "follow" ? coerceBoolean(value) : value),
     ),
   };
 }
@@ -318,7 +320,7 @@ function qualifiedTableOf(name: string, context: z.RefinementCtx): QualifiedTabl
   return reject(context, `has the invalid table name "${name}"; write users or shop.orders`);
 }
 
-function namespaceOf(name: string, context: z.RefinementCtx): string {
+function validateNamespace(name: string, context: z.RefinementCtx): string {
   const problem = namespaceNameProblem(name);
   return problem === undefined ? name : reject(context, `is invalid: ${problem}`);
 }

@@ -58,7 +58,7 @@ export class OriginTasks {
 
   async perform(task: cache.v1.OriginTask): Promise<cache.v1.TaskResult.$Properties> {
     try {
-      return await this.#result(task, AbortSignal.timeout(task.deadlineMs));
+      return await this.#execute(task, AbortSignal.timeout(task.deadlineMs));
     } catch (error) {
       this.counts.failures++;
       const message = error instanceof Error ? error.message : String(error);
@@ -66,7 +66,7 @@ export class OriginTasks {
     }
   }
 
-  async #result(
+  async #execute(
     { namespace, load, write, inspect: sample, flush }: cache.v1.OriginTask,
     signal: AbortSignal,
   ): Promise<cache.v1.TaskResult.$Properties> {
@@ -89,8 +89,8 @@ export class OriginTasks {
       this.counts.writes++;
       const key = decodeText(write.key);
       const item = await source.write(key, write.value ?? undefined, signal);
-      const isRetained = item === undefined || item.value.length <= limits.valueBytesMax;
-      return resultOf(isRetained ? item : { value: emptyBytes, tags: [], ttlMs: 0 });
+      const isCacheable = item === undefined || item.value.length <= limits.valueBytesMax;
+      return resultOf(isCacheable ? item : { value: emptyBytes, tags: [], ttlMs: 0 });
     }
     if (flush && source?.flush !== undefined) {
       const parts = flush.parts.map(flushPartOf);

@@ -9,7 +9,7 @@ import type { ChangeFeed } from "../changes/change-feed.js";
 import type { Targets } from "../changes/targets.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import type { Logger } from "../ports/logger.js";
-import { checkHint, Database, databaseProblem } from "../postgres/database.js";
+import { checkHint, Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
 import { type CacheClient, connect } from "../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../sdk/node-links.js";
@@ -17,7 +17,7 @@ import { Invalidations } from "./cdc/invalidations.js";
 import { followLog } from "./cdc/log-stream.js";
 import { SlotInUse } from "./cdc/slot.js";
 import type { Gap } from "./cdc/table-watcher.js";
-import { anyStandby, serverOf } from "./check/server-findings.js";
+import { readServerSettings, wildcardStandby } from "./check/server-findings.js";
 import type { OriginInspection } from "./inspector.js";
 import {
   followedTables,
@@ -105,12 +105,12 @@ export class OriginWorker implements AsyncDisposable {
   readonly #databases: Databases | undefined;
   readonly #tasks: OriginTasks;
   readonly #links: NodeLinks;
-  readonly #close: () => Promise<unknown>;
+  readonly #closeDatabases: () => Promise<unknown>;
   readonly #counts = { changes: 0, invalidated: 0, failures: 0 };
   #state: OriginState = "starting";
-  #problem: string | undefined;
+  #lastError: string | undefined;
   /** The reason for each current wait, by subject. */
-  readonly #waits = new Map<string, string>();
+  readonly #waitReasons = new Map<string, string>();
   #feed: ChangeFeed | undefined;
   /** Whether a replication slot exists, so that the database will report every commit. */
   #hasSlot = false;
@@ -119,7 +119,7 @@ export class OriginWorker implements AsyncDisposable {
   /** The changes missing from the WAL while it is being streamed. */
   #gap: Gap | undefined;
   /** The last log position that the previous stream received. */
-  #followed = 0n;
+  #resumePosition = 0n;
   readonly #running: Promise<unknown>;
   #importer: Importer | undefined;
 
@@ -140,7 +140,7 @@ export class OriginWorker implements AsyncDisposable {
     this.#invalidations = new Invalidations(parts.cache);
     this.#databases = parts.databases;
     this.#tasks = parts.tasks;
-    this.#close = parts.close;
+    this.#closeDatabases = parts.close;
     this.#links = new NodeLinks({
       cache: parts.cache,
       dial: parts.dial,
@@ -189,14 +189,14 @@ export class OriginWorker implements AsyncDisposable {
 
   /** Returns the current state and counters. */
   status(): OriginStatus {
-    const { failures, ...done } = this.#tasks.counts;
+    const { failures, ...taskCounts } = this.#tasks.counts;
     return {
       name: this.#settings.name,
       state: this.#state,
-      trouble: this.#problem ?? [...this.#waits.values()][0],
+      trouble: this.#lastError ?? [...this.#waitReasons.values()][0],
       lagBytes: Number(this.#feed?.lag ?? 0n),
       ...this.#counts,
-      ...done,
+      ...taskCounts,
       failures: this.#counts.failures + failures,
       imports: this.#importer?.statuses() ?? [],
     };
@@ -222,7 +222,7 @@ export class OriginWorker implements AsyncDisposable {
     this.#links.close();
     await this.#running;
     this.#setState("closed");
-    await this.#close();
+    await this.#closeDatabases();
     await this.#cache.close();
   }
 
@@ -287,7 +287,7 @@ export class OriginWorker implements AsyncDisposable {
         this.#importer = await Importer.start(options, parts);
         this.#setWaitReason("import", undefined);
       } catch (error) {
-        this.#setWaitReason("import", databaseProblem(error));
+        this.#setWaitReason("import", describeDbError(error));
         await delay(importRetryMs, undefined, { signal }).catch(() => undefined);
       }
     }
@@ -305,11 +305,11 @@ export class OriginWorker implements AsyncDisposable {
         replicas,
         cacheId: this.#cache.map.clusterId,
         client: this.#cache,
-        followed: this.#followed,
+        resumePosition: this.#resumePosition,
         signal: this.#abort.signal,
         invalidate: (targets, signal) => this.#invalidate(targets, signal),
         countItems: (namespace) => this.#countItems(namespace),
-        clear: (suspect, signal) => this.#clear(suspect, signal),
+        clear: (suspect, signal) => this.#invalidateMissed(suspect, signal),
         onInvalidated: (tags) => {
           this.#counts.invalidated += tags;
         },
@@ -331,19 +331,19 @@ export class OriginWorker implements AsyncDisposable {
       });
     } finally {
       this.#hasSlot = false;
-      this.#waits.clear();
+      this.#waitReasons.clear();
       this.#gap = undefined;
-      this.#followed = this.#feed?.reached ?? this.#followed;
+      this.#resumePosition = this.#feed?.readPosition ?? this.#resumePosition;
       this.#feed = undefined;
     }
   }
 
   async #warnOfStandbys(database: Database): Promise<void> {
     // Any failure of this query also stops replication, and is reported there.
-    const server = await serverOf(database).catch(() => undefined);
+    const server = await readServerSettings(database).catch(() => undefined);
     if (this.#hasWarnedOfStandbys || server?.has_any_standby !== true) return;
     this.#hasWarnedOfStandbys = true;
-    this.#reports.logger?.warn(anyStandby.problem, { cure: anyStandby.cure });
+    this.#reports.logger?.warn(wildcardStandby.problem, { cure: wildcardStandby.cure });
   }
 
   async #invalidate(targets: Targets, signal: AbortSignal): Promise<void> {
@@ -352,7 +352,7 @@ export class OriginWorker implements AsyncDisposable {
       onFailure: (error) => this.#recordError(error),
     });
     this.#counts.invalidated += targets.size;
-    if (this.#state === "following") this.#problem = undefined;
+    if (this.#state === "following") this.#lastError = undefined;
   }
 
   async #countItems(namespace: string): Promise<number> {
@@ -362,7 +362,7 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   /** Invalidates items whose changes may have been missed. */
-  async #clear(suspect: Targets, signal: AbortSignal): Promise<void> {
+  async #invalidateMissed(suspect: Targets, signal: AbortSignal): Promise<void> {
     const reason = "earlier changes may have been missed";
     const names = [...suspect.entries()].map(([namespace]) => namespace).join(" ");
     this.#reports.logger?.info("invalidating namespaces", { reason, names });
@@ -394,16 +394,16 @@ export class OriginWorker implements AsyncDisposable {
       return;
     }
     const reason = `${gap.reason}; ${checkHint}`;
-    if (this.#state !== "failing" || this.#problem !== reason) this.#fail(new Error(reason));
+    if (this.#state !== "failing" || this.#lastError !== reason) this.#fail(new Error(reason));
   }
 
   #setWaitReason(subject: string, reason: string | undefined): void {
-    if (this.#waits.get(subject) === reason) return;
+    if (this.#waitReasons.get(subject) === reason) return;
     if (reason === undefined) {
-      this.#waits.delete(subject);
+      this.#waitReasons.delete(subject);
       return;
     }
-    this.#waits.set(subject, reason);
+    this.#waitReasons.set(subject, reason);
     this.#reports.logger?.warn("origin worker is blocked", { reason });
   }
 
@@ -413,18 +413,18 @@ export class OriginWorker implements AsyncDisposable {
   }
 
   #recordError(error: unknown): void {
-    const reason = databaseProblem(error);
+    const reason = describeDbError(error);
     this.#counts.failures++;
-    if (reason !== this.#problem) {
+    if (reason !== this.#lastError) {
       this.#reports.logger?.warn("origin worker failed", { reason });
     }
-    this.#problem = reason;
+    this.#lastError = reason;
   }
 
   #setState(state: OriginState): void {
     const isNew = state !== this.#state;
     this.#state = state;
-    this.#problem = undefined;
+    this.#lastError = undefined;
     if (isNew)
       this.#reports.logger?.info(`origin worker is ${state}`, { name: this.#settings.name });
   }

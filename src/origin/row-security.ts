@@ -4,7 +4,7 @@
 import type { Database } from "../postgres/database.js";
 
 /** Whether row-level security may hide rows of the table from the current role. */
-export async function hidesRows(
+export async function mayHideRows(
   database: Database,
   { schema, table }: { readonly schema: string; readonly table: string },
 ): Promise<boolean> {
@@ -23,5 +23,5 @@ export async function hidesRows(
   return row?.hides ?? false;
 }
 
-export const hiddenRows =
+export const hiddenRowsMessage =
   "row-level security may hide rows from the worker's role, so they would appear to be missing";

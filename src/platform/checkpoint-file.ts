@@ -34,7 +34,7 @@ export async function openCheckpoints(directory: string): Promise<Checkpoints> {
     summary: summary?.summary,
     damage: summary?.damage,
     read(onPart, done) {
-      readParts(path, summary?.at ?? 0, onPart).then(() => done(undefined), notify(done));
+      readParts(path, summary?.at ?? 0, onPart).then(() => done(undefined), errorHandler(done));
     },
     discard() {
       // The next `write` tries again.
@@ -43,12 +43,12 @@ export async function openCheckpoints(directory: string): Promise<Checkpoints> {
         .catch(() => undefined);
     },
     write(parts, done) {
-      discarded.then(() => writeParts(path, parts)).then(() => done(undefined), notify(done));
+      discarded.then(() => writeParts(path, parts)).then(() => done(undefined), errorHandler(done));
     },
   };
 }
 
-function notify(done: (error: StoreError) => void): (error: unknown) => void {
+function errorHandler(done: (error: StoreError) => void): (error: unknown) => void {
   return (error) => done({ message: error instanceof Error ? error.message : String(error) });
 }
 
@@ -60,10 +60,10 @@ async function readSummary(
   try {
     file = await open(path, "r");
     const { size } = await file.stat();
-    const end = await bytesAt(file, Math.max(0, size - trailerBytes), trailerBytes);
+    const end = await readBytesAt(file, Math.max(0, size - trailerBytes), trailerBytes);
     if (end.readUInt32LE(4) !== trailerMagic) return { damage: "the file is truncated" };
     const at = size - trailerBytes - headerBytes - end.readUInt32LE(0);
-    return { summary: await partAt(file, at), at };
+    return { summary: await readPartAt(file, at), at };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     return code === "ENOENT" ? undefined : { damage: message };
@@ -87,7 +87,7 @@ async function readParts(
       const free = buffers.shift();
       const buffer = free && free.length >= length ? free : Buffer.allocUnsafeSlow(length);
       buffers.push(buffer);
-      const block = fill(file, at, buffer.subarray(0, length));
+      const block = readFully(file, at, buffer.subarray(0, length));
       // The next iteration, if any, awaits this promise.
       block.catch(() => undefined);
       return block;
@@ -138,20 +138,20 @@ function parseBlock(block: Buffer, at: number): Block {
 }
 
 /** @throws {Error} when the part is corrupt */
-async function partAt(file: FileHandle, at: number): Promise<Uint8Array> {
-  const head = await bytesAt(file, at, headerBytes);
+async function readPartAt(file: FileHandle, at: number): Promise<Uint8Array> {
+  const head = await readBytesAt(file, at, headerBytes);
   const length = head.readUInt32LE(0);
   if (length > partBytesMax) throw new Error(`damaged at byte ${at}`);
-  const part = await bytesAt(file, at + headerBytes, length);
+  const part = await readBytesAt(file, at + headerBytes, length);
   if (crc32(part) !== head.readUInt32LE(4)) throw new Error(`damaged at byte ${at}`);
   return part;
 }
 
-function bytesAt(file: FileHandle, at: number, length: number): Promise<Buffer> {
-  return fill(file, at, Buffer.allocUnsafeSlow(length));
+function readBytesAt(file: FileHandle, at: number, length: number): Promise<Buffer> {
+  return readFully(file, at, Buffer.allocUnsafeSlow(length));
 }
 
-async function fill(file: FileHandle, at: number, bytes: Buffer): Promise<Buffer> {
+async function readFully(file: FileHandle, at: number, bytes: Buffer): Promise<Buffer> {
   const { length } = bytes;
   for (let filled = 0; filled < length; ) {
     const { bytesRead } = await file.read(bytes, filled, length - filled, at + filled);

@@ -9,10 +9,10 @@ export type DataDirectoryProblem = "locked" | "unusable" | "newer";
 /** A data directory that cannot be opened, although no damage is known. */
 export class DataDirectoryError extends Error {
   override readonly name = "DataDirectoryError";
-  readonly trouble: DataDirectoryProblem;
+  readonly problem: DataDirectoryProblem;
 
   constructor(problem: DataDirectoryProblem, message: string, cause?: unknown) {
     super(message, { cause });
-    this.trouble = problem;
+    this.problem = problem;
   }
 }

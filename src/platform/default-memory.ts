@@ -13,7 +13,7 @@ const minMiB = 64;
 /**
  * The overhead of a process besides its items: a fixed number of MiB, plus a fraction of the items.
  */
-const overhead = { mib: 250, part: 0.25 };
+const overhead = { mib: 250, fraction: 0.25 };
 
 /**
  * 1 GiB for each node, or less where the machine or container is small: the nodes' items take at
@@ -22,8 +22,10 @@ const overhead = { mib: 250, part: 0.25 };
  * @param bytes the memory of the machine or container
  */
 export function defaultMemory(nodes = 1, bytes = availableMemory()): string {
-  const each = bytes / mib / nodes;
-  const max = Math.floor(Math.min(each / 2, (each - overhead.mib) / (1 + overhead.part)));
+  const perNodeMiB = bytes / mib / nodes;
+  const max = Math.floor(
+    Math.min(perNodeMiB / 2, (perNodeMiB - overhead.mib) / (1 + overhead.fraction)),
+  );
   return max >= defaultMiB ? "1gb" : `${Math.max(minMiB, max)}mb`;
 }
 

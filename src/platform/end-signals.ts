@@ -6,7 +6,7 @@ const signals = ["SIGTERM", "SIGINT", "SIGHUP"] as const;
 let handler: ((signal: NodeJS.Signals) => void) | undefined;
 
 /** Sets the handler, replacing the previous one. */
-export function onEndSignal(listener: (signal: NodeJS.Signals) => void): void {
+export function onTerminationSignal(listener: (signal: NodeJS.Signals) => void): void {
   if (handler === undefined) {
     for (const signal of signals) process.on(signal, () => handler?.(signal));
   }

@@ -7,27 +7,27 @@ import { reuseLargeBuffers } from "../base/large-buffers.js";
 
 const mib = 1024 * 1024;
 /** A process's typical memory use apart from items. Below this, a pause is not worthwhile. */
-const defaultBytes = 224 * mib;
+const baselineBytes = 224 * mib;
 /** The minimum bytes of buffers allocated between forced collections. */
 const garbageBytes = 40 * mib;
 
 /** @param memoryBytes the node's memory for items */
 export function guardAgainstGarbage(memoryBytes: number): void {
-  let min = Number.POSITIVE_INFINITY;
+  let lowWaterMark = Number.POSITIVE_INFINITY;
   let collect: (() => void) | undefined;
   const onTake = (): void => {
     const external = getHeapStatistics().external_memory;
-    min = Math.min(min, external);
-    if (external - min < garbageBytes) return;
-    if (process.memoryUsage.rss() < memoryBytes + defaultBytes) return;
-    collect ??= collector();
+    lowWaterMark = Math.min(lowWaterMark, external);
+    if (external - lowWaterMark < garbageBytes) return;
+    if (process.memoryUsage.rss() < memoryBytes + baselineBytes) return;
+    collect ??= exposeGc();
     collect();
-    min = getHeapStatistics().external_memory;
+    lowWaterMark = getHeapStatistics().external_memory;
   };
-  reuseLargeBuffers({ keep: (buffer) => new WeakRef(buffer), onTake });
+  reuseLargeBuffers({ weakRef: (buffer) => new WeakRef(buffer), onTake });
 }
 
-function collector(): () => void {
+function exposeGc(): () => void {
   // On a busy machine, a background thread would free the buffers too late.
   setFlagsFromString("--no-concurrent-array-buffer-sweeping");
   setFlagsFromString("--expose-gc");

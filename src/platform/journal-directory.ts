@@ -26,8 +26,8 @@ import { syncPath } from "./sync-path.js";
 /** Disk space reserved for the Raft log; the node stops if that cannot be written. */
 const defaultReserveBytes = 8 * 1024 * 1024;
 /** The free space is measured again after this many appended bytes, or milliseconds. */
-const checkedBytes = 1024 * 1024;
-const checkedMs = 200;
+const spaceCheckBytes = 1024 * 1024;
+const spaceCheckMs = 200;
 const namePattern = /^(\d{12})\.journal$/;
 
 type OpenFile = {
@@ -41,24 +41,26 @@ type Done = (error: StoreError | undefined) => void;
 
 export class JournalDirectory implements JournalFiles {
   readonly bootId = currentBootId();
-  readonly #data: string;
+  readonly #dataDirectory: string;
   readonly #directory: string;
   readonly #reserveBytes: number;
   readonly #files: Set<number>;
-  readonly #open = new Map<number, OpenFile>();
+  readonly #openFiles = new Map<number, OpenFile>();
   readonly #setAside: SetAsideFolder;
   #newest: number;
   #uncheckedBytes = 0;
-  #checked = { at: Number.NEGATIVE_INFINITY, freeBytes: 0 };
+  #lastSpaceCheck = { at: Number.NEGATIVE_INFINITY, freeBytes: 0 };
   #removals: Promise<unknown> = Promise.resolve();
 
   /** @throws {Error} when the folder exists but cannot be listed */
   constructor(data: string, reserveBytes = defaultReserveBytes, directory = join(data, "journal")) {
-    this.#data = data;
+    this.#dataDirectory = data;
     this.#directory = directory;
     this.#setAside = new SetAsideFolder(data);
     this.#reserveBytes = reserveBytes;
-    const numbers = namesIn(this.#directory).flatMap((name) => namePattern.exec(name)?.[1] ?? []);
+    const numbers = listDirectory(this.#directory).flatMap(
+      (name) => namePattern.exec(name)?.[1] ?? [],
+    );
     const files = numbers.map(Number).sort((a, b) => a - b);
     this.#files = new Set(files);
     this.#newest = files.at(-1) ?? 0;
@@ -81,7 +83,7 @@ export class JournalDirectory implements JournalFiles {
       // An earlier file with this number may have left its mark.
       mark.write(0);
       const descriptor = openSync(this.pathOf(file), "wx", 0o600);
-      this.#open.set(file, { descriptor, mark, bytes: 0, syncs: 0, isEntrySynced: false });
+      this.#openFiles.set(file, { descriptor, mark, bytes: 0, syncs: 0, isEntrySynced: false });
     } catch (error) {
       mark.close();
       throw error;
@@ -91,7 +93,7 @@ export class JournalDirectory implements JournalFiles {
   }
 
   append(file: number, bytes: Uint8Array): void {
-    const opened = this.#open.get(file);
+    const opened = this.#openFiles.get(file);
     if (opened === undefined) throw new Error(`${this.pathOf(file)} is closed`);
     this.#requireSpace(bytes.length);
     this.#uncheckedBytes += bytes.length;
@@ -100,29 +102,29 @@ export class JournalDirectory implements JournalFiles {
   }
 
   sync(file: number, done: Done): void {
-    const opened = this.#open.get(file);
+    const opened = this.#openFiles.get(file);
     if (opened === undefined) {
       this.#syncWithFolders(file).then(() => done(undefined), done);
       return;
     }
     const { bytes } = opened;
-    const end = (error: Error | null): void => {
+    const onSynced = (error: Error | null): void => {
       if (error === null) {
         opened.isEntrySynced = true;
         ignoreFailure(() => opened.mark.write(bytes));
       }
       opened.syncs--;
-      if (!this.#open.has(file)) release(opened);
+      if (!this.#openFiles.has(file)) release(opened);
       done(error ?? undefined);
     };
     opened.syncs++;
-    if (opened.isEntrySynced) fdatasync(opened.descriptor, end);
-    else this.#syncWithFolders(file).then(() => end(null), end);
+    if (opened.isEntrySynced) fdatasync(opened.descriptor, onSynced);
+    else this.#syncWithFolders(file).then(() => onSynced(null), onSynced);
   }
 
   close(file: number): void {
-    const opened = this.#open.get(file);
-    this.#open.delete(file);
+    const opened = this.#openFiles.get(file);
+    this.#openFiles.delete(file);
     if (opened !== undefined) release(opened);
   }
 
@@ -161,11 +163,11 @@ export class JournalDirectory implements JournalFiles {
 
   freeBytes(): number {
     const at = performance.now();
-    if (this.#uncheckedBytes >= checkedBytes || at >= this.#checked.at + checkedMs) {
-      this.#checked = { at, freeBytes: freeBytesIn(this.#directory) - this.#reserveBytes };
+    if (this.#uncheckedBytes >= spaceCheckBytes || at >= this.#lastSpaceCheck.at + spaceCheckMs) {
+      this.#lastSpaceCheck = { at, freeBytes: freeBytesIn(this.#directory) - this.#reserveBytes };
       this.#uncheckedBytes = 0;
     }
-    return this.#checked.freeBytes - this.#uncheckedBytes;
+    return this.#lastSpaceCheck.freeBytes - this.#uncheckedBytes;
   }
 
   #pathsOf(file: number): string[] {
@@ -174,7 +176,7 @@ export class JournalDirectory implements JournalFiles {
 
   /** A new file survives a power failure only once its parent directories are synced. */
   async #syncWithFolders(file: number): Promise<void> {
-    await Promise.all([this.pathOf(file), this.#directory, this.#data].map(syncPath));
+    await Promise.all([this.pathOf(file), this.#directory, this.#dataDirectory].map(syncPath));
   }
 
   #requireSpace(bytes: number): void {
@@ -219,7 +221,7 @@ function freeBytesIn(directory: string): number {
   }
 }
 
-function namesIn(directory: string): string[] {
+function listDirectory(directory: string): string[] {
   try {
     return readdirSync(directory);
   } catch (error) {

@@ -15,9 +15,9 @@ const footerBytes = 48;
 const tableMagic = [0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb];
 
 /** Types of a log's physical records. */
-const full = 1;
-const first = 2;
-const last = 4;
+const fullType = 1;
+const firstType = 2;
+const lastType = 4;
 
 /** Whether the directory contains a LevelDB database, complete or not. */
 export function hasLevelFiles(directory: string): boolean {
@@ -35,12 +35,12 @@ function isLevelFile(name: string): boolean {
  */
 export function checkLevelFiles(directory: string): void {
   const current = join(directory, "CURRENT");
-  if (!existsSync(current)) throw damaged(current, "it is missing");
+  if (!existsSync(current)) throw corruptError(current, "it is missing");
   const manifestName = fromUtf8(readFileSync(current)).trim();
   const manifest = join(directory, manifestName);
-  if (!/^MANIFEST-\d+$/.test(manifestName)) throw damaged(current, "it names no manifest");
-  if (!existsSync(manifest)) throw damaged(manifest, "it is missing");
-  const live = decoding(manifest, () => readManifest(checkLog(manifest)));
+  if (!/^MANIFEST-\d+$/.test(manifestName)) throw corruptError(current, "it names no manifest");
+  if (!existsSync(manifest)) throw corruptError(manifest, "it is missing");
+  const live = decodeOrThrow(manifest, () => readManifest(checkLog(manifest)));
   for (const [number, size] of live.tables) checkTable(directory, number, size);
   for (const name of readdirSync(directory)) {
     const number = /^(\d+)\.log$/.exec(name)?.[1];
@@ -49,21 +49,21 @@ export function checkLevelFiles(directory: string): void {
   }
 }
 
-function damaged(file: string, reason: string): CacheError {
+function corruptError(file: string, reason: string): CacheError {
   return new CacheError("CORRUPT", `${file} is damaged: ${reason}`);
 }
 
-function decoding<T>(file: string, work: () => T): T {
+function decodeOrThrow<T>(file: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    if (error instanceof DecodeError) throw damaged(file, error.message);
+    if (error instanceof DecodeError) throw corruptError(file, error.message);
     throw error;
   }
 }
 
 /** LevelDB masks stored checksums, because checksums of data that contains checksums are weak. */
-function masked(crc: number): number {
+function maskCrc(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0;
 }
 
@@ -79,9 +79,9 @@ function recordAt(bytes: Uint8Array, at: number): PhysicalRecord | undefined {
   const length = (bytes[at + 4] ?? 0) | ((bytes[at + 5] ?? 0) << 8);
   const type = bytes[at + 6] ?? 0;
   const end = at + headerBytes + length;
-  if (type < full || type > last || end > bytes.length) return undefined;
+  if (type < fullType || type > lastType || end > bytes.length) return undefined;
   if (end > at - (at % blockBytes) + blockBytes) return undefined;
-  if (masked(crc32c(bytes.subarray(at + 6, end))) !== u32(bytes, at)) return undefined;
+  if (maskCrc(crc32c(bytes.subarray(at + 6, end))) !== u32(bytes, at)) return undefined;
   return { type, data: bytes.subarray(at + headerBytes, end), end };
 }
 
@@ -91,16 +91,16 @@ function recordAt(bytes: Uint8Array, at: number): PhysicalRecord | undefined {
  */
 function hasLaterRecord(bytes: Uint8Array, at: number): boolean {
   const nextBlock = at - (at % blockBytes) + blockBytes;
-  const begins = (offset: number): boolean => {
+  const isRecordStart = (offset: number): boolean => {
     const record = recordAt(bytes, offset);
-    return record !== undefined && (record.type === full || record.type === first);
+    return record !== undefined && (record.type === fullType || record.type === firstType);
   };
   for (let offset = at + 1; offset < Math.min(nextBlock, bytes.length); offset++) {
-    if (begins(offset)) return true;
+    if (isRecordStart(offset)) return true;
   }
   for (let block = nextBlock; block < bytes.length; block += blockBytes) {
     for (let record = recordAt(bytes, block); record !== undefined; ) {
-      if (record.type === full || record.type === first) return true;
+      if (record.type === fullType || record.type === firstType) return true;
       record = recordAt(bytes, record.end);
     }
   }
@@ -120,12 +120,12 @@ function checkLog(file: string): Uint8Array[] {
     }
     const record = recordAt(bytes, at);
     if (record === undefined) {
-      if (hasLaterRecord(bytes, at)) throw damaged(file, `bad record at byte ${at}`);
+      if (hasLaterRecord(bytes, at)) throw corruptError(file, `bad record at byte ${at}`);
       break;
     }
-    if (record.type === full || record.type === first) parts = [];
+    if (record.type === fullType || record.type === firstType) parts = [];
     parts.push(record.data);
-    if (record.type === full || record.type === last) records.push(concatBytes(parts));
+    if (record.type === fullType || record.type === lastType) records.push(concatBytes(parts));
     at = record.end;
   }
   return records;
@@ -165,10 +165,11 @@ function readManifest(records: readonly Uint8Array[]): LiveFiles {
 function checkTable(directory: string, number: number, size: number): void {
   const stem = join(directory, String(number).padStart(6, "0"));
   const file = existsSync(`${stem}.ldb`) ? `${stem}.ldb` : `${stem}.sst`;
-  if (!existsSync(file)) throw damaged(`${stem}.ldb`, "it is missing");
+  if (!existsSync(file)) throw corruptError(`${stem}.ldb`, "it is missing");
   const bytes = new Uint8Array(readFileSync(file));
-  if (bytes.length !== size) throw damaged(file, `it has ${bytes.length} bytes, expected ${size}`);
-  decoding(file, () => {
+  if (bytes.length !== size)
+    throw corruptError(file, `it has ${bytes.length} bytes, expected ${size}`);
+  decodeOrThrow(file, () => {
     const footer = bytes.subarray(Math.max(0, bytes.length - footerBytes));
     if (tableMagic.some((byte, i) => footer[footerBytes - 8 + i] !== byte)) {
       throw new DecodeError("missing footer");
@@ -188,7 +189,7 @@ function checkBlock(bytes: Uint8Array, handle: Reader): Uint8Array {
   const end = offset + size + 1;
   if (end + 4 > bytes.length)
     throw new DecodeError(`the block at byte ${offset} extends past the end of the file`);
-  if (masked(crc32c(bytes.subarray(offset, end))) !== u32(bytes, end)) {
+  if (maskCrc(crc32c(bytes.subarray(offset, end))) !== u32(bytes, end)) {
     throw new DecodeError(`bad block at byte ${offset}`);
   }
   if (bytes[end - 1] !== 0) throw new DecodeError(`unexpected compressed block at byte ${offset}`);

@@ -118,7 +118,7 @@ export async function openLogStore(directory: string): Promise<OpenLogStore> {
     const durable = mark.read();
     if (batch < durable) {
       mark.close();
-      throw corrupt(directory, `synced write batches ${batch + 1} to ${durable} are missing`);
+      throw corruptError(directory, `synced write batches ${batch + 1} to ${durable} are missing`);
     }
     const store = new LevelLogStore({ directory, version, database, mark, batch, stored });
     return { store, stored, storeId: id, close: () => store.close() };
@@ -139,9 +139,9 @@ class LevelLogStore implements LogStore {
     readonly done: (error: StoreError | undefined) => void;
   }>();
   /** Invariant: every stored entry has an index in [first, last]; empty when last < first. */
-  #first: number;
-  #last: number;
-  #batch: number;
+  #firstIndex: number;
+  #lastIndex: number;
+  #batchNumber: number;
   #running: Promise<void> | undefined;
   #closed = false;
 
@@ -157,10 +157,10 @@ class LevelLogStore implements LogStore {
     this.#version = options.version;
     this.#database = options.database;
     this.#mark = options.mark;
-    this.#batch = options.batch;
+    this.#batchNumber = options.batch;
     const { entries } = options.stored;
-    this.#first = entries[0]?.index ?? 1;
-    this.#last = entries[entries.length - 1]?.index ?? 0;
+    this.#firstIndex = entries[0]?.index ?? 1;
+    this.#lastIndex = entries[entries.length - 1]?.index ?? 0;
   }
 
   write(batch: StoreBatch, done: (error: StoreError | undefined) => void): void {
@@ -196,12 +196,12 @@ class LevelLogStore implements LogStore {
       // Raise the version before anything is written that an older release would misread. Lower it
       // only after all of that is gone.
       if (version > this.#version) this.#changeVersion(version);
-      const operations = this.#operations(batch);
-      const number = new Writer(8).varint(++this.#batch).finish();
+      const operations = this.#toOperations(batch);
+      const number = new Writer(8).varint(++this.#batchNumber).finish();
       operations.push({ type: "put", key: keys.batch, value: number });
       await this.#database.batch(operations, { sync: true });
       if (version < this.#version) this.#changeVersion(version);
-      this.#mark.write(this.#batch);
+      this.#mark.write(this.#batchNumber);
       return undefined;
     } catch (error) {
       return { message: messageOf(error) };
@@ -217,15 +217,16 @@ class LevelLogStore implements LogStore {
   }
 
   /** Removals come first, since LevelDB applies a batch in order. */
-  #operations(batch: StoreBatch): Operation[] {
+  #toOperations(batch: StoreBatch): Operation[] {
     const operations: Operation[] = [];
-    if (batch.truncateFrom !== undefined) this.#remove(operations, batch.truncateFrom, this.#last);
-    if (batch.purgeTo !== undefined) this.#remove(operations, this.#first, batch.purgeTo);
+    if (batch.truncateFrom !== undefined)
+      this.#remove(operations, batch.truncateFrom, this.#lastIndex);
+    if (batch.purgeTo !== undefined) this.#remove(operations, this.#firstIndex, batch.purgeTo);
     for (const { index, bytes } of batch.entries) {
       operations.push({ type: "put", key: entryKey(index), value: bytes });
-      if (this.#last < this.#first) this.#first = index;
-      this.#first = Math.min(this.#first, index);
-      this.#last = Math.max(this.#last, index);
+      if (this.#lastIndex < this.#firstIndex) this.#firstIndex = index;
+      this.#firstIndex = Math.min(this.#firstIndex, index);
+      this.#lastIndex = Math.max(this.#lastIndex, index);
     }
     if (batch.snapshot !== undefined) {
       operations.push({ type: "put", key: keys.snapshot, value: batch.snapshot });
@@ -237,14 +238,14 @@ class LevelLogStore implements LogStore {
   }
 
   #remove(operations: Operation[], from: number, to: number): void {
-    const low = Math.max(from, this.#first);
-    const high = Math.min(to, this.#last);
+    const low = Math.max(from, this.#firstIndex);
+    const high = Math.min(to, this.#lastIndex);
     for (let index = low; index <= high; index++) {
       operations.push({ type: "del", key: entryKey(index) });
     }
     if (low > high) return;
-    if (high === this.#last) this.#last = low - 1;
-    else this.#first = high + 1;
+    if (high === this.#lastIndex) this.#lastIndex = low - 1;
+    else this.#firstIndex = high + 1;
   }
 }
 
@@ -256,7 +257,7 @@ function levelPath(directory: string): string {
   return join(directory, "raft");
 }
 
-function corrupt(directory: string, how: string): CacheError {
+function corruptError(directory: string, how: string): CacheError {
   return new CacheError("CORRUPT", `the store in ${directory} is damaged: ${how}`);
 }
 
@@ -320,7 +321,7 @@ function userError(error: unknown, directory: string): Error {
     case "LEVEL_LOCKED":
       return new DataDirectoryError("locked", `${directory} is in use by another process`, error);
     case "LEVEL_CORRUPTION":
-      return corrupt(directory, messageOf(error));
+      return corruptError(directory, messageOf(error));
     default:
       return new DataDirectoryError(
         "unusable",
@@ -335,14 +336,15 @@ async function readStoreId(database: Database, directory: string): Promise<Store
   const id = storeId(fromUtf8(bytes));
   const storedId = readStoreIdFile(directory);
   if (storedId === undefined) await writeStoreIdFile(directory, id);
-  else if (storedId !== id) throw corrupt(directory, "its store-id file belongs to another store");
+  else if (storedId !== id)
+    throw corruptError(directory, "its store-id file belongs to another store");
   return id;
 }
 
 /** Completes a store whose creation was interrupted before its first batch. */
 async function finishFormat(database: Database, directory: string): Promise<Uint8Array> {
   const existing = await database.keys({ limit: 1 }).all();
-  if (existing.length > 0) throw corrupt(directory, "it has data but no store ID");
+  if (existing.length > 0) throw corruptError(directory, "it has data but no store ID");
   const value = utf8(randomIdentity.unique());
   await database.batch([{ type: "put", key: keys.storeId, value }], { sync: true });
   return value;

@@ -14,7 +14,7 @@ export type LogSinkOptions = {
   /** Called when writing works again, with the number of lost lines and the reason. */
   readonly onRecovered: (lines: number, reason: string) => void;
   /** Called once when the file at the path cannot be opened, so that the old one stays in use. */
-  readonly onStuck?: (reason: string) => void;
+  readonly onReopenFailed?: (reason: string) => void;
   /** The queue limit in characters, for a slow disk or reader. Default: 4 Mi. */
   readonly queueMax?: number;
 };
@@ -36,14 +36,14 @@ export class LogSink {
   #fd: number;
   #checkAt = 0;
   /** Output buffered until the destination is known. */
-  #next: Buffer | undefined;
+  #pendingChunk: Buffer | undefined;
   #lines: string[] = [];
-  #queued = 0;
+  #queuedLength = 0;
   #isWriting = false;
   #lost = { lines: 0, reason: "" };
   /** Whether the file ends inside a line whose rest was dropped. */
   #isTorn = false;
-  #isStuck = false;
+  #hasReopenFailed = false;
 
   constructor(options: LogSinkOptions) {
     this.#options = options;
@@ -57,19 +57,19 @@ export class LogSink {
 
   /** Queues a line, which must end with a line feed. */
   write(line: string): void {
-    if (this.#queued + line.length > (this.#options.queueMax ?? 4 * 1024 * 1024)) {
+    if (this.#queuedLength + line.length > (this.#options.queueMax ?? 4 * 1024 * 1024)) {
       this.#recordLoss(1, "the log destination is too slow");
       return;
     }
     this.#lines.push(line);
-    this.#queued += line.length;
+    this.#queuedLength += line.length;
     if (!this.#isWriting) this.#writeNext();
   }
 
   /** Writes the queued lines at process exit, blocking for at most half a second. */
   flush(): void {
     const end = performance.now() + flushMsMax;
-    for (let chunk = this.#take(); chunk !== undefined; chunk = this.#take()) {
+    for (let chunk = this.#takeChunk(); chunk !== undefined; chunk = this.#takeChunk()) {
       for (let at = 0; at < chunk.length; ) {
         try {
           at += writeSync(this.#fd, chunk, at);
@@ -83,7 +83,7 @@ export class LogSink {
   }
 
   #writeNext(): void {
-    const chunk = this.#take();
+    const chunk = this.#takeChunk();
     this.#isWriting = chunk !== undefined;
     if (chunk === undefined) return;
     const { file } = this.#options;
@@ -93,10 +93,10 @@ export class LogSink {
       return;
     }
     this.#checkAt = now + pollMs;
-    this.#next = chunk;
+    this.#pendingChunk = chunk;
     this.#reopenIfMoved(file, () => {
-      const next = this.#next;
-      this.#next = undefined;
+      const next = this.#pendingChunk;
+      this.#pendingChunk = undefined;
       if (next === undefined) this.#writeNext();
       else this.#write(next, 0);
     });
@@ -107,9 +107,9 @@ export class LogSink {
    */
   #reopenIfMoved(file: string, done: () => void): void {
     const before = this.#fd;
-    fstat(before, { bigint: true }, (_error, own) => {
+    fstat(before, { bigint: true }, (_error, opened) => {
       stat(file, { bigint: true }, (_missing, current) => {
-        if (isSameFile(own, current)) {
+        if (isSameFile(opened, current)) {
           done();
           return;
         }
@@ -118,8 +118,8 @@ export class LogSink {
             this.#fd = fd;
             // Ignore close errors: at worst, the last lines are lost.
             close(before, () => undefined);
-          } else if (!this.#isStuck) this.#options.onStuck?.(error.message);
-          this.#isStuck = error !== null;
+          } else if (!this.#hasReopenFailed) this.#options.onReopenFailed?.(error.message);
+          this.#hasReopenFailed = error !== null;
           done();
         });
       });
@@ -144,10 +144,10 @@ export class LogSink {
   }
 
   /** The next lines to write, or undefined if the queue is empty. */
-  #take(): Buffer | undefined {
-    if (this.#next !== undefined) {
-      const next = this.#next;
-      this.#next = undefined;
+  #takeChunk(): Buffer | undefined {
+    if (this.#pendingChunk !== undefined) {
+      const next = this.#pendingChunk;
+      this.#pendingChunk = undefined;
       return next;
     }
     if (this.#lines.length === 0) return undefined;
@@ -157,7 +157,7 @@ export class LogSink {
       size += this.#lines[count]?.length ?? 0;
     }
     const text = this.#lines.splice(0, count).join("");
-    this.#queued -= size;
+    this.#queuedLength -= size;
     const gap = this.#isTorn ? "\n" : "";
     this.#isTorn = false;
     return Buffer.from(gap + text);

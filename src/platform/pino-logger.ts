@@ -36,7 +36,7 @@ export function openPinoLogger(options: PinoLoggerOptions = {}): PinoLogger {
     ...(options.file === undefined ? { fd: 1 } : { fd: openLog(options.file), file: options.file }),
     onLost: options.onLost ?? (() => undefined),
     onRecovered: (lines, reason) => logger.warn({ lines, reason }, "log lines were lost"),
-    onStuck: (reason) =>
+    onReopenFailed: (reason) =>
       logger.warn({ reason }, "cannot reopen the log file; still writing to the rotated file"),
   });
   const logger = pino(

@@ -1,9 +1,9 @@
-// Implements the `Metrics` interface for Prometheus. `exposition` writes all of Holdfast's metrics;
-// prom-client adds those of the Node.js process.
+// Implements the `Metrics` interface for Prometheus. `renderMetrics` writes all of Holdfast's
+// metrics; prom-client adds those of the Node.js process.
 
 import { collectDefaultMetrics, Registry } from "prom-client";
 import type { MetricLabels, Metrics } from "../ports/metrics.js";
-import { type DurationRow, exposition, type Family, type Row } from "./exposition.js";
+import { type DurationRow, type Family, type Row, renderMetrics } from "./exposition.js";
 import { metricHelp, unlabeledCounters } from "./metric-help.js";
 
 type Series = { readonly labels: MetricLabels; value: number };
@@ -41,33 +41,33 @@ export class PrometheusMetrics implements Metrics {
    * All metrics in Prometheus's text format.
    * @param visible selects the namespaces whose rows are included
    */
-  async page(visible?: { has(namespace: string): boolean }): Promise<Buffer> {
+  async render(visible?: { has(namespace: string): boolean }): Promise<Buffer> {
     this.#watchProcess();
     const isVisible = ({ namespace }: MetricLabels): boolean =>
       namespace === undefined || visible === undefined || visible.has(String(namespace));
     const families = [...this.#families.values()].map((family) => family());
     const processMetrics = Buffer.from(`${await this.#registry.metrics()}\n`);
-    return Buffer.concat([processMetrics, await exposition(families, isVisible)]);
+    return Buffer.concat([processMetrics, await renderMetrics(families, isVisible)]);
   }
 
   /** Returns the metrics as text. */
   async text(): Promise<string> {
-    return (await this.page()).toString();
+    return (await this.render()).toString();
   }
 
   count(name: string, amount = 1, labels: MetricLabels = {}): void {
-    this.#series("counter", name, labels).value += amount;
+    this.#getSeries("counter", name, labels).value += amount;
   }
 
   gauge(name: string, value: number, labels: MetricLabels = {}): void {
-    this.#series("gauge", name, labels).value = value;
+    this.#getSeries("gauge", name, labels).value = value;
   }
 
   /**
    * Replaces all rows of a metric. Omitted rows are removed.
    * @param kind a counter's values are totals that were counted elsewhere
    */
-  show(
+  setRows(
     { name, kind, help = metricHelp[name] ?? name }: ExternalMetric,
     rows: readonly Row[],
   ): void {
@@ -89,7 +89,7 @@ export class PrometheusMetrics implements Metrics {
     collectDefaultMetrics({ register: this.#registry });
   }
 
-  #series(kind: "counter" | "gauge", name: string, given: MetricLabels): Series {
+  #getSeries(kind: "counter" | "gauge", name: string, given: MetricLabels): Series {
     const { labelNames, series } = this.#stored.get(name) ?? this.#register(kind, name, given);
     const key = labelNames.map((label) => given[label] ?? "").join("\0");
     let found = series.get(key);
@@ -102,10 +102,10 @@ export class PrometheusMetrics implements Metrics {
   }
 
   #register(kind: "counter" | "gauge", name: string, labels: MetricLabels): StoredMetric {
-    const counted: StoredMetric = { labelNames: Object.keys(labels), series: new Map() };
+    const metric: StoredMetric = { labelNames: Object.keys(labels), series: new Map() };
     const help = metricHelp[name] ?? name;
-    this.#stored.set(name, counted);
-    this.#families.set(name, () => ({ name, kind, help, rows: counted.series.values() }));
-    return counted;
+    this.#stored.set(name, metric);
+    this.#families.set(name, () => ({ name, kind, help, rows: metric.series.values() }));
+    return metric;
   }
 }

@@ -35,8 +35,8 @@ export class Reload {
     const inEffect = changed.filter((name) => name === "logLevel");
     const needRestart = changed.filter((name) => name !== "logLevel");
     if (inEffect.length > 0) {
-      const wanted = next.get("logLevel") ?? "info";
-      const level = logLevels.find((one) => one === wanted) ?? "info";
+      const configured = next.get("logLevel") ?? "info";
+      const level = logLevels.find((one) => one === configured) ?? "info";
       this.#logger.setLevel(level);
       this.#current = new Map(this.#current).set("logLevel", level);
     }

@@ -14,8 +14,8 @@ export class SetAsideFolder {
   readonly #root: string;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(data: string) {
-    this.#root = join(data, "set-aside");
+  constructor(dataDirectory: string) {
+    this.#root = join(dataDirectory, "set-aside");
     void this.#refresh();
   }
 
@@ -30,8 +30,8 @@ export class SetAsideFolder {
 
   async #refresh(): Promise<void> {
     const journals: SetAsideJournal[] = [];
-    for (const path of await pathsIn(this.#root)) {
-      const files = await pathsIn(path);
+    for (const path of await listPaths(this.#root)) {
+      const files = await listPaths(path);
       let bytes = 0;
       for (const file of files) bytes += (await stat(file).catch(() => undefined))?.size ?? 0;
       if (files.length > 0) journals.push({ path, bytes });
@@ -65,7 +65,7 @@ async function inodeOf(path: string): Promise<bigint | undefined> {
   }
 }
 
-async function pathsIn(folder: string): Promise<string[]> {
+async function listPaths(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch(() => []);
   return names.sort().map((name) => join(folder, name));
 }

@@ -26,41 +26,41 @@ const transferBytesMin = 256 * 1024;
 export type Query = (request: Uint8Array) => Uint8Array;
 
 type Message = { readonly bytes: Uint8Array; readonly kind: "data" | "query" | "outcome" };
-type LinkParts = {
+type LinkDeps = {
   readonly port: MessagePort;
   readonly sent: Int32Array;
   readonly received: Int32Array;
 };
 
 /** One end of a message channel that can also be read synchronously. */
-class Link {
-  readonly #parts: LinkParts;
+class SyncChannel {
+  readonly #deps: LinkDeps;
 
-  constructor(parts: LinkParts) {
-    this.#parts = parts;
+  constructor(deps: LinkDeps) {
+    this.#deps = deps;
   }
 
   /** A large payload must own its buffer, and cannot be used after the call. */
   send(bytes: Uint8Array, kind: Message["kind"] = "data"): void {
-    const { port, sent } = this.#parts;
-    const moved = bytes.length < transferBytesMin ? [] : [bytes.buffer as ArrayBuffer];
-    port.postMessage({ bytes, kind } satisfies Message, moved);
+    const { port, sent } = this.#deps;
+    const transferList = bytes.length < transferBytesMin ? [] : [bytes.buffer as ArrayBuffer];
+    port.postMessage({ bytes, kind } satisfies Message, transferList);
     Atomics.add(sent, 0, 1);
     Atomics.notify(sent, 0);
   }
 
   /** Blocks for up to `ms`; undefined if nothing has arrived. */
   poll(ms: number): Message | undefined {
-    const { port, received } = this.#parts;
+    const { port, received } = this.#deps;
     const count = Atomics.load(received, 0);
-    const early = receiveMessageOnPort(port);
-    if (early !== undefined) return early.message;
+    const queued = receiveMessageOnPort(port);
+    if (queued !== undefined) return queued.message;
     Atomics.wait(received, 0, count, ms);
     return receiveMessageOnPort(port)?.message;
   }
 }
 
-type Thread = { readonly worker: Worker; readonly port: MessagePort; readonly link: Link };
+type Thread = { readonly worker: Worker; readonly port: MessagePort; readonly link: SyncChannel };
 
 export type StepThreadsOptions = {
   /** A module that calls {@link serveSteps}. */
@@ -94,7 +94,7 @@ class StepThread {
   readonly #query: Query;
   #thread: Thread | undefined;
   #run: StepRun | undefined;
-  #idle: NodeJS.Timeout | undefined;
+  #idleTimer: NodeJS.Timeout | undefined;
 
   constructor({ program, memoryBytes, query }: StepThreadsOptions) {
     this.#heapMbMax = Math.min(2048, 192 + Math.floor(memoryBytes / 2 ** 20 / 8));
@@ -107,7 +107,7 @@ class StepThread {
   }
 
   start(run: StepRun): { cancel(): void } {
-    clearTimeout(this.#idle);
+    clearTimeout(this.#idleTimer);
     this.#run = run;
     try {
       this.#thread ??= this.#spawn();
@@ -120,16 +120,16 @@ class StepThread {
   }
 
   #spawn(): Thread {
-    const { port1: port, port2: theirs } = new MessageChannel();
+    const { port1: port, port2: workerPort } = new MessageChannel();
     const counter = (): Int32Array => new Int32Array(new SharedArrayBuffer(4));
     const [sent, received] = [counter(), counter()];
     const worker = new Worker(this.#program, {
-      workerData: { port: theirs, sent: received, received: sent } satisfies LinkParts,
-      transferList: [theirs],
+      workerData: { port: workerPort, sent: received, received: sent } satisfies LinkDeps,
+      transferList: [workerPort],
       resourceLimits: { maxOldGenerationSizeMb: this.#heapMbMax },
       execArgv: [],
     });
-    const thread = { worker, port, link: new Link({ port, sent, received }) };
+    const thread = { worker, port, link: new SyncChannel({ port, sent, received }) };
     worker.on("error", (error) => this.#thread === thread && this.#fail(error)).unref();
     // A port delivers up to a thousand messages without returning to the event loop.
     port.on("message", (first: Message) => setImmediate(() => this.#serve(thread, first))).unref();
@@ -148,7 +148,7 @@ class StepThread {
     }
     if (message === undefined) return;
     this.#run = undefined;
-    this.#idle = setTimeout(() => this.#terminate(), idleMs).unref();
+    this.#idleTimer = setTimeout(() => this.#terminate(), idleMs).unref();
     run.done(message.bytes);
   }
 
@@ -170,7 +170,7 @@ class StepThread {
 export function serveSteps(
   create: (query: Query) => (job: Uint8Array, fetch: StepRun["fetch"]) => Uint8Array,
 ): never {
-  const link = new Link(workerData);
+  const link = new SyncChannel(workerData);
   const receive = (): Uint8Array => {
     for (;;) {
       const message = link.poll(idleMs);

@@ -24,7 +24,7 @@ export function readFormat(directory: string): ClusterVersion {
   const folder = join(directory, "durable-mark");
   if (!isFolder(folder)) return 1;
   const path = join(folder, "format");
-  const version = Number(/^cluster version (\d+)$/m.exec(textOf(path))?.[1]);
+  const version = Number(/^cluster version (\d+)$/m.exec(readOrEmpty(path))?.[1]);
   if (!Number.isSafeInteger(version)) {
     throw new DataDirectoryError(
       "unusable",
@@ -72,7 +72,7 @@ function isFolder(path: string): boolean {
   }
 }
 
-function textOf(path: string): string {
+function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {

@@ -14,7 +14,7 @@ export async function syncPath(path: string): Promise<void> {
 }
 
 /** Blocks the thread, so it is for rare events such as the start of a process. */
-export function syncPathNow(path: string): void {
+export function syncPathBlocking(path: string): void {
   const descriptor = openSync(path, "r");
   try {
     fsyncSync(descriptor);
@@ -27,7 +27,7 @@ export function syncPathNow(path: string): void {
 
 export function renameDurably(from: string, to: string): void {
   renameSync(from, to);
-  syncPathNow(dirname(to));
+  syncPathBlocking(dirname(to));
 }
 
 /** Windows and some network file systems cannot sync a directory. */

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
  * Milliseconds since an arbitrary moment. Falls back to process time if the system does not report
  * thread time.
  */
-export function threadMs(): number {
+export function threadCpuMs(): number {
   try {
     const nanoseconds = Number.parseInt(readFileSync("/proc/thread-self/schedstat", "latin1"), 10);
     if (nanoseconds > 0) return nanoseconds / 1e6;

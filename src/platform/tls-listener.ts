@@ -1,5 +1,5 @@
-// TLS termination for all listeners of a node. `secured` wraps a connection handler and calls it
-// after the handshake, so that servers need no TLS code.
+// TLS termination for all listeners of a node. `wrap` wraps a connection handler and calls it after
+// the handshake, so that servers need no TLS code.
 
 import { constants } from "node:crypto";
 import type { Socket } from "node:net";
@@ -13,7 +13,7 @@ export type OnSocket = (socket: Socket) => void;
 export type TlsListenerOptions = {
   readonly material: TlsMaterial;
   /** Whether connections without TLS are accepted, too. */
-  readonly plainToo: boolean;
+  readonly allowPlaintext: boolean;
   readonly logger?: Logger;
 };
 
@@ -36,12 +36,12 @@ export class TlsListener {
    * sockets, with the peer's certificate if one was presented.
    * @param protocols the ALPN protocols to offer, such as `h2`; none by default
    */
-  secured(onSocket: OnSocket, protocols: readonly string[] = []): OnSocket {
-    const server = this.#server(onSocket, protocols);
+  wrap(onSocket: OnSocket, protocols: readonly string[] = []): OnSocket {
+    const server = this.#createServer(onSocket, protocols);
     return (socket) => {
-      socket.on("error", ignored);
+      socket.on("error", ignoreError);
       // A plaintext client may stay idle, as in a connection pool.
-      const timeout = this.#options.plainToo
+      const timeout = this.#options.allowPlaintext
         ? undefined
         : setTimeout(() => socket.destroy(), handshakeMsMax).unref();
       socket.once("readable", () => {
@@ -52,13 +52,13 @@ export class TlsListener {
           return;
         }
         socket.unshift(first);
-        if (first[0] !== handshakeByte && this.#options.plainToo) onSocket(socket);
+        if (first[0] !== handshakeByte && this.#options.allowPlaintext) onSocket(socket);
         else this.#handshakes.add(socket, () => server.emit("connection", socket));
       });
     };
   }
 
-  #server(onSocket: OnSocket, protocols: readonly string[]): Server {
+  #createServer(onSocket: OnSocket, protocols: readonly string[]): Server {
     const { material, logger } = this.#options;
     const server = createServer({
       ...material.options,
@@ -74,7 +74,7 @@ export class TlsListener {
       server.setSecureContext({ ...options, secureOptions: constants.SSL_OP_NO_TICKET });
     });
     server.on("secureConnection", (socket) => {
-      socket.on("error", ignored);
+      socket.on("error", ignoreError);
       onSocket(socket);
     });
     server.on("tlsClientError", (error, socket) => {
@@ -86,4 +86,4 @@ export class TlsListener {
 }
 
 /** The socket's reader receives the close event. */
-function ignored(): void {}
+function ignoreError(): void {}

@@ -4,10 +4,13 @@
 import { readFile } from "node:fs/promises";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import { decodeTextFile } from "../base/saved-text.js";
-import { type CertifiedName, certifiedNameOf } from "../model/certified-name.js";
+import {
+  type CertificateIdentity,
+  parseCertificateIdentity,
+} from "../model/certificate-identity.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
-import { type Chain, certificatesIn, chainFrom, keyPairIn, PemError } from "../tls/pem.js";
+import { type Chain, chainFrom, PemError, parseCertificates, parseKeyPair } from "../tls/pem.js";
 
 export type TlsPaths = { readonly cert: string; readonly key: string; readonly ca: string };
 
@@ -28,34 +31,34 @@ const dayMs = 24 * 3_600_000;
  */
 const clockSkewMs = 10_000;
 
-type Loaded = {
+type LoadedMaterial = {
   readonly options: SecureContextOptions;
   readonly context: SecureContext;
   readonly texts: readonly string[];
-  readonly name: CertifiedName | undefined;
+  readonly name: CertificateIdentity | undefined;
   /** The period in which the certificate and all its issuers are valid. */
-  readonly beginsAt: number;
+  readonly notBefore: number;
   readonly expiresAt: number;
   /** Whether the CA's expiry limits the certificate, so that the CA must be renewed first. */
-  readonly isAuthorityFirst: boolean;
+  readonly isLimitedByCa: boolean;
   /**
    * Why the certificate is unusable for peer connections, even if clients accept it; else
    * undefined.
    */
-  readonly defect: string | undefined;
+  readonly peerProblem: string | undefined;
 };
 
 export class TlsMaterial implements Disposable {
   readonly #paths: TlsPaths;
   readonly #listeners = new Set<(options: SecureContextOptions) => void>();
-  #loaded: Loaded;
-  #watch: NodeJS.Timeout | undefined;
+  #loaded: LoadedMaterial;
+  #pollTimer: NodeJS.Timeout | undefined;
   /** The last reported reason why changed files are not used. */
-  #problem = "";
+  #lastError = "";
   /** The days that were left at the last warning. */
   #daysAtWarning: number | undefined;
 
-  private constructor(paths: TlsPaths, loaded: Loaded) {
+  private constructor(paths: TlsPaths, loaded: LoadedMaterial) {
     this.#paths = paths;
     this.#loaded = loaded;
   }
@@ -74,13 +77,13 @@ export class TlsMaterial implements Disposable {
   }
 
   /** The node or user that the certificate identifies. */
-  get name(): CertifiedName | undefined {
+  get name(): CertificateIdentity | undefined {
     return this.#loaded.name;
   }
 
   /** Why peers could not connect to this node; undefined if they can. */
-  get defect(): string | undefined {
-    return this.#loaded.defect;
+  get peerProblem(): string | undefined {
+    return this.#loaded.peerProblem;
   }
 
   onChange(listener: (options: SecureContextOptions) => void): void {
@@ -91,17 +94,17 @@ export class TlsMaterial implements Disposable {
   watch({ logger, metrics }: { readonly logger: Logger; readonly metrics: Metrics }): void {
     // Repeated every day: a node may run for years after its start.
     const report = (): void => {
-      const { beginsAt, expiresAt, isAuthorityFirst } = this.#loaded;
+      const { notBefore, expiresAt, isLimitedByCa } = this.#loaded;
       metrics.gauge("holdfast_certificate_expires_seconds", expiresAt / 1000);
       const now = Date.now();
       const days = Math.floor((expiresAt - now) / dayMs);
-      if (now >= beginsAt && days >= warningDays) this.#daysAtWarning = undefined;
+      if (now >= notBefore && days >= warningDays) this.#daysAtWarning = undefined;
       else if (days !== this.#daysAtWarning) {
         this.#daysAtWarning = days;
-        const owner = isAuthorityFirst ? "the CA" : "the node's";
+        const owner = isLimitedByCa ? "the CA" : "the node's";
         const state =
-          now < beginsAt ? "is not valid yet" : days < 0 ? "has expired" : "expires soon";
-        const times = { from: isoOf(beginsAt), until: isoOf(expiresAt) };
+          now < notBefore ? "is not valid yet" : days < 0 ? "has expired" : "expires soon";
+        const times = { from: isoOf(notBefore), until: isoOf(expiresAt) };
         logger.warn(`${owner} certificate ${state}`, { days, ...times });
       }
     };
@@ -111,24 +114,24 @@ export class TlsMaterial implements Disposable {
           logger.info("certificates reloaded");
           this.#daysAtWarning = undefined;
         }
-        this.#problem = "";
+        this.#lastError = "";
       } catch (error) {
         // Only some of the files may have been replaced so far.
         const why = String(error);
-        if (why !== this.#problem) logger.warn("certificate reload failed", { why });
-        this.#problem = why;
+        if (why !== this.#lastError) logger.warn("certificate reload failed", { why });
+        this.#lastError = why;
       }
       report();
-      if (this.#watch === undefined) return;
-      this.#watch = setTimeout(() => void check(), pollMs).unref();
+      if (this.#pollTimer === undefined) return;
+      this.#pollTimer = setTimeout(() => void check(), pollMs).unref();
     };
     report();
-    this.#watch = setTimeout(() => void check(), pollMs).unref();
+    this.#pollTimer = setTimeout(() => void check(), pollMs).unref();
   }
 
   [Symbol.dispose](): void {
-    clearTimeout(this.#watch);
-    this.#watch = undefined;
+    clearTimeout(this.#pollTimer);
+    this.#pollTimer = undefined;
     this.#listeners.clear();
   }
 
@@ -143,11 +146,11 @@ export class TlsMaterial implements Disposable {
     ) {
       throw new TlsFileError(`cannot reload ${this.#paths.cert}: it names another node`);
     }
-    if (loaded.defect !== undefined && this.defect === undefined)
-      throw new TlsFileError(loaded.defect);
+    if (loaded.peerProblem !== undefined && this.peerProblem === undefined)
+      throw new TlsFileError(loaded.peerProblem);
     if (!isUsable(loaded) && isUsable(this.#loaded)) {
-      const { beginsAt, expiresAt } = loaded;
-      const times = `valid only from ${isoOf(beginsAt)} until ${isoOf(expiresAt)}`;
+      const { notBefore, expiresAt } = loaded;
+      const times = `valid only from ${isoOf(notBefore)} until ${isoOf(expiresAt)}`;
       throw new TlsFileError(`${this.#paths.cert} is ${times}; keeping the previous certificate`);
     }
     this.#loaded = loaded;
@@ -168,7 +171,7 @@ async function readFiles({ ca, cert, key }: TlsPaths): Promise<[string, string, 
   return [await read(ca), await read(cert), await read(key)];
 }
 
-async function load(paths: TlsPaths): Promise<Loaded> {
+async function load(paths: TlsPaths): Promise<LoadedMaterial> {
   const texts = await readFiles(paths);
   try {
     return { texts, ...parseMaterial(texts, paths) };
@@ -180,9 +183,9 @@ async function load(paths: TlsPaths): Promise<Loaded> {
 function parseMaterial(
   [caText, certText, keyText]: readonly [string, string, string],
   paths: TlsPaths,
-): Omit<Loaded, "texts"> {
-  const authorities = certificatesIn({ text: caText, source: paths.ca });
-  const { chain, key } = keyPairIn(
+): Omit<LoadedMaterial, "texts"> {
+  const authorities = parseCertificates({ text: caText, source: paths.ca });
+  const { chain, key } = parseKeyPair(
     { text: certText, source: paths.cert },
     { text: keyText, source: paths.key },
   );
@@ -198,23 +201,23 @@ function parseMaterial(
     key: key.export({ type: "pkcs8", format: "pem" }),
     minVersion: "TLSv1.2",
   } as const;
-  const ends = path.map(({ validTo }) => Date.parse(validTo));
-  const expiresAt = Math.min(...ends);
+  const expiries = path.map(({ validTo }) => Date.parse(validTo));
+  const expiresAt = Math.min(...expiries);
   return {
     options,
     context: contextOf(options, paths),
-    name: certifiedNameOf(leaf.subjectAltName ?? "", Date.parse(leaf.validFrom) / 1000),
-    beginsAt: Math.max(...path.map(({ validFrom }) => Date.parse(validFrom))),
+    name: parseCertificateIdentity(leaf.subjectAltName ?? "", Date.parse(leaf.validFrom) / 1000),
+    notBefore: Math.max(...path.map(({ validFrom }) => Date.parse(validFrom))),
     expiresAt,
-    isAuthorityFirst: ends.lastIndexOf(expiresAt) > 0,
-    defect: defectOf(path, paths),
+    isLimitedByCa: expiries.lastIndexOf(expiresAt) > 0,
+    peerProblem: peerProblemOf(path, paths),
   };
 }
 
 /** The extended key usages for server and client authentication. */
 const usages = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" };
 
-function defectOf(path: Chain, { cert, ca }: TlsPaths): string | undefined {
+function peerProblemOf(path: Chain, { cert, ca }: TlsPaths): string | undefined {
   const [leaf] = path;
   const last = path.at(-1) ?? leaf;
   if (last.issuer !== last.subject) {
@@ -238,9 +241,9 @@ function contextOf(options: SecureContextOptions, paths: TlsPaths): SecureContex
 }
 
 /** Whether other nodes accept it now, even if their clocks differ a little. */
-function isUsable({ beginsAt, expiresAt }: Loaded): boolean {
+function isUsable({ notBefore, expiresAt }: LoadedMaterial): boolean {
   const now = Date.now();
-  return now >= beginsAt + clockSkewMs && now < expiresAt;
+  return now >= notBefore + clockSkewMs && now < expiresAt;
 }
 
 function isoOf(time: number): string {

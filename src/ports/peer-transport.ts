@@ -17,7 +17,7 @@ export type PeerMessage = {
 };
 
 /** The information that a node sends to its peers when a connection begins. */
-export type PeerFacts = {
+export type PeerInfo = {
   readonly versions: SupportedVersions;
   /** Whether its operator asked not to raise the cluster version automatically. */
   readonly holdsVersion: boolean;
@@ -77,14 +77,14 @@ export type PeerTransport = {
    * connected processes with the same node id. Call this once; without a callback, all are
    * admitted.
    */
-  onPeerConnect(receive: (peer: PeerProcess, others: readonly PeerProcess[]) => Admission): void;
+  onPeerConnect(listener: (peer: PeerProcess, others: readonly PeerProcess[]) => Admission): void;
   /** Sets the listener for peers' decisions on admitting this process. Call this once. */
-  onAdmission?(receive: (by: NodeId, admission: Admission) => void): void;
+  onAdmission?(listener: (by: NodeId, admission: Admission) => void): void;
   /**
    * The information that the connected process reported; undefined without a connection. For this
    * node: its own.
    */
-  factsOf(node: NodeId): PeerFacts | undefined;
+  peerInfo(node: NodeId): PeerInfo | undefined;
   /**
    * Sets the version of this node's cluster, which is initially the oldest supported one. Processes
    * that do not support it are disconnected.

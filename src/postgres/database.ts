@@ -4,16 +4,16 @@
 import type { Pool, PoolClient, PoolConfig } from "pg";
 import {
   type LogPosition,
-  logPosition,
+  parseLsn,
+  parseSnapshot,
   type Snapshot,
-  snapshotOf,
 } from "../changes/log-position.js";
 import type { SlotState } from "../changes/slot-start.js";
 import type { Pg } from "./packages.js";
 import { isUsableAfter } from "./server-errors.js";
 
 /** Settings that format values identically in the WAL and in queries, on any server. */
-export const textSettings =
+export const sessionSettingsSql =
   "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'postgres'; " +
   "SET extra_float_digits = 1; SET bytea_output = 'hex'; " +
   // For short queries, compilation takes a hundred times as long as execution.
@@ -34,7 +34,7 @@ const statementMsMax = 25_000;
 const queryMsMax = 30_000;
 
 /** Options of every connection. */
-export function connectionTo(url: string): PoolConfig {
+export function connectionConfig(url: string): PoolConfig {
   return {
     connectionString: url,
     application_name: applicationName,
@@ -44,7 +44,7 @@ export function connectionTo(url: string): PoolConfig {
 }
 
 /** The text to report for an error. Socket errors do not name the connection's target. */
-export function databaseProblem(error: unknown): string {
+export function describeDbError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const { syscall = "" } = error as NodeJS.ErrnoException;
   const isUnreachable = ["connect", "getaddrinfo"].includes(syscall);
@@ -61,7 +61,7 @@ export type ListedSlot = SlotState & {
 };
 
 /** A connection checked out of the pool. */
-type Lease = {
+type Checkout = {
   /** Resolves once no cancellation is pending. */
   readonly cancelSettled: () => Promise<void>;
   /** Whether the connection can be reused; if undefined, its error decides. */
@@ -76,17 +76,21 @@ export class Database implements AsyncDisposable {
   /** @param connections the pool size */
   constructor(pg: Pg, url: string, connections: number) {
     this.#pool = new pg.Pool({
-      ...connectionTo(url),
+      ...connectionConfig(url),
       query_timeout: queryMsMax,
       max: connections,
       onConnect: (client) => {
         // The pool does not listen while the connection is checked out, and its query fails anyway.
         client.on("error", () => undefined);
-        const limited = `${textSettings}; SET statement_timeout = ${statementMsMax}`;
-        void client.query(limited).catch(() => undefined);
+        const setupSql = `${sessionSettingsSql}; SET statement_timeout = ${statementMsMax}`;
+        void client.query(setupSql).catch(() => undefined);
       },
     });
-    this.#cancelPool = new pg.Pool({ ...connectionTo(url), query_timeout: connectMsMax, max: 1 });
+    this.#cancelPool = new pg.Pool({
+      ...connectionConfig(url),
+      query_timeout: connectMsMax,
+      max: 1,
+    });
     // An idle connection was lost. The next query opens another one.
     for (const pool of [this.#pool, this.#cancelPool]) pool.on("error", () => undefined);
   }
@@ -97,20 +101,22 @@ export class Database implements AsyncDisposable {
     values: readonly unknown[] = [],
     signal?: AbortSignal,
   ): Promise<Row[]> {
-    const { rows } = await this.#use(signal, (client) => client.query<Row>(text, [...values]));
+    const { rows } = await this.#withConnection(signal, (client) =>
+      client.query<Row>(text, [...values]),
+    );
     return rows;
   }
 
   async snapshot(): Promise<Snapshot> {
     const rows = await this.rows<{ text: string }>("SELECT pg_current_snapshot()::text AS text");
-    return snapshotOf(rows[0]?.text ?? "0:0:");
+    return parseSnapshot(rows[0]?.text ?? "0:0:");
   }
 
   /** The end of the primary's log, or the position that a standby has replayed. */
   async logEnd(): Promise<LogPosition> {
     const rows = await this.rows<{ at: string }>(`SELECT CASE WHEN pg_is_in_recovery()
       THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END::text AS at`);
-    return logPosition(rows[0]?.at ?? "0/0");
+    return parseLsn(rows[0]?.at ?? "0/0");
   }
 
   /**
@@ -132,7 +138,7 @@ export class Database implements AsyncDisposable {
       [],
       signal,
     );
-    return row?.at ? logPosition(row.at) : undefined;
+    return row?.at ? parseLsn(row.at) : undefined;
   }
 
   /**
@@ -156,8 +162,14 @@ export class Database implements AsyncDisposable {
     );
     if (row === undefined) return undefined;
     const { name, status, at, active: isActive, left } = row;
-    const leftWith = left ?? undefined;
-    return { name, isActive, leftWith, isLost: status === "lost", from: logPosition(at ?? "0/0") };
+    const holderPid = left ?? undefined;
+    return {
+      name,
+      isActive,
+      leftWith: holderPid,
+      isLost: status === "lost",
+      from: parseLsn(at ?? "0/0"),
+    };
   }
 
   /** Whether a connection still has its slot. */
@@ -195,7 +207,7 @@ export class Database implements AsyncDisposable {
 
   /** Detects a connection pooler, which reports different process ids than the server. */
   async isPooled(): Promise<boolean> {
-    return this.#use(undefined, async (client) => {
+    return this.#withConnection(undefined, async (client) => {
       const { rows } = await client.query<{ pid: number }>("SELECT pg_backend_pid() AS pid");
       const { processID } = client as { readonly processID?: number | null };
       return rows[0]?.pid !== processID;
@@ -252,16 +264,16 @@ export class Database implements AsyncDisposable {
     commitError: (error: unknown) => unknown,
     signal?: AbortSignal,
   ): Promise<Result> {
-    return this.#use(signal, async (client, lease) => {
+    return this.#withConnection(signal, async (client, checkout) => {
       await client.query("BEGIN");
       let result: Result;
       try {
         result = await work(client);
-        await lease.cancelSettled();
+        await checkout.cancelSettled();
         signal?.throwIfAborted();
       } catch (error) {
-        await lease.cancelSettled();
-        lease.isReusable = await client.query("ROLLBACK").then(
+        await checkout.cancelSettled();
+        checkout.isReusable = await client.query("ROLLBACK").then(
           () => true,
           () => false,
         );
@@ -272,7 +284,7 @@ export class Database implements AsyncDisposable {
         await client.query("SET LOCAL statement_timeout = 0; COMMIT");
         return result;
       } catch (error) {
-        lease.isReusable = isUsableAfter(error);
+        checkout.isReusable = isUsableAfter(error);
         throw commitError(error);
       }
     });
@@ -282,44 +294,47 @@ export class Database implements AsyncDisposable {
    * Borrows a pooled connection. When the signal aborts, any running statement is cancelled on the
    * server; otherwise a locked table would exhaust the pool.
    */
-  async #use<Result>(
+  async #withConnection<Result>(
     signal: AbortSignal | undefined,
-    work: (client: PoolClient, lease: Lease) => Promise<Result>,
+    work: (client: PoolClient, checkout: Checkout) => Promise<Result>,
   ): Promise<Result> {
     const client = await this.#pool.connect();
     let cancelling: Promise<unknown> | undefined;
     const cancel = (): void => {
-      cancelling = this.#stop(client, "pg_cancel_backend");
+      cancelling = this.#signalBackend(client, "pg_cancel_backend");
     };
     const cancelSettled = async (): Promise<void> => {
       signal?.removeEventListener("abort", cancel);
       await cancelling;
     };
-    const lease: Lease = { cancelSettled, isReusable: undefined };
+    const checkout: Checkout = { cancelSettled, isReusable: undefined };
     try {
       signal?.throwIfAborted();
       signal?.addEventListener("abort", cancel, { once: true });
-      const result = await work(client, lease);
-      lease.isReusable = true;
+      const result = await work(client, checkout);
+      checkout.isReusable = true;
       return result;
     } catch (error) {
-      lease.isReusable ??= isUsableAfter(error);
+      checkout.isReusable ??= isUsableAfter(error);
       throw error;
     } finally {
       await cancelSettled();
       // Closing only the client side would leave the statement running on the server.
       const isOpen = !client.connection.stream.destroyed;
-      if (!lease.isReusable && isOpen) void this.#stop(client, "pg_terminate_backend");
-      client.release(!lease.isReusable);
+      if (!checkout.isReusable && isOpen) void this.#signalBackend(client, "pg_terminate_backend");
+      client.release(!checkout.isReusable);
     }
   }
 
   /** Never rejects: on failure, the server's statement timeout still applies. */
-  #stop(client: PoolClient, how: "pg_cancel_backend" | "pg_terminate_backend"): Promise<unknown> {
+  #signalBackend(
+    client: PoolClient,
+    signalFunction: "pg_cancel_backend" | "pg_terminate_backend",
+  ): Promise<unknown> {
     const { processID } = client as { readonly processID?: number | null };
     // Behind a pooler, this process id may belong to any other connection.
     const own = "pg_stat_activity WHERE pid = $1 AND application_name = $2";
-    const stop = `SELECT ${how}(pid) FROM ${own}`;
+    const stop = `SELECT ${signalFunction}(pid) FROM ${own}`;
     return this.#cancelPool.query(stop, [processID, applicationName]).catch(() => undefined);
   }
 

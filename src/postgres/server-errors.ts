@@ -7,10 +7,10 @@
  */
 const nonRowErrors = /^(?:08|28|40|53|55|57|58|25006|42P01)/;
 /** Errors that may also come after a commit: the connection is ended, or the server is failing. */
-const afterCommit = /^(?:08|57|58|XX)/;
+const indeterminateErrors = /^(?:08|57|58|XX)/;
 
 /** Returns an error's SQLSTATE, or undefined if it did not come from the server. */
-export function serverCode(error: unknown): string | undefined {
+export function sqlStateOf(error: unknown): string | undefined {
   const { code, syscall } = (error ?? {}) as {
     readonly code?: unknown;
     readonly syscall?: unknown;
@@ -23,28 +23,28 @@ export function serverCode(error: unknown): string | undefined {
 
 /** Whether the error is specific to one row, so that the other rows can still be written. */
 export function isRowError(error: unknown): boolean {
-  const code = serverCode(error);
+  const code = sqlStateOf(error);
   return code !== undefined && !nonRowErrors.test(code);
 }
 
 /** Whether the error is caused by values, possibly other rows', rather than by the table itself. */
 export function isValueError(error: unknown): boolean {
-  return /^2[23]/.test(serverCode(error) ?? "");
+  return /^2[23]/.test(sqlStateOf(error) ?? "");
 }
 
 /** Whether a lock wait timed out. */
 export function isLockTimeout(error: unknown): boolean {
-  return serverCode(error) === "55P03";
+  return sqlStateOf(error) === "55P03";
 }
 
 /** Whether this error means that PostgreSQL definitely rejected the commit. */
 export function isRefusedCommit(error: unknown): boolean {
-  const code = serverCode(error);
-  return code !== undefined && !afterCommit.test(code);
+  const code = sqlStateOf(error);
+  return code !== undefined && !indeterminateErrors.test(code);
 }
 
 /** Whether the connection is still usable after this error. */
 export function isUsableAfter(error: unknown): boolean {
-  const code = serverCode(error);
+  const code = sqlStateOf(error);
   return code !== undefined && !/^(?:08|57P|58|XX)/.test(code);
 }

@@ -11,7 +11,7 @@ const headBytes = 32 * 1024;
 /** Files that are read or removed at the same time. */
 const fileConcurrency = 64;
 /** The granularity of directory modification times. */
-const tickMs = 50;
+const mtimeResolutionMs = 50;
 /** The maximum directory depth: enough for `levels=1:2` and any realistic setting. */
 const depthMax = 4;
 
@@ -39,10 +39,10 @@ export class NginxFiles implements PurgeTarget {
 
   async purge(keys: readonly string[] | undefined, signal: AbortSignal): Promise<void> {
     try {
-      const wanted = keys && new Set(keys);
+      const keySet = keys && new Set(keys);
       const paths: string[] = [];
       await this.#visit(this.#root, 0, signal, (path, page) => {
-        if (wanted === undefined || page.keys.some((key) => wanted.has(key))) paths.push(path);
+        if (keySet === undefined || page.keys.some((key) => keySet.has(key))) paths.push(path);
       });
       await forEachBatched(paths, (path) => rm(path, { force: true }));
     } catch (error) {
@@ -59,7 +59,7 @@ export class NginxFiles implements PurgeTarget {
     onPage: (path: string, page: Page) => void,
   ): Promise<void> {
     signal.throwIfAborted();
-    const folder = await this.#folder(path);
+    const folder = await this.#readFolder(path);
     for (const [name, page] of folder.files) onPage(join(path, name), page);
     if (depth >= depthMax) return;
     await forEachBatched(folder.folders, (name) =>
@@ -67,7 +67,7 @@ export class NginxFiles implements PurgeTarget {
     );
   }
 
-  async #folder(path: string): Promise<Folder> {
+  async #readFolder(path: string): Promise<Folder> {
     const cached = this.#folders.get(path);
     const { mtimeMs } = await stat(path);
     if (cached !== undefined && cached.changedAt === mtimeMs) return cached;
@@ -77,11 +77,11 @@ export class NginxFiles implements PurgeTarget {
     // Files that nginx is still writing have longer names.
     const pages = entries.filter((one) => one.isFile() && /^[0-9a-f]{32}$/.test(one.name));
     await forEachBatched(pages, async ({ name }) => {
-      const page = await pageOf(join(path, name), cached?.files.get(name));
+      const page = await readPage(join(path, name), cached?.files.get(name));
       if (page !== undefined) files.set(name, page);
     });
     // A change within the same tick of the clock would go undetected.
-    const isSettled = Date.now() - mtimeMs > tickMs;
+    const isSettled = Date.now() - mtimeMs > mtimeResolutionMs;
     const folder = { changedAt: isSettled ? mtimeMs : Number.NaN, files, folders };
     this.#folders.set(path, folder);
     return folder;
@@ -89,7 +89,7 @@ export class NginxFiles implements PurgeTarget {
 }
 
 /** Returns undefined if the file no longer exists. */
-async function pageOf(path: string, cached: Page | undefined): Promise<Page | undefined> {
+async function readPage(path: string, cached: Page | undefined): Promise<Page | undefined> {
   const file = await open(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return undefined;
     throw error;

@@ -5,9 +5,9 @@ import type { NearShard } from "../near/near-shard.js";
 import type { NearUpdate } from "../near/near-table.js";
 import type { SavedPositions } from "../near/shard-positions.js";
 import { type FeedSource, InvalidationFeed } from "../sdk/near/invalidation-feed.js";
-import { queriesName } from "../sdk/query-board.js";
+import { queriesNamespace } from "../sdk/query-board.js";
 
-export type PurgeFeedParts = {
+export type PurgeFeedDeps = {
   readonly source: FeedSource;
   /** The name that operators see. */
   readonly name: string;
@@ -21,11 +21,11 @@ export type PurgeFeedParts = {
   readonly flushed: () => Promise<unknown>;
 };
 
-export function purgeFeed(parts: PurgeFeedParts): InvalidationFeed {
-  const { source, name: clientId, namespaces, positions, purgeAll, purgeTags, flushed } = parts;
+export function purgeFeed(deps: PurgeFeedDeps): InvalidationFeed {
+  const { source, name: clientId, namespaces, positions, purgeAll, purgeTags, flushed } = deps;
   // Every database change invalidates cached queries. No page has their tags, and a slow target
   // must not delay them.
-  const ignored = namespaces.includes(queriesName) ? [] : [queriesName];
+  const ignored = namespaces.includes(queriesNamespace) ? [] : [queriesNamespace];
   const apply = (shard: NearShard, update: NearUpdate): void => {
     if (update.gap && shard.epoch !== 0) purgeAll(`invalidations of shard ${shard.id} were missed`);
     const tags: string[] = [];
@@ -40,10 +40,10 @@ export function purgeFeed(parts: PurgeFeedParts): InvalidationFeed {
     }
     if (tags.length > 0) purgeTags(tags);
   };
-  const traits = { unawaited: ignored, neverLapses: true, ignoresKeys: true };
+  const flags = { unawaited: ignored, neverLapses: true, ignoresKeys: true };
   return new InvalidationFeed({
     source,
-    initialRequest: { clientId, namespaces: [...namespaces], ...traits },
+    initialRequest: { clientId, namespaces: [...namespaces], ...flags },
     positions,
     apply,
     flushed,

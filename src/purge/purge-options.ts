@@ -5,10 +5,10 @@ import { parseDuration } from "../model/quantity.js";
 import { encodingHint, type HttpTarget, httpTargetOf } from "../sdk/http-target.js";
 import type { ConnectOptions } from "../sdk/options.js";
 import {
+  coerceBoolean,
   connectOptionsOf,
   parseOptions,
   reject,
-  unquotedBoolean,
   type WorkerOptions,
   workerFields,
 } from "../sdk/worker-options.js";
@@ -56,7 +56,7 @@ export type PurgeSettings = {
   readonly targets: readonly PurgeTarget[];
   readonly name: string;
   readonly state: string | undefined;
-  readonly againMs: number;
+  readonly repeatDelayMs: number;
 };
 
 const text = z.string().min(1, "must not be empty");
@@ -83,7 +83,7 @@ const targetSchemas = {
       fastly: text,
       token: text,
       api: withDefault(url, "https://api.fastly.com"),
-      soft: z.unknown().transform(unquotedBoolean).optional(),
+      soft: z.unknown().transform(coerceBoolean).optional(),
     })
     .transform(({ fastly: id, token, api, soft }) => fastly({ id, token, api }, soft === true)),
   cloudflare: z
@@ -130,7 +130,7 @@ const purgeSchema = z.strictObject({
 /** @throws {CacheError} INVALID_ARGUMENT naming the invalid field */
 export function purgeSettings(options: PurgeOptions): PurgeSettings {
   const fields = parseOptions(purgeSchema, options);
-  const { namespaces, purge: targets, name, state, again: againMs } = fields;
+  const { namespaces, purge: targets, name, state, again: repeatDelayMs } = fields;
   const client = { ...connectOptionsOf(fields), shared: false };
-  return { client, namespaces, targets, name, state, againMs };
+  return { client, namespaces, targets, name, state, repeatDelayMs };
 }

@@ -19,12 +19,12 @@ const retryAfterMsMax = 3_600_000;
 /** With more keys than this queued, the whole target is purged instead. */
 const queuedMax = 50_000;
 
-export type QueueReports = {
+export type QueueListener = {
   readonly onFailure: (target: string, error: unknown) => void;
   /** `keys` is undefined after a full purge. */
   readonly onPurged: (target: string, keys: readonly string[] | undefined, ms: number) => void;
   /** Reports the reason for a full purge. */
-  readonly onAll: (reason: string) => void;
+  readonly onFullPurge: (reason: string) => void;
 };
 
 type Entry = {
@@ -36,16 +36,16 @@ type Entry = {
 export class PurgeQueue {
   readonly #target: PurgeTarget;
   readonly #repeatDelayMs: number;
-  readonly #reports: QueueReports;
+  readonly #listener: QueueListener;
   readonly #closed = new AbortController();
-  readonly #requests: RateBucket | undefined;
-  readonly #fullPurges: RateBucket | undefined;
+  readonly #requestLimiter: RateBucket | undefined;
+  readonly #fullPurgeLimiter: RateBucket | undefined;
   #queued = new Map<string, Entry>();
   #inFlight = new Map<string, Entry>();
   /** When each purged key is purged a second time, earliest first. */
   readonly #repeats = new Map<string, number>();
   readonly #waiters: { readonly ticket: number; readonly resolve: () => void }[] = [];
-  #tickets = 0;
+  #lastTicket = 0;
   #lastAdded = 0;
   #notBefore = 0;
   #backoffMs = backoffMsMin;
@@ -54,12 +54,12 @@ export class PurgeQueue {
   error: string | undefined;
 
   /** @param repeatDelayMs the delay before each purge is repeated; 0 means never */
-  constructor(target: PurgeTarget, repeatDelayMs: number, reports: QueueReports) {
+  constructor(target: PurgeTarget, repeatDelayMs: number, listener: QueueListener) {
     this.#target = target;
     this.#repeatDelayMs = repeatDelayMs;
-    this.#reports = reports;
-    this.#requests = target.rate && bucketOf(target.rate);
-    this.#fullPurges = target.fullPurgeRate && bucketOf(target.fullPurgeRate);
+    this.#listener = listener;
+    this.#requestLimiter = target.rate && bucketOf(target.rate);
+    this.#fullPurgeLimiter = target.fullPurgeRate && bucketOf(target.fullPurgeRate);
   }
 
   get name(): string {
@@ -69,10 +69,10 @@ export class PurgeQueue {
   add(keys: readonly string[]): void {
     if (this.#queued.size === 0) this.#notBefore = Math.max(this.#notBefore, now() + batchMs);
     for (const key of keys) this.#enqueue(key, true);
-    this.#lastAdded = this.#tickets;
+    this.#lastAdded = this.#lastTicket;
     const [first] = this.#queued.values();
     if (first !== undefined && this.#queued.size > queuedMax) {
-      this.#reports.onAll(`more than ${queuedMax} tags are pending for ${this.name}`);
+      this.#listener.onFullPurge(`more than ${queuedMax} tags are pending for ${this.name}`);
       this.#queued = new Map([[purgeAllKey, { ...first, needsRepeat: true }]]);
     }
     this.#advance();
@@ -82,7 +82,7 @@ export class PurgeQueue {
   flushed(): Promise<void> {
     return new Promise((resolve) => {
       this.#waiters.push({ ticket: this.#lastAdded, resolve });
-      this.#notify();
+      this.#resolveWaiters();
     });
   }
 
@@ -98,7 +98,7 @@ export class PurgeQueue {
     clearTimeout(this.#timer);
   }
 
-  #enqueue(key: string, needsRepeat: boolean, ticket = ++this.#tickets): void {
+  #enqueue(key: string, needsRepeat: boolean, ticket = ++this.#lastTicket): void {
     const entry = this.#queued.get(key) ?? { ticket, needsRepeat };
     this.#queued.set(key, needsRepeat ? { ...entry, needsRepeat } : entry);
   }
@@ -115,7 +115,10 @@ export class PurgeQueue {
     }
     const [dueAt] = this.#queued.size > 0 ? [this.#notBefore] : this.#repeats.values();
     if (dueAt === undefined) return;
-    const buckets = [this.#requests, this.#queued.has(purgeAllKey) ? this.#fullPurges : undefined];
+    const buckets = [
+      this.#requestLimiter,
+      this.#queued.has(purgeAllKey) ? this.#fullPurgeLimiter : undefined,
+    ];
     const waitMs = Math.max(dueAt - at, ...buckets.map((one) => one?.waitMs(at) ?? 0));
     if (waitMs > 0) {
       this.#timer = setTimeout(() => this.#advance(), Math.min(Math.ceil(waitMs), retryAfterMsMax));
@@ -140,7 +143,7 @@ export class PurgeQueue {
     try {
       await this.#target.purge(keys, AbortSignal.any([this.#closed.signal, timeout.signal]));
       this.#onSuccess();
-      this.#reports.onPurged(this.name, keys, now() - startedAt);
+      this.#listener.onPurged(this.name, keys, now() - startedAt);
     } catch (error) {
       if (!this.#closed.signal.aborted) this.#onFailure(error);
     }
@@ -158,7 +161,7 @@ export class PurgeQueue {
       this.#repeats.set(key, dueAt);
     }
     this.#inFlight.clear();
-    this.#notify();
+    this.#resolveWaiters();
   }
 
   #onFailure(error: unknown): void {
@@ -170,10 +173,10 @@ export class PurgeQueue {
     this.#queued = this.#inFlight;
     this.#inFlight = new Map();
     for (const [key, { needsRepeat, ticket }] of later) this.#enqueue(key, needsRepeat, ticket);
-    this.#reports.onFailure(this.name, error);
+    this.#listener.onFailure(this.name, error);
   }
 
-  #notify(): void {
+  #resolveWaiters(): void {
     const [oldest] = (this.#inFlight.size > 0 ? this.#inFlight : this.#queued).values();
     const limit = oldest?.ticket ?? Number.POSITIVE_INFINITY;
     while ((this.#waiters[0]?.ticket ?? limit) < limit) this.#waiters.shift()?.resolve();
@@ -182,7 +185,7 @@ export class PurgeQueue {
 
 function bucketOf({ perSecond, burst }: RequestRate): RateBucket {
   const bucket = new RateBucket();
-  bucket.change(perSecond, burst, now());
+  bucket.setRate(perSecond, burst, now());
   return bucket;
 }
 

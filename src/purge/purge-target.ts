@@ -1,6 +1,6 @@
 // The purge APIs of Varnish, Fastly and Cloudflare, with their documented limits.
 
-import { redacted } from "../base/redaction.js";
+import { redactUrl } from "../base/redaction.js";
 import { type HttpTarget, retryAfterMsOf } from "../sdk/http-target.js";
 
 export type RequestRate = { readonly perSecond: number; readonly burst: number };
@@ -92,7 +92,7 @@ export function varnish(target: HttpTarget, mode: "bans" | "xkey"): PurgeTarget 
     signal: AbortSignal,
   ) => send(target, { method, headers }, signal).then(() => undefined);
   return {
-    name: `varnish ${redacted(target.url)}`,
+    name: `varnish ${redactUrl(target.url)}`,
     tagsMax: 50,
     rate: undefined,
     purge: async (keys, signal) => {
@@ -102,7 +102,7 @@ export function varnish(target: HttpTarget, mode: "bans" | "xkey"): PurgeTarget 
       }
       for (const group of splitForHeader(keys)) {
         if (mode === "xkey") await request("PURGE", { "xkey-purge": group.join(" ") }, signal);
-        else await request("BAN", { "x-ban": patternOf(group) }, signal);
+        else await request("BAN", { "x-ban": banPatternOf(group) }, signal);
       }
     },
   };
@@ -127,7 +127,7 @@ function splitForHeader(keys: readonly string[]): string[][] {
 }
 
 /** A pattern that finds a whole key in a list. Repeated headers are often joined with commas. */
-function patternOf(keys: readonly string[]): string {
+function banPatternOf(keys: readonly string[]): string {
   const quoted = keys.map((key) => key.replace(/[\\^$.*+?()[\]{}|"]/g, "\\$&"));
   return `(^|[\\s,])(${quoted.join("|")})([\\s,]|$)`;
 }
@@ -141,7 +141,7 @@ export type CdnOptions = {
 
 /** Purges one Fastly service by key. The documented limit is 256 keys per request. */
 export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): PurgeTarget {
-  const at = (action: string): HttpTarget => ({
+  const endpoint = (action: string): HttpTarget => ({
     ...api,
     url: `${api.url}/service/${encodeURIComponent(id)}/${action}`,
   });
@@ -155,10 +155,15 @@ export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): PurgeTa
     // These count against the 1,000 API writes per hour of the token's user.
     fullPurgeRate: { perSecond: 0.25, burst: 50 },
     purge: async (keys, signal) => {
-      if (keys === undefined) await send(at("purge_all"), { method: "POST", headers }, signal);
+      if (keys === undefined)
+        await send(endpoint("purge_all"), { method: "POST", headers }, signal);
       else {
         const body = { surrogate_keys: keys };
-        await send(at("purge"), { method: "POST", headers: { ...headers, ...soft }, body }, signal);
+        await send(
+          endpoint("purge"),
+          { method: "POST", headers: { ...headers, ...soft }, body },
+          signal,
+        );
       }
     },
   };

@@ -8,9 +8,9 @@ import { surrogateKeyOf } from "../sdk/tag-headers.js";
 import { positionsSchema, StateFile } from "../sdk/worker-state.js";
 import { purgeFeed } from "./purge-feed.js";
 import { type PurgeOptions, type PurgeSettings, purgeSettings } from "./purge-options.js";
-import { PurgeQueue, purgeAllKey, type QueueReports } from "./purge-queue.js";
+import { PurgeQueue, purgeAllKey, type QueueListener } from "./purge-queue.js";
 
-const saveMs = 1000;
+const saveIntervalMs = 1000;
 
 const stateSchema = z.object({
   clusterId: z.string(),
@@ -20,7 +20,7 @@ const stateSchema = z.object({
 });
 type PurgeState = z.output<typeof stateSchema>;
 
-export type PurgeReports = QueueReports & {
+export type PurgeListener = QueueListener & {
   readonly onWarning: (message: string, fields: Readonly<Record<string, string>>) => void;
 };
 
@@ -39,25 +39,25 @@ export class PurgeWorker implements AsyncDisposable {
   readonly #queues: readonly PurgeQueue[];
   readonly #feed: InvalidationFeed;
   readonly #stopFeed: () => void;
-  readonly #reports: PurgeReports;
+  readonly #listener: PurgeListener;
   readonly #stateFile: StateFile<PurgeState> | undefined;
-  readonly #saveTimer = setInterval(() => void this.#save(), saveMs);
+  readonly #saveTimer = setInterval(() => void this.#save(), saveIntervalMs);
   readonly #counts = { purged: 0, failures: 0 };
   #lastFullPurge = { reason: "", purged: 0 };
 
-  private constructor(settings: PurgeSettings, reports: PurgeReports, cache: CacheClient) {
-    this.#reports = reports;
+  private constructor(settings: PurgeSettings, listener: PurgeListener, cache: CacheClient) {
+    this.#listener = listener;
     this.#cache = cache;
     this.#queues = settings.targets.map((target) => {
-      return new PurgeQueue(target, settings.againMs, {
-        onAll: reports.onAll,
+      return new PurgeQueue(target, settings.repeatDelayMs, {
+        onFullPurge: listener.onFullPurge,
         onFailure: (name, error) => {
           this.#counts.failures++;
-          reports.onFailure(name, error);
+          listener.onFailure(name, error);
         },
         onPurged: (name, keys, ms) => {
           this.#counts.purged += keys?.length ?? 1;
-          reports.onPurged(name, keys, ms);
+          listener.onPurged(name, keys, ms);
         },
       });
     });
@@ -68,7 +68,7 @@ export class PurgeWorker implements AsyncDisposable {
     this.#resume(state);
     this.#feed = purgeFeed({
       source: feedSourceOf(cache, (node, error) => {
-        reports.onWarning("cannot subscribe to invalidations", { node, reason: String(error) });
+        listener.onWarning("cannot subscribe to invalidations", { node, reason: String(error) });
       }),
       name: settings.name,
       namespaces: settings.namespaces,
@@ -85,14 +85,14 @@ export class PurgeWorker implements AsyncDisposable {
    * @throws {CacheError} INVALID_ARGUMENT when an option is malformed
    * @throws {CacheError} NO_PRIMARY when no node can be reached
    */
-  static async start(options: PurgeOptions, reports: PurgeReports): Promise<PurgeWorker> {
+  static async start(options: PurgeOptions, listener: PurgeListener): Promise<PurgeWorker> {
     const settings = purgeSettings(options);
     if (settings.namespaces.length === 0) {
-      reports.onWarning("namespaces is not set: a FLUSHDB of any database purges every page", {
+      listener.onWarning("namespaces is not set: a FLUSHDB of any database purges every page", {
         fix: "list the namespaces that pages depend on, such as namespaces: [pages]",
       });
     }
-    return new PurgeWorker(settings, reports, await connect(settings.client));
+    return new PurgeWorker(settings, listener, await connect(settings.client));
   }
 
   status(): PurgeStatus {
@@ -120,8 +120,8 @@ export class PurgeWorker implements AsyncDisposable {
     }
     for (const { target, keys } of state?.pending ?? []) {
       // A target whose address was corrected has a new name, so all targets get its keys.
-      const named = this.#queues.filter(({ name }) => name === target);
-      for (const queue of named.length > 0 ? named : this.#queues) queue.add(keys);
+      const matching = this.#queues.filter(({ name }) => name === target);
+      for (const queue of matching.length > 0 ? matching : this.#queues) queue.add(keys);
     }
   }
 
@@ -133,7 +133,7 @@ export class PurgeWorker implements AsyncDisposable {
     // Every shard reports the same event; one log line per request is enough.
     const { purged } = this.#counts;
     const last = this.#lastFullPurge;
-    if (last.reason !== reason || last.purged !== purged) this.#reports.onAll(reason);
+    if (last.reason !== reason || last.purged !== purged) this.#listener.onFullPurge(reason);
     this.#lastFullPurge = { reason, purged };
     this.#purge([purgeAllKey]);
   }
@@ -142,11 +142,11 @@ export class PurgeWorker implements AsyncDisposable {
     try {
       await this.#stateFile?.write(() => ({
         clusterId: this.#cache.map.clusterId,
-        shards: this.#feed.positions.saved(),
+        shards: this.#feed.positions.snapshot(),
         pending: this.#queues.map((queue) => ({ target: queue.name, keys: queue.pending() })),
       }));
     } catch (error) {
-      this.#reports.onWarning("cannot write the state file", { reason: String(error) });
+      this.#listener.onWarning("cannot write the state file", { reason: String(error) });
     }
   }
 }

@@ -32,7 +32,7 @@ export const bootstrapStatus = union({
 export type BootstrapStatus = ValueOf<typeof bootstrapStatus>;
 
 /** The response for a requester of an earlier release, which knows fewer kinds. */
-export function forEarlierRelease(status: BootstrapStatus): BootstrapStatus {
+export function toLegacyStatus(status: BootstrapStatus): BootstrapStatus {
   if (status.kind === "begun") return { kind: "agreed", voters: status.voters };
   return status.kind === "anew" ? { kind: "new", self: status.self, names: status.names } : status;
 }
@@ -81,7 +81,7 @@ export class ClusterBootstrap {
   /** The addresses by which this node is known. */
   readonly #addresses: readonly string[];
   #agreed: readonly GroupMember[] | undefined;
-  #gone: readonly GroupMember[];
+  #lostMembers: readonly GroupMember[];
 
   constructor(
     self: GroupMember,
@@ -95,7 +95,7 @@ export class ClusterBootstrap {
     this.#self = self;
     this.#names = names.toSorted();
     this.#agreed = agreed;
-    this.#gone = gone;
+    this.#lostMembers = gone;
     this.#addresses = addresses;
   }
 
@@ -108,14 +108,14 @@ export class ClusterBootstrap {
   get status(): BootstrapStatus {
     if (this.#agreed !== undefined) return { kind: "agreed", voters: this.#agreed };
     const status = { self: this.#self, names: this.#names };
-    return this.#gone.length === 0
+    return this.#lostMembers.length === 0
       ? { kind: "new", ...status }
-      : { kind: "anew", ...status, gone: this.#gone };
+      : { kind: "anew", ...status, gone: this.#lostMembers };
   }
 
   /** Initial voters whose disks are lost. */
   get gone(): readonly GroupMember[] {
-    return this.#gone;
+    return this.#lostMembers;
   }
 
   /** The request that this node sends to the others. */
@@ -159,35 +159,38 @@ export class ClusterBootstrap {
   }
 
   /** Call this once the agreed voters are durable. */
-  agreed(voters: readonly GroupMember[]): void {
+  onAgreed(voters: readonly GroupMember[]): void {
     this.#agreed = voters;
   }
 
   /** Call this once the promise never to bootstrap with these members is durable. */
   onPromised({ agreed, gone }: BootstrapPromises): void {
     this.#agreed = agreed;
-    this.#gone = gone;
+    this.#lostMembers = gone;
   }
 
   /** Whether this node has agreed to bootstrap with `other`. */
-  isWith(other: GroupMember): boolean {
-    return this.#agreed !== undefined && has(this.#agreed, other);
+  hasAgreedWith(other: GroupMember): boolean {
+    return this.#agreed !== undefined && includesMember(this.#agreed, other);
   }
 
   /** The next step, or undefined to wait. */
   next(): BootstrapStep | undefined {
     const statuses = this.others.map((name) => this.#statuses.get(name));
-    const existing = this.#existing(statuses);
+    const existing = this.#joinExistingGroup(statuses);
     if (existing !== undefined) return existing;
     const started = this.#startedVoters(statuses);
     if (started !== undefined) {
-      return { kind: isSame(started, this.#agreed ?? []) ? "begin" : "agree", voters: started };
+      return {
+        kind: sameMembers(started, this.#agreed ?? []) ? "begin" : "agree",
+        voters: started,
+      };
     }
     const lost = this.#newlyLost(statuses);
     if (lost.length > 0) {
-      const gone = [...this.#gone, ...lost].slice(-lostDisksMax);
+      const gone = [...this.#lostMembers, ...lost].slice(-lostDisksMax);
       // ⚑ lost-initial-voter-is-abandoned
-      const hasLostVoter = this.#agreed?.some((one) => has(gone, one)) === true;
+      const hasLostVoter = this.#agreed?.some((one) => includesMember(gone, one)) === true;
       return { kind: "give-up", agreed: hasLostVoter ? undefined : this.#agreed, gone };
     }
     if (this.#agreed === undefined) {
@@ -197,13 +200,13 @@ export class ClusterBootstrap {
     const voters = this.#agreed;
     // ⚑ begins-when-all-agreed
     const haveAgreed = statuses.every(
-      (status) => status?.kind === "agreed" && isSame(status.voters, voters),
+      (status) => status?.kind === "agreed" && sameMembers(status.voters, voters),
     );
     return haveAgreed ? { kind: "begin", voters } : undefined;
   }
 
   /** Describes what bootstrap is waiting for, for operators. */
-  waitsFor(): string {
+  describeWait(): string {
     const missing = this.others.flatMap((name) => this.#waitReason(name) ?? []);
     return missing.length === 0 ? "the others to agree" : missing.join("; ");
   }
@@ -213,10 +216,10 @@ export class ClusterBootstrap {
     statuses: readonly (BootstrapStatus | undefined)[],
   ): readonly GroupMember[] | undefined {
     for (const status of statuses) {
-      if (status?.kind !== "begun" || !has(status.voters, this.#self)) continue;
+      if (status?.kind !== "begun" || !includesMember(status.voters, this.#self)) continue;
       // A bootstrap started by a node that has since lost its disk may already have been abandoned.
       // ⚑ lost-bootstrap-is-not-counted
-      if (!has(this.#gone, status.self)) return status.voters;
+      if (!includesMember(this.#lostMembers, status.self)) return status.voters;
     }
     return undefined;
   }
@@ -231,24 +234,30 @@ export class ClusterBootstrap {
       const status = undecidedOf(this.#statuses.get(member.id));
       if (status === undefined || status.self.storeId === member.storeId) return false;
       // ⚑ late-response-shows-no-loss
-      return has(this.#knownAtRequest.get(member.id) ?? [], member);
+      return includesMember(this.#knownAtRequest.get(member.id) ?? [], member);
     };
     const lost = this.members.filter(isLost);
     const reportedGone = statuses.flatMap((status) => undecidedOf(status)?.gone ?? []);
     const newlyLost: GroupMember[] = [];
     for (const one of [...lost, ...reportedGone]) {
-      if (!has(this.#gone, one) && !has(newlyLost, one) && !has([this.#self], one))
+      if (
+        !includesMember(this.#lostMembers, one) &&
+        !includesMember(newlyLost, one) &&
+        !includesMember([this.#self], one)
+      )
         newlyLost.push(one);
     }
     return newlyLost;
   }
 
   /** Handles an existing group, which this node either agreed to or is not a member of. */
-  #existing(statuses: readonly (BootstrapStatus | undefined)[]): BootstrapStep | undefined {
+  #joinExistingGroup(
+    statuses: readonly (BootstrapStatus | undefined)[],
+  ): BootstrapStep | undefined {
     const members = statuses.filter(
       (status) => status?.kind === "cluster" || status?.kind === "member",
     );
-    const own = members.find(({ voters }) => has(voters, this.#self));
+    const own = members.find(({ voters }) => includesMember(voters, this.#self));
     if (own !== undefined) return this.#rejoin(own.voters);
     for (const { voters, id } of members.map((status) => ({ id: "", ...status }))) {
       const isMember = (status: (typeof members)[number]): boolean =>
@@ -271,7 +280,7 @@ export class ClusterBootstrap {
 
   #rejoin(current: readonly GroupMember[]): BootstrapStep {
     // This node abandoned a list that others had started with, and has not joined them yet.
-    const voters = this.#agreed ?? (this.#gone.length > 0 ? current : undefined);
+    const voters = this.#agreed ?? (this.#lostMembers.length > 0 ? current : undefined);
     // ⚑ forgotten-agreement
     if (voters !== undefined) return { kind: "begin", voters };
     const reason = "its data directory lacks acknowledged entries and may be an older copy";
@@ -286,9 +295,9 @@ export class ClusterBootstrap {
   ): readonly GroupMember[] | undefined {
     const agreed = statuses.find((status) => status?.kind === "agreed");
     if (agreed !== undefined) {
-      const hasLostVoter = agreed.voters.some((one) => has(this.#gone, one));
+      const hasLostVoter = agreed.voters.some((one) => includesMember(this.#lostMembers, one));
       // ⚑ agrees-for-its-own-store
-      return has(agreed.voters, this.#self) && !hasLostVoter ? agreed.voters : undefined;
+      return includesMember(agreed.voters, this.#self) && !hasLostVoter ? agreed.voters : undefined;
     }
     if (this.#names[0] !== this.#self.id) return undefined;
     const voters = [this.#self];
@@ -296,8 +305,8 @@ export class ClusterBootstrap {
       // ⚑ bootstrap-needs-all-voters
       if (status === undefined || !this.#isConfiguredWith(status.names)) return undefined;
       // ⚑ given-up-by-all
-      if (!this.#gone.every((one) => has(status.gone, one))) return undefined;
-      if (has(status.gone, this.#self)) return undefined;
+      if (!this.#lostMembers.every((one) => includesMember(status.gone, one))) return undefined;
+      if (includesMember(status.gone, this.#self)) return undefined;
       voters.push(status.self);
     }
     // ⚑ initial-voters-have-connected
@@ -311,7 +320,7 @@ export class ClusterBootstrap {
   #hasReached(name: NodeId, voters: readonly GroupMember[]): boolean {
     if (!this.#reachedPeers.has(name)) return false;
     const met = this.#reachedPeers.get(name);
-    return met === undefined || voters.every((one) => one.id === name || has(met, one));
+    return met === undefined || voters.every((one) => one.id === name || includesMember(met, one));
   }
 
   #isConfiguredWith(names: readonly NodeId[]): boolean {
@@ -321,7 +330,7 @@ export class ClusterBootstrap {
   #waitReason(name: NodeId): string | undefined {
     const status = this.#statuses.get(name);
     if (status === undefined) return name;
-    if (status.kind === "cluster" && !has(status.voters, this.#self)) {
+    if (status.kind === "cluster" && !includesMember(status.voters, this.#self)) {
       const { id } = this.#self;
       const elsewhere =
         status.address === "" ? "" : `, where ${id} is the node at ${status.address}`;
@@ -330,20 +339,20 @@ export class ClusterBootstrap {
         ? `${name}, which belongs to a cluster: empty its data directory, too, or use --join`
         : `${name}, which belongs to a cluster${elsewhere}: to add this node there, use --join`;
     }
-    const fresh = undecidedOf(status);
-    if (fresh !== undefined && !this.#isConfiguredWith(fresh.names)) {
-      return `${name}, which is configured with other voters (${fresh.names.join(", ")})`;
+    const undecided = undecidedOf(status);
+    if (undecided !== undefined && !this.#isConfiguredWith(undecided.names)) {
+      return `${name}, which is configured with other voters (${undecided.names.join(", ")})`;
     }
-    if (fresh !== undefined && has(fresh.gone, this.#self)) {
+    if (undecided !== undefined && includesMember(undecided.gone, this.#self)) {
       return `${name}, which considers this node's data directory lost: start with an empty one`;
     }
-    if (status.kind === "begun" && !has(status.voters, this.#self)) {
+    if (status.kind === "begun" && !includesMember(status.voters, this.#self)) {
       return `${name}, which bootstrapped without this data directory: empty that of ${name}, too`;
     }
-    const freshMembers = this.others.flatMap(
+    const undecidedMembers = this.others.flatMap(
       (other) => undecidedOf(this.#statuses.get(other))?.self ?? [],
     );
-    const isIsolated = fresh !== undefined && !this.#hasReached(name, freshMembers);
+    const isIsolated = undecided !== undefined && !this.#hasReached(name, undecidedMembers);
     return isIsolated ? `${name}, which cannot reach all other voters yet` : undefined;
   }
 }
@@ -354,10 +363,10 @@ function undecidedOf(status: BootstrapStatus | undefined) {
   return status?.kind === "new" ? { ...status, gone: [] as readonly GroupMember[] } : undefined;
 }
 
-function has(voters: readonly GroupMember[], member: GroupMember): boolean {
+function includesMember(voters: readonly GroupMember[], member: GroupMember): boolean {
   return voters.some(({ id, storeId }) => id === member.id && storeId === member.storeId);
 }
 
-function isSame(a: readonly GroupMember[], b: readonly GroupMember[]): boolean {
-  return a.length === b.length && a.every((one) => has(b, one));
+function sameMembers(a: readonly GroupMember[], b: readonly GroupMember[]): boolean {
+  return a.length === b.length && a.every((one) => includesMember(b, one));
 }

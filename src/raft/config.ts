@@ -11,7 +11,7 @@ export type RaftConfig = {
   /** Interval of a leader's heartbeats; it is longer while idle. Default: 75. */
   readonly heartbeatMs: Duration;
   /** The heartbeat interval while idle. Default: a third longer. */
-  readonly restMs?: Duration | undefined;
+  readonly idleHeartbeatMs?: Duration | undefined;
   /**
    * The range of the election timeout, randomized for each term. Default: [300, 600]. A node denies
    * votes for the minimum timeout after leader contact (R5). A leader steps down after the maximum
@@ -39,7 +39,7 @@ export type RaftConfig = {
 };
 
 /** The settings that depend on the length of leases. */
-export type RaftTiming = Pick<RaftConfig, "heartbeatMs" | "restMs" | "electionTimeoutMs">;
+export type RaftTiming = Pick<RaftConfig, "heartbeatMs" | "idleHeartbeatMs" | "electionTimeoutMs">;
 
 /** The defaults above, for three to five nodes in one region. */
 export const defaultRaftConfig: RaftConfig = {
@@ -66,7 +66,11 @@ const multiRegionHeartbeats = 6;
  * For an idle group: one Raft heartbeat per default lease heartbeat. The shortest timeout still
  * tolerates one lost heartbeat or a 250 ms leader pause.
  */
-const idleTiming: RaftTiming = { heartbeatMs: 75, restMs: 200, electionTimeoutMs: [450, 600] };
+const idleTiming: RaftTiming = {
+  heartbeatMs: 75,
+  idleHeartbeatMs: 200,
+  electionTimeoutMs: [450, 600],
+};
 
 /**
  * The idle timing, which all nodes must support: earlier releases time out after 300 ms. Short
@@ -101,7 +105,10 @@ export function checkRaftConfig(config: RaftConfig): void {
   const [min, max] = config.electionTimeoutMs;
   assert(config.heartbeatMs > 0, "heartbeatMs > 0");
   assert(min >= 2 * config.heartbeatMs, "the shortest election timeout holds two heartbeats");
-  assert(min > 2 * (config.restMs ?? 0), "the shortest election timeout outlasts a lost heartbeat");
+  assert(
+    min > 2 * (config.idleHeartbeatMs ?? 0),
+    "the shortest election timeout outlasts a lost heartbeat",
+  );
   assert(max > min, "election timeouts have a range to draw from");
   assert(config.maxInflightMessages >= 1, "maxInflightMessages ≥ 1");
   assert(config.maxInflightBytes >= 1, "maxInflightBytes ≥ 1");

@@ -28,13 +28,13 @@ export function dispatch(state: RaftState, message: RaftMessage): void {
     // A granted pre-vote names a term that has not begun yet.
     onVoteReply(state, message);
   } else if (isFromLeader(message)) {
-    fromLeader(state, message);
+    onLeaderMessage(state, message);
   } else {
-    fromFollower(state, message);
+    onFollowerMessage(state, message);
   }
 }
 
-function fromLeader(state: RaftState, message: LeaderMessage): void {
+function onLeaderMessage(state: RaftState, message: LeaderMessage): void {
   if (message.term > state.term) state.becomeFollower(message.term, message.from);
   // ⚑ old-term-refused
   if (message.term < state.term) {
@@ -69,7 +69,7 @@ function fromLeader(state: RaftState, message: LeaderMessage): void {
   }
 }
 
-function fromFollower(state: RaftState, message: Reply | MessageOf<"voteReply">): void {
+function onFollowerMessage(state: RaftState, message: Reply | MessageOf<"voteReply">): void {
   if (message.term > state.term) {
     // R9: a node that is not a member, or has another store, cannot depose a leader.
     if (isMember(state, message)) state.becomeFollower(message.term, undefined);

@@ -5,7 +5,7 @@ import { after } from "../base/time.js";
 import type { NodeId, Term } from "../model/ids.js";
 import { term as termOf } from "../model/ids.js";
 import { becomeLeader } from "./leader.js";
-import { hasStoreMismatch, isLegitimateVoter } from "./membership.js";
+import { hasStoreMismatch, isValidVoter } from "./membership.js";
 import type { MessageOf } from "./message.js";
 import { voteOutcome } from "./quorum.js";
 import type { Candidacy, RaftState } from "./raft-state.js";
@@ -20,19 +20,23 @@ const timeoutFactors = [1, 2, 8, 16] as const;
 export function startPreVote(state: RaftState): void {
   // A learner cannot campaign either, but it must stop reporting an unresponsive leader.
   state.leader = undefined;
-  if (!state.isLegitimate) return;
-  begin(state, { preVote: true, transfer: false, votes: new Map([[state.self.id, true]]) });
+  if (!state.canVote) return;
+  beginCandidacy(state, {
+    preVote: true,
+    transfer: false,
+    votes: new Map([[state.self.id, true]]),
+  });
   state.role = "preCandidate";
   requestVotes(state, termOf(state.term + 1));
-  decide(state);
+  tallyVotes(state);
 }
 
 /** Campaigns in a new term. Its own vote counts once it is durable (`countOwnVote`). */
 export function startCampaign(state: RaftState, transfer: boolean): void {
-  if (!state.isLegitimate) return;
+  if (!state.canVote) return;
   state.term = termOf(state.term + 1);
   state.votedFor = state.self.id;
-  begin(state, { preVote: false, transfer, votes: new Map() });
+  beginCandidacy(state, { preVote: false, transfer, votes: new Map() });
   state.role = "candidate";
   // ⚑ slow-votes-are-awaited
   const timeouts = timeoutFactors[Math.min(state.campaigns++, timeoutFactors.length - 1)] ?? 1;
@@ -46,7 +50,7 @@ export function countOwnVote(state: RaftState): void {
   if (candidacy === undefined || candidacy.preVote) return;
   if (durable.term !== state.term || durable.votedFor !== state.self.id) return;
   candidacy.votes.set(state.self.id, true);
-  decide(state);
+  tallyVotes(state);
 }
 
 /**
@@ -66,18 +70,18 @@ export function onVote(state: RaftState, message: MessageOf<"vote">): void {
   if (!preVote && term > state.term) state.becomeFollower(term, undefined);
   // ⚑ vote-needs-full-log
   const upToDate = state.log.isUpToDate({ index: message.lastIndex, term: message.lastTerm });
-  if (upToDate) state.requestedAt = state.now;
+  if (upToDate) state.voteRequestedAt = state.now;
   if (preVote) {
     const granted = term > state.term && upToDate;
     reply(state, from, { preVote, granted, term: granted ? term : state.term });
     return;
   }
   // ⚑ one-vote-a-term
-  const free = state.votedFor === undefined || state.votedFor === from;
-  const granted = term === state.term && free && upToDate;
+  const canVote = state.votedFor === undefined || state.votedFor === from;
+  const granted = term === state.term && canVote && upToDate;
   if (granted) {
     state.votedFor = from;
-    state.postponeElection();
+    state.resetElectionTimer();
   }
   reply(state, from, { preVote, granted, term: state.term });
 }
@@ -89,16 +93,16 @@ export function onVoteReply(state: RaftState, message: MessageOf<"voteReply">): 
   const requested = candidacy.preVote && message.granted ? state.term + 1 : state.term;
   if (message.term !== requested) return;
   const voter = { id: message.from, storeId: message.fromStoreId };
-  if (!isLegitimateVoter(state.memberships.current, voter)) return;
+  if (!isValidVoter(state.memberships.current, voter)) return;
   if (!candidacy.votes.has(voter.id)) candidacy.votes.set(voter.id, message.granted);
-  decide(state);
+  tallyVotes(state);
 }
 
-function begin(state: RaftState, candidacy: Candidacy): void {
+function beginCandidacy(state: RaftState, candidacy: Candidacy): void {
   state.leader = undefined;
   state.candidacy = candidacy;
   state.drawElectionTimeout();
-  state.postponeElection();
+  state.resetElectionTimer();
 }
 
 /**
@@ -127,7 +131,7 @@ function requestVotes(state: RaftState, term: Term): void {
   }
 }
 
-function decide(state: RaftState): void {
+function tallyVotes(state: RaftState): void {
   const { candidacy } = state;
   if (candidacy === undefined) return;
   const outcome = voteOutcome(state.memberships.current, ({ id }) => candidacy.votes.get(id));

@@ -16,9 +16,9 @@ export function onAppend(state: RaftState, message: MessageOf<"append">): void {
   const { prevIndex, prevTerm, entries } = message;
   const settled = settledIndex(state);
   // All logs agree below the settled index, and the term there may be purged.
-  const agrees = prevIndex < settled || state.log.matches({ index: prevIndex, term: prevTerm });
-  if (!agrees) {
-    const hintIndex = state.log.lastNotAbove({ index: prevIndex, term: prevTerm });
+  const logMatches = prevIndex < settled || state.log.matches({ index: prevIndex, term: prevTerm });
+  if (!logMatches) {
+    const hintIndex = state.log.findConflictByTerm({ index: prevIndex, term: prevTerm });
     const hintTerm = state.log.termAt(hintIndex) ?? prevTerm;
     // A rejection makes no durability guarantee, so it may be sent before anything is durable.
     state.send(message.from, { kind: "appendRejected", prevIndex, hintIndex, hintTerm });
@@ -27,7 +27,7 @@ export function onAppend(state: RaftState, message: MessageOf<"append">): void {
   appendEntries(state, entries);
   const lastNew = logIndex(Math.max(settled, prevIndex + entries.length));
   state.learnCommit(logIndex(Math.min(message.commitIndex, lastNew)));
-  accept(state, message, lastNew);
+  sendAck(state, message, lastNew);
 }
 
 /** Commits only if index and term prove that the logs agree. */
@@ -65,24 +65,24 @@ export function onSnapshotChunk(state: RaftState, message: MessageOf<"snapshotCh
   const settled = settledIndex(state);
   // ⚑ snapshot-goes-forward
   if (meta.lastIndex <= settled) {
-    accept(state, message, settled);
+    sendAck(state, message, settled);
     return;
   }
   if (state.log.matches({ index: meta.lastIndex, term: meta.lastTerm })) {
     state.learnCommit(meta.lastIndex);
-    accept(state, message, meta.lastIndex);
+    sendAck(state, message, meta.lastIndex);
     return;
   }
   // Only one snapshot at a time. The leader offers newer ones again.
-  if (state.installing !== undefined) return;
+  if (state.pendingSnapshot !== undefined) return;
   if (meta.sizeBytes > state.config.maxSnapshotBytes) {
     state.droppedMessages++;
     return;
   }
-  const snapshot = state.assembly.take(message);
+  const snapshot = state.assembly.addChunk(message);
   if (snapshot !== undefined) {
     install(state, snapshot);
-    accept(state, message, meta.lastIndex);
+    sendAck(state, message, meta.lastIndex);
     return;
   }
   const { nextOffset } = state.assembly;
@@ -110,23 +110,27 @@ function settledIndex(state: RaftState): LogIndex {
   return logIndex(Math.max(state.knownCommit, state.log.purgedIndex));
 }
 
-function accept(state: RaftState, { from }: { from: RaftState["self"]["id"] }, to: LogIndex): void {
+function sendAck(
+  state: RaftState,
+  { from }: { from: RaftState["self"]["id"] },
+  to: LogIndex,
+): void {
   // ⚑ ack-after-sync
   state.sendAfterPersist(from, { kind: "appendAccepted", matchIndex: to });
 }
 
 function appendEntries(state: RaftState, entries: readonly LogEntry[]): void {
-  const different = state.log.firstDifferent(entries);
-  if (different === undefined) return;
-  if (different.index <= state.log.lastIndex) {
+  const conflict = state.log.findConflict(entries);
+  if (conflict === undefined) return;
+  if (conflict.index <= state.log.lastIndex) {
     assert(
-      different.index > settledIndex(state),
-      () => `R2: truncation at committed ${different.index}`,
+      conflict.index > settledIndex(state),
+      () => `R2: truncation at committed ${conflict.index}`,
     );
-    state.log.truncate(different.index);
-    state.memberships.truncate(different.index);
+    state.log.truncate(conflict.index);
+    state.memberships.truncate(conflict.index);
   }
-  const fresh = entries.filter((entry) => entry.index >= different.index);
+  const fresh = entries.filter((entry) => entry.index >= conflict.index);
   state.log.append(fresh);
   for (const entry of fresh) state.adoptMembership(entry);
 }
@@ -136,7 +140,7 @@ function install(state: RaftState, snapshot: Snapshot): void {
   const { lastIndex, lastTerm, membership } = snapshot.meta;
   state.log.reset({ index: lastIndex, term: lastTerm }, state.commitIndex);
   state.memberships = new MembershipHistory(lastIndex, membership);
-  state.installing = snapshot;
+  state.pendingSnapshot = snapshot;
   state.snapshot = snapshot;
   state.learnCommit(lastIndex);
 }

@@ -6,12 +6,12 @@ import type { RaftState } from "./raft-state.js";
 
 /** I5 within one node, O(1): purged ≤ snapshot ≤ applied ≤ commit ≤ durable. */
 function checkNode(state: RaftState): void {
-  const { log, appliedIndex, commitIndex, installing } = state;
+  const { log, appliedIndex, commitIndex, pendingSnapshot } = state;
   assert(appliedIndex <= commitIndex, () => `I5: applied ${appliedIndex} ≤ commit ${commitIndex}`);
   assert(commitIndex <= log.durableIndex, () => `I5: commit ${commitIndex} ≤ durable`);
   const snapshotIndex = state.snapshot?.meta.lastIndex ?? 0;
   assert(log.purgedIndex <= snapshotIndex, () => `I5: purged ${log.purgedIndex} ≤ snapshot`);
-  if (installing === undefined) {
+  if (pendingSnapshot === undefined) {
     assert(snapshotIndex <= appliedIndex, () => `I5: snapshot ${snapshotIndex} ≤ applied`);
     assert(log.durableIndex <= log.lastIndex, "I5: durable ≤ last");
   }

@@ -8,7 +8,7 @@ import type { NodeId } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
 import { entryBytes, type LogEntry } from "./log-entry.js";
 import { replicateToFollowers, sendHeartbeats } from "./log-sender.js";
-import { allMembers, type GroupMember, isLegitimateVoter } from "./membership.js";
+import { allMembers, type GroupMember, isValidVoter } from "./membership.js";
 import type { MessageOf } from "./message.js";
 import { PeerProgress } from "./progress.js";
 import { hasQuorum, quorumIndex } from "./quorum.js";
@@ -18,7 +18,7 @@ import { SnapshotSender } from "./snapshot-transfer.js";
 
 /** Becomes leader and appends this term's no-op. Nothing is accepted or read before it. */
 export function becomeLeader(state: RaftState): void {
-  assert(state.isLegitimate, "R9: only a rightful voter leads");
+  assert(state.canVote, "R9: only a rightful voter leads");
   const { log, commitIndex } = state;
   let uncommittedBytes = 0;
   for (const entry of log.slice(logIndex(commitIndex + 1), log.lastIndex)) {
@@ -80,7 +80,7 @@ export function tickLeader(state: RaftState, leadership: RaftLeadership): void {
   if (isDue && !beginReadRound(state, leadership)) sendHeartbeats(state, leadership);
   if (state.now < leadership.retryDueAt) return;
   leadership.retryDueAt = after(state.now, state.config.heartbeatMs);
-  if (transfer !== undefined) transfer.isAnnounced = false;
+  if (transfer !== undefined) transfer.isTimeoutNowSent = false;
   continueTransfer(state, leadership);
   for (const { sender } of leadership.progress.values()) {
     sender?.retry(state.now, 2 * state.config.heartbeatMs);
@@ -93,10 +93,14 @@ export function tickLeader(state: RaftState, leadership: RaftLeadership): void {
  * lost heartbeat is then harmless.
  */
 export function heartbeatDueAt(state: RaftState, leadership: RaftLeadership): Instant {
-  const { heartbeatMs, restMs = (4 / 3) * heartbeatMs } = state.config;
+  const { heartbeatMs, idleHeartbeatMs = (4 / 3) * heartbeatMs } = state.config;
   // The responses to the last heartbeats may be in flight, but not those to the ones before.
-  const isIdle = isCaughtUp(state, leadership, after(leadership.heartbeatsSentAt, -1.5 * restMs));
-  return after(leadership.heartbeatsSentAt, isIdle ? restMs : heartbeatMs);
+  const isIdle = isCaughtUp(
+    state,
+    leadership,
+    after(leadership.heartbeatsSentAt, -1.5 * idleHeartbeatMs),
+  );
+  return after(leadership.heartbeatsSentAt, isIdle ? idleHeartbeatMs : heartbeatMs);
 }
 
 /** Whether every follower has the whole log, knows that it is committed, and responded recently. */
@@ -135,7 +139,7 @@ export function onAppendAccepted(
     state.droppedMessages++;
     return;
   }
-  progress.accepted(matchIndex);
+  progress.onAppendAccepted(matchIndex);
   // ⚑ ack-by-store
   if (progress.storeMatches && matchIndex > progress.countedMatch) {
     progress.countedMatch = matchIndex;
@@ -144,8 +148,8 @@ export function onAppendAccepted(
   // A snapshot is no longer needed once it is installed, or the follower can catch up from the log.
   const snapshotIndex = progress.sender?.snapshot.meta.lastIndex ?? 0;
   const needed = Math.min(snapshotIndex, state.log.purgedIndex);
-  const arrived = progress.flow === "snapshot" && progress.match >= needed;
-  if (progress.flow === "probe" || arrived) progress.becomeReplicate();
+  const isSnapshotDone = progress.flow === "snapshot" && progress.match >= needed;
+  if (progress.flow === "probe" || isSnapshotDone) progress.becomeReplicate();
   continueTransfer(state, leadership);
 }
 
@@ -163,7 +167,7 @@ export function onAppendRejected(
   const hasLost = prevIndex <= progress.match;
   const isStale = progress.flow === "probe" && prevIndex !== progress.next - 1;
   if ((isStale && !hasLost) || progress.flow === "snapshot") return;
-  const common = state.log.lastNotAbove({ index: hintIndex, term: hintTerm });
+  const common = state.log.findConflictByTerm({ index: hintIndex, term: hintTerm });
   if (hasLost) progress.match = logIndex(Math.min(progress.match, common));
   progress.becomeProbe(logIndex(Math.max(1, Math.min(prevIndex, common + 1))));
 }
@@ -202,9 +206,9 @@ export function onSnapshotReply(
 /** Commits by counting, only entries of this term (R3). `learnCommit` waits for the disk (I5). */
 export function advanceCommit(state: RaftState, leadership: RaftLeadership): void {
   const { log, self } = state;
-  const durableAt = ({ id }: GroupMember) =>
+  const durableIndexOf = ({ id }: GroupMember) =>
     id === self.id ? log.durableIndex : (leadership.progress.get(id)?.countedMatch ?? logIndex(0));
-  const index = quorumIndex(state.memberships.current, durableAt);
+  const index = quorumIndex(state.memberships.current, durableIndexOf);
   // ⚑ commit-own-term
   if (index <= state.commitIndex || log.termAt(index) !== state.term) return;
   state.learnCommit(index);
@@ -215,26 +219,26 @@ export function startTransfer(state: RaftState, leadership: RaftLeadership, to: 
   const progress = leadership.progress.get(to);
   if (progress === undefined || leadership.transfer !== undefined) return false;
   if (!progress.storeMatches) return false;
-  if (!isLegitimateVoter(state.memberships.current, progress.member)) return false;
+  if (!isValidVoter(state.memberships.current, progress.member)) return false;
   const deadline = after(state.now, state.config.electionTimeoutMs[1]);
-  leadership.transfer = { to, deadline, isAnnounced: false };
+  leadership.transfer = { to, deadline, isTimeoutNowSent: false };
   continueTransfer(state, leadership);
   return true;
 }
 
 /** Resets the followers' activity timers after a pause of this process. */
-export function discountPause(state: RaftState, leadership: RaftLeadership): void {
+export function resetQuorumCheck(state: RaftState, leadership: RaftLeadership): void {
   leadership.quorumCheckFrom = later(leadership.quorumCheckFrom, state.now);
 }
 
 /** Sends TimeoutNow to the transferee once it has caught up. */
 function continueTransfer(state: RaftState, leadership: RaftLeadership): void {
   const { transfer } = leadership;
-  if (transfer === undefined || transfer.isAnnounced) return;
+  if (transfer === undefined || transfer.isTimeoutNowSent) return;
   const progress = leadership.progress.get(transfer.to);
   if (progress === undefined) return;
   if (Math.min(progress.match, progress.countedMatch) < state.log.lastIndex) return;
-  transfer.isAnnounced = true;
+  transfer.isTimeoutNowSent = true;
   state.send(transfer.to, { kind: "timeoutNow" });
 }
 

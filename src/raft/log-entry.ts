@@ -2,13 +2,21 @@
 
 import { DecodeError } from "../base/binary.js";
 import { crc32c } from "../base/checksum.js";
-import { bytes, message, type Shape, struct, type ValueOf, within, word } from "../base/shape.js";
+import {
+  bytes,
+  enumOf,
+  intRange,
+  message,
+  type Shape,
+  struct,
+  type ValueOf,
+} from "../base/shape.js";
 import type { LogIndex, Term } from "../model/ids.js";
 
 /** No valid index or term is higher. This leaves room for arithmetic (R8). */
 const counterMax = 2 ** 52;
-export const index = within<LogIndex>(0, counterMax);
-export const term = within<Term>(0, counterMax);
+export const index = intRange<LogIndex>(0, counterMax);
+export const term = intRange<Term>(0, counterMax);
 
 /** An immutable log entry. */
 const entry = struct({
@@ -16,7 +24,7 @@ const entry = struct({
   /** The term of the leader that created it. */
   term,
   /** A leader's first entry, a command of the state machine, or a membership. */
-  kind: word(["noop", "command", "membership"]),
+  kind: enumOf(["noop", "command", "membership"]),
   /** The command, the encoded membership, or nothing for a no-op. */
   data: bytes,
 });

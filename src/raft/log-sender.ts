@@ -69,7 +69,7 @@ function sendAppend(state: RaftState, progress: PeerProgress): boolean {
   const { commitIndex } = state;
   const to = progress.member.id;
   state.send(to, { kind: "append", prevIndex, prevTerm, entries, commitIndex });
-  progress.sent(entries);
+  progress.onAppendSent(entries);
   recordCommitSent(progress, commitIndex);
   return true;
 }

@@ -37,7 +37,7 @@ export type MembershipChange =
   | { readonly kind: "leaveJoint" };
 
 /** Whether {id, storeId} is a voter of either half. Only such nodes vote, acknowledge and count. */
-export function isLegitimateVoter(membership: Membership, member: GroupMember): boolean {
+export function isValidVoter(membership: Membership, member: GroupMember): boolean {
   return (
     includesMember(membership.voters, member) ||
     includesMember(membership.votersOutgoing ?? [], member)
@@ -46,7 +46,7 @@ export function isLegitimateVoter(membership: Membership, member: GroupMember): 
 
 /** Whether the id belongs to a voter with a different storeId (R9). */
 export function hasStoreMismatch(membership: Membership, member: GroupMember): boolean {
-  if (isLegitimateVoter(membership, member)) return false;
+  if (isValidVoter(membership, member)) return false;
   const sameId = (other: GroupMember): boolean => other.id === member.id;
   return membership.voters.some(sameId) || (membership.votersOutgoing ?? []).some(sameId);
 }
@@ -83,7 +83,7 @@ export function applyChange(
       return { ...membership, learners: rebound };
     }
     case "changeVoters":
-      return joint(membership, change.voters);
+      return enterJoint(membership, change.voters);
     case "leaveJoint": {
       const { voters, votersOutgoing = [] } = membership;
       const isVoter = ({ id }: GroupMember) => voters.some((voter) => voter.id === id);
@@ -96,17 +96,17 @@ export function applyChange(
 }
 
 /** The joint configuration for a change to these voters, which must already be members. */
-function joint(membership: Membership, ids: readonly NodeId[]): Membership | undefined {
+function enterJoint(membership: Membership, ids: readonly NodeId[]): Membership | undefined {
   const members = allMembers(membership);
   const voters = [...new Set(ids)].flatMap((id) => members.find((one) => one.id === id) ?? []);
   const { voters: before, learners } = membership;
   const isSame = voters.length === before.length && before.every((one) => ids.includes(one.id));
   if (voters.length === 0 || voters.length < ids.length || isSame) return undefined;
-  const isWanted = ({ id }: GroupMember) => ids.includes(id);
+  const isNewVoter = ({ id }: GroupMember) => ids.includes(id);
   return {
     voters,
     votersOutgoing: before,
-    learners: learners.filter((member) => !isWanted(member)),
+    learners: learners.filter((member) => !isNewVoter(member)),
   };
 }
 

@@ -1,7 +1,7 @@
 // A leader's view of one follower: its match index and the messages in flight.
 
 import { RingBuffer } from "../base/ring-buffer.js";
-import { type Instant, longAgo } from "../base/time.js";
+import { distantPast, type Instant } from "../base/time.js";
 import type { LogIndex, StoreId } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
 import type { RaftConfig } from "./config.js";
@@ -26,7 +26,7 @@ export class PeerProgress {
   /** Acknowledged by the member's own store. Only this index counts for commits (R9). */
   countedMatch: LogIndex = logIndex(0);
   /** When the member's own store last responded. */
-  lastContactAt: Instant = longAgo;
+  lastContactAt: Instant = distantPast;
   /** The commit index in the last append. */
   sentCommit: LogIndex = logIndex(0);
   /** Send an append even without new entries, since earlier ones may be lost. */
@@ -79,7 +79,7 @@ export class PeerProgress {
   }
 
   /** Records an append that was sent. */
-  sent(entries: readonly LogEntry[]): void {
+  onAppendSent(entries: readonly LogEntry[]): void {
     if (this.#flow === "probe") this.#probing = true;
     const last = entries[entries.length - 1];
     if (last === undefined || this.#flow !== "replicate") return;
@@ -100,24 +100,24 @@ export class PeerProgress {
   }
 
   /** Records that the follower's log matches up to the index. */
-  accepted(index: LogIndex): void {
+  onAppendAccepted(index: LogIndex): void {
     this.match = logIndex(Math.max(this.match, index));
-    if (this.#flow === "replicate") this.#free(index);
+    if (this.#flow === "replicate") this.#freeInflights(index);
     this.next = logIndex(Math.max(this.next, this.match + 1));
     this.#probing = false;
   }
 
   /** Sends one append at a time until it is known where the logs agree. */
   becomeProbe(next: LogIndex): void {
-    this.#enter("probe", logIndex(Math.max(next, this.match + 1)));
+    this.#resetState("probe", logIndex(Math.max(next, this.match + 1)));
   }
 
   becomeReplicate(): void {
-    this.#enter("replicate", logIndex(this.match + 1));
+    this.#resetState("replicate", logIndex(this.match + 1));
   }
 
   becomeSnapshot(sender: SnapshotSender): void {
-    this.#enter("snapshot", logIndex(sender.snapshot.meta.lastIndex + 1));
+    this.#resetState("snapshot", logIndex(sender.snapshot.meta.lastIndex + 1));
     this.#sender = sender;
   }
 
@@ -126,7 +126,7 @@ export class PeerProgress {
     this.#probing = false;
   }
 
-  #enter(flow: FlowState, next: LogIndex): void {
+  #resetState(flow: FlowState, next: LogIndex): void {
     this.#flow = flow;
     this.next = next;
     this.#probing = false;
@@ -136,7 +136,7 @@ export class PeerProgress {
     this.#inflightBytes = 0;
   }
 
-  #free(upTo: LogIndex): void {
+  #freeInflights(upTo: LogIndex): void {
     for (;;) {
       const first = this.#inflights.at(0);
       if (first === undefined || first.lastIndex > upTo) return;

@@ -31,12 +31,12 @@ export type ProposeResult =
 /** Appends the commands to the leader's log in order, either all or none. */
 export function proposeCommands(state: RaftState, commands: readonly Uint8Array[]): ProposeResult {
   const { leadership, log, term } = state;
-  if (leadership === undefined) return refused("NOT_LEADER");
-  if (leadership.transfer !== undefined) return refused("TRANSFERRING");
+  if (leadership === undefined) return refusal("NOT_LEADER");
+  if (leadership.transfer !== undefined) return refusal("TRANSFERRING");
   let bytes = 0;
   for (const data of commands) bytes += data.length + entryOverheadBytes;
   const room = state.config.maxUncommittedBytes - leadership.uncommittedBytes;
-  if (bytes > room) return refused("OVERLOADED");
+  if (bytes > room) return refusal("OVERLOADED");
   leadership.uncommittedBytes += bytes;
   const firstIndex = logIndex(log.lastIndex + 1);
   log.append(
@@ -48,13 +48,13 @@ export function proposeCommands(state: RaftState, commands: readonly Uint8Array[
 /** Appends a changed membership, which takes effect at once. */
 export function proposeChange(state: RaftState, change: MembershipChange): ProposeResult {
   const { leadership, log, term, memberships } = state;
-  if (leadership === undefined) return refused("NOT_LEADER");
-  if (leadership.transfer !== undefined) return refused("TRANSFERRING");
+  if (leadership === undefined) return refusal("NOT_LEADER");
+  if (leadership.transfer !== undefined) return refusal("TRANSFERRING");
   const lastNeeded = Math.max(memberships.currentIndex, leadership.noopIndex);
-  if (state.commitIndex < lastNeeded) return refused("CHANGE_IN_FLIGHT");
+  if (state.commitIndex < lastNeeded) return refusal("CHANGE_IN_FLIGHT");
   const membership = applyChange(memberships.current, change);
-  if (membership === undefined) return refused("INVALID_CHANGE");
-  if (!membership.voters.some(({ id }) => id === state.self.id)) return refused("LEADER_LEAVES");
+  if (membership === undefined) return refusal("INVALID_CHANGE");
+  if (!membership.voters.some(({ id }) => id === state.self.id)) return refusal("LEADER_LEAVES");
   const firstIndex = logIndex(log.lastIndex + 1);
   const data = encodeMembership(membership);
   const entry: LogEntry = { index: firstIndex, term, kind: "membership", data };
@@ -65,6 +65,6 @@ export function proposeChange(state: RaftState, change: MembershipChange): Propo
   return { ok: true, firstIndex, term };
 }
 
-function refused(reason: RefusedReason): ProposeResult {
+function refusal(reason: RefusedReason): ProposeResult {
   return { ok: false, reason };
 }

@@ -14,7 +14,7 @@ export function majority(count: number): number {
 
 /** Whether the voters for whom `has` holds are a quorum. Without voters, there is none. */
 export function hasQuorum(membership: Membership, has: (voter: GroupMember) => boolean): boolean {
-  return halves(membership).every((half) => half.filter(has).length >= majority(half.length));
+  return voterSets(membership).every((set) => set.filter(has).length >= majority(set.length));
 }
 
 /** The greatest index that a quorum has reached, given the index of each voter. */
@@ -23,10 +23,10 @@ export function quorumIndex(
   indexOf: (voter: GroupMember) => LogIndex,
 ): LogIndex {
   let lowest = Number.POSITIVE_INFINITY;
-  for (const half of halves(membership)) {
+  for (const set of voterSets(membership)) {
     // ⚑ quorum-of-voters
-    const indexes = half.map(indexOf).sort((a, b) => b - a);
-    lowest = Math.min(lowest, indexes[majority(half.length) - 1] ?? 0);
+    const indexes = set.map(indexOf).sort((a, b) => b - a);
+    lowest = Math.min(lowest, indexes[majority(set.length) - 1] ?? 0);
   }
   return logIndex(lowest);
 }
@@ -40,7 +40,7 @@ export function voteOutcome(
   return hasQuorum(membership, (voter) => voteOf(voter) !== false) ? "pending" : "lost";
 }
 
-function halves(membership: Membership): (readonly GroupMember[])[] {
+function voterSets(membership: Membership): (readonly GroupMember[])[] {
   const { voters, votersOutgoing } = membership;
   // ⚑ joint-two-majorities
   return votersOutgoing === undefined ? [voters] : [voters, votersOutgoing];

@@ -83,7 +83,7 @@ export class RaftLog {
   }
 
   /** The greatest index ≤ `end.index` whose term is ≤ `end.term`. May be below the purged index. */
-  lastNotAbove(end: EntryId): LogIndex {
+  findConflictByTerm(end: EntryId): LogIndex {
     let low: number = this.#purged.index;
     let high: number = Math.min(end.index, this.lastIndex);
     if (high < low) return logIndex(high);
@@ -126,7 +126,7 @@ export class RaftLog {
   }
 
   /** The first of the entries that the log lacks, or has with another term. */
-  firstDifferent(entries: readonly LogEntry[]): LogEntry | undefined {
+  findConflict(entries: readonly LogEntry[]): LogEntry | undefined {
     for (const entry of entries) {
       if (entry.index <= this.#purged.index) continue;
       const own = this.entryAt(entry.index);
@@ -165,7 +165,7 @@ export class RaftLog {
     this.#purged = { index: upTo, term };
   }
 
-  /** Returns the changes that are not on disk yet. `persisted` confirms them. */
+  /** Returns the changes that are not on disk yet. `markPersisted` confirms them. */
   takeUnpersisted(): Unpersisted {
     const from = Math.max(this.#persisting, this.#purged.index) + 1;
     const entries = this.#entries.slice(from - this.#purged.index - 1);
@@ -176,7 +176,7 @@ export class RaftLog {
   }
 
   /** Marks the last batch durable, except for entries truncated since. */
-  persisted(): void {
+  markPersisted(): void {
     this.#durable = this.#persisting;
   }
 }

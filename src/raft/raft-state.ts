@@ -3,7 +3,7 @@
 // it.
 
 import type { Random } from "../base/random.js";
-import { after, type Duration, type Instant, later, longAgo } from "../base/time.js";
+import { after, type Duration, distantPast, type Instant, later } from "../base/time.js";
 import type { LogIndex, NodeId, Term } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
 import type { RaftConfig } from "./config.js";
@@ -11,7 +11,7 @@ import { entryBytes, type LogEntry } from "./log-entry.js";
 import {
   decodeMembership,
   type GroupMember,
-  isLegitimateVoter,
+  isValidVoter,
   MembershipHistory,
 } from "./membership.js";
 import type { MessageBody, RaftMessage } from "./message.js";
@@ -33,7 +33,7 @@ export type Candidacy = {
 export type LeadershipTransfer = {
   readonly to: NodeId;
   readonly deadline: Instant;
-  isAnnounced: boolean;
+  isTimeoutNowSent: boolean;
 };
 
 /** The state that only a leader has. */
@@ -99,20 +99,20 @@ export class RaftState {
   /** The newest snapshot, for followers that need entries from before the log. */
   snapshot: Snapshot | undefined;
   /** A leader's snapshot that is accepted but not yet installed. */
-  installing: Snapshot | undefined;
+  pendingSnapshot: Snapshot | undefined;
   readonly assembly = new SnapshotAssembly();
 
   now: Instant;
   lastTickAt: Instant;
   /** This disk was recently slow, so defer to other candidates until this time. */
-  yieldsUntil: Instant = longAgo;
+  yieldsUntil: Instant = distantPast;
   /** Consecutive elections without a winner. */
   campaigns = 0;
   electionTimeout = 0;
   electionDeadline: Instant;
-  leaderContactAt: Instant = longAgo;
+  leaderContactAt: Instant = distantPast;
   /** When an electable candidate last requested this node's vote. */
-  requestedAt: Instant = longAgo;
+  voteRequestedAt: Instant = distantPast;
 
   messages: RaftMessage[] = [];
   messagesAfterPersist: RaftMessage[] = [];
@@ -141,17 +141,17 @@ export class RaftState {
     this.appliedIndex = snapshotIndex;
     this.commitIndex = logIndex(Math.max(hardState.commitIndex, snapshotIndex));
     this.knownCommit = this.commitIndex;
-    this.log = storedLog(options.stored);
+    this.log = restoreLog(options.stored);
     this.memberships = new MembershipHistory(snapshotIndex, snapshot?.meta.membership ?? bootstrap);
     for (const entry of entries) if (entry.index > snapshotIndex) this.adoptMembership(entry);
     this.drawElectionTimeout();
-    this.postponeElection();
+    this.resetElectionTimer();
   }
 
   /** Whether this node may vote and campaign (R7, R9). */
-  get isLegitimate(): boolean {
+  get canVote(): boolean {
     // ⚑ no-candidate-without-lost-entries
-    return !this.hasLostEntries && isLegitimateVoter(this.memberships.current, this.self);
+    return !this.hasLostEntries && isValidVoter(this.memberships.current, this.self);
   }
 
   /**
@@ -164,27 +164,27 @@ export class RaftState {
 
   /** The externally reported role. */
   get reportedRole(): Role {
-    return this.role === "follower" && !this.isLegitimate ? "learner" : this.role;
+    return this.role === "follower" && !this.canVote ? "learner" : this.role;
   }
 
   /** Advances the time, which never runs backwards. */
-  observe(now: Instant): void {
+  advanceTime(now: Instant): void {
     this.now = later(this.now, now);
   }
 
-  /** Draws a new random timeout. It counts from the next `postponeElection`. */
+  /** Draws a new random timeout. It counts from the next `resetElectionTimer`. */
   drawElectionTimeout(): void {
     const [min, max] = this.config.electionTimeoutMs;
     this.electionTimeout = this.random.between(min, max);
   }
 
   /** Restarts the election timeout. */
-  postponeElection(): void {
+  resetElectionTimer(): void {
     this.electionDeadline = after(this.now, this.electionTimeout);
   }
 
   /** Whether the term, or the vote in it, is still in flight to the disk. */
-  get isVoteUnwritten(): boolean {
+  get hasUnsyncedVote(): boolean {
     return this.term !== this.durable.term || this.votedFor !== this.durable.votedFor;
   }
 
@@ -196,8 +196,8 @@ export class RaftState {
   /**
    * Whether to defer to other nodes: this disk is slow, and another node leads or is campaigning.
    */
-  get yields(): boolean {
-    const lastContactAt = later(this.leaderContactAt, this.requestedAt);
+  get isYielding(): boolean {
+    const lastContactAt = later(this.leaderContactAt, this.voteRequestedAt);
     const timeoutMs = yieldTimeouts * this.config.electionTimeoutMs[1];
     return this.now < this.yieldsUntil && this.now < after(lastContactAt, timeoutMs);
   }
@@ -208,7 +208,7 @@ export class RaftState {
     if (this.role !== "follower") this.becomeFollower(this.term, leader);
     this.leader = leader;
     this.leaderContactAt = this.now;
-    this.postponeElection();
+    this.resetElectionTimer();
   }
 
   /** Becomes a follower in the same or a later term. A leader's pending reads fail (R4). */
@@ -225,7 +225,7 @@ export class RaftState {
     this.readStates.push(...this.leadership.reads.abort());
     this.leadership = undefined;
     // A new term alone must not delay the election of a better candidate (§5.2).
-    this.postponeElection();
+    this.resetElectionTimer();
   }
 
   /** Records that the log is committed up to this index, which must be in the local log. */
@@ -267,7 +267,7 @@ export class RaftState {
 }
 
 /** Keeps entries below the snapshot for slow followers. The first provides only its term. */
-function storedLog({ entries, snapshot }: StoredState): RaftLog {
+function restoreLog({ entries, snapshot }: StoredState): RaftLog {
   const [first, ...rest] = entries;
   const meta = snapshot?.meta;
   if (meta === undefined) return new RaftLog({ index: logIndex(0), term: 0 as Term }, entries);

@@ -4,7 +4,7 @@
 
 import { assert } from "../base/assert.js";
 import type { Random } from "../base/random.js";
-import { after, earlier, type Instant, longAgo } from "../base/time.js";
+import { after, distantPast, earlier, type Instant } from "../base/time.js";
 import type { LogIndex, NodeId, Term } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
 import { checkRaftConfig, type RaftConfig, type RaftTiming } from "./config.js";
@@ -13,9 +13,9 @@ import { countOwnVote, startPreVote } from "./election.js";
 import { StepGuard } from "./invariants.js";
 import {
   advanceCommit,
-  discountPause,
   flushLeader,
   heartbeatDueAt,
+  resetQuorumCheck,
   startTransfer,
   tickLeader,
 } from "./leader.js";
@@ -54,7 +54,7 @@ export class Raft {
   readonly #guard: StepGuard;
   #outstanding: Ready | undefined;
   /** When the outstanding Ready was returned. */
-  #returnedAt: Instant = longAgo;
+  #readyAt: Instant = distantPast;
   #reportedRole: RoleState | undefined;
 
   /** A node that starts or restarts from its stored state. */
@@ -69,15 +69,15 @@ export class Raft {
   begin(membership: Membership, now: Instant): void {
     const state = this.#state;
     assert(state.log.lastIndex === 0 && state.term === 0, "begin needs an empty log");
-    state.observe(now);
+    state.advanceTime(now);
     state.lastTickAt = state.now;
     state.memberships = new MembershipHistory(logIndex(0), membership);
-    state.postponeElection();
+    state.resetElectionTimer();
   }
 
   /** Handles a peer's message. An invalid one is dropped and counted, never thrown. */
   step(message: RaftMessage, now: Instant): void {
-    this.#state.observe(now);
+    this.#state.advanceTime(now);
     dispatch(this.#state, message);
     this.#guard.check(this.#state);
   }
@@ -94,22 +94,22 @@ export class Raft {
   /** Handles deadlines. Call this every 25 ms, or at `dueAt` while idle. */
   tick(now: Instant): void {
     const state = this.#state;
-    state.observe(now);
+    state.advanceTime(now);
     const [shortest] = state.config.electionTimeoutMs;
     const wasPaused = state.now - state.lastTickAt > shortest;
     state.lastTickAt = state.now;
     if (state.leadership !== undefined) {
-      if (wasPaused) discountPause(state, state.leadership);
+      if (wasPaused) resetQuorumCheck(state, state.leadership);
       tickLeader(state, state.leadership);
     } else if (wasPaused) {
       // This process was paused. The leader's messages from that time may still be unread.
-      state.postponeElection();
+      state.resetElectionTimer();
     } else if (state.now >= state.electionDeadline) {
       // Campaigning now would supersede the vote that this node has just granted.
       // ⚑ written-vote-first
-      if (!state.isVoteUnwritten && !state.yields) startPreVote(state);
+      if (!state.hasUnsyncedVote && !state.isYielding) startPreVote(state);
       else state.leader = undefined;
-      state.postponeElection();
+      state.resetElectionTimer();
     }
     this.#guard.check(state);
   }
@@ -118,9 +118,9 @@ export class Raft {
    * Changes the timing from the next deadlines on. Nodes may differ for a while, which only affects
    * how soon they detect the loss of a leader.
    */
-  retime(timing: RaftTiming): void {
+  setTiming(timing: RaftTiming): void {
     const state = this.#state;
-    state.config = { ...state.config, restMs: undefined, ...timing };
+    state.config = { ...state.config, idleHeartbeatMs: undefined, ...timing };
     checkRaftConfig(state.config);
     state.drawElectionTimeout();
   }
@@ -129,13 +129,13 @@ export class Raft {
    * Appends commands to the leader's log, either all or none. They are sent with the next Ready.
    */
   propose(commands: readonly Uint8Array[], now: Instant): ProposeResult {
-    this.#state.observe(now);
+    this.#state.advanceTime(now);
     return proposeCommands(this.#state, commands);
   }
 
   /** Proposes a change of membership. Only one may be uncommitted. */
   proposeMembership(change: MembershipChange, now: Instant): ProposeResult {
-    this.#state.observe(now);
+    this.#state.advanceTime(now);
     return proposeChange(this.#state, change);
   }
 
@@ -172,7 +172,7 @@ export class Raft {
    */
   transferLeadership(to: NodeId, now: Instant): boolean {
     const state = this.#state;
-    state.observe(now);
+    state.advanceTime(now);
     return state.leadership !== undefined && startTransfer(state, state.leadership, to);
   }
 
@@ -196,7 +196,7 @@ export class Raft {
     state.messagesAfterPersist = [];
     state.readStates = [];
     this.#outstanding = ready;
-    this.#returnedAt = state.now;
+    this.#readyAt = state.now;
     return ready;
   }
 
@@ -208,13 +208,13 @@ export class Raft {
     if (ready.hardState !== undefined) {
       state.durable = ready.hardState;
       // ⚑ slow-disk-yields
-      if (state.now - this.#returnedAt > state.config.electionTimeoutMs[1]) state.yieldElections();
-      state.log.persisted();
+      if (state.now - this.#readyAt > state.config.electionTimeoutMs[1]) state.yieldElections();
+      state.log.markPersisted();
       state.raiseCommit();
     }
     if (ready.snapshot !== undefined) {
       state.appliedIndex = ready.snapshot.meta.lastIndex;
-      state.installing = undefined;
+      state.pendingSnapshot = undefined;
     }
     countOwnVote(state);
     if (state.leadership !== undefined) advanceCommit(state, state.leadership);
@@ -238,9 +238,9 @@ export class Raft {
    */
   takeCommitted(): readonly LogEntry[] {
     const state = this.#state;
-    const { log, appliedIndex, commitIndex, installing, config } = state;
-    const isRoleAwaited = this.#isRoleNew() || this.#outstanding?.roleChange !== undefined;
-    if (commitIndex === appliedIndex || installing !== undefined || isRoleAwaited) return [];
+    const { log, appliedIndex, commitIndex, pendingSnapshot, config } = state;
+    const isRoleAwaited = this.#hasRoleChanged() || this.#outstanding?.roleChange !== undefined;
+    if (commitIndex === appliedIndex || pendingSnapshot !== undefined || isRoleAwaited) return [];
     const last = logIndex(Math.min(commitIndex, appliedIndex + config.maxCommittedPerTake));
     state.appliedIndex = last;
     return log.slice(logIndex(appliedIndex + 1), last);
@@ -251,8 +251,8 @@ export class Raft {
    * Returns undefined while a leader's newer snapshot waits to be installed.
    */
   makeSnapshot(appliedIndex: LogIndex, state: Uint8Array): Snapshot | undefined {
-    const { log, memberships, installing } = this.#state;
-    if (installing !== undefined) return undefined;
+    const { log, memberships, pendingSnapshot } = this.#state;
+    if (pendingSnapshot !== undefined) return undefined;
     assert(
       appliedIndex <= this.#state.appliedIndex,
       () => `snapshot ${appliedIndex} of applied state`,
@@ -300,9 +300,9 @@ export class Raft {
 
   /** The newest membership that this node knows to be committed. */
   committedMembership(): Membership {
-    const { memberships, commitIndex, installing } = this.#state;
+    const { memberships, commitIndex, pendingSnapshot } = this.#state;
     // A leader's snapshot is fully committed, and earlier memberships have been discarded.
-    return memberships.at(installing?.meta.lastIndex ?? commitIndex);
+    return memberships.at(pendingSnapshot?.meta.lastIndex ?? commitIndex);
   }
 
   /** An entry of the log in memory. */
@@ -317,13 +317,13 @@ export class Raft {
       state.messagesAfterPersist.length === 0 &&
       state.readStates.length === 0 &&
       !this.#mustPersist() &&
-      !this.#isRoleNew()
+      !this.#hasRoleChanged()
     );
   }
 
   #mustPersist(): boolean {
-    const { isVoteUnwritten, log, installing } = this.#state;
-    return isVoteUnwritten || !log.isPersisted || installing !== undefined;
+    const { hasUnsyncedVote, log, pendingSnapshot } = this.#state;
+    return hasUnsyncedVote || !log.isPersisted || pendingSnapshot !== undefined;
   }
 
   #takeQueued(): RaftMessage[] {
@@ -334,7 +334,7 @@ export class Raft {
 
   #takeBatch(): Pick<Ready, "hardState" | "truncateFrom" | "snapshot" | "entries"> {
     const state = this.#state;
-    const { term, votedFor, log, installing: snapshot } = state;
+    const { term, votedFor, log, pendingSnapshot: snapshot } = state;
     if (!this.#mustPersist()) {
       return { hardState: undefined, truncateFrom: undefined, snapshot, entries: [] };
     }
@@ -347,13 +347,13 @@ export class Raft {
   }
 
   #takeRoleChange(): RoleState | undefined {
-    if (!this.#isRoleNew()) return undefined;
+    if (!this.#hasRoleChanged()) return undefined;
     const { reportedRole: role, term, leader } = this.#state;
     this.#reportedRole = { role, term, leader };
     return this.#reportedRole;
   }
 
-  #isRoleNew(): boolean {
+  #hasRoleChanged(): boolean {
     const { reportedRole: role, term, leader } = this.#state;
     const reported = this.#reportedRole;
     return reported?.role !== role || reported.term !== term || reported.leader !== leader;

@@ -34,8 +34,8 @@ export class ReadRounds {
     return this.#round?.token;
   }
 
-  request(name: number): void {
-    this.#waiting.push(name);
+  request(token: number): void {
+    this.#waiting.push(token);
   }
 
   /** Starts a round for all waiting requests, unless one is running or none wait. */

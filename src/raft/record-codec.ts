@@ -17,12 +17,12 @@ export const { encode: encodeHardState, decode: decodeHardState } = message(
   { what: "a hard state", format: 1 },
 );
 
-const plainSnapshot = message(snapshot, { what: "a snapshot", format: 1 });
-export const encodeSnapshot = plainSnapshot.encode;
+const snapshotCodec = message(snapshot, { what: "a snapshot", format: 1 });
+export const encodeSnapshot = snapshotCodec.encode;
 
 /** @throws {DecodeError} when the bytes are not exactly one intact snapshot */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot {
-  const snapshot = plainSnapshot.decode(bytes);
+  const snapshot = snapshotCodec.decode(bytes);
   if (!isIntact(snapshot)) throw new DecodeError("checksum mismatch in the Raft snapshot");
   return snapshot;
 }

@@ -60,11 +60,11 @@ export function recover(records: StoredRecords, bootstrap: Membership): Recovery
   try {
     snapshot = records.snapshot === undefined ? undefined : decodeSnapshot(records.snapshot);
   } catch (error) {
-    return refused("SNAPSHOT_CORRUPT", 0, messageOf(error));
+    return recoveryError("SNAPSHOT_CORRUPT", 0, messageOf(error));
   }
   const log = readLog(records, snapshot?.meta.lastIndex ?? 0, hardState.lastDurableIndex);
   if ("ok" in log) return log;
-  const refusal = inconsistency(hardState, snapshot, log.entries);
+  const refusal = findInconsistency(hardState, snapshot, log.entries);
   if (refusal !== undefined) return refusal;
   const { entries, droppedFrom } = log;
   return { ok: true, stored: { hardState, entries, snapshot, bootstrap }, droppedFrom };
@@ -74,53 +74,58 @@ function readHardState(records: StoredRecords): HardState | LogRefusal {
   if (records.hardState === undefined) {
     const isNew = records.snapshot === undefined && records.entries.length === 0;
     if (isNew) return initialHardState;
-    return refused("HARD_STATE_MISSING", 0, "there is a log, but no record of term and vote");
+    return recoveryError("HARD_STATE_MISSING", 0, "there is a log, but no record of term and vote");
   }
   try {
     return decodeHardState(records.hardState);
   } catch (error) {
-    return refused("HARD_STATE_CORRUPT", 0, messageOf(error));
+    return recoveryError("HARD_STATE_CORRUPT", 0, messageOf(error));
   }
 }
 
 type Log = { entries: LogEntry[]; droppedFrom: LogIndex | undefined };
 
 /** The intact, contiguous end of the log. Entries covered by a snapshot may be missing. */
-function readLog(records: StoredRecords, covered: number, lastDurable: number): Log | LogRefusal {
+function readLog(
+  records: StoredRecords,
+  snapshotIndex: number,
+  lastDurable: number,
+): Log | LogRefusal {
   let entries: LogEntry[] = [];
   let broken: { index: number; detail: string } | undefined;
   for (const record of records.entries) {
     const entry = readRecord(record);
     if (typeof entry === "string") {
       broken ??= { index: record.index, detail: entry };
-      if (record.index > covered) continue;
+      if (record.index > snapshotIndex) continue;
       // The damaged entry is covered by the snapshot, so the log starts again after it.
       broken = undefined;
       entries = [];
       continue;
     }
-    if (broken !== undefined) return refused("ENTRY_CORRUPT", broken.index, broken.detail);
+    if (broken !== undefined) return recoveryError("ENTRY_CORRUPT", broken.index, broken.detail);
     const last = entries[entries.length - 1];
     if (last !== undefined && entry.index !== last.index + 1) {
-      if (entry.index > covered + 1) return gap(last.index + 1, entry.index);
+      if (entry.index > snapshotIndex + 1) return gapError(last.index + 1, entry.index);
       entries = [];
     }
     entries.push(entry);
   }
   const first = entries[0];
-  if (first !== undefined && first.index > covered + 1) return gap(covered + 1, first.index);
-  const end = Math.max(entries[entries.length - 1]?.index ?? 0, covered);
+  if (first !== undefined && first.index > snapshotIndex + 1)
+    return gapError(snapshotIndex + 1, first.index);
+  const end = Math.max(entries[entries.length - 1]?.index ?? 0, snapshotIndex);
   if (end < lastDurable) {
-    if (broken !== undefined) return refused("ENTRY_CORRUPT", broken.index, broken.detail);
-    return refused(
+    if (broken !== undefined) return recoveryError("ENTRY_CORRUPT", broken.index, broken.detail);
+    return recoveryError(
       "LOG_TOO_SHORT",
       end + 1,
       `it ends at entry ${end}, but was synced up to entry ${lastDurable}`,
     );
   }
-  if (broken !== undefined && broken.index !== end + 1) return gap(end + 1, broken.index);
+  if (broken !== undefined && broken.index !== end + 1) return gapError(end + 1, broken.index);
   // A log that ends below its snapshot is not needed.
-  if ((entries[entries.length - 1]?.index ?? 0) < covered) entries = [];
+  if ((entries[entries.length - 1]?.index ?? 0) < snapshotIndex) entries = [];
   return { entries, droppedFrom: broken === undefined ? undefined : logIndex(broken.index) };
 }
 
@@ -135,7 +140,7 @@ function readRecord(record: { index: number; bytes: Uint8Array }): LogEntry | st
   }
 }
 
-function inconsistency(
+function findInconsistency(
   hardState: HardState,
   snapshot: Snapshot | undefined,
   entries: readonly LogEntry[],
@@ -146,9 +151,13 @@ function inconsistency(
     const isAfterSnapshot = meta !== undefined && index > meta.lastIndex;
     const floor = isAfterSnapshot ? Math.max(lastTerm, meta.lastTerm) : lastTerm;
     if (term < floor)
-      return refused("LOG_INCONSISTENT", index, `the term decreases from ${floor} to ${term}`);
+      return recoveryError(
+        "LOG_INCONSISTENT",
+        index,
+        `the term decreases from ${floor} to ${term}`,
+      );
     if (index === meta?.lastIndex && term !== meta.lastTerm) {
-      return refused(
+      return recoveryError(
         "LOG_INCONSISTENT",
         index,
         `the entry has term ${term}, but the snapshot has ${meta.lastTerm}`,
@@ -160,20 +169,20 @@ function inconsistency(
   const end = Math.max(entries[entries.length - 1]?.index ?? 0, meta?.lastIndex ?? 0);
   if (term > hardState.term) {
     const detail = `the log has term ${term}, above the stored term ${hardState.term}`;
-    return refused("LOG_INCONSISTENT", end, detail);
+    return recoveryError("LOG_INCONSISTENT", end, detail);
   }
   if (hardState.commitIndex > end) {
     const detail = `the commit index is ${hardState.commitIndex}, but the log ends at ${end}`;
-    return refused("LOG_TOO_SHORT", end + 1, detail);
+    return recoveryError("LOG_TOO_SHORT", end + 1, detail);
   }
   return undefined;
 }
 
-function gap(missing: number, next: number): LogRefusal {
-  return refused("LOG_GAP", missing, `entries are missing before entry ${next}`);
+function gapError(missing: number, next: number): LogRefusal {
+  return recoveryError("LOG_GAP", missing, `entries are missing before entry ${next}`);
 }
 
-function refused(reason: RefusalReason, index: number, detail: string): LogRefusal {
+function recoveryError(reason: RefusalReason, index: number, detail: string): LogRefusal {
   return { ok: false, reason, index: logIndex(index), detail };
 }
 

@@ -39,9 +39,9 @@ export class SnapshotSender {
   /** Records the follower's offset. A lower offset means that it lost the partial snapshot. */
   acknowledge(nextOffset: number, now: Instant): void {
     if (nextOffset === this.#acknowledged || nextOffset > this.snapshot.state.length) return;
-    const back = nextOffset < this.#acknowledged;
+    const isRewind = nextOffset < this.#acknowledged;
     this.#acknowledged = nextOffset;
-    if (back || nextOffset > this.#sent) this.#rewind();
+    if (isRewind || nextOffset > this.#sent) this.#rewind();
     this.#progressAt = now;
   }
 
@@ -74,8 +74,8 @@ export class SnapshotAssembly {
   /**
    * Adds a chunk. Returns the snapshot once it is complete. A corrupt one restarts the transfer.
    */
-  take(chunk: MessageOf<"snapshotChunk">): Snapshot | undefined {
-    if (this.#meta === undefined || !sameSnapshot(this.#meta, chunk.meta)) this.#begin(chunk.meta);
+  addChunk(chunk: MessageOf<"snapshotChunk">): Snapshot | undefined {
+    if (this.#meta === undefined || !sameSnapshot(this.#meta, chunk.meta)) this.#reset(chunk.meta);
     if (chunk.offset !== this.#length) return undefined;
     if (this.#length + chunk.data.length > chunk.meta.sizeBytes) return undefined;
     // A copy, since the chunk is a view of a whole frame.
@@ -83,11 +83,11 @@ export class SnapshotAssembly {
     this.#length += chunk.data.length;
     if (this.#length < chunk.meta.sizeBytes) return undefined;
     const snapshot = { meta: chunk.meta, state: concatBytes(this.#pieces) };
-    this.#begin(undefined);
+    this.#reset(undefined);
     return isIntact(snapshot) ? snapshot : undefined;
   }
 
-  #begin(meta: SnapshotMeta | undefined): void {
+  #reset(meta: SnapshotMeta | undefined): void {
     this.#meta = meta;
     this.#pieces = [];
     this.#length = 0;

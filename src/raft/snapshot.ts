@@ -28,7 +28,7 @@ export type SnapshotMeta = ValueOf<typeof snapshotMeta>;
 export const snapshot = struct({ meta: snapshotMeta, state: bytes });
 export type Snapshot = ValueOf<typeof snapshot>;
 
-const summed = message(struct({ ...position, membership }));
+const checksumFields = message(struct({ ...position, membership }));
 
 /** Makes a snapshot of the state and computes its checksum. */
 export function makeSnapshot(at: {
@@ -59,5 +59,5 @@ export function sameSnapshot(a: SnapshotMeta, b: SnapshotMeta): boolean {
 }
 
 function checksum(fields: Omit<SnapshotMeta, "checksum">, state: Uint8Array): number {
-  return crc32c(state, crc32c(summed.encode(fields)));
+  return crc32c(state, crc32c(checksumFields.encode(fields)));
 }

@@ -3,7 +3,7 @@
 import type { Instant } from "../base/time.js";
 import type { LogIndex, NodeId, Term } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
-import { isLegitimateVoter, type Membership } from "./membership.js";
+import { isValidVoter, type Membership } from "./membership.js";
 import type { FlowState, PeerProgress } from "./progress.js";
 import type { RaftLeadership, RaftState } from "./raft-state.js";
 import type { Role } from "./ready.js";
@@ -38,7 +38,7 @@ export type RaftStatus = {
   readonly snapshotIndex: LogIndex;
   readonly membership: Membership;
   /** Whether this node may vote and campaign: it is a voter with the store in the membership. */
-  readonly rightfulVoter: boolean;
+  readonly isValidVoter: boolean;
   /** Bytes that a leader accepted beyond its commit index; 0 on other nodes. */
   readonly uncommittedBytes: number;
   /** The target of a leadership transfer. */
@@ -63,7 +63,7 @@ export function raftStatusOf(state: RaftState): RaftStatus {
     purgedIndex: log.purgedIndex,
     snapshotIndex: state.snapshot?.meta.lastIndex ?? logIndex(0),
     membership: memberships.current,
-    rightfulVoter: state.isLegitimate,
+    isValidVoter: state.canVote,
     uncommittedBytes: leadership?.uncommittedBytes ?? 0,
     transferee: leadership?.transfer?.to,
     peers: leadership === undefined ? [] : peersOf(state, leadership),
@@ -80,7 +80,7 @@ function peersOf(state: RaftState, { progress }: RaftLeadership): PeerStatus[] {
 function peerStatus(state: RaftState, progress: PeerProgress): PeerStatus {
   return {
     id: progress.member.id,
-    voter: isLegitimateVoter(state.memberships.current, progress.member),
+    voter: isValidVoter(state.memberships.current, progress.member),
     storeMatches: progress.storeMatches,
     flow: progress.flow,
     matchIndex: progress.match,

@@ -38,25 +38,26 @@ export function planVoters(
   const current = membership.voters.map(({ id }) => id);
   const unknownMember = request.remove.find((id) => !current.includes(id));
   if (unknownMember !== undefined)
-    return rejected(`${unknownMember} is not a voter; voters are ${current.join(", ")}`);
+    return rejection(`${unknownMember} is not a voter; voters are ${current.join(", ")}`);
   const isResponsive = (id: NodeId): boolean => {
     const peer = peers.find((one) => one.id === id);
     return id === self || (peer?.storeMatches === true && peer.lastContactAt >= activeSince);
   };
   for (const id of request.add) {
-    if (current.includes(id)) return rejected(`${id} is already a voter`);
+    if (current.includes(id)) return rejection(`${id} is already a voter`);
     const peer = peers.find((one) => one.id === id);
-    if (peer === undefined) return rejected(`${id} is not a learner; start it and let it register`);
-    if (!isResponsive(id)) return rejected(`${id} is not responding`);
+    if (peer === undefined)
+      return rejection(`${id} is not a learner; start it and let it register`);
+    if (!isResponsive(id)) return rejection(`${id} is not responding`);
     const lag = lastIndex - peer.matchIndex;
-    if (lag > lagMax) return rejected(`${id} is ${lag} entries behind; wait until it catches up`);
+    if (lag > lagMax) return rejection(`${id} is ${lag} entries behind; wait until it catches up`);
   }
   const voters = [...current.filter((id) => !request.remove.includes(id)), ...request.add];
-  if (voters.length === 0) return rejected("cannot remove the last voter");
+  if (voters.length === 0) return rejection("cannot remove the last voter");
   const alive = voters.filter(isResponsive);
   if (alive.length < majority(voters.length) && !request.force) {
     const who = alive.join(", ") || "nobody";
-    return rejected(
+    return rejection(
       "the change would lose the quorum: " +
         `a quorum needs ${majority(voters.length)} of ${voters.join(", ")}; responding: ${who}`,
     );
@@ -64,6 +65,6 @@ export function planVoters(
   return { ok: true, voters };
 }
 
-function rejected(reason: string): VoterPlan {
+function rejection(reason: string): VoterPlan {
   return { ok: false, reason };
 }

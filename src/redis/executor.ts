@@ -6,21 +6,21 @@ import type { Random } from "../base/random.js";
 import { CacheError } from "../model/cache-error.js";
 import { coordinate, isCoordination } from "../model/coordination/coordinate.js";
 import { limits } from "../model/limits.js";
-import { exceedsSlice } from "../model/long-steps/signals.js";
+import { sliceExceededError } from "../model/long-steps/signals.js";
 import { payloadBytes, type StepItem, type StepItems, type StepProgram } from "../model/step.js";
 import { errorReply, type Reply } from "../resp/reply.js";
 import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
-import { keysOf, malformed } from "./commands/command.js";
+import { keysOf, syntaxProblem } from "./commands/command.js";
 import { invoke } from "./commands/invoke.js";
 import { itemCommand } from "./commands/item-commands.js";
-import { runsWhenFull } from "./commands/when-full.js";
+import { allowedWhenFull } from "./commands/when-full.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
-import { KeyGuesses } from "./key-guesses.js";
+import { KeyPredictor } from "./key-predictor.js";
 import { backgroundScriptMs, ScriptBudget, type ScriptClock } from "./lua/budget.js";
 import { runPipeline } from "./pipeline-step.js";
 import { PrefixedItems } from "./prefixed-items.js";
 import {
-  type Refusal,
+  type RefusalText,
   runScriptAt,
   ScriptFailure,
   type ScriptHost,
@@ -33,7 +33,7 @@ import { type Args, bytesOf, integerOf, textOf } from "./types/args.js";
 import { Items } from "./types/items.js";
 
 /** The recipients of a message: subscribers of its channel who may read its namespace. */
-export type Audience = {
+export type SubscriberQuery = {
   readonly namespace: string;
   readonly channel: Uint8Array;
   readonly isSharded: boolean;
@@ -44,9 +44,9 @@ export type StepEnvironment = {
   /** `wall` is for absolute times in commands. */
   readonly clock: ScriptClock & { wall(): number };
   readonly random: Random;
-  readonly refusal: Refusal;
+  readonly refusal: RefusalText;
   /** How many subscribers in the cluster would receive a message. Absent means none. */
-  readonly subscribers?: (audience: Audience) => number;
+  readonly subscribers?: (query: SubscriberQuery) => number;
   /**
    * Where the program runs: on a main thread, which defers steps of more than `slice` elements, or
    * in the background. Absent means that there is no background thread.
@@ -60,7 +60,7 @@ export function createStepProgram(environment: StepEnvironment): StepProgram {
     call.encodeResult(new Step(environment, call, view).execute());
   return (payload, view) => {
     if (payload instanceof LocalCall && payload.keepsResult) {
-      return payload.keep(new Step(environment, payload, view).execute());
+      return payload.storeResult(new Step(environment, payload, view).execute());
     }
     if (payload instanceof PreparedCall) return execute(payload, view);
     const bytes = payloadBytes(payload);
@@ -78,7 +78,7 @@ class Step implements ScriptHost {
   #budget: ScriptBudget | undefined;
   #failures: Map<number, Reply> | undefined;
   /** Whether the step has run a command that a full namespace rejects. */
-  #needsRoom = false;
+  #needsMemory = false;
   /** As in Redis, only a script's first write is checked against the memory limit. */
   #script: "none" | "unwritten" | "written" = "none";
   /** The element limit before the step moves to the background; undefined if it cannot move. */
@@ -87,7 +87,7 @@ class Step implements ScriptHost {
   readonly #environment: StepEnvironment;
   readonly #call: StepCall;
   readonly #view: StepItems;
-  readonly #guesses: KeyGuesses | undefined;
+  readonly #predictor: KeyPredictor | undefined;
 
   constructor(environment: StepEnvironment, prepared: PreparedCall, view: StepItems) {
     const call = prepared.step;
@@ -103,8 +103,8 @@ class Step implements ScriptHost {
     this.items = this.#open(environment.clock.wall());
     const { work } = call;
     const hasScripts = work.kind === "script" || work.kind === "mixed";
-    this.#guesses = hasScripts && this.items.takesHints ? new KeyGuesses() : undefined;
-    if (work.kind === "script") this.#guesses?.note(work.args);
+    this.#predictor = hasScripts && this.items.canPrefetch ? new KeyPredictor() : undefined;
+    if (work.kind === "script") this.#predictor?.observe(work.args);
   }
 
   get version(): RespVersion {
@@ -116,7 +116,7 @@ class Step implements ScriptHost {
     return this.#view.key;
   }
 
-  get refusal(): Refusal {
+  get refusal(): RefusalText {
     return this.#environment.refusal;
   }
 
@@ -140,24 +140,24 @@ class Step implements ScriptHost {
   execute(): StepResult {
     const { watched, work, isKept } = this.#call;
     const { items } = this;
-    this.#view.expect?.([...watched.map(({ key }) => key), ...namedKeys(work)]);
+    this.#view.expect?.([...watched.map(({ key }) => key), ...declaredKeys(work)]);
     const isAborted =
       watched.length > 0 && watched.some(({ key, mark }) => versionTagOf(items.item(key)) !== mark);
     let replies: Reply[] = [];
     let elsewhere: Uint8Array | undefined;
     try {
-      if (!isAborted) replies = repliesOf(this, work);
+      if (!isAborted) replies = runWork(this, work);
     } catch (error) {
       if (error instanceof ScriptFailure) return this.#restart();
       if (!(error instanceof WrongSlotError)) throw error;
       elsewhere = error.key;
     }
-    if (items.isChanged && !this.#needsRoom) this.#view.allowOverLimit();
+    if (items.isChanged && !this.#needsMemory) this.#view.allowOverLimit();
     return {
       isAborted,
       replies: this.#encode(replies),
       isChanged: items.isChanged,
-      seen: isKept ? items.seen() : [],
+      seen: isKept ? items.trackedKeys() : [],
       elsewhere,
       messages: elsewhere === undefined ? this.messages : [],
       events: this.#events,
@@ -168,18 +168,18 @@ class Step implements ScriptHost {
   run(args: Args): Reply {
     const command = itemCommand(args[0]);
     if (command === undefined) return errorReply(unknownInScript);
-    const problem = malformed(command, args);
+    const problem = syntaxProblem(command, args);
     if (problem !== undefined) return errorReply(problem);
     const { items } = this;
-    if (items.takesHints) this.#expect(keysOf(command, args));
+    if (items.canPrefetch) this.#prefetch(keysOf(command, args));
     if (command.writes === true && this.#script !== "written") {
-      this.#needsRoom ||= !runsWhenFull.has(command.name);
+      this.#needsMemory ||= !allowedWhenFull.has(command.name);
       if (this.#script === "unwritten") this.#script = "written";
     }
     const reply = invoke(items, command, args);
-    this.#guesses?.note(reply);
+    this.#predictor?.observe(reply);
     const isTracked = this.#call.isKept && command.writes !== true;
-    const changed = items.ran(isTracked ? keysOf(command, args) : undefined);
+    const changed = items.endCommand(isTracked ? keysOf(command, args) : undefined);
     if (changed !== undefined) {
       for (const event of eventsOf(items, command, args, changed)) this.#events.push(event);
     }
@@ -187,28 +187,28 @@ class Step implements ScriptHost {
   }
 
   /** Replaces the recorded events, which all concern one key, with a single event. */
-  announceAs(name: string): void {
+  replaceEvents(name: string): void {
     const last = this.#events.at(-1);
     this.#events = this.#events.filter(({ letter }) => letter === "n");
     if (last !== undefined) this.#events.push({ letter: "g", name, key: last.key });
   }
 
-  #expect(keys: readonly Uint8Array[]): void {
+  #prefetch(keys: readonly Uint8Array[]): void {
     const [first] = keys;
     const isSingleKey = first !== undefined && keys.length === 1;
-    this.items.expect(isSingleKey ? (this.#guesses?.predict(first) ?? []) : keys);
+    this.items.prefetch(isSingleKey ? (this.#predictor?.predict(first) ?? []) : keys);
   }
 
   #encode(replies: readonly Reply[]): Uint8Array[] {
-    const isLong = this.#environment.thread === "background";
+    const isBackground = this.#environment.thread === "background";
     try {
       return encodeReplies(
         replies,
         this.version,
-        isLong ? limits.respLongReplyBytesMax : undefined,
+        isBackground ? limits.respLongReplyBytesMax : undefined,
       );
     } catch (error) {
-      throw error instanceof CacheError && this.slice !== undefined ? exceedsSlice() : error;
+      throw error instanceof CacheError && this.slice !== undefined ? sliceExceededError() : error;
     }
   }
 
@@ -231,13 +231,17 @@ class Step implements ScriptHost {
   }
 
   #open(wall: number): Items {
-    const { isKept: isWatched, isAnnounced = false, elementsMax = 100_000 } = this.#call;
+    const {
+      isKept: isTracking,
+      isAnnounced: hasEvents = false,
+      elementsMax = 100_000,
+    } = this.#call;
     const isOneSlot = this.#view instanceof PrefixedItems;
     const { random } = this.#environment;
     return new Items(this.#view, wall, {
-      isWatched,
+      isTracking,
       isOneSlot,
-      isAnnounced,
+      hasEvents,
       elementsMax,
       random,
       slice: this.slice,
@@ -245,7 +249,7 @@ class Step implements ScriptHost {
   }
 }
 
-function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
+function runWork(step: Step, work: StepCall["work"]): Reply[] {
   const { items } = step;
   switch (work.kind) {
     case "commands":
@@ -262,7 +266,7 @@ function repliesOf(step: Step, work: StepCall["work"]): Reply[] {
       // ⚑ moved-value-is-in-sync
       items.awaitReplicas();
       const replies = work.commands.map((one) => step.run(one));
-      step.announceAs(work.event);
+      step.replaceEvents(work.event);
       return replies;
     }
     case "part": {
@@ -306,7 +310,7 @@ function runMixed(
 }
 
 /** The operation's declared keys. */
-function namedKeys(work: StepCall["work"]): readonly Uint8Array[] {
+function declaredKeys(work: StepCall["work"]): readonly Uint8Array[] {
   if ("keys" in work) return work.keys;
   if (!("commands" in work)) return [];
   return work.commands.flatMap((args) => {

@@ -57,7 +57,7 @@ const classOfGroup: Partial<Record<CommandGroup, string>> = {
 };
 
 /** Commands whose event name differs from their own. An empty name means no event. */
-const otherNames = new Map(
+const eventAliases = new Map(
   Object.entries({
     set: "setnx setex psetex getset mset msetnx bitop holdfast.set",
     incrby: "incr decr decrby",
@@ -90,11 +90,14 @@ function optionsOf(name: string, args: Args): Args {
 }
 
 /** The events of a command on one of its keys, except for `del` and `new`. */
-function namesOf(name: string, args: Args, key: Uint8Array, hasTtl: boolean): string[] {
+function eventNames(name: string, args: Args, key: Uint8Array, hasTtl: boolean): string[] {
   const isAt = (at: number): boolean => bytesEqual(args[at] ?? new Uint8Array(0), key);
   const end = (arg: Uint8Array | undefined): string => (upper(arg) === "LEFT" ? "l" : "r");
   const lastEnd = (): string => upper(args.at(upper(args.at(-2)) === "COUNT" ? -3 : -1));
-  const moved = (source: string, target: string) => [isAt(2) ? target : "", isAt(1) ? source : ""];
+  const moveEvents = (source: string, target: string) => [
+    isAt(2) ? target : "",
+    isAt(1) ? source : "",
+  ];
   switch (name) {
     case "set":
     case "holdfast.set":
@@ -109,15 +112,15 @@ function namesOf(name: string, args: Args, key: Uint8Array, hasTtl: boolean): st
       return [hasTtl ? "expire" : "persist"];
     case "rename":
     case "renamenx":
-      return moved("rename_from", "rename_to");
+      return moveEvents("rename_from", "rename_to");
     case "smove":
-      return moved("srem", "sadd");
+      return moveEvents("srem", "sadd");
     case "rpoplpush":
     case "brpoplpush":
-      return moved("rpop", "lpush");
+      return moveEvents("rpop", "lpush");
     case "lmove":
     case "blmove":
-      return moved(`${end(args[3])}pop`, `${end(args[4])}push`);
+      return moveEvents(`${end(args[3])}pop`, `${end(args[4])}push`);
     case "lmpop":
     case "blmpop":
       return [lastEnd() === "LEFT" ? "lpop" : "rpop"];
@@ -128,13 +131,13 @@ function namesOf(name: string, args: Args, key: Uint8Array, hasTtl: boolean): st
       // The createconsumer event is emitted by whichever command adds the consumer.
       return upper(args[1]) === "CREATECONSUMER" ? [] : [`xgroup-${upper(args[1]).toLowerCase()}`];
     default:
-      return [otherNames.get(name) ?? name];
+      return [eventAliases.get(name) ?? name];
   }
 }
 
 /** The events of a command that has stored a string, if it is unknown whether the key existed. */
 export function stringWriteEvents(command: string, args: Args, key: Uint8Array): KeyEvent[] {
-  const names = namesOf(command, args, key, false);
+  const names = eventNames(command, args, key, false);
   return names.map((name) => ({ letter: classOfEvent.get(name) ?? "$", name, key }));
 }
 
@@ -151,7 +154,7 @@ export function eventsOf(
   const events = inOrder.flatMap(({ key, existed, events: extra }) => {
     const ttl = items.ttlOf(key);
     if (ttl === undefined && !existed) return [];
-    let names = [...extra, ...namesOf(command, args, key, Number.isFinite(ttl))];
+    let names = [...extra, ...eventNames(command, args, key, Number.isFinite(ttl))];
     if (ttl === undefined && !command.startsWith("rename")) {
       // Only a command that removes the last element emits its own event before the key is deleted.
       const removesElements =

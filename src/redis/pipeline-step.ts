@@ -10,13 +10,13 @@ import { itemCommand } from "./commands/item-commands.js";
 import { type Args, textOf, upper } from "./types/args.js";
 import type { Items } from "./types/items.js";
 
-const expiries = new Set(["expire", "pexpire", "expireat", "pexpireat", "persist"]);
+const expiryCommands = new Set(["expire", "pexpire", "expireat", "pexpireat", "persist"]);
 
 /**
  * Writes whose replies are short. Unlike a read, a write whose reply is too long cannot be rerun.
  */
 const shortWrites = new Set([
-  ...expiries,
+  ...expiryCommands,
   ...["set", "holdfast.set", "setex", "psetex", "setnx", "mset", "append", "setbit", "pfadd"],
   ...["incr", "decr", "incrby", "decrby", "del", "unlink"],
   ...["hset", "hmset", "hsetnx", "hincrby", "hdel", "sadd", "srem"],
@@ -92,18 +92,18 @@ function runWrites(
   const replies: Reply[] = [];
   // A record has only the last change of a key, and waits for replicas as that change requires. So
   // a delete must stay the last, and an overwrite must not be mistaken for the first write.
-  const closed = new Set<string>();
+  const sealedKeys = new Set<string>();
   // A client blocked on a list or sorted set is served before the next command sees its first
   // element.
-  const awaited = new Set<string>();
+  const readyKeys = new Set<string>();
   let bytes = 0;
   for (const args of commands) {
     const command = itemCommand(args[0]);
     const keys = command === undefined ? [] : keysOf(command, args);
     const isWrite = command?.writes === true;
-    const replaces = isWrite && !expiries.has(command.name);
+    const replaces = isWrite && !expiryCommands.has(command.name);
     const names = keys.map(textOf);
-    if (names.some((name) => awaited.has(name) || (replaces && closed.has(name)))) break;
+    if (names.some((name) => readyKeys.has(name) || (replaces && sealedKeys.has(name)))) break;
     const before = isWrite ? keys.map((key) => items.kind(key)) : [];
     const reply = encodeReplies([run(args)], version)[0] ?? emptyBytes;
     bytes += reply.length + lengthBytes;
@@ -114,10 +114,10 @@ function runWrites(
     }
     replies.push({ kind: "encoded", bytes: reply });
     if (bytes > replyBytesMax) break;
-    for (const [at, was] of before.entries()) {
+    for (const [at, oldKind] of before.entries()) {
       const [name = "", kind] = [names[at], items.kind(keys[at] ?? emptyBytes)];
-      if (was === "none" || kind === "none") closed.add(name);
-      if (was !== kind && (kind === "list" || kind === "zset")) awaited.add(name);
+      if (oldKind === "none" || kind === "none") sealedKeys.add(name);
+      if (oldKind !== kind && (kind === "list" || kind === "zset")) readyKeys.add(name);
     }
   }
   return replies;

@@ -36,7 +36,8 @@ export class PrefixedItems implements StepItems {
     this.hasLargeRecords = items.hasLargeRecords;
     this.mayDefer = items.mayDefer;
     this.hasWaited = items.hasWaited;
-    this.expect = items.expect && ((keys) => items.expect?.(keys.map((key) => this.#stored(key))));
+    this.expect =
+      items.expect && ((keys) => items.expect?.(keys.map((key) => this.#storedKey(key))));
     this.#items = items;
     this.#tag = tag;
   }
@@ -46,23 +47,23 @@ export class PrefixedItems implements StepItems {
   }
 
   get(key: Uint8Array): StepItem | undefined {
-    return this.#items.get(this.#stored(key));
+    return this.#items.get(this.#storedKey(key));
   }
 
-  set(key: Uint8Array, value: Uint8Array, how: StepWrite): void {
-    this.#items.set(this.#stored(key), value, how);
+  set(key: Uint8Array, value: Uint8Array, options: StepWrite): void {
+    this.#items.set(this.#storedKey(key), value, options);
   }
 
   delete(key: Uint8Array): boolean {
-    return this.#items.delete(this.#stored(key));
+    return this.#items.delete(this.#storedKey(key));
   }
 
   expire(key: Uint8Array, ttl: TtlChoice): boolean {
-    return this.#items.expire(this.#stored(key), ttl);
+    return this.#items.expire(this.#storedKey(key), ttl);
   }
 
   pages(key: Uint8Array): StepPages | undefined {
-    return this.#items.pages(this.#stored(key));
+    return this.#items.pages(this.#storedKey(key));
   }
 
   newPages(): StepPages {
@@ -70,11 +71,11 @@ export class PrefixedItems implements StepItems {
   }
 
   wait(wait: StepWait): void {
-    this.#items.wait({ ...wait, keys: wait.keys.map((key) => this.#stored(key)) });
+    this.#items.wait({ ...wait, keys: wait.keys.map((key) => this.#storedKey(key)) });
   }
 
   keys(cursor: number, visits: number, pattern: Uint8Array): StepKeys {
-    const page = this.#items.keys(cursor, visits, this.#stored(pattern));
+    const page = this.#items.keys(cursor, visits, this.#storedKey(pattern));
     return { keys: page.keys.map((key) => key.subarray(this.#tag.length)), cursor: page.cursor };
   }
 
@@ -102,7 +103,7 @@ export class PrefixedItems implements StepItems {
     this.#items.uncountCommand?.();
   }
 
-  #stored(key: Uint8Array): Uint8Array {
+  #storedKey(key: Uint8Array): Uint8Array {
     if (key === this.#lastKey) return this.#lastStored;
     const stored = pooledBytes(this.#tag.length + key.length);
     copyBytes(stored, 0, this.#tag);

@@ -19,25 +19,25 @@ export function isListing(name: string): name is "scan" | "keys" {
 }
 
 /** A snapshot of a string in another slot, which the script may GET. */
-export type Borrowed = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
+export type ForeignValue = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
 
-type Declared = {
+type ScriptPlacement = {
   /** A key in the script's slot; empty if it declares no keys. */
   readonly home: Uint8Array;
-  readonly borrowed?: readonly Borrowed[] | undefined;
+  readonly borrowed?: readonly ForeignValue[] | undefined;
 };
 
 /** Keeps the calls of one script within one slot. */
 export class ScriptSlot {
   /** While false, the first command with keys determines the script's slot. */
-  isPlaced: boolean;
+  hasSlot: boolean;
   #slot: Slot;
-  readonly #borrowed: Declared["borrowed"];
+  readonly #borrowed: ScriptPlacement["borrowed"];
   readonly #isOneSlot: boolean;
 
   /** @param isOneSlot whether the namespace has all its keys in one slot */
-  constructor({ home, borrowed }: Declared, isOneSlot: boolean) {
-    this.isPlaced = home.length > 0;
+  constructor({ home, borrowed }: ScriptPlacement, isOneSlot: boolean) {
+    this.hasSlot = home.length > 0;
     this.#slot = slotOf(home);
     this.#borrowed = borrowed;
     this.#isOneSlot = isOneSlot;
@@ -47,12 +47,12 @@ export class ScriptSlot {
   foreignKey(keys: Args): Uint8Array | undefined {
     if (this.#isOneSlot) return undefined;
     for (const key of keys) if (slotOf(key) !== this.#slot) return key;
-    this.isPlaced ||= keys.length > 0;
+    this.hasSlot ||= keys.length > 0;
     return undefined;
   }
 
   /** Returns the prefetched value for a call on this key of another slot, if any. */
-  borrowedFor({ name }: ItemCommand, key: Uint8Array): Borrowed | undefined {
+  foreignValue({ name }: ItemCommand, key: Uint8Array): ForeignValue | undefined {
     if (name !== "get") return undefined;
     return this.#borrowed?.find((one) => textOf(one.key) === textOf(key));
   }
@@ -60,6 +60,6 @@ export class ScriptSlot {
   /** Moves a script that is not placed yet to the slot of a key. */
   moveTo(key: Uint8Array): void {
     this.#slot = slotOf(key);
-    this.isPlaced = true;
+    this.hasSlot = true;
   }
 }

@@ -3,15 +3,15 @@
 
 import { emptyBytes } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";
-import { exceedsSlice } from "../model/long-steps/signals.js";
+import { sliceExceededError } from "../model/long-steps/signals.js";
 import { errorReply, isError, type Reply } from "../resp/reply.js";
-import { keysOf, malformed } from "./commands/command.js";
+import { keysOf, syntaxProblem } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { allKeys, scanKeys } from "./commands/key-scan.js";
 import { type ScriptBudget, ScriptLimitError } from "./lua/budget.js";
 import { runScript } from "./lua/run-script.js";
 import { parseShebang } from "./lua/shebang.js";
-import { type Borrowed, isKeyless, isListing, ScriptSlot } from "./script-rules.js";
+import { type ForeignValue, isKeyless, isListing, ScriptSlot } from "./script-rules.js";
 import {
   type Args,
   CommandError,
@@ -23,7 +23,7 @@ import {
 import type { Items } from "./types/items.js";
 
 /** The error for a script that calls anything other than a data command. */
-export type Refusal = (name: string) => string;
+export type RefusalText = (name: string) => string;
 
 export type ScriptMessage = {
   readonly channel: Uint8Array;
@@ -46,7 +46,7 @@ export type ScriptHost = {
   /** Whether the client's node can be notified of a SPUBLISH. */
   readonly hasShardedMessages: boolean;
   subscribers(channel: Uint8Array, isSharded: boolean): number;
-  readonly refusal: Refusal;
+  readonly refusal: RefusalText;
   /** Undefined means the step cannot move to the background thread. */
   readonly slice: number | undefined;
   /** Runs a command on items. */
@@ -65,7 +65,7 @@ type ScriptWork = {
   readonly isRead: boolean;
   /** A key in the script's slot; empty if it declares no keys. */
   readonly home: Uint8Array;
-  readonly borrowed?: readonly Borrowed[] | undefined;
+  readonly borrowed?: readonly ForeignValue[] | undefined;
 };
 
 /** A script without declared keys first accessed a key in another slot. */
@@ -109,10 +109,10 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
     return reply;
   } catch (error) {
     if (!(error instanceof CommandError || error instanceof ScriptLimitError)) throw error;
-    if (budget.exceeded !== undefined && step.slice !== undefined) throw exceedsSlice();
+    if (budget.exceeded !== undefined && step.slice !== undefined) throw sliceExceededError();
     const text = withPrefix(error.message, "ERR");
     // This code lets the transaction be split, so that each script gets its own limits.
-    if (budget.isShared) throw new CacheError("ITEM_TOO_LARGE", text);
+    if (budget.isSharedLimitHit) throw new CacheError("ITEM_TOO_LARGE", text);
     if (budget.exceeded !== undefined || calls.isUnsupported) throw unsupported(text);
     if (failures.size === scriptFailuresMax) throw new CacheError("ITEM_TOO_LARGE", text);
     failures.set(at, errorReply(text));
@@ -152,16 +152,16 @@ class ScriptCalls {
     if (this.#isRead && command.writes === true) {
       return errorReply("ERR Write commands are not allowed from read-only scripts.");
     }
-    const problem = malformed(command, args);
+    const problem = syntaxProblem(command, args);
     if (problem?.startsWith("ERR wrong number of arguments") === true) {
       return errorReply(wrongArityInScript);
     }
     if (problem !== undefined) return errorReply(unknownInScript);
     const foreign = this.#slot.foreignKey(keysOf(command, args));
     if (foreign === undefined) return step.run(args);
-    const borrowed = this.#slot.borrowedFor(command, foreign);
+    const borrowed = this.#slot.foreignValue(command, foreign);
     if (borrowed !== undefined) return borrowed.value ?? null;
-    if (this.#slot.isPlaced) return this.#unsupported(crossSlot);
+    if (this.#slot.hasSlot) return this.#unsupported(crossSlot);
     throw new WrongSlotError(foreign);
   }
 
@@ -190,7 +190,7 @@ class ScriptCalls {
       if (error instanceof CommandError) return errorReply(error.message);
       throw error;
     } finally {
-      items.work.ran();
+      items.work.endCommand();
     }
   }
 

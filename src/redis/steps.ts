@@ -6,6 +6,7 @@ import {
   bytes,
   counter,
   flag,
+  intRange,
   list,
   message,
   omittable,
@@ -17,14 +18,13 @@ import {
   text,
   union,
   type ValueOf,
-  within,
 } from "../base/shape.js";
 import type { ClusterVersion } from "../model/cluster-version.js";
 import { codedResult, codedResultFormat } from "../model/step.js";
 import { replyOfCode } from "../resp/reply-code.js";
 import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
 import type { Args } from "./types/args.js";
-import type { SeenKey } from "./types/items.js";
+import type { TrackedKey } from "./types/items.js";
 
 const args = list(bytes);
 /** A key, and its state when the client began to watch it. */
@@ -32,11 +32,11 @@ const watched = struct({ key: bytes, mark: text() });
 export type Watched = ValueOf<typeof watched>;
 
 /** Fields added in cluster version 3, which are empty in earlier versions. */
-const laterBytes = omittable(since(3, bytes, emptyBytes), emptyBytes);
+const v3Bytes = omittable(since(3, bytes, emptyBytes), emptyBytes);
 
 const stepCall = struct({
   /** The version of the protocol in which the replies are written. */
-  version: within<RespVersion>(2, 3),
+  version: intRange<RespVersion>(2, 3),
   /** If any of these keys has changed, the step does nothing. */
   watched: list(watched),
   /** Whether the client caches the keys that it reads or writes, so that they must be reported. */
@@ -80,7 +80,7 @@ const stepCall = struct({
     "move-end": struct({ commands: list(args), event: text() }),
   }),
   /** The prefix of stored keys in a single-slot namespace; otherwise empty. */
-  tag: laterBytes,
+  tag: v3Bytes,
   /** The namespace's `max_step_elements`. It cannot be raised in versions that lack the setting. */
   elementsMax: omittable(since(3, counter(), 100_000), 100_000),
   /** Whether the result includes keyspace notification events. */
@@ -91,8 +91,8 @@ const stepCall = struct({
 export type StepCall = ValueOf<typeof stepCall>;
 const call = message(stepCall);
 /** Earlier formats start with the RESP version, which is lower. */
-const newestFormat = 16;
-const newestCall = message(stepCall, { what: "a step", format: newestFormat }, 3);
+const v3Format = 16;
+const v3Call = message(stepCall, { what: "a step", format: v3Format }, 3);
 /** A call format whose result also identifies the script that published each message. */
 const orderedFormat = 17;
 const orderedCall = message(stepCall, { what: "a step", format: orderedFormat }, 4);
@@ -111,7 +111,7 @@ export class PreparedCall {
   /** @throws {DecodeError} when the bytes are malformed */
   static decode(payload: Uint8Array): PreparedCall {
     if (payload[0] === orderedFormat) return new PreparedCall(orderedCall.decode(payload), 4);
-    if (payload[0] === newestFormat) return new PreparedCall(newestCall.decode(payload), 3);
+    if (payload[0] === v3Format) return new PreparedCall(v3Call.decode(payload), 3);
     return new PreparedCall(call.decode(payload), 2);
   }
 
@@ -123,13 +123,13 @@ export class PreparedCall {
   }
 
   encode(): Uint8Array {
-    const format = this.isOrdered ? orderedCall : this.#clusterVersion < 3 ? call : newestCall;
+    const format = this.isOrdered ? orderedCall : this.#clusterVersion < 3 ? call : v3Call;
     return format.encodePooled(this.step, this.length + fixedBytes);
   }
 
   /** Encodes the result in the format that the sender of the call expects. */
   encodeResult(value: StepResult): Uint8Array {
-    const normal = this.step.isAnnounced === true ? announcedResult : result;
+    const normal = this.step.isAnnounced === true ? eventsResult : result;
     const format = this.isOrdered ? orderedResult : normal;
     return format.encodePooled(value, argsBytes(value.replies) + fixedBytes);
   }
@@ -148,7 +148,7 @@ export class LocalCall extends PreparedCall {
   #result: StepResult | undefined = undefined;
 
   /** Stores the result, and returns a placeholder for the step's reply. */
-  keep(result: StepResult): Uint8Array {
+  storeResult(result: StepResult): Uint8Array {
     this.#result = result;
     return emptyBytes;
   }
@@ -196,7 +196,7 @@ function workBytes(work: StepCall["work"]): number {
   return length;
 }
 
-const seenKey: Shape<SeenKey> = struct({
+const trackedKey: Shape<TrackedKey> = struct({
   key: bytes,
   isRead: flag,
   version: counter(),
@@ -211,7 +211,7 @@ const stepResult = struct({
   replies: args,
   isChanged: flag,
   /** Present only for tracking clients. */
-  seen: list(seenKey),
+  seen: list(trackedKey),
   /** A key in the slot where the script must run instead. The step has had no effect. */
   elsewhere: optional(bytes),
   /** The messages that a script has published. */
@@ -230,7 +230,7 @@ const result = message(stepResult);
 /**
  * The format for calls that request events. Other results start with a flag, whose value is lower.
  */
-const announcedResult = message(stepResult, { what: "a result", format: newestFormat }, 3);
+const eventsResult = message(stepResult, { what: "a result", format: v3Format }, 3);
 const orderedResult = message(stepResult, { what: "a result", format: orderedFormat }, 4);
 
 export function decodeResult(payload: Uint8Array, version: RespVersion = 2): StepResult {
@@ -240,5 +240,5 @@ export function decodeResult(payload: Uint8Array, version: RespVersion = 2): Ste
     return { isAborted: false, replies, isChanged: true, ...emptyResult };
   }
   if (payload[0] === orderedFormat) return orderedResult.decode(payload);
-  return (payload[0] === newestFormat ? announcedResult : result).decode(payload);
+  return (payload[0] === v3Format ? eventsResult : result).decode(payload);
 }

@@ -28,24 +28,24 @@ type Source = {
 };
 
 type TimedPosition = ShardPosition & { readonly at: number };
-type Closed = AgeProof & { readonly last: Sequence };
-type Row = {
+type PastProof = AgeProof & { readonly last: Sequence };
+type ShardProofs = {
   readonly source: Source;
   readonly position: TimedPosition;
   /**
    * Proofs of earlier positions, oldest first: the replica may not have reached a later one yet.
    */
-  readonly older: readonly Closed[];
+  readonly older: readonly PastProof[];
 };
 
 /** The number of earlier positions retained per shard, about three seconds' worth. */
 const olderMax = 16;
-const none: readonly Closed[] = [];
+const none: readonly PastProof[] = [];
 
 /** The proofs of all replicas of one process. */
 export class AgeProofs {
   readonly #sources = new Map<NodeId, Source>();
-  readonly #rows = new Map<ShardId, Row>();
+  readonly #byShard = new Map<ShardId, ShardProofs>();
 
   /** The next request to a node. */
   nextRequest(to: NodeId): AgeRequest {
@@ -55,7 +55,7 @@ export class AgeProofs {
   }
 
   /** Handles a node's response to the request that was sent at `requestedAt`. */
-  take(node: NodeId, requestedAt: RequestTime, response: AgeResponse, now: Instant): void {
+  onResponse(node: NodeId, requestedAt: RequestTime, response: AgeResponse, now: Instant): void {
     const { from, number, at, positions } = response;
     const previous = this.#sources.get(node);
     if (previous !== undefined && previous.from > from) return;
@@ -73,35 +73,38 @@ export class AgeProofs {
 
   /**
    * The newest proof that the replica of a shard has reached; undefined means none.
-   * @param has whether the replica has everything up to a sequence of an epoch
+   * @param hasReached whether the replica has everything up to a sequence of an epoch
    */
-  of(shard: ShardId, has: (epoch: Epoch, last: Sequence) => boolean): AgeProof | undefined {
-    const row = this.#rows.get(shard);
+  latestProof(
+    shard: ShardId,
+    hasReached: (epoch: Epoch, last: Sequence) => boolean,
+  ): AgeProof | undefined {
+    const row = this.#byShard.get(shard);
     if (row === undefined) return undefined;
     const { position, source, older } = row;
     // ⚑ proof-is-reached
-    if (position.epoch !== 0 && has(position.epoch, position.last))
+    if (position.epoch !== 0 && hasReached(position.epoch, position.last))
       return proofOf(position, source);
-    return older.findLast(({ epoch, last }) => has(epoch, last));
+    return older.findLast(({ epoch, last }) => hasReached(epoch, last));
   }
 
   /** Discards the proofs of shards without a local replica. */
   retain(isLocal: (shard: ShardId) => boolean): void {
-    for (const shard of this.#rows.keys()) if (!isLocal(shard)) this.#rows.delete(shard);
+    for (const shard of this.#byShard.keys()) if (!isLocal(shard)) this.#byShard.delete(shard);
   }
 
   #record(source: Source, position: TimedPosition): void {
     const { shard, epoch, last } = position;
-    const previous = this.#rows.get(shard);
+    const previous = this.#byShard.get(shard);
     // Ignore late messages from a former primary.
     if (previous !== undefined && previous.source !== source && previous.position.epoch > epoch)
       return;
     const isSame = previous?.position.epoch === epoch && previous.position.last === last;
     if (previous?.source === source && isSame) return;
-    this.#rows.set(shard, {
+    this.#byShard.set(shard, {
       source,
       position,
-      older: previous === undefined ? none : closed(previous),
+      older: previous === undefined ? none : freezeProofs(previous),
     });
   }
 }
@@ -113,7 +116,7 @@ function proofOf(position: TimedPosition, source: Source): AgeProof {
 }
 
 /** The row's proofs, frozen when its source reports a new position. */
-function closed({ position, source, older }: Row): readonly Closed[] {
+function freezeProofs({ position, source, older }: ShardProofs): readonly PastProof[] {
   if (position.epoch === 0) return older;
   const current = { ...proofOf(position, source), last: position.last };
   return [...older.slice(1 - olderMax), current];

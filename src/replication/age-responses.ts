@@ -36,12 +36,12 @@ export class AgeResponses {
     const updates: ShardPosition[] = [];
     let confirmed = 0;
     for (const position of positions) {
-      const row = rowOf(sent, position, number);
+      const row = recordSent(sent, position, number);
       row.confirmed = number;
       confirmed++;
       if (row.since > lastReceived) updates.push(position);
     }
-    if (confirmed < sent.size) updates.push(...endedIn(sent, number, lastReceived));
+    if (confirmed < sent.size) updates.push(...endedPositions(sent, number, lastReceived));
     return { from: this.#self, number, at: now, positions: updates };
   }
 
@@ -51,7 +51,7 @@ export class AgeResponses {
   }
 }
 
-function rowOf(
+function recordSent(
   sent: Map<ShardId, SentPosition>,
   position: ShardPosition,
   number: number,
@@ -68,7 +68,7 @@ function rowOf(
  * The shards that this response no longer confirms. The requester must be notified: otherwise it
  * would count later responses as proofs of a position that another primary has moved past ⚑.
  */
-function endedIn(
+function endedPositions(
   sent: Map<ShardId, SentPosition>,
   number: number,
   lastReceived: number,
@@ -81,13 +81,13 @@ function endedIn(
       row.since = number;
     }
     // ⚑ end-of-service-is-announced
-    if (row.since > lastReceived) ended.push(unserved(shard));
+    if (row.since > lastReceived) ended.push(unservedPosition(shard));
     else sent.delete(shard);
   }
   return ended;
 }
 
 /** The position of a shard that the responding process does not serve. */
-export function unserved(shard: ShardId): ShardPosition {
+export function unservedPosition(shard: ShardId): ShardPosition {
   return { shard, epoch: 0 as Epoch, last: 0 as Sequence, time: 0 as ShardTime };
 }

@@ -6,16 +6,16 @@ import { DecodeError } from "../base/binary.js";
 import { after, type Instant } from "../base/time.js";
 import { noSequence } from "../model/sequence.js";
 import { hasMember, type Member, type Shard } from "../model/shard-map.js";
-import { walkEnd } from "../model/shard-store.js";
-import { TablesAssembly } from "./catch-up.js";
-import { owned } from "./codec.js";
+import { scanEnd } from "../model/shard-store.js";
+import { TablesAssembler } from "./catch-up.js";
+import { cloneMessage } from "./codec.js";
 import { assertSameRecord, assertUnderEpoch } from "./invariants.js";
 import { lostChanges } from "./lost-changes.js";
 import {
   type Append,
   type Changes,
   type Chunk,
-  lastOf,
+  lastSequenceOf,
   type MessageHead,
   type RecordPart,
   type Relay,
@@ -24,12 +24,12 @@ import {
   type Tables,
 } from "./message.js";
 import type { Outbox } from "./outbox.js";
-import type { FullReason, ReplicaStatus } from "./ready.js";
+import type { ReplicaStatus, ResyncReason } from "./ready.js";
 import { IncomingRecord } from "./record-parts.js";
 import type { ReplicaData } from "./replica-data.js";
 import { Rewind, type RewindStep } from "./rewind.js";
 import type { ResolvedSettings } from "./settings.js";
-import { estimatedSize, retainable } from "./stream-record.js";
+import { estimatedSize, toRetainable } from "./stream-record.js";
 
 /**
  * The initial and maximum exponential backoff before a replica that ran out of memory requests the
@@ -71,13 +71,13 @@ export class Backup {
   #shard: Shard;
   /** When the outstanding resume was sent, or will be after a backoff; undefined means none. */
   #resumedAt: Instant | undefined;
-  #assembly: TablesAssembly | undefined;
+  #assembly: TablesAssembler | undefined;
   #incoming: IncomingRecord | undefined;
   /** Why the replica cannot continue from its position. */
-  #needsFull: FullReason | undefined;
+  #resyncReason: ResyncReason | undefined;
   #itemsScanned = 0;
   /** The end cursors of the ranges listed for the primary, from the scan cursor on. */
-  #listedTo: number[] = [walkEnd];
+  #listedTo: number[] = [scanEnd];
   /** How long the replica backs off after its next failure to apply a record. */
   #backoffMs = backoffMs.first;
   #ackDue = false;
@@ -96,14 +96,14 @@ export class Backup {
     this.#settings = options.settings;
     this.#rewind = new Rewind({
       ...options,
-      sendFetch: (fetch) => this.#send({ kind: "rewind-fetch", ...this.#head(), ...fetch }),
+      sendFetch: (fetch) => this.#send({ kind: "rewind-fetch", ...this.#header(), ...fetch }),
     });
     // ⚑ partial-backup-resynchronizes
-    if (options.data.isPartial) this.#needsFull = "partial-checkpoint";
+    if (options.data.isPartial) this.#resyncReason = "partial-checkpoint";
     this.#resume(options.now);
   }
 
-  get staged(): boolean {
+  get isRewinding(): boolean {
     return this.#rewind.staging !== undefined;
   }
 
@@ -112,7 +112,7 @@ export class Backup {
    * since they evict heavily and the replica may be too large for its node anyway.
    */
   get isOutOfMemory(): boolean {
-    return this.#needsFull === "cannot-apply" && this.#backoffMs < backoffMs.max;
+    return this.#resyncReason === "cannot-apply" && this.#backoffMs < backoffMs.max;
   }
 
   get hasPendingAck(): boolean {
@@ -130,7 +130,7 @@ export class Backup {
   }
 
   get activity(): ReplicaStatus["activity"] {
-    if (this.staged) return "rewinding";
+    if (this.isRewinding) return "rewinding";
     if (this.#resumedAt !== undefined) return "resuming";
     return this.#data.complete ? "following" : "walking";
   }
@@ -141,7 +141,7 @@ export class Backup {
    * progress.
    */
   shed(now: Instant): boolean {
-    if (this.#needsFull === "no-room") return false;
+    if (this.#resyncReason === "no-room") return false;
     this.#requestFullResync("no-room", now);
     return true;
   }
@@ -152,7 +152,7 @@ export class Backup {
   }
 
   receive(message: ReplicationMessage, now: Instant): void {
-    if (!this.#isOfThisRound(message, now)) return;
+    if (!this.#checkRound(message, now)) return;
     switch (message.kind) {
       case "append":
         this.#receiveAppend(message, now);
@@ -168,11 +168,11 @@ export class Backup {
         this.#receiveTables(message, now);
         return;
       case "diverged":
-        if (this.#needsFull !== undefined) return;
+        if (this.#resyncReason !== undefined) return;
         this.#runRewindStep(this.#rewind.begin(message, now), message, now);
         return;
       case "rewind-answer":
-        this.#runRewindStep(this.#rewind.receiveResponse(owned(message), now), message, now);
+        this.#runRewindStep(this.#rewind.receiveResponse(cloneMessage(message), now), message, now);
         return;
       case "relay":
         this.#forward(message);
@@ -180,7 +180,7 @@ export class Backup {
       case "name-lost": {
         const { common } = message;
         const records = lostChanges(this.#data, common);
-        this.#send({ kind: "lost", ...this.#head(), common, records });
+        this.#send({ kind: "lost", ...this.#header(), common, records });
         this.#sendResume(now);
         return;
       }
@@ -202,8 +202,8 @@ export class Backup {
   /** Withdraws the pending ack if it would only acknowledge this append. */
   coalesceAck(append: Append): boolean {
     const data = this.#data;
-    if (!this.#ackDue || this.staged || !data.complete) return false;
-    if (append.round !== this.#rounds.round || lastOf(append) !== data.last) return false;
+    if (!this.#ackDue || this.isRewinding || !data.complete) return false;
+    if (append.round !== this.#rounds.round || lastSequenceOf(append) !== data.last) return false;
     // ⚑ response-awaits-the-journal
     if (!data.isJournaled()) return false;
     if (!this.#isAckDeferred) this.#unackedBytes = 0;
@@ -212,7 +212,7 @@ export class Backup {
   }
 
   /** Call this when the journal has advanced, so that more can be acknowledged. */
-  journalAdvanced(now: Instant): void {
+  onJournalAdvanced(now: Instant): void {
     if (this.#isResumeHeld) this.#sendResume(now);
     else if (this.#resumedAt === undefined) this.#onStreamResumed();
   }
@@ -238,7 +238,7 @@ export class Backup {
       round: this.#rounds.round,
       sequence,
       staged: staging?.last ?? applied,
-      cursor: isReady ? data.cursor : walkEnd - 1,
+      cursor: isReady ? data.cursor : scanEnd - 1,
     });
   }
 
@@ -246,7 +246,7 @@ export class Backup {
    * Rejects messages from an earlier round, and resends the resume if the primary has received
    * none.
    */
-  #isOfThisRound(message: ReplicationMessage, now: Instant): boolean {
+  #checkRound(message: ReplicationMessage, now: Instant): boolean {
     if (message.kind === "append") this.#data.clock.receive(message.time, now);
     if (message.round === this.#rounds.round) return true;
     if (message.round === 0 && this.#resumedAt === undefined) this.#resume(now);
@@ -255,9 +255,9 @@ export class Backup {
   }
 
   #receiveAppend(message: Append, now: Instant): void {
-    if (this.#needsFull !== undefined || this.#assembly?.begun) return;
-    if (this.staged) {
-      this.#runRewindStep(this.#rewind.receiveRecords(owned(message), now), message, now);
+    if (this.#resyncReason !== undefined || this.#assembly?.hasStarted) return;
+    if (this.isRewinding) {
+      this.#runRewindStep(this.#rewind.receiveRecords(cloneMessage(message), now), message, now);
       return;
     }
     assertUnderEpoch(message.epoch, this.#shard.epoch);
@@ -290,7 +290,7 @@ export class Backup {
   }
 
   #receivePart(part: RecordPart, now: Instant): void {
-    if (this.#needsFull !== undefined || this.#assembly?.begun) return;
+    if (this.#resyncReason !== undefined || this.#assembly?.hasStarted) return;
     const { sequence, previous, time } = part;
     const last = this.#rewind.staging?.last ?? this.#data.last;
     if (sequence <= last) return;
@@ -301,7 +301,7 @@ export class Backup {
       return;
     }
     this.#resumedAt = undefined;
-    const head = this.#head();
+    const head = this.#header();
     this.#send({ kind: "part-ack", ...head, sequence, received: incoming.received });
     const assembled = incoming.decode();
     if (assembled === undefined) return;
@@ -313,7 +313,7 @@ export class Backup {
 
   /** Only a complete replica defers the items of a large record. */
   #retainable(entry: StreamRecord, isBorrowed: boolean): StreamRecord {
-    return this.#data.complete ? retainable(entry, isBorrowed) : entry;
+    return this.#data.complete ? toRetainable(entry, isBorrowed) : entry;
   }
 
   /** Sends records to another replica of this region, so that they need not cross regions again. */
@@ -322,7 +322,7 @@ export class Backup {
     const { log } = this.#data;
     const first = log.indexAfter(previous);
     // If the records are not available here, the other replica will request them from the primary.
-    if (first === undefined || this.staged || this.#data.last < last) {
+    if (first === undefined || this.isRewinding || this.#data.last < last) {
       this.#drop(message, "not-here");
       return;
     }
@@ -332,8 +332,8 @@ export class Backup {
       if (entry === undefined || entry.sequence > last) break;
       records.push(entry);
     }
-    const head = { ...this.#head(), round: toRound };
-    const part = { previous, records, walked: walkEnd, acked, time };
+    const head = { ...this.#header(), round: toRound };
+    const part = { previous, records, walked: scanEnd, acked, time };
     this.#outbox.send(to, { kind: "append", ...head, ...part });
   }
 
@@ -346,7 +346,7 @@ export class Backup {
       // ⚑ only-primary-evicts
       data.apply(entry);
     } catch (error) {
-      return this.#cannotApply(error, now);
+      return this.#onApplyError(error, now);
     }
     if (record.kind === "epoch" && lastEpoch !== undefined) {
       this.#outbox.reportLoss({ fromEpoch: lastEpoch, toEpoch: record.epoch, lostCount: 0 });
@@ -356,7 +356,7 @@ export class Backup {
 
   #receiveChunk(message: Chunk | Changes, now: Instant): void {
     const data = this.#data;
-    if (this.#needsFull !== undefined || this.staged || data.complete) {
+    if (this.#resyncReason !== undefined || this.isRewinding || data.complete) {
       this.#drop(message, "no-walk");
       return;
     }
@@ -375,7 +375,7 @@ export class Backup {
       return retained.every((hash) => data.store.restoreItem(hash));
     };
     let isComplete = false;
-    const isInstalled = this.#attempt(() => {
+    const isInstalled = this.#tryApply(() => {
       isComplete = install();
     }, now);
     if (!isInstalled) return;
@@ -387,7 +387,7 @@ export class Backup {
     this.#itemsScanned += message.items.length;
     data.advanceScan(message.to);
     this.#listRetained();
-    if (message.to === walkEnd) {
+    if (message.to === scanEnd) {
       this.#backoffMs = backoffMs.first;
       this.#outbox.record({ kind: "caught-up", at: data.last, items: this.#itemsScanned });
     }
@@ -410,7 +410,7 @@ export class Backup {
       this.#drop(message, "in-sync");
       return;
     }
-    this.#assembly ??= new TablesAssembly();
+    this.#assembly ??= new TablesAssembler();
     this.#resumedAt = now;
     const tables = this.#assembly.add(message);
     if (tables !== undefined) this.#beginScan(tables, now);
@@ -419,11 +419,11 @@ export class Backup {
   /** Clears the replica and starts the scan at the tables' sequence. */
   #beginScan(tables: Tables, now: Instant): void {
     const data = this.#data;
-    const isShed = this.#needsFull === "no-room" && data.complete;
+    const isShed = this.#resyncReason === "no-room" && data.complete;
     this.#rewind.reportAbandoned({ lineage: tables.lineage, last: tables.at });
-    this.#listedTo = data.restart() ? [0] : [walkEnd];
+    this.#listedTo = data.restart() ? [0] : [scanEnd];
     this.#itemsScanned = 0;
-    this.#needsFull = undefined;
+    this.#resyncReason = undefined;
     this.#assembly = undefined;
     this.#rewind.abandon();
     try {
@@ -447,10 +447,10 @@ export class Backup {
   /** Lists items from before the catch-up, a few ranges ahead of the scan. */
   #listRetained(): void {
     const listed = this.#listedTo;
-    while (listed.length > 1 && (listed[1] ?? walkEnd) <= this.#data.cursor) listed.shift();
-    for (let from = listed.at(-1) ?? walkEnd; listed.length <= rangesAhead && from < walkEnd; ) {
-      const { items, to } = this.#data.store.aside(from, listedMax);
-      this.#send({ kind: "kept", ...this.#head(), from, to, items });
+    while (listed.length > 1 && (listed[1] ?? scanEnd) <= this.#data.cursor) listed.shift();
+    for (let from = listed.at(-1) ?? scanEnd; listed.length <= rangesAhead && from < scanEnd; ) {
+      const { items, to } = this.#data.store.listSetAside(from, listedMax);
+      this.#send({ kind: "kept", ...this.#header(), from, to, items });
       listed.push(to);
       from = to;
     }
@@ -462,7 +462,7 @@ export class Backup {
         this.#onStreamResumed();
         return;
       case "complete":
-        this.#switch(now);
+        this.#finishRewind(now);
         return;
       case "gap":
         this.#onGap(now);
@@ -476,8 +476,8 @@ export class Backup {
     }
   }
 
-  #switch(now: Instant): void {
-    if (this.#attempt(() => this.#rewind.switch(), now)) this.#onStreamResumed();
+  #finishRewind(now: Instant): void {
+    if (this.#tryApply(() => this.#rewind.switch(), now)) this.#onStreamResumed();
     // A half-switched replica is inconsistent: it must be neither promoted nor reused for a
     // resynchronization.
     else this.#data.clear();
@@ -500,8 +500,8 @@ export class Backup {
   }
 
   /** Requests a full resynchronization, which starts once the replica has left the in-sync set. */
-  #requestFullResync(reason: FullReason, now: Instant, detail = ""): void {
-    this.#needsFull = reason;
+  #requestFullResync(reason: ResyncReason, now: Instant, detail = ""): void {
+    this.#resyncReason = reason;
     this.#rewind.abandon();
     this.#outbox.record({ kind: "needs-full", reason, detail });
     // Skip the backoff if the primary may be waiting for this replica's acks.
@@ -517,16 +517,16 @@ export class Backup {
   }
 
   /** Runs a change of the store. If it fails, the replica stops acking and raises an alarm. */
-  #attempt(change: () => void, now: Instant): boolean {
+  #tryApply(change: () => void, now: Instant): boolean {
     try {
       change();
       return true;
     } catch (error) {
-      return this.#cannotApply(error, now);
+      return this.#onApplyError(error, now);
     }
   }
 
-  #cannotApply(error: unknown, now: Instant): false {
+  #onApplyError(error: unknown, now: Instant): false {
     this.#requestFullResync(
       "cannot-apply",
       now,
@@ -558,12 +558,12 @@ export class Backup {
     if (this.#isResumeHeld) return;
     this.#send({
       kind: "resume",
-      ...this.#head(),
+      ...this.#header(),
       lineage: data.lineage,
       last: data.last,
       cursor: data.cursor,
       staged: this.#rewind.staging?.last ?? noSequence,
-      full: this.#needsFull !== undefined,
+      full: this.#resyncReason !== undefined,
     });
   }
 
@@ -572,7 +572,7 @@ export class Backup {
     if (primary !== undefined) this.#outbox.send(primary, message);
   }
 
-  #head(): MessageHead {
+  #header(): MessageHead {
     return { shard: this.#shard.id, epoch: this.#shard.epoch, round: this.#rounds.round };
   }
 

@@ -44,7 +44,7 @@ export class CatchUpPacer {
   }
 
   /** Whether another chunk may be sent; the last one may overdraw. */
-  get open(): boolean {
+  get hasAllowance(): boolean {
     return this.#allowance > 0;
   }
 

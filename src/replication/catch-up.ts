@@ -5,7 +5,7 @@
 import type { Instant } from "../base/time.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { type HeldRange, type WalkChunk, walkEnd } from "../model/shard-store.js";
+import { type HeldRange, type ScanChunk, scanEnd } from "../model/shard-store.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { MessageHead, Tables } from "./message.js";
 import type { Outbox } from "./outbox.js";
@@ -68,30 +68,30 @@ export function sendTables(
  */
 export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): void {
   const { data, outbox, head, time, now, chunkBytes, pacer } = context;
-  while (progress.scanSent < walkEnd && progress.chunksInFlight < chunksInFlightMax) {
-    if (!pacer.open || pacer.isPaused(progress.member.node, head.shard)) return;
+  while (progress.scanSent < scanEnd && progress.chunksInFlight < chunksInFlightMax) {
+    if (!pacer.hasAllowance || pacer.isPaused(progress.member.node, head.shard)) return;
     const from = progress.scanSent;
-    const other = progress.retained?.at(from, now);
-    if (other === "awaited") return;
+    const retained = progress.retained?.rangeAt(from, now);
+    if (retained === "awaited") return;
     const chunk =
       progress.hottest.length > 0
         ? takeHottest(progress, data, chunkBytes)
-        : data.store.walk(from, chunkBytes, other ?? sentAhead(progress), buffer);
+        : data.store.walk(from, chunkBytes, retained ?? sentAhead(progress), buffer);
     const { items, skipped: kept, to } = chunk;
     const part = { ...head, at: data.last, from, to, time, items };
-    if (other === undefined) outbox.send(progress.member, { kind: "chunk", ...part });
+    if (retained === undefined) outbox.send(progress.member, { kind: "chunk", ...part });
     else outbox.send(progress.member, { kind: "changes", ...part, kept });
     progress.recordChunkSent(to);
     pacer.spend(items.weight);
-    progress.itemsWalked += items.length + (other === undefined ? 0 : kept.length);
-    progress.bytesWalked += items.weight;
+    progress.itemsScanned += items.length + (retained === undefined ? 0 : kept.length);
+    progress.bytesScanned += items.weight;
   }
 }
 
 /** Items that the scan need not resend, because records have since kept them up to date. */
 function sentAhead({ sentAhead: hashes }: ReplicaProgress): HeldRange | undefined {
   if (hashes.size === 0) return undefined;
-  return { to: walkEnd, isHeld: (hash) => hashes.has(hash | 0) };
+  return { to: scanEnd, isHeld: (hash) => hashes.has(hash | 0) };
 }
 
 /**
@@ -102,10 +102,10 @@ function takeHottest(
   progress: ReplicaProgress,
   data: ReplicaData,
   chunkBytes: number,
-): Pick<WalkChunk, "items" | "skipped" | "to"> {
+): Pick<ScanChunk, "items" | "skipped" | "to"> {
   const { scanSent: from, sentAhead, hottest } = progress;
   const hashes = [from].concat(hottest);
-  const { items, taken } = data.store.pick(hashes, chunkBytes, buffer);
+  const { items, taken } = data.store.itemsAtHashes(hashes, chunkBytes, buffer);
   for (const hash of hashes.slice(0, taken)) sentAhead.add(hash | 0);
   progress.hottest = hashes.slice(taken);
   // ⚑ ahead-of-one-position
@@ -113,7 +113,7 @@ function takeHottest(
 }
 
 /** Reassembles the parts of a table export at a replica; parts of one export arrive in order. */
-export class TablesAssembly {
+export class TablesAssembler {
   #at: Sequence | undefined;
   #bytes = new Uint8Array(0);
   #filled = 0;
@@ -126,19 +126,19 @@ export class TablesAssembly {
       this.#filled = 0;
     }
     // ⚑ tables-of-one-export
-    const fits =
+    const isNext =
       part.at === this.#at &&
       part.total === this.#bytes.length &&
       part.offset === this.#filled &&
       part.offset + part.bytes.length <= part.total;
-    if (!fits) return undefined;
+    if (!isNext) return undefined;
     this.#bytes.set(part.bytes, part.offset);
     this.#filled += part.bytes.length;
     if (this.#filled < part.total) return undefined;
     return { ...part, offset: 0, bytes: this.#bytes };
   }
 
-  get begun(): boolean {
+  get hasStarted(): boolean {
     return this.#at !== undefined;
   }
 }

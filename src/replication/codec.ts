@@ -22,7 +22,7 @@ import {
   type ReplicationMessage,
   rareMessage,
   type StreamRecord,
-  walkCursor,
+  scanCursor,
 } from "./message.js";
 import { PlainReader } from "./plain-record.js";
 import { RecordRun } from "./replication-log.js";
@@ -46,7 +46,7 @@ export type ReplicationFrame = {
 
 /** Called with invalid items that were dropped while decoding; see model/invalid-items.ts. */
 export type OnDropped = (shard: ShardId, items: number) => void;
-const unreported: OnDropped = () => undefined;
+const ignoreDropped: OnDropped = () => undefined;
 
 type FrameHead = Omit<ReplicationFrame, "messages">;
 
@@ -55,7 +55,7 @@ const ackCode = 1;
 /** A frame without a number or an acknowledgement uses the format of earlier releases. */
 const format = { plain: 3, numbered: 4 };
 /** The allowance is sent in these units, rounded down. */
-const allowanceParts = 1000;
+const allowanceScale = 1000;
 /** Space reserved for the frame header, which is written last. */
 const headerSpace = new Uint8Array(32);
 /** An encoder's initial buffer size, and the largest buffer that it reuses. */
@@ -101,14 +101,14 @@ export class FrameEncoder {
     if (this.#messages === 0) this.#begin();
     const isNumbered = number !== 0 || answer !== undefined;
     if (isNumbered) encodeAck(writer.varint(number), answer);
-    const hasGrown = !writer.isIn(this.#buffer);
+    const hasGrown = !writer.usesBuffer(this.#buffer);
     const frame = writer.finish();
     if (hasGrown && frame.buffer.byteLength <= bufferBytes.max) {
       this.#buffer = new Uint8Array(frame.buffer);
     }
     writer.open(frame, 0).u8(isNumbered ? format.numbered : format.plain);
     writer.varint(from).varint(to);
-    writer.varint(Math.floor(allowance * allowanceParts)).varint(this.#messages);
+    writer.varint(Math.floor(allowance * allowanceScale)).varint(this.#messages);
     this.#messages = 0;
     const start = headerSpace.length - writer.length;
     writer.open(this.#buffer, 0);
@@ -121,12 +121,12 @@ export class FrameEncoder {
 }
 
 /** A copy of the message, for callers that retain it after the delivering call. */
-export function owned<Message extends ReplicationMessage>(message: Message): Message {
+export function cloneMessage<Message extends ReplicationMessage>(message: Message): Message {
   const writer = new Writer();
   encodeMessage(writer, message);
   const bytes = writer.finish();
   const plain = new PlainReader(bytes, viewOf(bytes));
-  return decodeMessage(new Reader(bytes), plain, unreported) as Message;
+  return decodeMessage(new Reader(bytes), plain, ignoreDropped) as Message;
 }
 
 /**
@@ -137,7 +137,7 @@ export function owned<Message extends ReplicationMessage>(message: Message): Mes
 export function decodeFrame(
   payload: Uint8Array,
   items: PlainItem[] = [],
-  onDropped = unreported,
+  onDropped = ignoreDropped,
 ): ReplicationFrame {
   const view = viewOf(payload);
   // Callers copy what they retain with `slice`, which would not copy if this were a Buffer.
@@ -151,13 +151,13 @@ export function decodeFrame(
   const from = incarnation(reader.varint());
   const to = incarnation(reader.varint());
   const parts = reader.varint();
-  if (parts === 0 || parts > allowanceParts)
+  if (parts === 0 || parts > allowanceScale)
     throw new DecodeError(`invalid memory allowance of ${parts} thousandths`);
   const messages = reader.list(() => decodeMessage(reader, plain, onDropped));
   const number = isNumbered ? reader.varint() : 0;
   const answer = isNumbered ? decodeAck(reader) : undefined;
   reader.end();
-  return { from, to, allowance: parts / allowanceParts, number, answer, messages };
+  return { from, to, allowance: parts / allowanceScale, number, answer, messages };
 }
 
 function encodeAck(writer: Writer, ack: FrameAck | undefined): void {
@@ -210,7 +210,7 @@ function decodeMessage(
       round: head.round,
       sequence: streamSequence.read(reader),
       staged: streamSequence.read(reader),
-      cursor: walkCursor.read(reader),
+      cursor: scanCursor.read(reader),
     };
   }
   return {
@@ -219,7 +219,7 @@ function decodeMessage(
     epoch: head.epoch,
     round: head.round,
     previous: streamSequence.read(reader),
-    walked: walkCursor.read(reader),
+    walked: scanCursor.read(reader),
     acked: streamSequence.read(reader),
     time: shardTime(reader.varint()),
     records: decodeRecords(reader, plain, shardId(shard), onDropped),

@@ -22,7 +22,7 @@ export class Contacts {
 
   /** Records a sent message that expects a response. */
   recordRequest({ node, incarnation }: Member, now: Instant): void {
-    const contact = this.#of(node, incarnation);
+    const contact = this.#find(node, incarnation);
     if (contact === undefined) {
       this.#contacts.set(node, { incarnation, requestedAt: now, unansweredSince: now });
       return;
@@ -33,7 +33,7 @@ export class Contacts {
 
   /** Records a response from any of the process's replicas. */
   recordContact({ node, incarnation }: Member): void {
-    const contact = this.#of(node, incarnation);
+    const contact = this.#find(node, incarnation);
     if (contact !== undefined) contact.unansweredSince = undefined;
   }
 
@@ -46,37 +46,37 @@ export class Contacts {
    * Whether a replica to which nothing was sent since `sentAt` may skip its heartbeat: others on
    * its node responded recently.
    */
-  mayIdle(
+  maySkipHeartbeat(
     { node, incarnation }: Member,
     sentAt: Instant,
     now: Instant,
-    everyMs: Duration,
+    intervalMs: Duration,
   ): boolean {
-    const contact = this.#of(node, incarnation);
+    const contact = this.#find(node, incarnation);
     if (contact === undefined) return false;
     const { requestedAt, unansweredSince } = contact;
     // If the node is unresponsive, each replica needs its own heartbeat.
-    if (unansweredSince !== undefined && now - unansweredSince > everyMs) return false;
+    if (unansweredSince !== undefined && now - unansweredSince > intervalMs) return false;
     // Replicas that are due share the heartbeat being sent now.
     if (requestedAt === now) return now - sentAt < individualMs;
     // If a busy shard shares the node, there may be no heartbeat to coalesce with.
     return isSameInterval(requestedAt, now, contactMs) && now - sentAt < individualMs + contactMs;
   }
 
-  /** Whether any response has been outstanding for longer than `everyMs`. */
-  isResponseOverdue(now: Instant, everyMs: Duration): boolean {
+  /** Whether any response has been outstanding for longer than `intervalMs`. */
+  isResponseOverdue(now: Instant, intervalMs: Duration): boolean {
     for (const { unansweredSince } of this.#contacts.values()) {
-      if (unansweredSince !== undefined && now - unansweredSince > everyMs) return true;
+      if (unansweredSince !== undefined && now - unansweredSince > intervalMs) return true;
     }
     return false;
   }
 
   /** When the oldest outstanding request to the process was sent; undefined if there is none. */
   unansweredSince({ node, incarnation }: Member): Instant | undefined {
-    return this.#of(node, incarnation)?.unansweredSince;
+    return this.#find(node, incarnation)?.unansweredSince;
   }
 
-  #of(node: NodeId, incarnation: Incarnation): Contact | undefined {
+  #find(node: NodeId, incarnation: Incarnation): Contact | undefined {
     const contact = this.#contacts.get(node);
     return contact?.incarnation === incarnation ? contact : undefined;
   }

@@ -16,7 +16,7 @@ export class EarlyResumes {
   #waiting: readonly EarlyResume[] = [];
 
   /** Holds a report until the replica is due to repeat it. Returns false if the table is full. */
-  keep(from: Member, resume: Resume, now: Instant, retainedMs: Duration): boolean {
+  hold(from: Member, resume: Resume, now: Instant, retainedMs: Duration): boolean {
     const others = this.#waiting.filter((one) => now < one.until && !sameMember(one.from, from));
     if (others.length >= waitingMax) return false;
     this.#waiting = [...others, { from, resume, until: after(now, retainedMs) }];

@@ -6,14 +6,14 @@ import { after, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import {
+  allReplicasOf,
   followersOf,
   hasMember,
-  holdersOf,
   type Member,
   type Shard,
   sameMember,
 } from "../model/shard-map.js";
-import { walkEnd } from "../model/shard-store.js";
+import { scanEnd } from "../model/shard-store.js";
 import { type CatchUpContext, sendChunks, sendTables } from "./catch-up.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { Contacts } from "./contacts.js";
@@ -90,7 +90,7 @@ export class Feeder {
    * The sequence up to which no replica needs the log. Replicas that have fallen out of the log are
    * excluded, since they need a full resynchronization.
    */
-  settled(): Sequence {
+  trimPoint(): Sequence {
     const { log, sweepable } = this.#data;
     let settled = sweepable;
     for (const { resumesFrom } of this.#replicas) {
@@ -124,7 +124,7 @@ export class Feeder {
   configure(shard: Shard, now: Instant): readonly Member[] {
     this.#shard = shard;
     const before = this.#replicas;
-    this.#replicas = holdersOf(shard)
+    this.#replicas = allReplicasOf(shard)
       .filter((member) => !sameMember(member, this.#data.self))
       .map(
         (member) => this.progressOf(member) ?? new ReplicaProgress(member, this.#inherited, now),
@@ -132,7 +132,7 @@ export class Feeder {
     const followers = followersOf(shard);
     for (const replica of this.#replicas) {
       replica.isFollower = hasMember(followers, replica.member);
-      replica.isInPlace = replica.isFollower || hasMember(shard.inSync, replica.member);
+      replica.isEstablished = replica.isFollower || hasMember(shard.inSync, replica.member);
     }
     return before
       .filter((replica) => replica.isFollower || !this.#replicas.includes(replica))
@@ -158,7 +158,7 @@ export class Feeder {
     const common = lastCommon(data, resume);
     // ⚑ split-ends-common-history
     if (common === undefined || common < data.splitAt) return false;
-    const complete = resume.cursor === walkEnd;
+    const complete = resume.cursor === scanEnd;
     const diverged = common < resume.last;
     if (diverged && !complete) return false;
     const from = diverged && resume.staged > common ? resume.staged : common;
@@ -169,7 +169,7 @@ export class Feeder {
     progress.startScan(resume.cursor);
     if (diverged) {
       progress.state = "rewinding";
-      progress.abandoned = resume.last;
+      progress.divergedLast = resume.last;
       this.#outbox.send(progress.member, { kind: "diverged", ...this.#head(progress), common });
       return true;
     }
@@ -183,7 +183,7 @@ export class Feeder {
    * set.
    * @param hasItems the replica was previously complete, and will list its items
    */
-  beginFull(progress: ReplicaProgress, hasItems: boolean, now: Instant): void {
+  beginFullSync(progress: ReplicaProgress, hasItems: boolean, now: Instant): void {
     progress.state = "walking";
     progress.acked = noSequence;
     progress.startScan(0);
@@ -230,7 +230,7 @@ export class Feeder {
         this.#sendPart(progress, progress.outgoing.take(0), now);
       }
       if (this.#isCaughtUp(progress) && progress.ackedSent === this.#acked()) {
-        if (this.#contacts.mayIdle(member, sentAt, now, heartbeatMs)) continue;
+        if (this.#contacts.maySkipHeartbeat(member, sentAt, now, heartbeatMs)) continue;
         // A process that is unresponsive for other shards counts as unresponsive for this one.
         const unansweredSince = this.#contacts.unansweredSince(member);
         if (unansweredSince !== undefined) progress.recordRequested(unansweredSince);
@@ -251,10 +251,10 @@ export class Feeder {
     };
   }
 
-  #isCaughtUp({ isInPlace, state, acked, next, awaitsRelay }: ReplicaProgress): boolean {
+  #isCaughtUp({ isEstablished, state, acked, next, awaitsRelay }: ReplicaProgress): boolean {
     const { last, log } = this.#data;
     const hasAll = state === "streaming" && acked === last && next === log.end;
-    return isInPlace && hasAll && !awaitsRelay;
+    return isEstablished && hasAll && !awaitsRelay;
   }
 
   #sendRecords(progress: ReplicaProgress, now: Instant): void {
@@ -359,7 +359,7 @@ export class Feeder {
    * If a relay stalls, sends a heartbeat directly, so that the replica detects the gap and resumes.
    */
   #bypassStalledRelay(progress: ReplicaProgress, now: Instant): void {
-    if (!progress.awaitsRelay || !progress.overdue(this.#data.last, relayMsMax, now)) return;
+    if (!progress.awaitsRelay || !progress.isOverdue(this.#data.last, relayMsMax, now)) return;
     progress.directUntil = after(now, directMs);
     // ⚑ lost-relay-is-replaced
     progress.relayed = noSequence;
@@ -368,9 +368,9 @@ export class Feeder {
 
   /** The next records for one message, as many as the replica's window allows. */
   #takeRecords(progress: ReplicaProgress): RecordRun | undefined {
-    const room = this.#settings().inFlightBytesMax - progress.inFlightBytes;
-    if (room <= 0 && progress.inFlightBytes > 0) return undefined;
-    const run = this.#data.log.runFrom(progress.next, recordsPerAppendMax, room);
+    const windowLeft = this.#settings().inFlightBytesMax - progress.inFlightBytes;
+    if (windowLeft <= 0 && progress.inFlightBytes > 0) return undefined;
+    const run = this.#data.log.runFrom(progress.next, recordsPerAppendMax, windowLeft);
     if (run !== undefined) progress.recordSent(run);
     return run;
   }

@@ -7,7 +7,7 @@ import type { Member } from "../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";
 
 /** How a message's epoch compares with the current one. */
-export type Verdict = "current" | "lower" | "higher";
+export type EpochOrder = "current" | "lower" | "higher";
 
 /**
  * The limit on buffered messages of a higher epoch. Further ones are dropped and recovered by a
@@ -15,18 +15,18 @@ export type Verdict = "current" | "lower" | "higher";
  */
 const heldMessagesMax = 16;
 
-type Held = { readonly from: Member; readonly message: ReplicationMessage };
+type HeldMessage = { readonly from: Member; readonly message: ReplicationMessage };
 
 /** The highest epoch a replica has seen in the shard's records. */
 export class Fence {
   #epoch = 0 as Epoch;
-  #held: Held[] = [];
+  #held: HeldMessage[] = [];
 
   get epoch(): Epoch {
     return this.#epoch;
   }
 
-  evaluate(epoch: Epoch): Verdict {
+  evaluate(epoch: Epoch): EpochOrder {
     if (epoch < this.#epoch) return "lower";
     return epoch > this.#epoch ? "higher" : "current";
   }
@@ -45,7 +45,7 @@ export class Fence {
   }
 
   /** Returns the messages held for the current epoch. Messages of higher epochs remain held. */
-  release(): readonly Held[] {
+  release(): readonly HeldMessage[] {
     const due = this.#held.filter(({ message }) => message.epoch === this.#epoch);
     this.#held = this.#held.filter(({ message }) => message.epoch > this.#epoch);
     return due;

@@ -5,7 +5,7 @@
 import { after, type Duration, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";
 import {
-  departedOf,
+  departedMembersOf,
   expectationOf,
   hasMember,
   type Member,
@@ -27,7 +27,7 @@ type Candidate = {
 };
 
 /** A proposal with an unknown outcome: only a newer configVersion resolves it, never a timeout. */
-type Unresolved = {
+type PendingProposal = {
   readonly expect: ShardExpectation;
   /** The union of all sets proposed at this configVersion. */
   readonly members: Member[];
@@ -44,7 +44,7 @@ export type InSyncView = {
   /**
    * Whether a replica was unresponsive or stalled for too long, or must be removed to be rebuilt.
    */
-  readonly lagging: (member: Member) => boolean;
+  readonly isLagging: (member: Member) => boolean;
   /** False while the shard is being handed over. */
   readonly mayAdd: boolean;
 };
@@ -56,9 +56,9 @@ export class InSyncSet {
   #shard: Shard;
   #candidates: Candidate[] = [];
   #excluded: readonly Excluded[] = [];
-  #unresolved: Unresolved | undefined;
+  #unresolved: PendingProposal | undefined;
   /** The cached members whose acks are required; undefined if they must be recomputed. */
-  #needed: readonly Member[] | undefined;
+  #required: readonly Member[] | undefined;
 
   constructor(self: Member, shard: Shard, repeatMs: Duration) {
     this.#self = self;
@@ -71,7 +71,7 @@ export class InSyncSet {
   }
 
   /** Every in-sync set that may currently be committed. */
-  get possible(): readonly (readonly Member[])[] {
+  get possibleSets(): readonly (readonly Member[])[] {
     return this.#unresolved === undefined
       ? [this.committed]
       : [this.committed, ...this.#unresolved.sets];
@@ -86,19 +86,21 @@ export class InSyncSet {
   }
 
   /** Whether a proposal's outcome is unknown. */
-  get unresolved(): boolean {
+  get hasProposal(): boolean {
     return this.#unresolved !== undefined;
   }
 
   /** Whether no change to the set is pending. */
   get isSettled(): boolean {
-    return !this.unresolved && this.#candidates.length + departedOf(this.#shard).length === 0;
+    return (
+      !this.hasProposal && this.#candidates.length + departedMembersOf(this.#shard).length === 0
+    );
   }
 
   /** Applies the shard's newer record, which resolves proposals under older ones. */
   configure(shard: Shard): void {
     this.#shard = shard;
-    this.#needed = undefined;
+    this.#required = undefined;
     const { configVersion } = shard;
     if (this.#unresolved && configVersion > this.#unresolved.expect.configVersion) {
       this.#unresolved = undefined;
@@ -111,11 +113,11 @@ export class InSyncSet {
 
   /** Whether no backup's ack is required. */
   get hasNoBackups(): boolean {
-    return (this.#needed ?? this.#recount()).length === 0;
+    return (this.#required ?? this.#computeRequired()).length === 0;
   }
 
   /** Whether this member's ack is required. */
-  needs(member: Member): boolean {
+  requiresAck(member: Member): boolean {
     return this.mayBePromoted(member) || this.isCandidate(member);
   }
 
@@ -144,21 +146,21 @@ export class InSyncSet {
 
   /** Starts requiring the acks of a replica that has nearly caught up. */
   addCandidate(member: Member, last: Sequence): void {
-    if (this.needs(member) || this.#isExcluded(member)) return;
+    if (this.requiresAck(member) || this.#isExcluded(member)) return;
     this.#candidates.push({ member, requiredSequence: last });
-    this.#needed = undefined;
+    this.#required = undefined;
   }
 
   /** Stops requiring a candidate's acks, unless it has already been proposed. */
   dropCandidate(member: Member): void {
     this.#candidates = this.#candidates.filter((one) => !sameMember(one.member, member));
-    this.#needed = undefined;
+    this.#required = undefined;
   }
 
   /** The highest sequence acked by all required members; `last` is the primary's own. */
   ackedByAll(last: Sequence, ackedBy: (member: Member) => Sequence): Sequence {
     let min = last;
-    for (const member of this.#needed ?? this.#recount()) {
+    for (const member of this.#required ?? this.#computeRequired()) {
       // ⚑ in-sync-candidate-counts
       const acked = ackedBy(member);
       if (acked < min) min = acked;
@@ -171,55 +173,56 @@ export class InSyncSet {
     if (this.#excluded.length > 0) {
       this.#excluded = this.#excluded.filter(({ until }) => now < until);
     }
-    for (const { member } of this.#candidates) if (view.lagging(member)) this.dropCandidate(member);
-    const wanted = this.#wanted(view);
+    for (const { member } of this.#candidates)
+      if (view.isLagging(member)) this.dropCandidate(member);
+    const desired = this.#desiredSet(view);
     const unresolved = this.#unresolved;
     if (unresolved === undefined) {
-      const isSame = sameMembers(wanted, this.committed);
-      if (isSame && departedOf(this.#shard).length === 0) return undefined;
+      const isSame = sameMembers(desired, this.committed);
+      if (isSame && departedMembersOf(this.#shard).length === 0) return undefined;
       const expect = expectationOf(this.#shard);
       const repeatAt = after(now, this.#repeatMs);
-      this.#unresolved = { expect, members: [...wanted], sets: [wanted], repeatAt };
-      this.#needed = undefined;
-      return { expect, inSync: wanted };
+      this.#unresolved = { expect, members: [...desired], sets: [desired], repeatAt };
+      this.#required = undefined;
+      return { expect, inSync: desired };
     }
     if (now < unresolved.repeatAt) return undefined;
     unresolved.repeatAt = after(now, this.#repeatMs);
-    this.#needed = undefined;
+    this.#required = undefined;
     // Another set may be proposed at the same configVersion: the first to commit resolves both, and
     // until then the members of both are required.
-    for (const member of wanted) {
+    for (const member of desired) {
       if (!hasMember(unresolved.members, member)) unresolved.members.push(member);
     }
-    if (!unresolved.sets.some((set) => sameMembers(set, wanted))) unresolved.sets.push(wanted);
-    return { expect: unresolved.expect, inSync: wanted };
+    if (!unresolved.sets.some((set) => sameMembers(set, desired))) unresolved.sets.push(desired);
+    return { expect: unresolved.expect, inSync: desired };
   }
 
-  #recount(): readonly Member[] {
+  #computeRequired(): readonly Member[] {
     const candidates = this.#candidates.map(({ member }) => member);
     // Require departed members too, since a recovery would treat their journals as complete.
     // ⚑ departed-members-count
-    const departed = departedOf(this.#shard);
-    this.#needed = withoutMember(
+    const departed = departedMembersOf(this.#shard);
+    this.#required = withoutMember(
       [...this.committed, ...this.#proposed(), ...candidates, ...departed],
       this.#self,
     );
-    return this.#needed;
+    return this.#required;
   }
 
-  #wanted(view: InSyncView): readonly Member[] {
-    let wanted = this.committed;
+  #desiredSet(view: InSyncView): readonly Member[] {
+    let desired = this.committed;
     for (const member of this.committed) {
       if (sameMember(member, this.#self)) continue;
-      const leaves = this.#isExcluded(member) || view.lagging(member);
-      if (leaves) wanted = withoutMember(wanted, member);
+      const leaves = this.#isExcluded(member) || view.isLagging(member);
+      if (leaves) desired = withoutMember(desired, member);
     }
-    if (!view.mayAdd) return wanted;
+    if (!view.mayAdd) return desired;
     for (const { member, requiredSequence } of this.#candidates) {
       // ⚑ in-sync-when-caught-up
-      if (view.ackedBy(member) >= requiredSequence) wanted = [...wanted, member];
+      if (view.ackedBy(member) >= requiredSequence) desired = [...desired, member];
     }
-    return wanted;
+    return desired;
   }
 
   #isExcluded(member: Member): boolean {

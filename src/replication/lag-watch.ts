@@ -2,12 +2,12 @@
 // backup is not slow in this sense: it leaves the in-sync set instead (PROTOCOL §5).
 
 import { NumberQueue } from "../base/number-queue.js";
-import { after, type Duration, type Instant, longAgo } from "../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";
 
-export const slowFromMs: Duration = 500;
+export const slowLagMs: Duration = 500;
 /** Several late acks are required, since a backup briefly lags after any pause. */
-const confirmations = 3;
+const lateAcksMin = 3;
 /** Backups that acknowledge nothing for this long are stalled. */
 const stalledMs: Duration = 1000;
 const samplesMax = 1024;
@@ -21,20 +21,20 @@ export class LagWatch {
   readonly #samples = new NumberQueue();
   #sampled = 0;
   #replicated = 0;
-  #stalledAt: Instant = longAgo;
+  #stalledAt: Instant = distantPast;
   #lateAcks = 0;
 
   /** The first sequence that has waited for {@link lagMs}. */
-  get awaited(): number {
+  get oldestUnacked(): number {
     return this.#samples.length === 0 ? 0 : this.#samples.at(0);
   }
 
   /** @param replicated all in-sync backups have acknowledged this sequence */
   tick(last: Sequence, replicated: Sequence, now: Instant): void {
     const samples = this.#samples;
-    const hasMoved = replicated > this.#replicated;
+    const hasAdvanced = replicated > this.#replicated;
     this.#replicated = replicated;
-    if (hasMoved || samples.length === 0) this.#stalledAt = after(now, stalledMs);
+    if (hasAdvanced || samples.length === 0) this.#stalledAt = after(now, stalledMs);
     if (last > Math.max(replicated, this.#sampled) && samples.length < 2 * samplesMax) {
       samples.push(last);
       samples.push(now);
@@ -43,8 +43,8 @@ export class LagWatch {
     while (samples.length > 0 && samples.at(0) <= replicated) samples.drop(2);
     this.lagMs = samples.length === 0 ? 0 : now - samples.at(1);
     this.isStalled = now >= this.#stalledAt;
-    if (this.lagMs < slowFromMs || this.isStalled) this.#lateAcks = 0;
-    else if (hasMoved) this.#lateAcks++;
-    this.isSlow = this.#lateAcks >= confirmations;
+    if (this.lagMs < slowLagMs || this.isStalled) this.#lateAcks = 0;
+    else if (hasAdvanced) this.#lateAcks++;
+    this.isSlow = this.#lateAcks >= lateAcksMin;
   }
 }

@@ -39,20 +39,20 @@ export function lastCommon(a: LineagePoint, b: LineagePoint): Sequence | undefin
     shared++;
   }
   if (shared === 0) return undefined;
-  return Math.min(endOf(a, shared - 1), endOf(b, shared - 1)) as Sequence;
+  return Math.min(epochEnd(a, shared - 1), epochEnd(b, shared - 1)) as Sequence;
 }
 
 /**
  * The last sequence that this replica shares with a reader that received everything up to
  * `sequence` in `epoch`; undefined if this replica's history lacks that epoch.
  */
-export function sharedWithReader(
+export function lastCommonWithReader(
   replica: LineagePoint,
   epoch: Epoch,
   sequence: Sequence,
 ): Sequence | undefined {
   const index = replica.lineage.findIndex((entry) => entry.epoch === epoch);
-  return index < 0 ? undefined : (Math.min(sequence, endOf(replica, index)) as Sequence);
+  return index < 0 ? undefined : (Math.min(sequence, epochEnd(replica, index)) as Sequence);
 }
 
 /** The lineage without the epochs that began after a sequence. */
@@ -98,6 +98,6 @@ export function lostRanges(
 }
 
 /** The last sequence of the epoch at `index` that this replica has. */
-function endOf(point: LineagePoint, index: number): Sequence {
+function epochEnd(point: LineagePoint, index: number): Sequence {
   return point.lineage[index + 1]?.inherited ?? point.last;
 }

@@ -65,7 +65,7 @@ export class LogMemory {
 
   /**
    * Allocates memory for an expected record in slices: the page faults of a new buffer cost several
-   * times as much as filling it. Call {@link unprepare} afterwards.
+   * times as much as filling it. Call {@link releasePrepared} afterwards.
    */
   *prepare(bytes: number): Generator<void> {
     if (bytes <= 4 * largeBufferBytes) return;
@@ -78,7 +78,7 @@ export class LogMemory {
     this.#prepared = buffer;
   }
 
-  unprepare(): void {
+  releasePrepared(): void {
     this.#prepared = undefined;
   }
 
@@ -115,7 +115,7 @@ export class LogMemory {
     return free;
   }
 
-  hold(change: number): void {
+  addUsage(change: number): void {
     this.#bytes += change;
   }
 
@@ -124,7 +124,7 @@ export class LogMemory {
    * another must then exceed its own.
    * @param isSpare whether every replica has the records it would drop
    */
-  isShort(held: number, isSpare: boolean): boolean {
+  mustTrim(held: number, isSpare: boolean): boolean {
     if (isSpare) return this.#bytes > this.#spareMax && held > this.spareShare;
     return this.#bytes > this.#neededMax && held > this.share;
   }

@@ -3,7 +3,7 @@
 // primary logs them as invalidations.
 
 import { toHex } from "../base/bytes.js";
-import { type DataRecord, recordsIn } from "../model/data-record.js";
+import { type DataRecord, flattenRecord } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
 import type { ReplicaData } from "./replica-data.js";
 
@@ -16,7 +16,7 @@ export function lostChanges(data: ReplicaData, common: Sequence): readonly DataR
   const isInLog = data.log.indexAfter(common) !== undefined;
   for (const entry of isInLog ? data.log.after(common) : []) {
     const isPartial = entry.record.kind === "link-gap";
-    for (const record of isPartial ? [entry.record] : recordsIn(entry.record)) {
+    for (const record of isPartial ? [entry.record] : flattenRecord(entry.record)) {
       const lost = invalidationOf(record);
       if (lost !== undefined) byKey.set(identityOf(lost), lost);
     }
@@ -48,7 +48,7 @@ function invalidationOf(record: DataRecord): DataRecord | undefined {
  * Whether a reported change still needs an invalidation: its namespace has not been deleted, nor
  * its key reloaded.
  */
-export function isStillMissing(
+export function needsInvalidation(
   record: DataRecord,
   { common }: { readonly common: Sequence },
   { store }: ReplicaData,

@@ -7,20 +7,25 @@ import {
   counter,
   double,
   flag,
+  intRange,
   list,
   optional,
   struct,
   union,
   type ValueOf,
-  within,
 } from "../base/shape.js";
-import { type DataRecord, dataRecord, itemCopy, keyName } from "../model/data-record.js";
+import {
+  type DataRecord,
+  dataRecord,
+  namespacedKey,
+  transferredItem,
+} from "../model/data-record.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { itemRun } from "../model/item-run.js";
 import { limits } from "../model/limits.js";
 import { streamSequence } from "../model/sequence.js";
 import { member } from "../model/shard-map.js";
-import { walkEnd } from "../model/shard-store.js";
+import { scanEnd } from "../model/shard-store.js";
 import { lineage } from "./lineage.js";
 
 /** A record of the stream, with the shard time at which its primary applied it. */
@@ -40,7 +45,7 @@ export type StreamRecords =
   | (Iterable<StreamRecord> & { readonly length: number; readonly last: Sequence });
 
 export const messageHead = struct({
-  shard: within<ShardId>(0, limits.shardsMax - 1),
+  shard: intRange<ShardId>(0, limits.shardsMax - 1),
   epoch: counter<Epoch>(),
   /**
    * Counts the resumes of the replica that the message concerns; 0 from a primary that has received
@@ -56,7 +61,7 @@ export type Append = MessageHead & {
   readonly kind: "append";
   readonly previous: Sequence;
   readonly records: StreamRecords;
-  /** The scan cursor sent before this message; `walkEnd` for a complete replica. */
+  /** The scan cursor sent before this message; `scanEnd` for a complete replica. */
   readonly walked: number;
   /** The highest sequence acknowledged by all required replicas. */
   readonly acked: Sequence;
@@ -65,7 +70,7 @@ export type Append = MessageHead & {
 };
 
 /** The replica's sequence after applying the message. */
-export function lastOf({ records, previous }: Append): Sequence {
+export function lastSequenceOf({ records, previous }: Append): Sequence {
   if (records.length === 0) return previous;
   return "last" in records ? records.last : (records[records.length - 1]?.sequence ?? previous);
 }
@@ -84,24 +89,24 @@ export type Ack = MessageHead & {
   readonly sequence: Sequence;
   /** The last sequence staged by a rewinding replica. For flow control only; it is not an ack. */
   readonly staged: Sequence;
-  /** The replica's cursor in its scan; `walkEnd` when it is complete. */
+  /** The replica's cursor in its scan; `scanEnd` when it is complete. */
   readonly cursor: number;
 };
 
 const head = messageHead.fields;
 const time = counter<ShardTime>();
-export const walkCursor = within(0, walkEnd);
+export const scanCursor = intRange(0, scanEnd);
 
 /** A key that a rewinding replica requests. */
-const rewindName = struct({
-  name: keyName,
+const rewindKey = struct({
+  name: namespacedKey,
   /**
    * Whether this replica, as the deposed primary, may have acknowledged an unreplicated set of the
    * key.
    */
   lost: flag,
 });
-export type RewindName = ValueOf<typeof rewindName>;
+export type RewindKey = ValueOf<typeof rewindKey>;
 
 /** All kinds except append and ack, which are hot and have the first numbers. */
 export const rareMessage = union(
@@ -111,7 +116,7 @@ export const rareMessage = union(
       ...head,
       lineage,
       last: streamSequence,
-      cursor: walkCursor,
+      cursor: scanCursor,
       /** The last staged sequence, from which a rewinding replica continues; otherwise 0. */
       staged: streamSequence,
       /** The replica cannot continue from its position (log too short, staging too large). */
@@ -129,7 +134,7 @@ export const rareMessage = union(
       /** Index of the first of `names` among all requested keys. */
       offset: counter(),
       /** Empty once all keys are fetched, which requests the tables. */
-      names: list(rewindName),
+      names: list(rewindKey),
     }),
     /**
      * Primary → replica: the items for a prefix of the requested keys; undefined for an absent key.
@@ -139,7 +144,7 @@ export const rareMessage = union(
       offset: counter(),
       /** The primary's last sequence when it read the items. */
       at: streamSequence,
-      answers: list(optional(itemCopy)),
+      answers: list(optional(transferredItem)),
     }),
     /** Primary → replica: a part of the tables; begins a full catch-up, or ends a rewind. */
     tables: struct({
@@ -159,16 +164,16 @@ export const rareMessage = union(
     chunk: struct({
       ...head,
       at: streamSequence,
-      from: walkCursor,
-      to: walkCursor,
+      from: scanCursor,
+      to: scanCursor,
       time,
       items: itemRun,
     }),
     /** Replica → primary: its items at hashes [from, to) from before the catch-up. */
     kept: struct({
       ...head,
-      from: walkCursor,
-      to: walkCursor,
+      from: scanCursor,
+      to: scanCursor,
       items: list(
         struct({
           hash: bits32,
@@ -181,8 +186,8 @@ export const rareMessage = union(
     changes: struct({
       ...head,
       at: streamSequence,
-      from: walkCursor,
-      to: walkCursor,
+      from: scanCursor,
+      to: scanCursor,
       time,
       items: itemRun,
       /** Hashes of the items that the replica keeps. */
@@ -216,7 +221,7 @@ export const rareMessage = union(
       sequence: streamSequence,
       /** The offset of `bytes` in the encoded record, whose size is `total`. */
       offset: counter(),
-      total: within(0, 2 * limits.longStepBytesMax),
+      total: intRange(0, 2 * limits.longStepBytesMax),
       bytes,
       time,
     }),
@@ -226,18 +231,18 @@ export const rareMessage = union(
   2,
 );
 type RareMessage = ValueOf<typeof rareMessage>;
-type Of<Kind extends RareMessage["kind"]> = Extract<RareMessage, { kind: Kind }>;
-export type Resume = Of<"resume">;
-export type Diverged = Of<"diverged">;
-export type RewindFetch = Of<"rewind-fetch">;
-export type RewindResponse = Of<"rewind-answer">;
-export type Tables = Of<"tables">;
-export type Chunk = Of<"chunk">;
-export type Retained = Of<"kept">;
-export type Changes = Of<"changes">;
-export type Lost = Of<"lost">;
-export type Relay = Of<"relay">;
-export type RecordPart = Of<"record-part">;
-export type PartAck = Of<"part-ack">;
+type MessageOf<Kind extends RareMessage["kind"]> = Extract<RareMessage, { kind: Kind }>;
+export type Resume = MessageOf<"resume">;
+export type Diverged = MessageOf<"diverged">;
+export type RewindFetch = MessageOf<"rewind-fetch">;
+export type RewindResponse = MessageOf<"rewind-answer">;
+export type Tables = MessageOf<"tables">;
+export type Chunk = MessageOf<"chunk">;
+export type RetainedList = MessageOf<"kept">;
+export type Changes = MessageOf<"changes">;
+export type LostChanges = MessageOf<"lost">;
+export type Relay = MessageOf<"relay">;
+export type RecordPart = MessageOf<"record-part">;
+export type PartAck = MessageOf<"part-ack">;
 
 export type ReplicationMessage = Append | Ack | RareMessage;

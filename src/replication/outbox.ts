@@ -4,7 +4,7 @@
 import type { Member } from "../model/shard-map.js";
 import type { ReplicationMessage } from "./message.js";
 import type {
-  Dropped,
+  DroppedMessage,
   InSyncProposal,
   LossReport,
   Release,
@@ -21,7 +21,7 @@ class Reports implements ReplicaReady {
   released: Release | undefined = undefined;
   readonly lossReports: LossReport[] = [];
   readonly events: ReplicaEvent[] = [];
-  readonly dropped: Dropped[] = [];
+  readonly dropped: DroppedMessage[] = [];
 }
 
 export class Outbox {
@@ -39,24 +39,24 @@ export class Outbox {
   }
 
   propose(proposal: InSyncProposal): void {
-    this.#report().proposals.push(proposal);
+    this.#pending().proposals.push(proposal);
   }
 
   release(release: Release): void {
-    this.#report().released = release;
+    this.#pending().released = release;
   }
 
   reportLoss(report: LossReport): void {
-    this.#report().lossReports.push(report);
+    this.#pending().lossReports.push(report);
   }
 
   record(event: ReplicaEvent): void {
-    const { events } = this.#report();
+    const { events } = this.#pending();
     if (events.length < reportsMax) events.push(event);
   }
 
   drop(from: Member, message: ReplicationMessage, reason: string): void {
-    const { dropped } = this.#report();
+    const { dropped } = this.#pending();
     if (dropped.length < reportsMax) dropped.push({ from, kind: message.kind, reason });
   }
 
@@ -74,7 +74,7 @@ export class Outbox {
     return reports;
   }
 
-  #report(): Reports {
+  #pending(): Reports {
     this.#reports ??= new Reports();
     return this.#reports;
   }

@@ -4,8 +4,8 @@
 
 import { NumberQueue } from "../base/number-queue.js";
 import type { Epoch, Sequence, ShardId } from "../model/ids.js";
-import { walkEnd } from "../model/shard-store.js";
-import { type Ack, type Append, type FrameAck, lastOf } from "./message.js";
+import { scanEnd } from "../model/shard-store.js";
+import { type Ack, type Append, type FrameAck, lastSequenceOf } from "./message.js";
 
 /** The fields per entry: frame, shard, epoch, round and sequence. */
 const entryLength = 5;
@@ -21,13 +21,13 @@ export class Ledger {
   #hasEntry = false;
 
   /** Records an append in the current frame. */
-  enter(append: Append): void {
+  record(append: Append): void {
     const entries = this.#entries;
     entries.push(this.#frame);
     entries.push(append.shard);
     entries.push(append.epoch);
     entries.push(append.round);
-    entries.push(lastOf(append));
+    entries.push(lastSequenceOf(append));
     this.#hasEntry = true;
   }
 
@@ -66,7 +66,7 @@ export class Ledger {
     const round = entries.at(3) | 0;
     const sequence = entries.at(4) as Sequence;
     entries.drop(entryLength);
-    return { kind: "ack", shard, epoch, round, sequence, staged: sequence, cursor: walkEnd };
+    return { kind: "ack", shard, epoch, round, sequence, staged: sequence, cursor: scanEnd };
   }
 
   #discardBefore(frame: number): void {
@@ -89,13 +89,13 @@ export class PendingAck {
   /**
    * Whether the pending acknowledgement can also cover this frame. If not, it must be sent first.
    */
-  extendsTo(frame: number): boolean {
+  canExtendTo(frame: number): boolean {
     if (!this.isPending) return true;
     // ⚑ ack-spans-no-gap
     return frame === this.#last + 1 && this.#exceptions.length === 0;
   }
 
-  /** Adds a frame for which {@link extendsTo} is true. @param exceptions in ascending order */
+  /** Adds a frame for which {@link canExtendTo} is true. @param exceptions in ascending order */
   add(frame: number, exceptions = noExceptions): void {
     if (!this.isPending) this.#first = frame;
     this.#last = frame;

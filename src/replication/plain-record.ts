@@ -38,15 +38,15 @@ export function writePlain(to: DataView, start: number, item: PlainItem): number
   }
   const keyLength = item.keyEnd - keyAt;
   const valueLength = item.valueEnd - valueAt;
-  let at = putLarge(to, start, item.sequence);
-  at = putLarge(to, at, item.time);
+  let at = putVarint(to, start, item.sequence);
+  at = putVarint(to, at, item.time);
   to.setUint8(at, setCode);
-  at = putLarge(to, at + 1, item.namespace);
-  at = putSmall(to, at, keyLength);
+  at = putVarint(to, at + 1, item.namespace);
+  at = putVarint32(to, at, keyLength);
   copyRange(to, at, view, keyAt, keyLength);
-  at = putSmall(to, at + keyLength, valueLength);
+  at = putVarint32(to, at + keyLength, valueLength);
   copyRange(to, at, view, valueAt, valueLength);
-  at = putLarge(to, at + valueLength, item.stamp);
+  at = putVarint(to, at + valueLength, item.stamp);
   const tagged = item.tags.length === 0 ? 0 : tagsBit;
   to.setUint8(at++, (expiresAt === 0 ? 0 : expiryBit) | tagged | (item.insync ? insyncBit : 0));
   if (expiresAt !== 0) {
@@ -60,10 +60,10 @@ export function writePlain(to: DataView, start: number, item: PlainItem): number
 }
 
 function putTags(to: DataView, start: number, tags: readonly string[]): number {
-  let at = putSmall(to, start, tags.length);
+  let at = putVarint32(to, start, tags.length);
   for (const tag of tags) {
     const bytes = utf8(tag);
-    at = putSmall(to, at, bytes.length);
+    at = putVarint32(to, at, bytes.length);
     for (let i = 0; i < bytes.length; i++) to.setUint8(at++, bytes[i] ?? 0);
   }
   return at;
@@ -72,19 +72,19 @@ function putTags(to: DataView, start: number, tags: readonly string[]): number {
 function putOutcome(to: DataView, start: number, item: PlainItem): number {
   // ⚑ outcome-in-plain-record
   const length = item.clientEnd - item.clientAt;
-  let at = putSmall(to, start, length);
+  let at = putVarint32(to, start, length);
   copyRange(to, at, item.view, item.clientAt, length);
-  at = putLarge(to, at + length, item.requestSeq);
-  at = putLarge(to, at, item.ackedUpTo);
+  at = putVarint(to, at + length, item.requestSeq);
+  at = putVarint(to, at, item.ackedUpTo);
   // The outcome's status, and the sign of its value.
   to.setUint16(at, 0, true);
-  at = putLarge(to, at + 2, item.replyCode);
+  at = putVarint(to, at + 2, item.replyCode);
   to.setFloat64(at, item.expiresAt, true);
   return at + 8;
 }
 
 /** A varint below 2³¹. */
-function putSmall(to: DataView, start: number, value: number): number {
+function putVarint32(to: DataView, start: number, value: number): number {
   let at = start;
   let rest = value;
   for (; rest >= 0x80; rest >>>= 7) to.setUint8(at++, rest | 0x80);
@@ -92,12 +92,12 @@ function putSmall(to: DataView, start: number, value: number): number {
   return at + 1;
 }
 
-function putLarge(to: DataView, at: number, value: number): number {
-  if (value < two28) return putSmall(to, at, value | 0);
+function putVarint(to: DataView, at: number, value: number): number {
+  if (value < two28) return putVarint32(to, at, value | 0);
   const low = value & (two28 - 1);
   const spread = (low & 0x7f) | ((low << 1) & 0x7f00) | ((low << 2) & 0x7f0000);
   to.setInt32(at, spread | ((low << 3) & 0x7f000000) | 0x80808080, true);
-  return putSmall(to, at + 4, (value / two28) | 0);
+  return putVarint32(to, at + 4, (value / two28) | 0);
 }
 
 /** Reads plain records from one frame. */
@@ -131,7 +131,7 @@ export class PlainReader {
     item.namespace = this.#varint() as NamespaceId;
     const keyLength = this.#varint();
     if (keyLength === 0 || keyLength > limits.keyBytesMax) return undefined;
-    item.point(this.#view, this.#at, this.#skip(keyLength));
+    item.setKeyRange(this.#view, this.#at, this.#skip(keyLength));
     const valueLength = this.#varint();
     if (valueLength > limits.valueBytesMax) return undefined;
     item.valueAt = this.#at;
@@ -187,7 +187,7 @@ export class PlainReader {
       before !== undefined &&
       before.clientEnd - before.clientAt === length &&
       rangesEqual(this.#view, before.clientAt, this.#view, start, length);
-    item.clientId = isSame ? before.clientId : (clients.in(bytes, start, length) as ClientId);
+    item.clientId = isSame ? before.clientId : (clients.decode(bytes, start, length) as ClientId);
     item.clientAt = start;
     item.clientEnd = start + length;
     this.#last = item;
@@ -211,16 +211,16 @@ export class PlainReader {
   }
 
   #varint(): number {
-    const low = this.#bits();
+    const low = this.#varint28();
     if (low >= 0) return low;
-    const high = this.#bits();
+    const high = this.#varint28();
     // Reject values of 2⁵³ or more.
     if (high < 0 || high >= 2 ** 25) this.#at = this.#bytes.length + 1;
     return ~low + high * two28;
   }
 
   /** Up to 28 bits of a varint; their complement if more follow. */
-  #bits(): number {
+  #varint28(): number {
     const bytes = this.#bytes;
     let value = 0;
     for (let shift = 0; shift < 28; shift += 7) {

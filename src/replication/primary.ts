@@ -2,7 +2,7 @@
 // epoch gets a new instance, so no state carries over.
 
 import { assert } from "../base/assert.js";
-import { after, type Instant, later, longAgo } from "../base/time.js";
+import { after, distantPast, type Instant, later } from "../base/time.js";
 import type { DataRecord } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
@@ -13,8 +13,14 @@ import {
   nextSequence,
   noSequence,
 } from "../model/sequence.js";
-import { departedOf, hasMember, type Member, type Shard, sameMember } from "../model/shard-map.js";
-import { walkEnd } from "../model/shard-store.js";
+import {
+  departedMembersOf,
+  hasMember,
+  type Member,
+  type Shard,
+  sameMember,
+} from "../model/shard-map.js";
+import { scanEnd } from "../model/shard-store.js";
 import { sendTables } from "./catch-up.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { Contacts } from "./contacts.js";
@@ -22,10 +28,10 @@ import { EarlyResumes } from "./early-resumes.js";
 import { Feeder, type FeederOptions } from "./feeder.js";
 import { InSyncSet } from "./in-sync.js";
 import { assertNotReleased, assertSameProcess } from "./invariants.js";
-import { LagWatch, slowFromMs } from "./lag-watch.js";
+import { LagWatch, slowLagMs } from "./lag-watch.js";
 import { lastCommon } from "./lineage.js";
-import { isStillMissing } from "./lost-changes.js";
-import type { Ack, Lost, PartAck, Resume, Retained, RewindFetch } from "./message.js";
+import { needsInvalidation } from "./lost-changes.js";
+import type { Ack, LostChanges, PartAck, Resume, RetainedList, RewindFetch } from "./message.js";
 import type { Outbox } from "./outbox.js";
 import type { ReplicaProgress } from "./progress.js";
 import type { Release, ReplicaProgressStatus } from "./ready.js";
@@ -65,7 +71,7 @@ export class Primary {
   readonly #contacts: Contacts;
   readonly #feeder: Feeder;
   readonly #start: Sequence;
-  readonly #early = new EarlyResumes();
+  readonly #earlyResumes = new EarlyResumes();
   /** Replicas dropped as too slow, each with a recent sequence that it must reach to rejoin. */
   readonly #droppedAsSlow = new WeakMap<ReplicaProgress, { last: Sequence; at: Instant }>();
   #shard: Shard;
@@ -74,7 +80,7 @@ export class Primary {
   #released: Release | undefined;
   #tickedAt: Instant;
   #timeLoggedAt: Instant;
-  #maintainedAt: Instant = longAgo;
+  #maintainedAt: Instant = distantPast;
   #warnedFull = false;
 
   /** Begins the epoch of the shard's record with its EPOCH record. */
@@ -94,13 +100,13 @@ export class Primary {
       this.#start > data.last,
       () => `ordinal ${shard.ordinal} does not rise above ${data.last}`,
     );
-    data.beginUnder(shard);
+    data.prepareForEpoch(shard);
     assert(data.complete, () => `I10: an incomplete replica of shard ${shard.id} was promoted`);
     data.led.add(shard.epoch);
     this.#inSync = new InSyncSet(data.self, shard, settings().retryMs);
     const acked = () => this.#acked;
-    const feeding = { data, outbox, settings, pacer, contacts, regionOf, acked };
-    this.#feeder = new Feeder(shard, feeding);
+    const feederOptions = { data, outbox, settings, pacer, contacts, regionOf, acked };
+    this.#feeder = new Feeder(shard, feederOptions);
     this.#feeder.configure(shard, now);
     this.#log({ kind: "epoch", epoch: shard.epoch }, this.#start, now);
     // ⚑ partial-primary-supersedes
@@ -122,13 +128,13 @@ export class Primary {
   }
 
   /** The sequence up to which no replica needs the log. */
-  get settled(): Sequence {
-    return this.#feeder.settled();
+  get trimPoint(): Sequence {
+    return this.#feeder.trimPoint();
   }
 
   /** Every in-sync set that may be committed by now: a proposal's outcome may be unknown. */
   get inSyncSets(): readonly (readonly Member[])[] {
-    return this.#inSync.possible;
+    return this.#inSync.possibleSets;
   }
 
   get inSyncCount(): number {
@@ -169,10 +175,10 @@ export class Primary {
     for (const member of this.#feeder.configure(shard, now)) this.#inSync.dropCandidate(member);
     this.#updateAcked();
     // Writes wait for this proposal.
-    if (departedOf(shard).length > 0) this.#maintainInSync(now);
+    if (departedMembersOf(shard).length > 0) this.#maintainInSync(now);
     const isReplica = (member: Member) => this.#feeder.progressOf(member) !== undefined;
     // ⚑ early-resume-gets-a-response
-    for (const one of this.#early.take(isReplica, now))
+    for (const one of this.#earlyResumes.take(isReplica, now))
       this.receiveResume(one.from, one.resume, now);
   }
 
@@ -188,7 +194,7 @@ export class Primary {
     const before = this.#data.last;
     assert(item.sequence === nextSequence(before), "I9: a plain set follows the last record");
     this.#data.apply(item);
-    this.#logged(before, now);
+    this.#onLogged(before, now);
   }
 
   /** Processes expired deadlines. */
@@ -224,7 +230,8 @@ export class Primary {
   /** Removes the backups that cause the {@link lag} from the in-sync set, until they keep up. */
   dropSlowest(now: Instant): void {
     for (const progress of this.#feeder.all()) {
-      if (!this.#inSync.needs(progress.member) || progress.acked >= this.lag.awaited) continue;
+      if (!this.#inSync.requiresAck(progress.member) || progress.acked >= this.lag.oldestUnacked)
+        continue;
       this.#droppedAsSlow.set(progress, { last: this.#data.last, at: now });
       this.shrink(progress.member, now);
     }
@@ -268,7 +275,7 @@ export class Primary {
   receiveResume(from: Member, resume: Resume, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress === undefined) {
-      const isRetained = this.#early.keep(from, resume, now, this.#settings().retryMs);
+      const isRetained = this.#earlyResumes.hold(from, resume, now, this.#settings().retryMs);
       if (!isRetained) this.#outbox.drop(from, resume, "not-a-copy");
       return;
     }
@@ -281,12 +288,12 @@ export class Primary {
     progress.confirmed = false;
     progress.respondedAt = now;
     // ⚑ lost-changes-are-named
-    if (this.#mustListLost(progress, resume)) return;
+    if (this.#requestLostChanges(progress, resume)) return;
     if (this.#feeder.tryResume(progress, resume)) {
       this.#considerCandidate(progress);
       // Its first report may have gone to an earlier primary.
       if (resume.round === 1 || this.#data.last === this.#start) this.#endOutage(now);
-    } else this.#catchUpInFull(progress, resume, now);
+    } else this.#startFullSync(progress, resume, now);
     this.#updateAcked();
   }
 
@@ -304,7 +311,7 @@ export class Primary {
    * Asks a replica that was ahead of this promoted read replica for the changes that only it has.
    * They may have been acknowledged, so they must not be discarded with its data.
    */
-  #mustListLost(progress: ReplicaProgress, { lineage, last }: Resume): boolean {
+  #requestLostChanges(progress: ReplicaProgress, { lineage, last }: Resume): boolean {
     const { staleEpoch } = this.#shard;
     if (staleEpoch === undefined || progress.hasListedLost) return false;
     if (lineage.some(({ epoch }) => epoch >= staleEpoch)) return false;
@@ -316,7 +323,7 @@ export class Primary {
   }
 
   /** Logs the invalidations that only a replica in a lost region had. */
-  receiveLost(from: Member, message: Lost, now: Instant): void {
+  receiveLost(from: Member, message: LostChanges, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress === undefined || message.round !== progress.round || progress.hasListedLost) {
       this.#outbox.drop(from, message, progress === undefined ? "not-a-copy" : "stale-round");
@@ -326,14 +333,14 @@ export class Primary {
     if (this.#released !== undefined) return;
     progress.recordContact(now, true);
     progress.hasListedLost = true;
-    progress.respondedAt = longAgo;
-    const records = message.records.filter((one) => isStillMissing(one, message, this.#data));
+    progress.respondedAt = distantPast;
+    const records = message.records.filter((one) => needsInvalidation(one, message, this.#data));
     if (records.length > 0) this.#logAll(records, now);
     this.#outbox.record({ kind: "lost-keys-invalidated", by: from, count: records.length });
   }
 
   /** Receives the list of items that a replica already has, during a full resynchronization. */
-  receiveRetained(from: Member, message: Retained, now: Instant): void {
+  receiveRetained(from: Member, message: RetainedList, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress?.retained === undefined || message.round !== progress.round) {
       this.#outbox.drop(from, message, progress === undefined ? "not-a-copy" : "stale-round");
@@ -374,7 +381,7 @@ export class Primary {
     const isServed = serveFetch(fetch, {
       ...context,
       member: from,
-      abandoned: progress.abandoned,
+      abandoned: progress.divergedLast,
       invalidate: this.#released === undefined ? invalidate : undefined,
     });
     progress.recordContact(now, isServed);
@@ -382,7 +389,7 @@ export class Primary {
   }
 
   /** Call this when the journal has advanced, so that more can be acknowledged. */
-  journalAdvanced(): void {
+  onJournalAdvanced(): void {
     this.#updateAcked();
   }
 
@@ -394,11 +401,11 @@ export class Primary {
     this.#feeder.flush(now);
   }
 
-  copies(): readonly ReplicaProgressStatus[] {
+  replicaStatuses(): readonly ReplicaProgressStatus[] {
     return this.#feeder.all().map((progress) => {
-      const { member, acked, state, inFlightBytes, itemsWalked, bytesWalked } = progress;
+      const { member, acked, state, inFlightBytes, itemsScanned, bytesScanned } = progress;
       const inSync = hasMember(this.#inSync.committed, member);
-      return { member, acked, inSync, state, inFlightBytes, itemsWalked, bytesWalked };
+      return { member, acked, inSync, state, inFlightBytes, itemsScanned, bytesScanned };
     });
   }
 
@@ -414,13 +421,13 @@ export class Primary {
     assertNotReleased(this.#released, "a record");
     const before = this.#data.last;
     for (const record of records) this.#log(record, nextSequence(this.#data.last), now);
-    this.#logged(before, now);
+    this.#onLogged(before, now);
     // With backups, `acked` advances only when an ack arrives.
     if (this.#inSync.hasNoBackups) this.#updateAcked();
     return this.#data.last;
   }
 
-  #logged(before: Sequence, now: Instant): void {
+  #onLogged(before: Sequence, now: Instant): void {
     for (const progress of this.#feeder.all()) {
       if (progress.acked >= before) progress.recordBehind(now);
     }
@@ -435,10 +442,10 @@ export class Primary {
    * Starts a full resynchronization once the replica is in no set that could promote it (PROTOCOL
    * §6.5).
    */
-  #catchUpInFull(progress: ReplicaProgress, { cursor, last }: Resume, now: Instant): void {
+  #startFullSync(progress: ReplicaProgress, { cursor, last }: Resume, now: Instant): void {
     this.#inSync.dropCandidate(progress.member);
     if (!this.#inSync.mayBePromoted(progress.member)) {
-      this.#feeder.beginFull(progress, cursor === walkEnd && last > noSequence, now);
+      this.#feeder.beginFullSync(progress, cursor === scanEnd && last > noSequence, now);
       return;
     }
     progress.state = "waiting-for-removal";
@@ -449,7 +456,7 @@ export class Primary {
     if (this.#releasing !== undefined || progress.state !== "streaming") return;
     // ⚑ follower-only-follows
     if (progress.isFollower) return;
-    if (!progress.complete || this.#inSync.needs(progress.member)) return;
+    if (!progress.complete || this.#inSync.requiresAck(progress.member)) return;
     if (!this.#keepsUp(progress)) return;
     const at = this.#data.log.indexAfter(progress.acked);
     if (at === undefined || this.#data.log.end - at > candidateLagMax) return;
@@ -462,7 +469,7 @@ export class Primary {
     if (goal === undefined) return true;
     if (progress.acked < goal.last) return false;
     const { last } = this.#data;
-    const keepsUp = progress.acked >= last || this.#tickedAt - goal.at < slowFromMs;
+    const keepsUp = progress.acked >= last || this.#tickedAt - goal.at < slowLagMs;
     if (keepsUp) this.#droppedAsSlow.delete(progress);
     else this.#droppedAsSlow.set(progress, { last, at: this.#tickedAt });
     return keepsUp;
@@ -474,10 +481,10 @@ export class Primary {
     const { inSyncTimeoutMs } = this.#settings();
     const proposal = this.#inSync.propose(now, {
       ackedBy: this.#ackedBy,
-      lagging: (member) => {
+      isLagging: (member) => {
         const progress = this.#feeder.progressOf(member);
         if (progress === undefined || progress.state === "waiting-for-removal") return true;
-        return progress.overdue(this.#data.last, inSyncTimeoutMs, now);
+        return progress.isOverdue(this.#data.last, inSyncTimeoutMs, now);
       },
       mayAdd: this.#releasing === undefined,
     });
@@ -509,7 +516,7 @@ export class Primary {
     }
     if (this.#releasing === undefined || this.#released !== undefined) return;
     // ⚑ release-when-all-have-it
-    if (this.#acked < this.#data.last || this.#inSync.unresolved) return;
+    if (this.#acked < this.#data.last || this.#inSync.hasProposal) return;
     this.#released = {
       operation: this.#releasing,
       shard: this.#shard.id,
@@ -522,7 +529,7 @@ export class Primary {
   #logTime(now: Instant): void {
     if (now - this.#timeLoggedAt < timeRecordMs) return;
     const time = this.#data.clock.now(now);
-    if (!this.#data.store.expiryDue(time)) return;
+    if (!this.#data.store.isExpiryDue(time)) return;
     this.#timeLoggedAt = now;
     this.append([{ kind: "time", now: time }], now);
   }

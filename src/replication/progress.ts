@@ -2,11 +2,11 @@
 // long the replica has been unresponsive or stalled.
 
 import { NumberQueue } from "../base/number-queue.js";
-import { after, type Duration, type Instant, longAgo } from "../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../base/time.js";
 import type { Sequence } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import type { Member } from "../model/shard-map.js";
-import { walkEnd } from "../model/shard-store.js";
+import { scanEnd } from "../model/shard-store.js";
 import type { Ack } from "./message.js";
 import type { ReplicaProgressStatus } from "./ready.js";
 import type { OutgoingRecord } from "./record-parts.js";
@@ -18,7 +18,7 @@ export class ReplicaProgress {
   /** Whether this is a read replica, whose acks are never required. */
   isFollower = false;
   /** Whether it is a read replica, or in sync according to the shard's record. */
-  isInPlace = false;
+  isEstablished = false;
   /** Whether the replica has listed the changes that only it has; see lost-changes.ts. */
   hasListedLost = false;
   state: ReplicaProgressStatus["state"] = "probing";
@@ -36,8 +36,8 @@ export class ReplicaProgress {
    */
   resumesFrom: Sequence;
   /** The last record of a rewinding replica; only its own lineage has it. */
-  abandoned: Sequence = noSequence;
-  /** The replica's cursor in its scan; `walkEnd` means that it is complete. */
+  divergedLast: Sequence = noSequence;
+  /** The replica's cursor in its scan; `scanEnd` means that it is complete. */
   cursor = 0;
   /** Absolute log index of the next record to send. */
   next = 0;
@@ -48,9 +48,9 @@ export class ReplicaProgress {
   /** The last record that another replica of its region was asked to relay to it. */
   relayed: Sequence = noSequence;
   /** The primary streams to this replica directly until this time, because its relay failed. */
-  directUntil: Instant = longAgo;
+  directUntil: Instant = distantPast;
   /** The scan cursor sent so far. */
-  scanSent = walkEnd;
+  scanSent = scanEnd;
   /** Hashes of items to send before the scan reaches them, hottest first. */
   hottest: readonly number[] = [];
   /**
@@ -61,8 +61,8 @@ export class ReplicaProgress {
   /** The items that the replica kept from before the scan; undefined means that it began empty. */
   retained: RetainedItems | undefined;
   /** Items of the current scan that were sent, and their bytes. */
-  itemsWalked = 0;
-  bytesWalked = 0;
+  itemsScanned = 0;
+  bytesScanned = 0;
   inFlightBytes = 0;
   /** The record at `next`, while it is sent in parts. */
   outgoing: OutgoingRecord | undefined;
@@ -85,7 +85,7 @@ export class ReplicaProgress {
 
   /** Whether the replica holds every item, so that its acks count. */
   get complete(): boolean {
-    return this.cursor === walkEnd;
+    return this.cursor === scanEnd;
   }
 
   /** Chunks of the scan in flight. */
@@ -113,8 +113,8 @@ export class ReplicaProgress {
     // ⚑ sent-ahead-may-be-lost
     this.sentAhead.clear();
     if (cursor > 0) return;
-    this.itemsWalked = 0;
-    this.bytesWalked = 0;
+    this.itemsScanned = 0;
+    this.bytesScanned = 0;
   }
 
   /** @param to the cursor where the chunk ends */
@@ -146,14 +146,15 @@ export class ReplicaProgress {
 
   recordAck(ack: Ack, now: Instant): void {
     const received = Math.max(ack.sequence, ack.staged) as Sequence;
-    const moved = ack.sequence > this.acked || received > this.received || ack.cursor > this.cursor;
-    this.recordContact(now, moved);
+    const hasAdvanced =
+      ack.sequence > this.acked || received > this.received || ack.cursor > this.cursor;
+    this.recordContact(now, hasAdvanced);
     if (ack.sequence > this.acked) this.acked = ack.sequence;
     if (ack.sequence > this.resumesFrom) this.resumesFrom = ack.sequence;
     if (received > this.received) this.received = received;
     if (ack.cursor > this.cursor) this.cursor = ack.cursor;
     // The scan is complete, so free the set, which may be large.
-    if (this.cursor === walkEnd && this.sentAhead.size > 0) this.sentAhead.clear();
+    if (this.cursor === scanEnd && this.sentAhead.size > 0) this.sentAhead.clear();
     if (this.#chunks.length > 0) this.#chunks = this.#chunks.filter((to) => to > this.cursor);
     const inFlight = this.#inFlight;
     while (inFlight.length > 0 && inFlight.at(0) <= this.received) {
@@ -172,10 +173,10 @@ export class ReplicaProgress {
     this.#requestedAt ??= now;
   }
 
-  /** Records contact with the replica. `moved` means that it also made progress. */
-  recordContact(now: Instant, moved: boolean): void {
+  /** Records contact with the replica. `hasAdvanced` means that it also made progress. */
+  recordContact(now: Instant, hasAdvanced: boolean): void {
     this.#requestedAt = undefined;
-    if (moved) this.#progressAt = now;
+    if (hasAdvanced) this.#progressAt = now;
   }
 
   /** Restarts the progress timeout when a caught-up replica falls behind. */
@@ -190,7 +191,7 @@ export class ReplicaProgress {
   }
 
   /** Whether the replica has been unresponsive, or its acks have stalled, for `timeout`. */
-  overdue(last: Sequence, timeout: Duration, now: Instant): boolean {
+  isOverdue(last: Sequence, timeout: Duration, now: Instant): boolean {
     const isUnresponsive = this.#requestedAt !== undefined && now - this.#requestedAt > timeout;
     return isUnresponsive || (this.acked < last && now - this.#progressAt > timeout);
   }

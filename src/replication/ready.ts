@@ -39,7 +39,7 @@ export type LossReport = {
 };
 
 /** Why a replica needed a full catch-up. */
-export type FullReason =
+export type ResyncReason =
   /** Its records, or the names of the keys they touched, do not go back far enough. */
   | "log-too-short"
   /** The rewind would exceed the staging limit. */
@@ -65,7 +65,7 @@ export type ReplicaEvent =
   | { readonly kind: "snapshot-begun"; readonly at: Sequence }
   /** The scan reached its end: the replica is complete. */
   | { readonly kind: "caught-up"; readonly at: Sequence; readonly items: number }
-  | { readonly kind: "needs-full"; readonly reason: FullReason; readonly detail: string }
+  | { readonly kind: "needs-full"; readonly reason: ResyncReason; readonly detail: string }
   /** A deposed primary's records are gone and cannot be counted: its log was too short. */
   | { readonly kind: "loss-uncounted"; readonly fromEpoch: Epoch }
   /** The primary invalidated keys that a deposed primary had overwritten. */
@@ -76,7 +76,7 @@ export type ReplicaEvent =
   | { readonly kind: "epoch-nearly-full" };
 
 /** A message that was ignored, and why. */
-export type Dropped = {
+export type DroppedMessage = {
   readonly from: Member;
   readonly kind: ReplicationMessage["kind"];
   /** Stable text for a metric's label. */
@@ -98,7 +98,7 @@ export type ReplicaReady = {
   readonly released: Release | undefined;
   readonly lossReports: readonly LossReport[];
   readonly events: readonly ReplicaEvent[];
-  readonly dropped: readonly Dropped[];
+  readonly dropped: readonly DroppedMessage[];
 };
 
 /** The response to a position query (PROTOCOL §11), without the node's incarnation. */
@@ -120,8 +120,8 @@ export type ReplicaProgressStatus = {
   readonly state: "probing" | "streaming" | "rewinding" | "walking" | "waiting-for-removal";
   readonly inFlightBytes: number;
   /** Items sent by the scan of a full catch-up, and their approximate bytes. */
-  readonly itemsWalked: number;
-  readonly bytesWalked: number;
+  readonly itemsScanned: number;
+  readonly bytesScanned: number;
 };
 
 /** A replica's statistics, for metrics and `status`. */

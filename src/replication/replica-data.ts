@@ -7,7 +7,7 @@ import type { DataRecord } from "../model/data-record.js";
 import type { Epoch, Sequence, ShardTime } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import type { Member, Merge, Shard } from "../model/shard-map.js";
-import { type ShardStore, walkEnd } from "../model/shard-store.js";
+import { type ShardStore, scanEnd } from "../model/shard-store.js";
 import { type Lineage, lineageAt, lineageWith } from "./lineage.js";
 import type { StreamRecord } from "./message.js";
 import { noJournal, type ReplicaJournal } from "./replica-journal.js";
@@ -17,7 +17,7 @@ import { ShardClock } from "./shard-clock.js";
 /** The latest records that a new shard keeps for change subscribers. */
 const inheritedRecordsMax = 1024;
 
-/** A replica of a shard. `cursor` equals `walkEnd` when it is complete. */
+/** A replica of a shard. `cursor` equals `scanEnd` when it is complete. */
 export class ReplicaData {
   readonly self: Member;
   readonly store: ShardStore;
@@ -68,7 +68,7 @@ export class ReplicaData {
 
   /** Whether the replica holds all items as of its last sequence. */
   get complete(): boolean {
-    return this.cursor === walkEnd;
+    return this.cursor === scanEnd;
   }
 
   /** The epoch of its last records, if this process was its primary and no later one is known. */
@@ -82,7 +82,7 @@ export class ReplicaData {
     const { sequence, time, record } = entry;
     if (sequence <= this.last) this.#failOutOfOrder(sequence);
     const { kind } = record;
-    const unnamed = kind !== "set" && this.#removesUnnamed(record);
+    const unnamed = kind !== "set" && this.#removesUnlistedKeys(record);
     this.store.apply(sequence, record, time);
     if (kind === "epoch") {
       const next = { epoch: record.epoch, start: sequence, inherited: this.last };
@@ -94,7 +94,7 @@ export class ReplicaData {
     const previous = this.last;
     this.log.push(entry, { previous, unnamed });
     this.last = sequence;
-    this.journal.applied(entry, previous);
+    this.journal.onApplied(entry, previous);
     if (this.observers.length > 0) for (const observe of this.observers) observe(entry);
   }
 
@@ -118,7 +118,7 @@ export class ReplicaData {
    * Prepares the data for a new primary: anything from before the shard's last cold start is
    * discarded, even if this process never saw that epoch and first learns of a later one.
    */
-  beginUnder(shard: Shard): void {
+  prepareForEpoch(shard: Shard): void {
     const { staleEpoch } = shard;
     // ⚑ promoted-is-stale
     this.beganStale =
@@ -128,7 +128,7 @@ export class ReplicaData {
     if (!this.isRecovered) this.clear();
     this.isRecovered = false;
     const missed = { epoch: shard.coldEpoch, start: noSequence, inherited: noSequence };
-    this.startAt(cold ? [] : [missed], noSequence, walkEnd);
+    this.startAt(cold ? [] : [missed], noSequence, scanEnd);
   }
 
   /**
@@ -153,7 +153,7 @@ export class ReplicaData {
   /** Initializes the result of a merge. It shares no history with any replica of the parts. */
   beginMerged({ epoch, last }: Merge, clock: { time: ShardTime; now: Instant }): void {
     this.clock.beginAt(clock.time, clock.now);
-    this.startAt([{ epoch, start: noSequence, inherited: noSequence }], last, walkEnd);
+    this.startAt([{ epoch, start: noSequence, inherited: noSequence }], last, scanEnd);
   }
 
   /** Starts from the data installed into the store. */
@@ -195,7 +195,7 @@ export class ReplicaData {
   /** Advances the scan cursor. At the end of the scan, the replica is complete. */
   advanceScan(cursor: number): void {
     this.cursor = cursor;
-    if (cursor < walkEnd) return;
+    if (cursor < scanEnd) return;
     this.namesFrom = this.last;
     this.store.complete(this.last);
   }
@@ -220,7 +220,7 @@ export class ReplicaData {
   }
 
   /** Whether the record may remove items without listing their keys. */
-  #removesUnnamed(record: DataRecord): boolean {
+  #removesUnlistedKeys(record: DataRecord): boolean {
     if (record.kind === "drop") return true;
     if (record.kind !== "config") return false;
     const existing = this.store.configOf(record.namespace);

@@ -20,7 +20,7 @@ export type ReplicaJournal = {
   /** Called once, before anything else. */
   attach(replica: JournaledReplica): void;
   /** Called after the store applies a record. Must not retain its bytes. */
-  applied(entry: StreamRecord, previous: Sequence): void;
+  onApplied(entry: StreamRecord, previous: Sequence): void;
   /** Called before a store with valid data is resynchronized. */
   retain(): void;
   /** Called before the store changes other than by records, so that the journal starts over. */
@@ -36,7 +36,7 @@ export type ReplicaJournal = {
 /** For a replica that keeps nothing on disk. */
 export const noJournal: ReplicaJournal = {
   attach: () => undefined,
-  applied: () => undefined,
+  onApplied: () => undefined,
   retain: () => undefined,
   abandon: () => undefined,
   flush: () => undefined,

@@ -7,9 +7,9 @@ import type { DataRecord } from "../model/data-record.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
 import {
+  allReplicasOf,
   followersOf,
   hasMember,
-  holdersOf,
   type Member,
   type Merge,
   type Shard,
@@ -18,10 +18,10 @@ import {
 import type { ShardStore, StoreHistory } from "../model/shard-store.js";
 import { Backup, type RoundCounter } from "./backup.js";
 import { type CatchUpPace, CatchUpPacer } from "./catch-up-pacer.js";
-import { owned } from "./codec.js";
+import { cloneMessage } from "./codec.js";
 import { Contacts } from "./contacts.js";
 import { Fence } from "./fencing.js";
-import { isLost, lostRanges, sharedWithReader } from "./lineage.js";
+import { isLost, lastCommonWithReader, lostRanges } from "./lineage.js";
 import { LogMemory } from "./log-memory.js";
 import type { Append, ReplicationMessage } from "./message.js";
 import { Outbox } from "./outbox.js";
@@ -37,7 +37,12 @@ import type {
 import { ReplicaData } from "./replica-data.js";
 import type { ReplicaJournal } from "./replica-journal.js";
 import type { RecordWindow } from "./replication-log.js";
-import { partsOf, type RestoredReplica, restoreInto, type SealedParts } from "./sealed-replica.js";
+import {
+  type RestoredReplica,
+  restoreInto,
+  type SealedParts,
+  serializeReplica,
+} from "./sealed-replica.js";
 import { type ReplicationSettings, type ResolvedSettings, resolveSettings } from "./settings.js";
 
 export type { ReplicationSettings } from "./settings.js";
@@ -131,7 +136,7 @@ export class Replica {
     this.#primary = undefined;
     this.#backup = undefined;
     this.#outbox.abandon();
-    return isComplete ? partsOf(this.#shardId, this.#data, now) : undefined;
+    return isComplete ? serializeReplica(this.#shardId, this.#data, now) : undefined;
   }
 
   /** Call this with the shard's record after every change, in log order. */
@@ -184,7 +189,7 @@ export class Replica {
         this.#outbox.drop(from, message, "stale-epoch");
         return;
       case "higher":
-        if (this.#fence.hold(from, owned(message))) return;
+        if (this.#fence.hold(from, cloneMessage(message))) return;
         this.#outbox.drop(from, message, "held-too-many");
         return;
       default:
@@ -202,7 +207,7 @@ export class Replica {
     this.#primary?.tick(now);
     this.#backup?.tick(now);
     // Every later primary has the sweepable records, so no rewind goes back past them.
-    this.#data.log.settle(this.#primary?.settled ?? this.#data.sweepable);
+    this.#data.log.setTrimPoint(this.#primary?.trimPoint ?? this.#data.sweepable);
   }
 
   /** See {@link Primary.recordIdle}. */
@@ -275,9 +280,9 @@ export class Replica {
   }
 
   /** Call this when the journal has become ready, or has synced something. */
-  journalAdvanced(now: Instant): void {
-    this.#primary?.journalAdvanced();
-    this.#backup?.journalAdvanced(now);
+  onJournalAdvanced(now: Instant): void {
+    this.#primary?.onJournalAdvanced();
+    this.#backup?.onJournalAdvanced(now);
   }
 
   /** Sends pending messages, and returns any other work that is due. */
@@ -382,7 +387,7 @@ export class Replica {
     return {
       epoch: this.#data.lineage.at(-1)?.epoch ?? (0 as Epoch),
       last: this.#data.last,
-      staged: this.#backup?.staged ?? false,
+      staged: this.#backup?.isRewinding ?? false,
       complete: this.#data.complete,
     };
   }
@@ -393,12 +398,12 @@ export class Replica {
   }
 
   /** Whether this replica's history lacks a record that some primary once acknowledged. */
-  lost(sequence: Sequence): boolean {
+  isLost(sequence: Sequence): boolean {
     return isLost(this.#data.lineage, sequence);
   }
 
   /** See {@link lostRanges}. */
-  lostBefore(merge: Merge): StoreHistory["lost"] {
+  lostRanges(merge: Merge): StoreHistory["lost"] {
     return lostRanges(this.#data.lineage, merge);
   }
 
@@ -407,9 +412,9 @@ export class Replica {
     return this.#data.log;
   }
 
-  /** See {@link sharedWithReader}. */
-  sharedWith(epoch: Epoch, sequence: Sequence): Sequence | undefined {
-    return sharedWithReader(this.#data, epoch, sequence);
+  /** See {@link lastCommonWithReader}. */
+  lastCommonWith(epoch: Epoch, sequence: Sequence): Sequence | undefined {
+    return lastCommonWithReader(this.#data, epoch, sequence);
   }
 
   /** The current shard time, in whole milliseconds. */
@@ -425,9 +430,9 @@ export class Replica {
       last: this.#data.last,
       acked: this.acked(),
       logRecords: this.#data.log.length,
-      logBytes: this.#data.log.held,
+      logBytes: this.#data.log.usedBytes,
       activity: this.#backup?.activity ?? "idle",
-      copies: this.#primary?.copies() ?? [],
+      copies: this.#primary?.replicaStatuses() ?? [],
     };
   }
 
@@ -513,7 +518,7 @@ export class Replica {
   #maySend(from: Member, { kind }: ReplicationMessage): boolean {
     if (sameMember(this.#shard?.primary, from)) return true;
     if (this.#role !== "follower" || kind !== "append" || this.#shard === undefined) return false;
-    return hasMember(holdersOf(this.#shard), from);
+    return hasMember(allReplicasOf(this.#shard), from);
   }
 }
 

@@ -91,7 +91,7 @@ export class RecordRun {
 
 /** The number of index fields per record, and the position of each. */
 const entryLength = 3;
-const [sequenceIn, offsetIn, lengthIn] = [0, 1, 2];
+const [sequenceField, offsetField, lengthField] = [0, 1, 2];
 /** The memory overhead per entry. */
 const entryOverheadBytes = entryLength * Float64Array.BYTES_PER_ELEMENT;
 const capacityMin = 16;
@@ -147,18 +147,18 @@ export class ReplicationLog {
   #start = 0;
   #end = 0;
   /** The total size of the buffers and the index. */
-  #held = 0;
+  #usedBytes = 0;
   #floor: Sequence;
   /** The highest sequence that all replicas have. */
-  #settled: Sequence;
+  #trimPoint: Sequence;
 
   constructor({ recordsMax, memory }: LogOptions, floor: Sequence) {
     this.#recordsMax = recordsMax;
     this.#memory = memory;
     this.#floor = floor;
-    this.#settled = floor;
+    this.#trimPoint = floor;
     memory.countLogs(1);
-    this.#hold(capacityMin * entryOverheadBytes);
+    this.#addUsage(capacityMin * entryOverheadBytes);
   }
 
   /** The sequence just before the oldest record. */
@@ -172,8 +172,8 @@ export class ReplicationLog {
   }
 
   /** Bytes of memory in use. */
-  get held(): number {
-    return this.#held;
+  get usedBytes(): number {
+    return this.#usedBytes;
   }
 
   /** Each log's equal share of the memory for all logs of this process. */
@@ -195,14 +195,14 @@ export class ReplicationLog {
    * Marks the records up to `sequence` as fully replicated, so they may be dropped under memory
    * pressure.
    */
-  settle(sequence: Sequence): void {
-    this.#settled = sequence;
+  setTrimPoint(sequence: Sequence): void {
+    this.#trimPoint = sequence;
     this.#trim();
   }
 
   /** Frees all memory; the log cannot be used afterwards. */
   close(): void {
-    this.#memory.hold(-this.#held);
+    this.#memory.addUsage(-this.#usedBytes);
     this.#memory.countLogs(-1);
   }
 
@@ -210,27 +210,27 @@ export class ReplicationLog {
   push(entry: StreamRecord, { previous, unnamed }: RecordLink): void {
     const { sequence } = entry;
     if (previous !== this.last || sequence <= previous) this.#failOutOfOrder(sequence, previous);
-    const held = this.#held;
+    const held = this.#usedBytes;
     if (this.length === this.#capacity) this.#resize(2 * this.length);
     const length = entry instanceof PlainItem ? this.#writePlain(entry) : this.#write(entry);
     const entries = this.#entries;
     const base = this.#entryOf(this.#end++);
-    entries[base + sequenceIn] = sequence;
-    entries[base + offsetIn] = this.#origin + this.#used;
-    entries[base + lengthIn] = length * 2 + (unnamed ? 1 : 0);
+    entries[base + sequenceField] = sequence;
+    entries[base + offsetField] = this.#origin + this.#used;
+    entries[base + lengthField] = length * 2 + (unnamed ? 1 : 0);
     this.#used += length;
     if (this.length > this.#recordsMax) this.#dropBefore(this.#end - this.#recordsMax);
-    if (this.#held > held) this.#trim();
+    if (this.#usedBytes > held) this.#trim();
   }
 
   /** The record at an absolute index; undefined if it was dropped or does not exist yet. */
   at(index: number): StreamEntry | undefined {
     if (index < this.#start || index >= this.#end) return undefined;
     const buffer = this.#bufferOf(index);
-    const offset = this.#numberAt(index, offsetIn) & (bufferBytesMax - 1);
+    const offset = this.#fieldAt(index, offsetField) & (bufferBytesMax - 1);
     buffer.isBorrowed = true;
     const encoded = buffer.bytes.subarray(offset, offset + this.#lengthAt(index));
-    const unnamed = (this.#numberAt(index, lengthIn) & 1) === 1;
+    const unnamed = (this.#fieldAt(index, lengthField) & 1) === 1;
     return new StreamEntry(this.#sequenceAt(index), encoded, unnamed);
   }
 
@@ -240,7 +240,7 @@ export class ReplicationLog {
    */
   runFrom(index: number, recordsMax: number, bytesMax: number): RecordRun | undefined {
     if (index < this.#start || index >= this.#end) return undefined;
-    let offset = this.#numberAt(index, offsetIn);
+    let offset = this.#fieldAt(index, offsetField);
     const view = offset >= this.#origin ? this.#view : this.#bufferOf(index).view;
     const run = new RecordRun(view, offset & (bufferBytesMax - 1));
     const bufferEnd = offset - run.start + bufferBytesMax;
@@ -251,7 +251,7 @@ export class ReplicationLog {
       run.length++;
       offset += length;
       if (next === this.#end || run.length === recordsMax || run.bytes >= bytesMax) break;
-    } while (offset < bufferEnd && this.#numberAt(next, offsetIn) === offset);
+    } while (offset < bufferEnd && this.#fieldAt(next, offsetField) === offset);
     run.last = this.#sequenceAt(next - 1);
     return run;
   }
@@ -297,7 +297,7 @@ export class ReplicationLog {
   reset(floor: Sequence): void {
     this.#dropBefore(this.#end);
     this.#floor = floor;
-    this.#settled = floor;
+    this.#trimPoint = floor;
   }
 
   /** Starts with the last records of another window, up to `max`. */
@@ -315,20 +315,20 @@ export class ReplicationLog {
     return (index & (this.#capacity - 1)) * entryLength;
   }
 
-  #numberAt(index: number, which: number): number {
-    return this.#entries[this.#entryOf(index) + which] ?? 0;
+  #fieldAt(index: number, field: number): number {
+    return this.#entries[this.#entryOf(index) + field] ?? 0;
   }
 
   #sequenceAt(index: number): Sequence {
-    return this.#numberAt(index, sequenceIn) as Sequence;
+    return this.#fieldAt(index, sequenceField) as Sequence;
   }
 
   #lengthAt(index: number): number {
-    return this.#numberAt(index, lengthIn) >>> 1;
+    return this.#fieldAt(index, lengthField) >>> 1;
   }
 
   #bufferOf(index: number): LogBuffer {
-    const number = Math.floor(this.#numberAt(index, offsetIn) / bufferBytesMax);
+    const number = Math.floor(this.#fieldAt(index, offsetField) / bufferBytesMax);
     const buffer = this.#buffers.at(number - this.#firstBuffer);
     assert(buffer !== undefined, () => `record ${this.#sequenceAt(index)} has lost its bytes`);
     return buffer;
@@ -352,25 +352,25 @@ export class ReplicationLog {
 
   /** Writes the record at the end of the last buffer; returns its length in bytes. */
   #write(entry: StreamRecord): number {
-    const room = estimatedSize(entry);
-    const owned = room > bufferBytesMax ? ownedBytesOf(entry) : undefined;
+    const needed = estimatedSize(entry);
+    const owned = needed > bufferBytesMax ? ownedBytesOf(entry) : undefined;
     if (owned !== undefined) {
-      this.#add(new DataView(owned.buffer, owned.byteOffset, room)).isBorrowed = true;
-      return room;
+      this.#add(new DataView(owned.buffer, owned.byteOffset, needed)).isBorrowed = true;
+      return needed;
     }
-    const last = this.#used + room <= this.#usable ? this.#lastBuffer() : undefined;
-    const buffer = (last ?? this.#begin(room)).bytes;
+    const last = this.#used + needed <= this.#usable ? this.#lastBuffer() : undefined;
+    const buffer = (last ?? this.#newBuffer(needed)).bytes;
     const writer = this.#writer.open(buffer, this.#used);
     encodeStreamRecord(writer, entry);
     const { length } = writer;
     // The record was larger than estimated.
-    if (!writer.isIn(buffer)) this.#begin(length).bytes.set(writer.finish());
+    if (!writer.usesBuffer(buffer)) this.#newBuffer(length).bytes.set(writer.finish());
     return length;
   }
 
   #writePlain(item: PlainItem): number {
-    const room = plainSizeMax(item);
-    if (this.#used + room > this.#usable) this.#begin(room);
+    const needed = plainSizeMax(item);
+    if (this.#used + needed > this.#usable) this.#newBuffer(needed);
     return writePlain(this.#view, this.#used, item) - this.#used;
   }
 
@@ -378,10 +378,14 @@ export class ReplicationLog {
     return this.#buffers.at(this.#buffers.length - 1);
   }
 
-  /** Starts a new buffer of at least `room` bytes. */
-  #begin(room: number): LogBuffer {
-    const normal = Math.min(bufferBytesMax, this.#held, this.#memory.spareShare / buffersPerShare);
-    return this.#add(this.#memory.allocate(Math.max(room, bufferBytesMin, Math.floor(normal))));
+  /** Starts a new buffer of at least `needed` bytes. */
+  #newBuffer(needed: number): LogBuffer {
+    const normal = Math.min(
+      bufferBytesMax,
+      this.#usedBytes,
+      this.#memory.spareShare / buffersPerShare,
+    );
+    return this.#add(this.#memory.allocate(Math.max(needed, bufferBytesMin, Math.floor(normal))));
   }
 
   #add(view: DataView): LogBuffer {
@@ -392,21 +396,21 @@ export class ReplicationLog {
     this.#view = view;
     this.#used = 0;
     this.#usable = Math.min(size, bufferBytesMax);
-    this.#hold(size);
+    this.#addUsage(size);
     return buffer;
   }
 
   /** Drops the oldest records, a buffer at a time, while the logs exceed their limit. */
   #trim(): void {
-    while (this.#memory.isShort(this.#held, true)) {
+    while (this.#memory.mustTrim(this.#usedBytes, true)) {
       const oldest = this.#buffers.at(0);
       if (oldest === undefined) return;
       const end = this.#buffers.at(1)?.first ?? this.#end;
-      const isSpare = end === this.#start || this.#sequenceAt(end - 1) <= this.#settled;
+      const isSpare = end === this.#start || this.#sequenceAt(end - 1) <= this.#trimPoint;
       // Keep the last buffer: it is still written to, and replicas may not have its records yet.
       const isRetained =
         this.#buffers.length === 1 && (!isSpare || oldest.bytes.length <= bufferBytesMax);
-      if (isRetained || !this.#memory.isShort(this.#held, isSpare)) return;
+      if (isRetained || !this.#memory.mustTrim(this.#usedBytes, isSpare)) return;
       this.#dropBefore(end);
     }
   }
@@ -429,13 +433,13 @@ export class ReplicationLog {
 
   #release(buffer: LogBuffer | undefined): void {
     if (buffer === undefined) return;
-    this.#hold(-buffer.bytes.length);
+    this.#addUsage(-buffer.bytes.length);
     if (!buffer.isBorrowed) this.#memory.recycle(buffer.view);
   }
 
-  #hold(change: number): void {
-    this.#held += change;
-    this.#memory.hold(change);
+  #addUsage(change: number): void {
+    this.#usedBytes += change;
+    this.#memory.addUsage(change);
   }
 
   /** Changes the capacity, which is a power of two. */
@@ -443,9 +447,9 @@ export class ReplicationLog {
     const entries = new Float64Array(to * entryLength);
     for (let index = this.#start; index < this.#end; index++) {
       const base = (index & (to - 1)) * entryLength;
-      for (let i = 0; i < entryLength; i++) entries[base + i] = this.#numberAt(index, i);
+      for (let i = 0; i < entryLength; i++) entries[base + i] = this.#fieldAt(index, i);
     }
-    this.#hold((to - this.#capacity) * entryOverheadBytes);
+    this.#addUsage((to - this.#capacity) * entryOverheadBytes);
     this.#entries = entries;
     this.#capacity = to;
   }

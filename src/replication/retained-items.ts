@@ -2,8 +2,8 @@
 // items that it already has, range by range, and the scan skips them.
 
 import { after, type Duration, type Instant } from "../base/time.js";
-import type { HeldRange, IsHeld } from "../model/shard-store.js";
-import type { Retained } from "./message.js";
+import type { HeldRange, ReplicaHasItem } from "../model/shard-store.js";
+import type { RetainedList } from "./message.js";
 
 /** How long the primary waits for the next item list before sending all items. */
 const timeoutMs: Duration = 1000;
@@ -18,9 +18,9 @@ export class RetainedItems {
   }
 
   /** Adds a received item list. */
-  add({ from, to, items }: Retained, now: Instant): void {
+  add({ from, to, items }: RetainedList, now: Instant): void {
     const byHash = new Map(items.map((item) => [item.hash, item]));
-    const isHeld: IsHeld = (hash, version, expiresAt) => {
+    const isHeld: ReplicaHasItem = (hash, version, expiresAt) => {
       const item = byHash.get(hash);
       // ⚑ kept-item-is-the-same
       return item?.version === version && item.expiresAt === expiresAt;
@@ -30,7 +30,7 @@ export class RetainedItems {
   }
 
   /** The listed range with this hash; "awaited" while its list may still arrive, else undefined. */
-  at(hash: number, now: Instant): HeldRange | "awaited" | undefined {
+  rangeAt(hash: number, now: Instant): HeldRange | "awaited" | undefined {
     while (this.#ranges[0] !== undefined && this.#ranges[0].to <= hash) this.#ranges.shift();
     const [next] = this.#ranges;
     if (next !== undefined && next.from <= hash) return next;

@@ -4,7 +4,7 @@
 import type { DataRecord } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
-import type { ItemCopy } from "../model/shard-store.js";
+import type { TransferredItem } from "../model/shard-store.js";
 import type { CatchUpContext } from "./catch-up.js";
 import type { RewindFetch } from "./message.js";
 
@@ -22,7 +22,7 @@ export type FetchContext = CatchUpContext & {
  */
 export function serveFetch(fetch: RewindFetch, context: FetchContext): boolean {
   const { data, outbox, head, member, abandoned, chunkBytes, invalidate } = context;
-  const answers: (ItemCopy | undefined)[] = [];
+  const answers: (TransferredItem | undefined)[] = [];
   const outdated: DataRecord[] = [];
   let bytes = 0;
   for (const { name, lost } of fetch.names) {

@@ -6,7 +6,7 @@ import { noSequence } from "../model/sequence.js";
 import { type Lineage, type LineagePoint, lastCommon } from "./lineage.js";
 import type { Append, Diverged, RewindFetch, RewindResponse, Tables } from "./message.js";
 import type { Outbox } from "./outbox.js";
-import type { FullReason } from "./ready.js";
+import type { ResyncReason } from "./ready.js";
 import type { ReplicaData } from "./replica-data.js";
 import type { ResolvedSettings } from "./settings.js";
 import { type LostSuffix, lostSuffix, Staging } from "./staging.js";
@@ -14,8 +14,8 @@ import { type LostSuffix, lostSuffix, Staging } from "./staging.js";
 /** The number of fetch timeouts after which the replica reports its position again. */
 const fetchTimeoutsMax = 3;
 
-/** The state of a rewind after a message; a `FullReason` means that the replica cannot rewind. */
-export type RewindStep = "goes-on" | "complete" | "gap" | "not-asked-for" | FullReason;
+/** The state of a rewind after a message; a `ResyncReason` means that the replica cannot rewind. */
+export type RewindStep = "goes-on" | "complete" | "gap" | "not-asked-for" | ResyncReason;
 
 export type RewindOptions = {
   readonly data: ReplicaData;
@@ -128,23 +128,23 @@ export class Rewind {
   reportAbandoned(surviving: LineagePoint): void {
     const data = this.#data;
     const common = lastCommon(data, surviving) ?? noSequence;
-    const led = data.lineage.findLast(({ epoch }, index) => {
+    const ledEpoch = data.lineage.findLast(({ epoch }, index) => {
       const end = data.lineage[index + 1]?.inherited ?? data.last;
       return data.led.has(epoch) && end > common;
     });
-    if (led === undefined) {
-      const nothing = { names: [], lostCount: 0, primaryEpoch: data.lastPrimaryEpoch };
-      this.#reportLoss(nothing, surviving.lineage);
+    if (ledEpoch === undefined) {
+      const emptySuffix = { names: [], lostCount: 0, primaryEpoch: data.lastPrimaryEpoch };
+      this.#reportLoss(emptySuffix, surviving.lineage);
       return;
     }
     const suffix = lostSuffix(data, common);
     if (suffix !== undefined) this.#reportLoss(suffix, surviving.lineage);
-    else this.#outbox.record({ kind: "loss-uncounted", fromEpoch: led.epoch });
+    else this.#outbox.record({ kind: "loss-uncounted", fromEpoch: ledEpoch.epoch });
   }
 
   /** Requests the next keys, or finally the tables, unless a request is outstanding. */
   #resume(staging: Staging, now: Instant): RewindStep {
-    if (staging.tooLarge) return "staging-too-large";
+    if (staging.isTooLarge) return "staging-too-large";
     if (staging.complete) return "complete";
     if (staging.isFetched) this.#requestedAt = undefined;
     else if (this.#requestedAt === undefined) {

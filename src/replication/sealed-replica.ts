@@ -18,7 +18,7 @@ import type { Instant } from "../base/time.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { itemRun } from "../model/item-run.js";
 import { noSequence, streamSequence } from "../model/sequence.js";
-import { type ItemClass, walkEnd } from "../model/shard-store.js";
+import { type ItemClass, scanEnd } from "../model/shard-store.js";
 import { lineage as lineageShape } from "./lineage.js";
 import type { ReplicaData } from "./replica-data.js";
 import { decodeStreamRecord } from "./stream-record.js";
@@ -37,7 +37,7 @@ const head = struct({
   outageMs: optional(counter()),
 });
 
-export const part = message(
+export const checkpointPart = message(
   union({
     copy: head,
     tables: struct({ bytes }),
@@ -60,12 +60,12 @@ export const part = message(
   }),
 );
 
-export type Head = ValueOf<typeof head>;
-export type Records = Extract<ReturnType<typeof part.decode>, { kind: "records" }>;
+export type ReplicaHeader = ValueOf<typeof head>;
+export type LogPart = Extract<ReturnType<typeof checkpointPart.decode>, { kind: "records" }>;
 
 /** The state, apart from the store, with which a new process restores a replica. */
-export type RestoredReplica = Head & {
-  readonly log: Records;
+export type RestoredReplica = ReplicaHeader & {
+  readonly log: LogPart;
   /** How many invalid items were dropped; see model/invalid-items.ts. */
   readonly dropped: number;
   /** See {@link ReplicaData.isPartial}. */
@@ -83,38 +83,43 @@ const partBufferBytes = partBytes + 16 * 1024;
 const recordsMax = 4096;
 const recordBytesMax = 1024 * 1024;
 
-export function partsOf(shard: ShardId, data: ReplicaData, now: Instant): SealedParts {
+export function serializeReplica(shard: ShardId, data: ReplicaData, now: Instant): SealedParts {
   let items = 0;
   function* itemParts(only?: ItemClass): Generator<Uint8Array> {
-    const room = new Uint8Array(partBufferBytes);
-    for (let at = 0; at < walkEnd; ) {
+    const scratch = new Uint8Array(partBufferBytes);
+    for (let at = 0; at < scanEnd; ) {
       // ⚑ checkpoint-includes-dead-items
-      const chunk = data.store.walkAll(at, partBytes, room, only);
+      const chunk = data.store.walkAll(at, partBytes, scratch, only);
       items += chunk.items.length;
-      yield part.encode({ kind: "items", items: chunk.items }, chunk.items.bytes.length + 16);
+      yield checkpointPart.encode(
+        { kind: "items", items: chunk.items },
+        chunk.items.bytes.length + 16,
+      );
       at = chunk.to;
     }
   }
-  function* leading(only?: ItemClass): Generator<Uint8Array> {
+  function* mainParts(only?: ItemClass): Generator<Uint8Array> {
     yield* headParts(shard, data, now);
     yield* itemParts(only);
-    yield part.encode(newestRecords(data));
+    yield checkpointPart.encode(newestRecords(data));
     const { isPartial } = data;
-    yield part.encode(only ? { kind: "pause", items, isPartial } : { kind: "end", items });
+    yield checkpointPart.encode(
+      only ? { kind: "pause", items, isPartial } : { kind: "end", items },
+    );
   }
   function* evictable(): Generator<Uint8Array> {
-    yield part.encode({ kind: "resume", shard });
+    yield checkpointPart.encode({ kind: "resume", shard });
     yield* itemParts("evictable");
-    yield part.encode({ kind: "end", items });
+    yield checkpointPart.encode({ kind: "end", items });
   }
-  return { whole: leading(), essential: leading("unevictable"), evictable: evictable() };
+  return { whole: mainParts(), essential: mainParts("unevictable"), evictable: evictable() };
 }
 
 function* headParts(shard: ShardId, data: ReplicaData, now: Instant): Generator<Uint8Array> {
   const { lineage, last, splitAt, namesFrom, outageMs, store } = data;
   const time = data.clock.now(now);
   const led = [...data.led];
-  yield part.encode({
+  yield checkpointPart.encode({
     kind: "copy",
     shard,
     lineage,
@@ -127,11 +132,11 @@ function* headParts(shard: ShardId, data: ReplicaData, now: Instant): Generator<
   });
   const tables = store.exportTables();
   for (let at = 0; at < tables.length; at += partBytes) {
-    yield part.encode({ kind: "tables", bytes: tables.subarray(at, at + partBytes) });
+    yield checkpointPart.encode({ kind: "tables", bytes: tables.subarray(at, at + partBytes) });
   }
 }
 
-function newestRecords({ log }: ReplicaData): Records {
+function newestRecords({ log }: ReplicaData): LogPart {
   const records: { encoded: Uint8Array; unnamed: boolean }[] = [];
   let floor = log.last;
   for (let at = log.end - 1, bytesLeft = recordBytesMax; records.length < recordsMax; at--) {
@@ -148,7 +153,7 @@ function newestRecords({ log }: ReplicaData): Records {
 export function restoreInto(data: ReplicaData, from: RestoredReplica, now: Instant): void {
   const { log } = data;
   data.clock.beginAt(from.time, now);
-  data.startAt(from.lineage, from.last, walkEnd);
+  data.startAt(from.lineage, from.last, scanEnd);
   if (from.isPartial) data.store.dropEvictableCollections();
   data.isPartial = from.isPartial;
   data.store.complete(from.last);

@@ -4,15 +4,15 @@
 
 import { assert } from "../base/assert.js";
 import { toHex } from "../base/bytes.js";
-import { type DataRecord, recordsIn } from "../model/data-record.js";
+import { type DataRecord, flattenRecord } from "../model/data-record.js";
 import type { Epoch, Sequence } from "../model/ids.js";
-import type { ItemCopy, KeyName } from "../model/shard-store.js";
-import { TablesAssembly } from "./catch-up.js";
+import type { NamespacedKey, TransferredItem } from "../model/shard-store.js";
+import { TablesAssembler } from "./catch-up.js";
 import { epochOfSequence } from "./lineage.js";
 import type {
   Append,
   RewindFetch,
-  RewindName,
+  RewindKey,
   RewindResponse,
   StreamRecord,
   Tables,
@@ -21,13 +21,13 @@ import type { ReplicaData } from "./replica-data.js";
 import { bytesOfRecord } from "./stream-record.js";
 
 /** The maximum keys per fetch. */
-const namesPerFetchMax = 1024;
+const keysPerFetchMax = 1024;
 /** The overhead charged per response or record. */
 const responseOverheadBytes = 128;
 
 /** The records that a replica must discard: the keys to refetch, and the number of lost writes. */
 export type LostSuffix = {
-  readonly names: readonly RewindName[];
+  readonly names: readonly RewindKey[];
   /** Distinct keys that clients changed in epochs of which this process was the primary. */
   readonly lostCount: number;
   /** The last epoch missing from the surviving lineage, if this process was its primary. */
@@ -40,9 +40,9 @@ export type LostSuffix = {
  */
 export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | undefined {
   if (common < data.namesFrom || data.log.indexAfter(common) === undefined) return undefined;
-  const names = new Map<string, { name: KeyName; lost: boolean }>();
+  const names = new Map<string, { name: NamespacedKey; lost: boolean }>();
   const changed = new Set<string>();
-  const touch = (name: KeyName, lost: boolean) => {
+  const touch = (name: NamespacedKey, lost: boolean) => {
     const id = identityOf(name);
     const existing = names.get(id);
     if (existing === undefined) names.set(id, { name, lost });
@@ -53,14 +53,14 @@ export function lostSuffix(data: ReplicaData, common: Sequence): LostSuffix | un
   for (const entry of data.log.after(common)) {
     if (entry.unnamed) return undefined;
     const epoch = epochOfSequence(data.lineage, entry.sequence);
-    const led = epoch !== undefined && data.led.has(epoch);
-    if (led) primaryEpoch = epoch;
+    const wasPrimary = epoch !== undefined && data.led.has(epoch);
+    if (wasPrimary) primaryEpoch = epoch;
     // ⚑ rewind-names-whole-group
-    for (const record of recordsIn(entry.record)) {
+    for (const record of flattenRecord(entry.record)) {
       const name = nameOf(record);
       if (name === undefined) continue;
-      const id = touch(name, led && mayHaveBeenAcked(record));
-      if (led && record.kind !== "evict") changed.add(id);
+      const id = touch(name, wasPrimary && mayHaveBeenAcked(record));
+      if (wasPrimary && record.kind !== "evict") changed.add(id);
     }
     // ⚑ rewind-names-pages
     for (const name of pageNamesIn(entry.record)) touch(name, false);
@@ -82,12 +82,12 @@ function mayHaveBeenAcked(record: StreamRecord["record"]): boolean {
  * The pages that a step changed. They do not count as separate losses, since their item changed,
  * too.
  */
-function pageNamesIn(record: DataRecord): readonly KeyName[] {
+function pageNamesIn(record: DataRecord): readonly NamespacedKey[] {
   if (record.kind !== "paged-group") return [];
   return record.pages.map(({ key }) => ({ namespace: record.namespace, key }));
 }
 
-function nameOf(record: DataRecord): KeyName | undefined {
+function nameOf(record: DataRecord): NamespacedKey | undefined {
   switch (record.kind) {
     case "set":
     case "delete":
@@ -100,10 +100,10 @@ function nameOf(record: DataRecord): KeyName | undefined {
   }
 }
 
-type Reply = {
-  readonly name: KeyName;
+type FetchedItem = {
+  readonly name: NamespacedKey;
   readonly at: Sequence;
-  readonly item: ItemCopy | undefined;
+  readonly item: TransferredItem | undefined;
 };
 
 /** The data staged by one rewind until the switch. */
@@ -111,9 +111,9 @@ export class Staging {
   readonly common: Sequence;
   readonly suffix: LostSuffix;
   readonly #bytesMax: number;
-  readonly #responses: Reply[] = [];
+  readonly #responses: FetchedItem[] = [];
   readonly #stream: StreamRecord[] = [];
-  readonly #assembly = new TablesAssembly();
+  readonly #assembly = new TablesAssembler();
   #tables: Tables | undefined;
   #last: Sequence;
   #bytes = 0;
@@ -132,7 +132,7 @@ export class Staging {
     return this.#last;
   }
 
-  get tooLarge(): boolean {
+  get isTooLarge(): boolean {
     return this.#bytes > this.#bytesMax;
   }
 
@@ -153,9 +153,9 @@ export class Staging {
   /** The next keys to fetch; empty when only the tables are missing. */
   nextFetch(chunkBytes: number): Pick<RewindFetch, "offset" | "names"> {
     const offset = this.#responses.length;
-    const names: RewindName[] = [];
+    const names: RewindKey[] = [];
     let bytes = 0;
-    for (let i = offset; i < this.suffix.names.length && names.length < namesPerFetchMax; i++) {
+    for (let i = offset; i < this.suffix.names.length && names.length < keysPerFetchMax; i++) {
       const name = this.suffix.names[i];
       if (name === undefined || bytes > chunkBytes) break;
       names.push(name);
@@ -244,6 +244,6 @@ export class Staging {
   }
 }
 
-function identityOf(name: KeyName): string {
+function identityOf(name: NamespacedKey): string {
   return `${name.namespace}/${toHex(name.key)}`;
 }

@@ -2,7 +2,7 @@
 // the primary encodes each record once.
 
 import { Reader, Writer } from "../base/binary.js";
-import { changesIn, type DataRecord, groupSlice } from "../model/data-record.js";
+import { countChanges, type DataRecord, groupSlice } from "../model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../model/data-record-codec.js";
 import { shardTime } from "../model/ids.js";
 import { countInvalidItems, withoutInvalidItems } from "../model/invalid-items.js";
@@ -12,7 +12,7 @@ import type { StreamRecord } from "./message.js";
 import { plainSizeMax } from "./plain-record.js";
 
 /** The approximate overhead of a record, a page change and an edit. */
-const otherBytes = 96;
+const overheadBytes = 96;
 const pageBytes = 32;
 const editBytes = 8;
 
@@ -22,15 +22,15 @@ export function estimatedSize(entry: StreamRecord): number {
   if (entry.encoded !== undefined) return entry.encoded.length;
   const { record } = entry;
   if (record.kind === "set" || record.kind === "dirty") {
-    return otherBytes + record.key.length + record.value.length;
+    return overheadBytes + record.key.length + record.value.length;
   }
-  if (record.kind !== "group" && record.kind !== "paged-group") return otherBytes;
+  if (record.kind !== "group" && record.kind !== "paged-group") return overheadBytes;
   return record.changes.reduce(
     (sum, one) => {
       const value = one.kind === "set" ? one.value.length : 0;
-      return sum + otherBytes + one.key.length + value;
+      return sum + overheadBytes + one.key.length + value;
     },
-    otherBytes + (record.result?.length ?? 0) + (record.kind === "group" ? 0 : pageSize(record)),
+    overheadBytes + (record.result?.length ?? 0) + (record.kind === "group" ? 0 : pageSize(record)),
   );
 }
 
@@ -74,7 +74,7 @@ export function decodeStreamRecord(reader: Reader): StreamRecord {
   const time = shardTime(reader.varint());
   const record = decodeDataRecord(reader);
   const dropped = countInvalidItems(record);
-  if (dropped === 0) return { sequence, time, record, encoded: reader.since(start) };
+  if (dropped === 0) return { sequence, time, record, encoded: reader.bytesSince(start) };
   const entry = { sequence, time, record: withoutInvalidItems(record) };
   return { ...entry, encoded: bytesOfRecord(entry), dropped };
 }
@@ -83,10 +83,10 @@ export function decodeStreamRecord(reader: Reader): StreamRecord {
  * A received record in a form that the store and the log may retain, if it is a large group.
  * @param isBorrowed whether its bytes are valid only during this call
  */
-export function retainable(entry: StreamRecord, isBorrowed: boolean): StreamRecord {
+export function toRetainable(entry: StreamRecord, isBorrowed: boolean): StreamRecord {
   const { record } = entry;
   if (record.kind !== "group" && record.kind !== "paged-group") return entry;
   if (!isBorrowed) return { ...entry, record: { ...record, isOwned: true } };
-  if (record.isOwned === true || changesIn(record) <= groupSlice.items) return entry;
-  return retainable(decodeStreamRecord(new Reader(new Uint8Array(bytesOfRecord(entry)))), false);
+  if (record.isOwned === true || countChanges(record) <= groupSlice.items) return entry;
+  return toRetainable(decodeStreamRecord(new Reader(new Uint8Array(bytesOfRecord(entry)))), false);
 }

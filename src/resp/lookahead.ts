@@ -11,7 +11,7 @@ const argsMax = 512;
 export class Lookahead {
   bytes: Uint8Array = emptyBytes;
   /** The bounds of the argument that was read last. */
-  argAt = 0;
+  argStart = 0;
   argEnd = 0;
   /** The position after it. */
   at = 0;
@@ -33,13 +33,13 @@ export class Lookahead {
   }
 
   /** Reads up to the end of the next command's name. */
-  name(): boolean {
-    this.#count = this.#number(star);
-    return this.#count > 0 && this.#count <= argsMax && this.#arg();
+  readName(): boolean {
+    this.#count = this.#readNumber(star);
+    return this.#count > 0 && this.#count <= argsMax && this.#readArg();
   }
 
   /** Whether that request consists only of the name. */
-  get isBare(): boolean {
+  get hasNoArgs(): boolean {
     return this.#count === 1;
   }
 
@@ -47,22 +47,22 @@ export class Lookahead {
   args(): Uint8Array[] | undefined {
     const args = new Array<Uint8Array>(this.#count);
     for (let i = 0; i < args.length; i++) {
-      if (i > 0 && !this.#arg()) return undefined;
-      const length = this.argEnd - this.argAt;
-      args[i] = new Uint8Array(this.#buffer, this.#offset + this.argAt, length);
+      if (i > 0 && !this.#readArg()) return undefined;
+      const length = this.argEnd - this.argStart;
+      args[i] = new Uint8Array(this.#buffer, this.#offset + this.argStart, length);
     }
     return args;
   }
 
-  #arg(): boolean {
-    const length = this.#number(dollar);
-    this.argAt = this.at;
+  #readArg(): boolean {
+    const length = this.#readNumber(dollar);
+    this.argStart = this.at;
     this.argEnd = this.at + length;
     return length >= 0 && this.#endsLine(this.argEnd);
   }
 
   /** Reads a line with a type byte and a number; −1 if there is none. */
-  #number(type: number): number {
+  #readNumber(type: number): number {
     const { bytes } = this;
     if (this.at >= this.#limit || bytes[this.at] !== type) return -1;
     const first = this.at + 1;

@@ -24,7 +24,7 @@ export class PlainCommands {
   end = 0;
   isSet = false;
   /** The start offset of the last string. */
-  #stringAt = 0;
+  #stringStart = 0;
 
   /**
    * Fills the item with the command at `at`. Returns false if no complete plain command is
@@ -38,17 +38,17 @@ export class PlainCommands {
     if (!(isSet || (name === get && args === twoArgs)) || view.getUint8(at + 12) !== lf) {
       return false;
     }
-    let end = this.#string(view, at + nameBytes, limit);
+    let end = this.#readString(view, at + nameBytes, limit);
     if (end < 0) return false;
-    item.point(view, this.#stringAt, end);
+    item.setKeyRange(view, this.#stringStart, end);
     if (isSet) {
-      end = this.#string(view, end + 2, limit);
+      end = this.#readString(view, end + 2, limit);
       if (end < 0) return false;
-      item.valueAt = this.#stringAt;
+      item.valueAt = this.#stringStart;
       item.valueEnd = end;
       item.ttl = "default";
       item.ttlJitterPct = undefined;
-      if (args === fiveArgs) end = this.#ttl(view, end + 2, limit, item);
+      if (args === fiveArgs) end = this.#readTtl(view, end + 2, limit, item);
     }
     this.isSet = isSet;
     this.end = end + 2;
@@ -56,7 +56,7 @@ export class PlainCommands {
   }
 
   /** Reads a string's length. Returns where its bytes end; −1 if it is incomplete or malformed. */
-  #string(view: DataView, start: number, limit: number): number {
+  #readString(view: DataView, start: number, limit: number): number {
     if (start >= limit || view.getUint8(start) !== dollar) return -1;
     const stop = Math.min(limit, start + 1 + lengthDigitsMax);
     let at = start + 1;
@@ -69,19 +69,19 @@ export class PlainCommands {
     const end = at + 2 + length;
     if (at === start + 1 || end + 2 > limit) return -1;
     if (view.getUint16(at, true) !== lineEnd || view.getUint16(end, true) !== lineEnd) return -1;
-    this.#stringAt = at + 2;
+    this.#stringStart = at + 2;
     return end;
   }
 
-  /** Reads `EX seconds` or `PX milliseconds`. Returns as {@link #string}. */
-  #ttl(view: DataView, at: number, limit: number, item: PlainItem): number {
+  /** Reads `EX seconds` or `PX milliseconds`. Returns as {@link #readString}. */
+  #readTtl(view: DataView, at: number, limit: number, item: PlainItem): number {
     if (at + 8 > limit || view.getInt32(at, true) !== twoLetters) return -1;
     const unit = view.getInt32(at + 4, true) | 0x2020;
     if (unit !== seconds && unit !== milliseconds) return -1;
-    const end = this.#string(view, at + 8, limit);
-    if (end < 0 || end - this.#stringAt > ttlDigitsMax) return -1;
+    const end = this.#readString(view, at + 8, limit);
+    if (end < 0 || end - this.#stringStart > ttlDigitsMax) return -1;
     let time = 0;
-    for (let next = this.#stringAt; next < end; next++) {
+    for (let next = this.#stringStart; next < end; next++) {
       const digit = view.getUint8(next) - zero;
       if (digit > 9 || digit < (time === 0 ? 1 : 0)) return -1;
       time = 10 * time + digit;

@@ -18,6 +18,6 @@ export function codeOfReply(reply: Reply): number | undefined {
 
 export function replyOfCode(code: number): Reply {
   if (code < zeroCode) return code === okCode ? ok : null;
-  const folded = code - zeroCode;
-  return folded % 2 === 0 ? folded / 2 : -(folded + 1) / 2;
+  const zigzag = code - zeroCode;
+  return zigzag % 2 === 0 ? zigzag / 2 : -(zigzag + 1) / 2;
 }

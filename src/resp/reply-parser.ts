@@ -14,9 +14,9 @@ export class ServerError extends Error {
 
 const newline = 0x0a;
 const bufferBytes = 16 * 1024;
-const bulks = "$=!";
-const lists = "*~>";
-const lines = "+-:_,#(";
+const bulkTypes = "$=!";
+const listTypes = "*~>";
+const lineTypes = "+-:_,#(";
 
 /** A value's first line: where it ends, and how many bytes or values belong to it. */
 type Head = { readonly type: string; readonly end: number; readonly size: number };
@@ -28,8 +28,8 @@ type Head = { readonly type: string; readonly end: number; readonly size: number
 function headAt(bytes: Uint8Array, at: number): Head | undefined {
   if (at >= bytes.length) return undefined;
   const type = String.fromCharCode(bytes[at] ?? 0);
-  const isSized = bulks.includes(type) || lists.includes(type) || type === "%";
-  if (!isSized && !lines.includes(type))
+  const isSized = bulkTypes.includes(type) || listTypes.includes(type) || type === "%";
+  if (!isSized && !lineTypes.includes(type))
     throw new ProtocolError("the response is not valid RESP; is this a Redis server?");
   const end = bytes.indexOf(newline, at) + 1;
   if (end === 0) return undefined;
@@ -41,12 +41,12 @@ function headAt(bytes: Uint8Array, at: number): Head | undefined {
 }
 
 /** Returns the end offset of a value, excluding nested values. */
-function endOf({ type, end, size }: Head): number {
-  return bulks.includes(type) && size >= 0 ? end + size + 2 : end;
+function valueEnd({ type, end, size }: Head): number {
+  return bulkTypes.includes(type) && size >= 0 ? end + size + 2 : end;
 }
 
-function valuesIn({ type, size }: Head): number {
-  return bulks.includes(type) ? 0 : Math.max(0, size);
+function childCount({ type, size }: Head): number {
+  return bulkTypes.includes(type) ? 0 : Math.max(0, size);
 }
 
 /** Splits the input into replies. No byte is examined twice, however small the chunks are. */
@@ -77,9 +77,9 @@ export class ReplyParser {
     const bytes = this.#buffer.subarray(0, this.#length);
     while (this.#missing > 0) {
       const head = headAt(bytes, this.#at);
-      if (head === undefined || endOf(head) > bytes.length) return undefined;
-      this.#at = endOf(head);
-      this.#missing += valuesIn(head) - 1;
+      if (head === undefined || valueEnd(head) > bytes.length) return undefined;
+      this.#at = valueEnd(head);
+      this.#missing += childCount(head) - 1;
     }
     const reply = bytes.subarray(this.#start, this.#at);
     this.#start = this.#at;
@@ -96,12 +96,12 @@ export function parseReply(reply: Uint8Array): ParsedReply {
     if (head === undefined) throw new ProtocolError("the reply is incomplete");
     const { type, end, size } = head;
     const line = reply.subarray(at + 1, end - 2);
-    at = endOf(head);
+    at = valueEnd(head);
     if (size < 0 || type === "_") return null;
     if (type === ":") return Number(byteText(line));
     if (type === "-") return new ServerError(byteText(line));
-    if (lines.includes(type)) return line;
-    if (!bulks.includes(type)) return Array.from({ length: size }, value);
+    if (lineTypes.includes(type)) return line;
+    if (!bulkTypes.includes(type)) return Array.from({ length: size }, value);
     const content = reply.subarray(end, end + size);
     return type === "!" ? new ServerError(byteText(content)) : content;
   };
@@ -109,23 +109,23 @@ export function parseReply(reply: Uint8Array): ParsedReply {
 }
 
 /** Splits an array reply, such as EXEC's, into its elements. Returns undefined for other types. */
-export function repliesIn(reply: Uint8Array): Uint8Array[] | undefined {
+export function splitArrayReply(reply: Uint8Array): Uint8Array[] | undefined {
   const head = headAt(reply, 0);
   if (head?.type !== "*" || head.size < 0) return undefined;
   let at = head.end;
   return Array.from({ length: head.size }, () => {
     const start = at;
-    for (let lacking = 1; lacking > 0; lacking--) {
+    for (let remaining = 1; remaining > 0; remaining--) {
       const inner = headAt(reply, at);
       if (inner === undefined) throw new ProtocolError("the reply is incomplete");
-      at = endOf(inner);
-      lacking += valuesIn(inner);
+      at = valueEnd(inner);
+      remaining += childCount(inner);
     }
     return reply.subarray(start, at);
   });
 }
 
 /** Returns an error reply's text, or undefined for other replies. */
-export function errorIn(reply: Uint8Array): string | undefined {
+export function errorTextOf(reply: Uint8Array): string | undefined {
   return reply[0] === 0x2d ? byteText(reply.subarray(1, -2)) : undefined;
 }

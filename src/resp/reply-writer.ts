@@ -58,7 +58,7 @@ export class ReplyWriter {
   takeFrom(length: number): Uint8Array {
     if (length === 0 && this.#bytes.length > chunkBytes) return this.take();
     const taken = pooledCopy(this.#bytes, this.#start + length, this.#end);
-    this.cut(length);
+    this.truncate(length);
     return taken;
   }
 
@@ -72,14 +72,14 @@ export class ReplyWriter {
   /**
    * Writes as many bytes as the consumer accepts. It must not retain them: the buffer is reused.
    */
-  offer(to: { writeNow(bytes: Uint8Array, start: number, length: number): number }): void {
+  flushTo(to: { writeNow(bytes: Uint8Array, start: number, length: number): number }): void {
     const taken = to.writeNow(this.#bytes, this.#start, this.length);
     if (taken === this.length && this.#bytes.length === chunkBytes) this.#end = this.#start;
     else this.#start += taken;
   }
 
   /** Truncates the output to this length. */
-  cut(length: number): void {
+  truncate(length: number): void {
     this.#end = this.#start + length;
   }
 
@@ -259,7 +259,7 @@ export class ReplyWriter {
   #grow(count: number): void {
     const { length } = this;
     const needed = length + count;
-    if (needed > this.bytesMax) throw tooLong(this.bytesMax);
+    if (needed > this.bytesMax) throw replyTooLong(this.bytesMax);
     const wanted = Math.min(this.bytesMax, length === 0 ? count : 2 * needed);
     const next = new Uint8Array(Math.max(chunkBytes, wanted));
     next.set(this.#bytes.subarray(this.#start, this.#end));
@@ -289,7 +289,7 @@ export function encodeReplies(
   for (const reply of replies) {
     writer.reply(reply);
     bytes += writer.length;
-    if (bytes > bytesMax) throw tooLong(bytesMax);
+    if (bytes > bytesMax) throw replyTooLong(bytesMax);
     encoded.push(writer.take());
   }
   if (bytes < chunkBytes) idleWriter = writer;
@@ -302,7 +302,7 @@ let idleWriter: ReplyWriter | undefined;
 /** Ends every error that a smaller read would avoid. Nodes of all versions match on this text. */
 export const smallerReadHint = "ask for less at once";
 
-export function tooLong(bytesMax: number): CacheError {
+export function replyTooLong(bytesMax: number): CacheError {
   const text = `the reply would exceed ${bytesMax} bytes: ${smallerReadHint}`;
   return new CacheError("ITEM_TOO_LARGE", text);
 }

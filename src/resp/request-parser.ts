@@ -27,7 +27,7 @@ const {
   respRequestBytesMax: requestBytesMax,
 } = limits;
 /** An oversized string below this length, which Redis would accept, is read and discarded. */
-const announcedMax = 512 * 1024 * 1024;
+const discardBytesMax = 512 * 1024 * 1024;
 
 /** The last borrowed buffer, which all sockets share. */
 let borrowed: { readonly bytes: Uint8Array; readonly view: DataView } = {
@@ -44,7 +44,7 @@ export class RequestParser {
   /** Why the request that {@link next} found is rejected: it exceeded a size limit. */
   refusal: string | undefined;
   /** Whether the client has authenticated. Unauthenticated clients may send only short requests. */
-  isTrusted = true;
+  isAuthenticated = true;
   /** Where the unread bytes are, and where the current request begins. */
   #buffer: Uint8Array = noBytes;
   #view: DataView | undefined;
@@ -52,7 +52,7 @@ export class RequestParser {
   #at = 0;
   #end = 0;
   /** Whether the parser owns the buffer, so that it may write past `#end`. */
-  #isOwn = false;
+  #isOwned = false;
   /** Whether the buffer is borrowed from a socket. If so, no request has been started in it. */
   #isBorrowed = false;
   /** The number of arguments still to read; −1 until the request's header has been read. */
@@ -78,19 +78,19 @@ export class RequestParser {
   }
 
   /** Whether the parser is at a request boundary. */
-  get isBetween(): boolean {
+  get isAtBoundary(): boolean {
     return this.#missing < 0 && this.#at < this.#end;
   }
 
   /**
-   * The unread bytes are `view[unreadAt, unreadEnd)`, for fast paths that match raw bytes.
+   * The unread bytes are `view[unreadStart, unreadEnd)`, for fast paths that match raw bytes.
    */
   get view(): DataView {
     this.#view ??= this.#buffer === noBytes ? emptyView : viewOf(this.#buffer);
     return this.#view;
   }
 
-  get unreadAt(): number {
+  get unreadStart(): number {
     return this.#at;
   }
 
@@ -105,9 +105,9 @@ export class RequestParser {
   }
 
   /** Releases the memory of parsed requests, since most clients are usually idle. */
-  rest(): void {
+  release(): void {
     if (this.#end !== this.#from) {
-      this.own();
+      this.ensureOwned();
       return;
     }
     this.#isBorrowed = false;
@@ -123,7 +123,9 @@ export class RequestParser {
     this.ends.length = 0;
   }
 
-  /** Borrows the first bytes of a reused buffer; see {@link own}. The parser must be empty. */
+  /**
+   * Borrows the first bytes of a reused buffer; see {@link ensureOwned}. The parser must be empty.
+   */
   borrow(bytes: Uint8Array, length: number): void {
     if (borrowed.bytes !== bytes) borrowed = { bytes, view: viewOf(bytes) };
     this.#buffer = bytes;
@@ -134,8 +136,10 @@ export class RequestParser {
     this.#end = length;
   }
 
-  /** Copies the unread bytes if they are borrowed. Call it, or {@link rest}, before they change. */
-  own(): void {
+  /**
+   * Copies the unread bytes if they are borrowed. Call it, or {@link release}, before they change.
+   */
+  ensureOwned(): void {
     if (!this.#isBorrowed) return;
     this.#isBorrowed = false;
     const unread = pooledCopy(this.#buffer, this.#at, this.#end);
@@ -153,14 +157,14 @@ export class RequestParser {
     if (left === 0) {
       this.#buffer = chunk;
       this.#view = undefined;
-      this.#isOwn = false;
+      this.#isOwned = false;
       this.#from = 0;
       this.#at = 0;
       this.#end = chunk.length;
       return;
     }
     const needed = left + chunk.length;
-    if (!this.#isOwn || this.#end + chunk.length > this.#buffer.length) {
+    if (!this.#isOwned || this.#end + chunk.length > this.#buffer.length) {
       // Earlier requests may still be used, so their bytes stay where they are.
       const grown = new Uint8Array(Math.max(needed, Math.min(2 * needed, requestBytesMax)));
       grown.set(this.#buffer.subarray(this.#from, this.#end));
@@ -176,10 +180,10 @@ export class RequestParser {
    */
   next(): boolean {
     // Command handlers may retain the arguments.
-    this.own();
+    this.ensureOwned();
     while (this.#at < this.#end || this.#missing === 0) {
       if (this.#missing < 0 && !this.#begin()) return false;
-      while (this.#missing > 0) if (!this.#arg()) return false;
+      while (this.#missing > 0) if (!this.#readArg()) return false;
       this.#missing = -1;
       this.#from = this.#at;
       if (this.count > 0 || this.refusal !== undefined) return true;
@@ -211,11 +215,11 @@ export class RequestParser {
     this.count = 0;
     this.refusal = undefined;
     this.bytes = this.#buffer;
-    if (this.#buffer[this.#at] !== star) return this.#inline();
-    const args = this.#number(star, "invalid multibulk length", "too big mbulk count string");
+    if (this.#buffer[this.#at] !== star) return this.#readInline();
+    const args = this.#readNumber(star, "invalid multibulk length", "too big mbulk count string");
     if (args === undefined) return false;
     if (args > limits.respWordsMax) throw new ProtocolError("invalid multibulk length");
-    if (args > limits.respUnauthenticatedArgsMax && !this.isTrusted) {
+    if (args > limits.respUnauthenticatedArgsMax && !this.isAuthenticated) {
       throw new ProtocolError("unauthenticated multibulk length");
     }
     this.#missing = Math.max(0, args);
@@ -223,16 +227,16 @@ export class RequestParser {
   }
 
   /** Reads the next argument. Returns false if it is not complete. */
-  #arg(): boolean {
+  #readArg(): boolean {
     if (this.#length < 0) {
       const first = this.#buffer[this.#at];
       if (this.#at < this.#end && first !== dollar) {
         throw new ProtocolError(`expected '$', got '${String.fromCharCode(first ?? 0)}'`);
       }
-      const length = this.#number(dollar, "invalid bulk length", "too big bulk count string");
+      const length = this.#readNumber(dollar, "invalid bulk length", "too big bulk count string");
       if (length === undefined) return false;
-      if (length < 0 || length >= announcedMax) throw new ProtocolError("invalid bulk length");
-      if (length > limits.respBulkBytesOfStrangersMax && !this.isTrusted) {
+      if (length < 0 || length >= discardBytesMax) throw new ProtocolError("invalid bulk length");
+      if (length > limits.respBulkBytesOfStrangersMax && !this.isAuthenticated) {
         throw new ProtocolError("unauthenticated bulk length");
       }
       if (length > bulkBytesMax) {
@@ -272,7 +276,7 @@ export class RequestParser {
   }
 
   /** Reads a line with a type byte and a number. Returns undefined if it is incomplete. */
-  #number(type: number, invalid: string, tooLong: string): number | undefined {
+  #readNumber(type: number, invalid: string, tooLong: string): number | undefined {
     const bytes = this.#buffer;
     let at = this.#at + 1;
     const isNegative = bytes[at] === 0x2d && at < this.#end;
@@ -298,7 +302,7 @@ export class RequestParser {
   }
 
   /** Parses an inline command. Returns false if the line is incomplete. */
-  #inline(): boolean {
+  #readInline(): boolean {
     const line = this.#buffer.subarray(this.#at, this.#end);
     const length = line.indexOf(lf);
     if (length > lineBytesMax || (length < 0 && line.length > lineBytesMax)) {
@@ -335,7 +339,7 @@ export class RequestParser {
     this.#buffer = to;
     this.#view = undefined;
     this.bytes = to;
-    this.#isOwn = true;
+    this.#isOwned = true;
   }
 }
 

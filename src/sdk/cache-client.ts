@@ -8,19 +8,19 @@ import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { SlotSequences } from "../model/slot-sequences.js";
 import { AdminClient } from "./admin/admin-client.js";
-import { ChannelPool, type ChannelPoolParts, channelTo } from "./call/channel-pool.js";
+import { ChannelPool, type ChannelPoolDeps, channelTo } from "./call/channel-pool.js";
 import { Detours } from "./call/detours.js";
 import { InFlightWrites } from "./call/in-flight-writes.js";
 import { NodeHealth } from "./call/node-health.js";
 import { NodeStreams } from "./call/node-streams.js";
-import { ClusterReachability, unlessDown } from "./call/reachability.js";
+import { ClusterReachability, runUnlessDown } from "./call/reachability.js";
 import { dataBackoff, RetryBudget, slowBackoff } from "./call/retry-policy.js";
 import { SecureChannels } from "./call/secure-channel.js";
 import { Turn } from "./call/turn.js";
 import { VerifiedPool } from "./call/verified-pool.js";
 import { bytes, type Codec } from "./codec.js";
 import { type ClientEvents, Events } from "./events.js";
-import { type ClientParts, namespaceClient } from "./failover/failover-namespace.js";
+import { type ClientDeps, namespaceClient } from "./failover/failover-namespace.js";
 import { RegionFailover } from "./failover/region-failover.js";
 import {
   checkInvalidateOptions,
@@ -48,7 +48,7 @@ import {
 } from "./options.js";
 import type { Receipt } from "./receipt.js";
 import { Session } from "./session.js";
-import { sharedClient, sharedName } from "./shared-clients.js";
+import { sharedClient, sharingKeyOf } from "./shared-clients.js";
 import { CallWatch } from "./telemetry/call-watch.js";
 import { Telemetry } from "./telemetry/telemetry.js";
 
@@ -70,9 +70,9 @@ const preconnectJitterMs = 2000;
 function connectionSettingsOf({
   proxy,
   security,
-}: ClientSettings): Pick<ChannelPoolParts, "make" | "socket"> {
+}: ClientSettings): Pick<ChannelPoolDeps, "make" | "socket"> {
   const secure = security && new SecureChannels(security);
-  const socket: ChannelPoolParts["socket"] = (address) => ({
+  const socket: ChannelPoolDeps["socket"] = (address) => ({
     tls: secure?.securityFor(address),
     authorization: secure?.authorization(),
   });
@@ -92,7 +92,7 @@ function nearCacheOf(
 ): NearCache {
   let hits = 0;
   // A loop of near cache hits may never yield, but the cached time must still advance.
-  const near = (): number => (++hits % nearHitsPerCheck === 0 ? turn.refreshed() : turn.now());
+  const near = (): number => (++hits % nearHitsPerCheck === 0 ? turn.freshNow() : turn.now());
   return new NearCache({
     settings,
     clientId: name,
@@ -126,7 +126,7 @@ export class CacheClient implements AsyncDisposable {
   readonly #settings: ClientSettings;
   readonly #health = new NodeHealth();
   readonly #pool: VerifiedPool;
-  readonly #connectionSettings: Pick<ChannelPoolParts, "make" | "socket">;
+  readonly #connectionSettings: Pick<ChannelPoolDeps, "make" | "socket">;
   readonly #events = new Events();
   readonly #router: Router;
   readonly #topology: TopologyWatcher;
@@ -137,7 +137,7 @@ export class CacheClient implements AsyncDisposable {
   /** The cluster that the sequence numbers of this client's own writes belong to. */
   #clusterId = "";
   readonly #streams: NodeStreams;
-  readonly #parts: ClientParts;
+  readonly #deps: ClientDeps;
   /** The clients of the `fallback` clusters. */
   readonly #fallbacks: readonly CacheClient[];
   #isClosed = false;
@@ -184,16 +184,16 @@ export class CacheClient implements AsyncDisposable {
     this.#near = settings.near && nearCacheOf(settings.near, settings.name, pool, router);
     this.#hot = this.#hotKeysOf(pool, router);
     this.#watches = keyWatchesOf(settings.name, pool, router);
-    const answers = async (address: string): Promise<boolean> =>
+    const ping = async (address: string): Promise<boolean> =>
       (await pingMs({ pool, now }, address, responseMsMax)) !== undefined;
-    const detours = new Detours({ now, answers });
-    const probing = { now, nodes: router, pingAny: () => topology.fetch(), answers, detours };
+    const detours = new Detours({ now, ping });
+    const probing = { now, nodes: router, pingAny: () => topology.fetch(), ping, detours };
     const reachability = new ClusterReachability({ health: this.#health, ...probing });
     this.#reachability = reachability;
-    const onRegion = (region: string) => router.moveTo(region);
+    const onRegion = (region: string) => router.setRegion(region);
     this.#measuredRegion = new MeasuredRegion({ pool, now, configured: settings.region, onRegion });
     const shared = { pool, router, settings, now, sleep, reachability };
-    const parts: ClientParts = {
+    const deps: ClientDeps = {
       router,
       settings,
       now,
@@ -220,10 +220,10 @@ export class CacheClient implements AsyncDisposable {
       keys: new KeyScanner({ ...shared, backoff: slowBackoff }),
     };
     this.admin = new AdminClient({ ...shared, backoff: slowBackoff, onFlushed: this.#onFlushed });
-    this.#parts = { failover: this.#failoverOf(parts, telemetry), ...parts };
+    this.#deps = { failover: this.#failoverOf(deps, telemetry), ...deps };
   }
 
-  readonly #onFlushed = (namespace: string): void => this.#parts.failover?.flushed(namespace);
+  readonly #onFlushed = (namespace: string): void => this.#deps.failover?.recordFlush(namespace);
 
   #channels(telemetry: Telemetry | undefined): ChannelPool {
     return new ChannelPool({
@@ -235,10 +235,10 @@ export class CacheClient implements AsyncDisposable {
     });
   }
 
-  #failoverOf(own: ClientParts, telemetry: Telemetry | undefined): RegionFailover | undefined {
+  #failoverOf(own: ClientDeps, telemetry: Telemetry | undefined): RegionFailover | undefined {
     if (this.#fallbacks.length === 0) return undefined;
     const clusters = [this, ...this.#fallbacks].map((client: CacheClient) => ({
-      parts: client === this ? own : { ...client.#parts, events: this.#events },
+      parts: client === this ? own : { ...client.#deps, events: this.#events },
       pool: client.#pool,
       health: client.#health,
       admin: client.admin,
@@ -250,7 +250,7 @@ export class CacheClient implements AsyncDisposable {
     use(0);
     return new RegionFailover(clusters, ({ from, to, reason }) => {
       use(to);
-      telemetry?.switched(to, reason);
+      telemetry?.recordFailover(to, reason);
       this.#events.emit("failover", { from, to, reason });
     });
   }
@@ -263,9 +263,11 @@ export class CacheClient implements AsyncDisposable {
    */
   async start({ retry = true }: { readonly retry?: boolean | undefined } = {}): Promise<void> {
     const { timeoutMs } = this.#settings;
-    const fetching = retry ? this.#topology.await(timeoutMs) : this.#topology.fetch(timeoutMs);
+    const fetching = retry
+      ? this.#topology.fetchWithRetry(timeoutMs)
+      : this.#topology.fetch(timeoutMs);
     const opening = this.#open(fetching);
-    await (this.#parts.failover?.start(opening) ?? opening);
+    await (this.#deps.failover?.start(opening) ?? opening);
   }
 
   async #open(fetching: Promise<void>): Promise<void> {
@@ -311,10 +313,10 @@ export class CacheClient implements AsyncDisposable {
 
   #onMapChange(map: ClusterMap): void {
     const isOtherCluster = this.#clusterId !== "" && this.#clusterId !== map.clusterId;
-    this.#pool.follow(isOtherCluster);
+    this.#pool.onMapChange(isOtherCluster);
     this.#near?.reconcile();
     this.#hot.reconcile();
-    if (isOtherCluster) this.#ownWrites.forget();
+    if (isOtherCluster) this.#ownWrites.clear();
     this.#clusterId = map.clusterId;
     this.#measuredRegion.follow(map);
     this.#syncConnections(map);
@@ -326,8 +328,8 @@ export class CacheClient implements AsyncDisposable {
       near: this.#near,
       open: (namespace, follows) => {
         const own = { maxBytes: hotBytes, maxStalenessMs: limits.nearStalenessMs };
-        const retained = { ...own, namespaces: [namespace] };
-        return nearCacheOf(retained, this.#settings.name, pool, router, follows);
+        const nearSettings = { ...own, namespaces: [namespace] };
+        return nearCacheOf(nearSettings, this.#settings.name, pool, router, follows);
       },
       report: (slot, reads) => {
         const address = router.primaryAddress(router.shardOf(slot));
@@ -364,7 +366,7 @@ export class CacheClient implements AsyncDisposable {
       this.#preconnected.delete(address);
     }
     this.#memberAddresses = present;
-    if (present.size > preconnectMax || !this.#streams.areUsed) return;
+    if (present.size > preconnectMax || !this.#streams.hasStreams) return;
     for (const address of present) {
       if (this.#preconnected.has(address)) continue;
       this.#preconnected.add(address);
@@ -383,7 +385,7 @@ export class CacheClient implements AsyncDisposable {
 
   /** The cluster that serves linked namespaces: 0 is the client's own, 1 the first `fallback`. */
   get activeCluster(): number {
-    return this.#parts.failover?.active ?? 0;
+    return this.#deps.failover?.active ?? 0;
   }
 
   /** The configured endpoints, from the options or the environment. */
@@ -418,8 +420,8 @@ export class CacheClient implements AsyncDisposable {
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
     // JavaScript callers may pass options without a codec.
-    if (options?.codec === undefined) return namespaceClient(name, bytes, this.#parts);
-    return namespaceClient(name, options.codec, this.#parts);
+    if (options?.codec === undefined) return namespaceClient(name, bytes, this.#deps);
+    return namespaceClient(name, options.codec, this.#deps);
   }
 
   /**
@@ -439,9 +441,9 @@ export class CacheClient implements AsyncDisposable {
       const left = Math.max(1, deadline - now());
       return this.namespace(name).invalidateTags(tags, { ...options, timeoutMs: left });
     };
-    const linked = this.#parts.failover?.linked ?? [];
+    const linked = this.#deps.failover?.linkedNamespaces ?? [];
     const invalidateUnlinked = async (): Promise<Receipt> => {
-      const namespaces = tags.length === 0 ? [] : await unlessDown(guard, signal, query);
+      const namespaces = tags.length === 0 ? [] : await runUnlessDown(guard, signal, query);
       const others = namespaces.map(({ name }) => name).filter((name) => !linked.includes(name));
       return invalidateEach(others, invalidate);
     };
@@ -458,7 +460,7 @@ export class CacheClient implements AsyncDisposable {
    * @throws {CacheError} INVALID_ARGUMENT if the token is malformed
    */
   session(token?: string): Session {
-    return new Session(this.#parts, token);
+    return new Session(this.#deps, token);
   }
 
   /**
@@ -466,12 +468,12 @@ export class CacheClient implements AsyncDisposable {
    * still running fail with SHUTTING_DOWN.
    */
   close(): Promise<void> {
-    return this.#inFlight.end()?.then(() => this.#end()) ?? this.#end();
+    return this.#inFlight.drain()?.then(() => this.#shutDown()) ?? this.#shutDown();
   }
 
-  async #end(): Promise<void> {
+  async #shutDown(): Promise<void> {
     this.#isClosed = true;
-    this.#parts.failover?.close();
+    this.#deps.failover?.close();
     clearInterval(this.#nearTicks);
     this.#near?.close();
     clearInterval(this.#hotTicks);
@@ -497,7 +499,7 @@ export class CacheClient implements AsyncDisposable {
  * @throws {CacheError} NO_PRIMARY if no endpoint is reachable
  */
 export function connect(options: ConnectOptions = {}): Promise<CacheClient> {
-  const name = typeof options === "object" && options !== null ? sharedName(options) : undefined;
+  const name = typeof options === "object" && options !== null ? sharingKeyOf(options) : undefined;
   const connectOne = () => connectClient(options);
   return name === undefined ? connectOne() : sharedClient(name, connectOne);
 }

@@ -3,7 +3,7 @@
 
 import { CacheError } from "../model/cache-error.js";
 import { notify } from "./events.js";
-import type { Names } from "./unknown-options.js";
+import type { OptionNames } from "./unknown-options.js";
 
 /** Options of a single operation. */
 export type CallOptions = {
@@ -21,7 +21,11 @@ export type CallOptions = {
 /** The default for omitted options; it needs no validation. */
 export const noOptions: CallOptions = {};
 
-export const callNames: Names<CallOptions> = { timeoutMs: true, signal: true, onRetry: true };
+export const callOptionNames: OptionNames<CallOptions> = {
+  timeoutMs: true,
+  signal: true,
+  onRetry: true,
+};
 
 /**
  * The caller's timeout. A value that is not a number would never expire.
@@ -55,9 +59,9 @@ export function notifyRetry({ onRetry }: CallOptions, error: CacheError): void {
 }
 
 /** The callbacks registered for one signal, and their shared listener. */
-type Waiting = { readonly calls: Set<() => void>; readonly listener: () => void };
+type AbortListeners = { readonly calls: Set<() => void>; readonly listener: () => void };
 
-const bySignal = new WeakMap<AbortSignal, Waiting>();
+const bySignal = new WeakMap<AbortSignal, AbortListeners>();
 
 /**
  * Calls back when the signal is aborted, until the returned function is called. A signal gets only
@@ -75,7 +79,7 @@ export function whenAborted(signal: AbortSignal, call: () => void): () => void {
   };
 }
 
-function listenTo(signal: AbortSignal): Waiting {
+function listenTo(signal: AbortSignal): AbortListeners {
   const calls = new Set<() => void>();
   const listener = (): void => {
     for (const call of calls) call();

@@ -11,12 +11,12 @@ import {
 } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
 import {
+  buildLimitRequest,
+  buildLockRequest,
   type CoordinationRequest,
   coordinate,
   decodeResponse,
   encodeRequest,
-  limitQuery,
-  lockQuery,
 } from "../model/coordination/coordinate.js";
 import { matchesGlob } from "../model/glob.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
@@ -42,8 +42,8 @@ type Item = {
 };
 
 type Maybe<T> = T | null | undefined;
-type Named = { readonly namespace: string; readonly key: Uint8Array };
-type Expiring = { readonly ttlMs?: Maybe<number>; readonly noTtl?: Maybe<boolean> };
+type ItemRef = { readonly namespace: string; readonly key: Uint8Array };
+type TtlFields = { readonly ttlMs?: Maybe<number>; readonly noTtl?: Maybe<boolean> };
 /** Fields that sets and fills share. */
 type StoreFields = Pick<cache.v1.SetRequest, "tags" | "ttlJitterPct" | "graceMs">;
 
@@ -87,8 +87,8 @@ export class FakeStore {
     if (touch) return { touch: this.#touch(touch) };
     if (increment) return { increment: this.#increment(increment) };
     if (fill) return { fill: this.#fill(fill) };
-    if (limit) return { limit: this.#coordinate(limit, limitQuery(limit)) };
-    if (lock) return { lock: this.#coordinate(lock, lockQuery(lock)) };
+    if (limit) return { limit: this.#coordinate(limit, buildLimitRequest(limit)) };
+    if (lock) return { lock: this.#coordinate(lock, buildLockRequest(lock)) };
     throw new CacheError("UNIMPLEMENTED", `FakeCache does not support ${operation.operation}`);
   }
 
@@ -104,15 +104,15 @@ export class FakeStore {
       const name = nameOf({ namespace, key });
       this.#stamps.set(name, at);
       this.#leases.delete(name);
-      this.#end(name, soft);
+      this.#invalidateItem(name, soft);
     }
-    const isWhole = keys.length + tags.length === 0;
+    const isFlush = keys.length + tags.length === 0;
     const scopes = new Set(
-      isWhole ? [namespaceScope(namespace)] : tags.map((tag) => tagScope(namespace, tag)),
+      isFlush ? [namespaceScope(namespace)] : tags.map((tag) => tagScope(namespace, tag)),
     );
     for (const scope of scopes) this.#stamps.set(scope, at);
     for (const [name, item] of scopes.size === 0 ? [] : this.#items) {
-      if (item.scopes.some((scope) => scopes.has(scope))) this.#end(name, soft);
+      if (item.scopes.some((scope) => scopes.has(scope))) this.#invalidateItem(name, soft);
     }
     return at;
   }
@@ -120,15 +120,15 @@ export class FakeStore {
   /** The live keys that match. @throws {CacheError} UNKNOWN_NAMESPACE */
   keys({ namespace, prefix, pattern }: PageRequest): Uint8Array[] {
     this.#requireNamespace(namespace);
-    const begin = nameOf({ namespace, key: prefix });
+    const namePrefix = nameOf({ namespace, key: prefix });
     return [...this.#items.keys()]
-      .filter((name) => name.startsWith(begin))
-      .map((name) => Buffer.from(name.slice(begin.length - prefix.length), "latin1"))
+      .filter((name) => name.startsWith(namePrefix))
+      .map((name) => Buffer.from(name.slice(namePrefix.length - prefix.length), "latin1"))
       .filter((key) => pattern.length === 0 || matchesGlob(pattern, key))
-      .filter((key) => this.#live({ namespace, key }) !== undefined);
+      .filter((key) => this.#liveItem({ namespace, key }) !== undefined);
   }
 
-  #end(name: string, soft: boolean): void {
+  #invalidateItem(name: string, soft: boolean): void {
     const item = this.#items.get(name);
     // A row that was missing from the origin may exist by now.
     if (!soft || item === undefined || item.isNegative) this.#items.delete(name);
@@ -136,7 +136,7 @@ export class FakeStore {
   }
 
   #get(request: cache.v1.GetRequest): cache.v1.GetResponse.$Properties {
-    const item = this.#live(request);
+    const item = this.#liveItem(request);
     const { Status } = GetResponse;
     if (item !== undefined) {
       return { status: Status.HIT, ...this.#contentsOf(item), ...ttlOf(item, this.now) };
@@ -179,11 +179,11 @@ export class FakeStore {
     const scopes = scopesOf(namespace, tags);
     if (this.#isInvalidatedSince([nameOf(request), ...scopes], stamp))
       return { status: Status.SUPERSEDED, achieved: 1 };
-    const retained = notFound
+    const metadata = notFound
       ? { expiresAt: this.now, graceMs: request.ttlMs || negativeMs, isNegative: true }
       : { expiresAt: this.#expiry(request), graceMs: graceMs ?? 0, isNegative: false };
     const value = request.value ?? new Uint8Array();
-    const version = this.#put(request, { value, scopes, sourceVersion: 0, ...retained });
+    const version = this.#put(request, { value, scopes, sourceVersion: 0, ...metadata });
     return { status: Status.STORED, version, achieved: 1 };
   }
 
@@ -193,12 +193,12 @@ export class FakeStore {
 
   #set(request: cache.v1.SetRequest): cache.v1.SetResponse.$Properties {
     checkStoreFields(request);
-    const existing = this.#live(request);
+    const existing = this.#liveItem(request);
     const { loadStamp, condition, namespace, tags, value, graceMs } = request;
     const scopes = scopesOf(namespace, tags);
     const checked = request.ignoreDeletes ? scopes : [nameOf(request), ...scopes];
     const isLate = loadStamp > 0 && this.#isInvalidatedSince(checked, loadStamp);
-    if (isLate || !holds(condition, existing)) {
+    if (isLate || !isConditionMet(condition, existing)) {
       const version = existing?.version ?? 0;
       return { status: SetResponse.Status.CONDITION_NOT_MET, version, achieved: 1 };
     }
@@ -214,13 +214,13 @@ export class FakeStore {
   }
 
   #delete(request: cache.v1.DeleteRequest): cache.v1.DeleteResponse.$Properties {
-    const existed = this.#live(request) !== undefined;
+    const existed = this.#liveItem(request) !== undefined;
     const sequence = this.invalidate(request.namespace, { keys: [request.key], tags: [] });
     return { existed, achieved: 1, fence: { sequence } };
   }
 
   #touch(request: cache.v1.TouchRequest): cache.v1.TouchResponse.$Properties {
-    const item = this.#live(request);
+    const item = this.#liveItem(request);
     if (item === undefined) return { status: TouchResponse.Status.MISS, achieved: 1 };
     const touched = { ...item, expiresAt: this.#expiry(request) };
     this.#items.set(nameOf(request), touched);
@@ -228,22 +228,22 @@ export class FakeStore {
   }
 
   #increment(request: cache.v1.IncrementRequest): cache.v1.IncrementResponse.$Properties {
-    const existing = this.#live(request);
+    const existing = this.#liveItem(request);
     const { namespace, initial, delta } = request;
     const value = sumOf(existing === undefined ? initial : integerOf(existing.value), delta ?? 1);
-    const retained = existing ?? {
+    const metadata = existing ?? {
       expiresAt: this.#expiry(request),
       scopes: scopesOf(namespace, []),
       graceMs: 0,
       isNegative: false,
       sourceVersion: 0,
     };
-    const version = this.#put(request, { ...retained, value: utf8(`${value}`) });
-    return { value, version, achieved: 1, ...ttlOf(retained, this.now) };
+    const version = this.#put(request, { ...metadata, value: utf8(`${value}`) });
+    return { value, version, achieved: 1, ...ttlOf(metadata, this.now) };
   }
 
   /** Rate limits and locks behave as in a cluster, in every namespace. */
-  #coordinate(name: Named, request: CoordinationRequest): object {
+  #coordinate(name: ItemRef, request: CoordinationRequest): object {
     const { key, namespace } = name;
     const unbounded = { ttlMaxMs: 0, ttlJitterPct: 0 };
     const config = {
@@ -253,21 +253,21 @@ export class FakeStore {
       ...unbounded,
     } as const;
     const scopes = scopesOf(namespace, []);
-    const retained = { scopes, graceMs: 0, isNegative: false, sourceVersion: 0 };
+    const metadata = { scopes, graceMs: 0, isNegative: false, sourceVersion: 0 };
     const result = coordinate(encodeRequest(request), {
       namespace: { name: namespace, config },
       key,
       now: this.now as ShardTime,
       last: this.#sequence as Sequence,
       get: () => {
-        const item = this.#live(name);
+        const item = this.#liveItem(name);
         if (item === undefined) return undefined;
         const { value, version } = item;
         const rest = { expiresAt: 0 as ShardTime, bytes: 0, frequency: 0, tags: [] };
         return { value, version: version as Sequence, ...rest };
       },
       set: (_key, value, { ttl }) => {
-        this.#put(name, { ...retained, value, expiresAt: this.now + Number(ttl) });
+        this.#put(name, { ...metadata, value, expiresAt: this.now + Number(ttl) });
       },
       delete: () => this.#items.delete(nameOf(name)),
       expire: () => false,
@@ -275,7 +275,7 @@ export class FakeStore {
     return decodeResponse(result);
   }
 
-  #put(name: Named, item: Omit<Item, "version" | "writtenAt" | "softInvalidatedAt">): number {
+  #put(name: ItemRef, item: Omit<Item, "version" | "writtenAt" | "softInvalidatedAt">): number {
     const version = ++this.#sequence;
     this.#leases.delete(nameOf(name));
     const written = { version, writtenAt: this.now, softInvalidatedAt: never };
@@ -283,13 +283,13 @@ export class FakeStore {
     return version;
   }
 
-  #live(name: Named): Item | undefined {
+  #liveItem(name: ItemRef): Item | undefined {
     const item = this.#itemInGrace(name);
     return item === undefined || staleFrom(item) <= this.now ? undefined : item;
   }
 
   /** An item that is fresh or within its grace period. */
-  #itemInGrace(name: Named): Item | undefined {
+  #itemInGrace(name: ItemRef): Item | undefined {
     this.#requireNamespace(name.namespace);
     const item = this.#items.get(nameOf(name));
     return item === undefined || staleFrom(item) + item.graceMs <= this.now ? undefined : item;
@@ -300,7 +300,7 @@ export class FakeStore {
     return scopes.some((one) => (this.#stamps.get(one) ?? 0) > loadStamp);
   }
 
-  #expiry({ ttlMs }: Expiring): number {
+  #expiry({ ttlMs }: TtlFields): number {
     return ttlMs ? this.now + ttlMs : never;
   }
 
@@ -336,7 +336,7 @@ function sumOf(before: number, delta: number): number {
   throw new CacheError("NOT_AN_INTEGER", `${before} + ${delta} is not a safe integer`);
 }
 
-function holds(condition: Maybe<cache.v1.Condition>, existing: Item | undefined): boolean {
+function isConditionMet(condition: Maybe<cache.v1.Condition>, existing: Item | undefined): boolean {
   if (!condition) return true;
   if (condition.ifAbsent) return existing === undefined;
   if (condition.ifPresent) return existing !== undefined;
@@ -349,7 +349,7 @@ function ttlOf({ expiresAt }: Pick<Item, "expiresAt">, now: number): { ttlMs?: n
   return expiresAt === never ? {} : { ttlMs: expiresAt - now };
 }
 
-function nameOf({ namespace, key }: Named): string {
+function nameOf({ namespace, key }: ItemRef): string {
   return `${namespace} key ${Buffer.from(key).toString("latin1")}`;
 }
 

@@ -6,10 +6,10 @@ import { cacheServiceDefinition } from "../gen/services.js";
 import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import { slotOf } from "../model/slot.js";
-import { tagHomeOf } from "../model/tag-skips.js";
+import { tagLogSlotOf } from "../model/tag-skips.js";
 import { failureOf } from "./call/call-failure.js";
 import type { Detours } from "./call/detours.js";
-import { type GuardParts, unlessDown } from "./call/reachability.js";
+import { type GuardParts, runUnlessDown } from "./call/reachability.js";
 import { type BackoffOptions, nextDelay } from "./call/retry-policy.js";
 import { type InvalidationStreams, invalidateOnStream } from "./call/stream-invalidation.js";
 import { type CallPool, type CallTarget, callUnary } from "./call/unary-call.js";
@@ -27,7 +27,7 @@ export type InvalidatorParts = GuardParts & {
   readonly pool: CallPool;
   readonly router: Router;
   readonly backoff: BackoffOptions;
-  readonly detours?: Pick<Detours, "to" | "toAny" | "failed">;
+  readonly detours?: Pick<Detours, "relayFor" | "anyRelay" | "removeRelay">;
   readonly settings: { readonly timeoutMs: number; readonly attemptsMax: number };
 };
 
@@ -106,7 +106,7 @@ export class Invalidator {
     options: InvalidateOptions,
   ): Promise<Receipt> {
     checkInvalidateOptions(options);
-    return unlessDown(this.#parts, options.signal, () =>
+    return runUnlessDown(this.#parts, options.signal, () =>
       this.#sendAll(namespace, targets, options),
     );
   }
@@ -129,13 +129,13 @@ export class Invalidator {
         errors.push(error);
       }
     };
-    await Promise.all(this.#byPrimary(targets).map(send));
+    await Promise.all(this.#groupByPrimary(targets).map(send));
     if (errors.length > 0) throw partialFailureError(errors, receipts.length > 0);
-    return withRegions(merged(receipts), this.#parts.router.map.nodes);
+    return withRegions(mergeReceipts(receipts), this.#parts.router.map.nodes);
   }
 
   /** Groups the keys of a large invalidation by primary. */
-  #byPrimary(targets: InvalidateTargets): readonly InvalidateTargets[] {
+  #groupByPrimary(targets: InvalidateTargets): readonly InvalidateTargets[] {
     if (targets.keys.length <= forwardedKeysMax) return [targets];
     const { router } = this.#parts;
     const byNode = new Map<string | undefined, Uint8Array[]>();
@@ -159,13 +159,13 @@ export class Invalidator {
     const primary = key && router.primaryAddress(router.shardOf(slotOf(key)));
     const isPrimary = (address: string): boolean =>
       router.map.shards.some((shard) => router.primaryAddress(shard) === address);
-    const detour = key === undefined ? detours?.toAny(isPrimary) : detours?.to(primary);
+    const detour = key === undefined ? detours?.anyRelay(isPrimary) : detours?.relayFor(primary);
     if (detour !== undefined && !tried.has(detour)) return detour;
-    if (tried.size > 0 || (!key && tags.length === 0)) return router.any(tried, now());
-    const { address } = router.route(key ? slotOf(key) : tagHomeOf(namespace), [], now());
+    if (tried.size > 0 || (!key && tags.length === 0)) return router.pickAny(tried, now());
+    const { address } = router.route(key ? slotOf(key) : tagLogSlotOf(namespace), [], now());
     // A node of the client's region reports a partition at once, whereas a remote one times out.
     const isNear = router.nearby.length === 0 || router.nearby.includes(address);
-    return key || isNear ? address : router.any(tried, now());
+    return key || isNear ? address : router.pickAny(tried, now());
   }
 
   async #send(
@@ -202,7 +202,7 @@ export class Invalidator {
     const link = (options as LinkInvalidateOptions)[linkFields];
     const message = { ...request, wait, mode, region, local: options.local === true, ...link };
     const tried = new Set<string>();
-    let uncertain = false;
+    let isUncertain = false;
     for (let attempt = 1; ; attempt++) {
       const address = this.#addressFor(request, tried);
       const timeoutMs = Math.min(timeout * attempt, deadline - now());
@@ -211,10 +211,10 @@ export class Invalidator {
         return receiptOf(await this.#send(message, target));
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
-        if (error.retryable) detours?.failed(address);
-        if (error.outcome === "indeterminate") uncertain = true;
+        if (error.retryable) detours?.removeRelay(address);
+        if (error.outcome === "indeterminate") isUncertain = true;
         const isCutOff = failureOf(error)?.isCutOff === true;
-        if (isCutOff && reachability.refused(address)) throw finalError(error, uncertain);
+        if (isCutOff && reachability.recordPartition(address)) throw finalError(error, isUncertain);
         const input = { attempt, attemptsMax: settings.attemptsMax, now: now(), deadline };
         const shouldRetry = error.retryable && failureOf(error) !== undefined;
         const delay =
@@ -222,7 +222,7 @@ export class Invalidator {
         // Another attempt could not finish in time, and its timeout would be less informative than
         // this error.
         const isLate = now() + (delay ?? 0) > deadline - lastAttemptMs;
-        if (delay === undefined || isLate) throw finalError(error, uncertain);
+        if (delay === undefined || isLate) throw finalError(error, isUncertain);
         tried.clear();
         tried.add(address);
         notifyRetry(options, error);
@@ -241,11 +241,11 @@ export async function invalidateEach<Namespace>(
   namespaces: readonly Namespace[],
   invalidate: (namespace: Namespace) => Promise<Receipt>,
 ): Promise<Receipt> {
-  const waiting = namespaces.values();
+  const remaining = namespaces.values();
   const receipts: Receipt[] = [];
   const errors: CacheError[] = [];
   const work = async (): Promise<void> => {
-    for (const name of waiting) {
+    for (const name of remaining) {
       try {
         receipts.push(await invalidate(name));
       } catch (error) {
@@ -257,7 +257,7 @@ export async function invalidateEach<Namespace>(
   };
   await Promise.all(Array.from({ length: namespaceConcurrency }, work));
   if (errors.length > 0) throw partialFailureError(errors, receipts.length > 0);
-  return merged(receipts);
+  return mergeReceipts(receipts);
 }
 
 /** The error to report for a partial failure. @param isPartial whether other parts succeeded */
@@ -284,8 +284,8 @@ function combineErrors(first: CacheError, all: readonly CacheError[]): CacheErro
   return new CacheError(code, texts.join("; "), { cause: first, outcome, details });
 }
 
-function finalError(error: CacheError, uncertain: boolean): CacheError {
-  if (!uncertain || error.outcome === "indeterminate") return error;
+function finalError(error: CacheError, isUncertain: boolean): CacheError {
+  if (!isUncertain || error.outcome === "indeterminate") return error;
   const text = `the invalidation may have reached only some shards: ${error.message}`;
   return new CacheError("INDETERMINATE", text, { cause: error, details: error.details });
 }
@@ -303,7 +303,7 @@ function splitTargets(targets: InvalidateTargets): { keys: Uint8Array[]; tags: s
   return batches.length === 0 ? [{ keys: [], tags: [] }] : batches;
 }
 
-function merged(receipts: readonly Receipt[]): Receipt {
+function mergeReceipts(receipts: readonly Receipt[]): Receipt {
   const appliedMs: Record<string, number> = {};
   for (const receipt of receipts) {
     for (const [node, ms] of Object.entries(receipt.appliedMs)) {

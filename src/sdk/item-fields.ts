@@ -65,9 +65,9 @@ export function checkedKey(key: Key): Uint8Array {
     throw new CacheError("INVALID_ARGUMENT", `a key must be a string or Uint8Array, not ${given}`);
   }
   if (typeof key === "string") assertValid(textProblem("key", key));
-  const encoded = typeof key === "string" ? utf8(key) : key;
-  assertValid(keyProblem(encoded));
-  return encoded;
+  const encodedBytes = typeof key === "string" ? utf8(key) : key;
+  assertValid(keyProblem(encodedBytes));
+  return encodedBytes;
 }
 
 /**
@@ -76,7 +76,7 @@ export function checkedKey(key: Key): Uint8Array {
  * @throws {CacheError} ITEM_TOO_LARGE when no node would accept it
  */
 export function valueBytes<Value>(codec: Codec<Value>, value: Value): Uint8Array {
-  const stored = borrowedForm(codec, value);
+  const stored = encodeBorrowed(codec, value);
   assertValid(valueProblem(stored));
   return stored;
 }
@@ -90,12 +90,12 @@ function isByteArray(value: unknown): value is Uint8Array {
  * Encodes a value of any size into a buffer that the caller cannot modify.
  * @throws {CacheError} INVALID_ARGUMENT if the codec cannot encode it
  */
-export function encoded<Value>(codec: Codec<Value>, value: Value): Uint8Array {
-  const stored = borrowedForm(codec, value);
+export function encodedBytes<Value>(codec: Codec<Value>, value: Value): Uint8Array {
+  const stored = encodeBorrowed(codec, value);
   return makesNewBytes(codec) ? stored : Buffer.from(stored);
 }
 
-function borrowedForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
+function encodeBorrowed<Value>(codec: Codec<Value>, value: Value): Uint8Array {
   let cause: unknown;
   try {
     const stored: unknown = codec.encode(value);
@@ -106,8 +106,8 @@ function borrowedForm<Value>(codec: Codec<Value>, value: Value): Uint8Array {
     cause = error;
   }
   const hint = codec.encode === bytes.encode ? "; use the codec text or json()" : "";
-  const why = cause === undefined ? hint : `: ${String(cause)}`;
-  const text = `the codec cannot encode a value of type ${typeof value}${why}`;
+  const detail = cause === undefined ? hint : `: ${String(cause)}`;
+  const text = `the codec cannot encode a value of type ${typeof value}${detail}`;
   throw new CacheError("INVALID_ARGUMENT", text, { cause });
 }
 
@@ -126,7 +126,7 @@ export function ttlOf(ttl: Ttl | undefined): number {
  * since twenty years or Infinity both mean "as long as possible".
  */
 export function clampedDuration(name: string, given: number | string, min: number): number {
-  const ms = typeof given === "string" ? parsed(given) : given;
+  const ms = typeof given === "string" ? parseCached(given) : given;
   if (ms !== undefined && ms > limits.ttlMsMax) return limits.ttlMsMax;
   return durationOf(name, ms ?? given, min, limits.ttlMsMax);
 }
@@ -136,7 +136,7 @@ export function clampedDuration(name: string, given: number | string, min: numbe
  * @throws {CacheError} INVALID_ARGUMENT naming the argument, when it is malformed or out of range
  */
 export function durationOf(name: string, given: number | string, min: number, max: number): number {
-  const ms = typeof given === "string" ? parsed(given) : given;
+  const ms = typeof given === "string" ? parseCached(given) : given;
   if (ms !== undefined) return checkedInteger(name, ms, min, max);
   const text = `${name} must be milliseconds or a string such as "10m"`;
   throw new CacheError("INVALID_ARGUMENT", `${text}, not ${JSON.stringify(given)}`);
@@ -146,7 +146,7 @@ export function durationOf(name: string, given: number | string, min: number, ma
 const durations = new Map<string, number>();
 const durationsMax = 256;
 
-function parsed(text: string): number | undefined {
+function parseCached(text: string): number | undefined {
   let ms = durations.get(text);
   if (ms !== undefined) return ms;
   ms = parseDuration(text);
@@ -182,7 +182,7 @@ export function checkedInteger(name: string, value: number, min: number, max: nu
  * Returns the list. A plain string would otherwise pass as a list of characters.
  * @throws {CacheError} INVALID_ARGUMENT naming the argument when it is not a list
  */
-export function listOf<One>(name: string, list: readonly One[]): readonly One[] {
+export function checkedArray<Item>(name: string, list: readonly Item[]): readonly Item[] {
   if (Array.isArray(list)) return list;
   throw new CacheError("INVALID_ARGUMENT", `${name} must be an array, not ${JSON.stringify(list)}`);
 }

@@ -39,7 +39,7 @@ const noBytes = new Uint8Array(0);
 const pageSizeDefault = 1000;
 
 /** The first page's request. @throws {CacheError} INVALID_ARGUMENT naming the invalid option */
-export function firstPage(namespace: string, options: KeysOptions): PageRequest {
+export function firstPageRequest(namespace: string, options: KeysOptions): PageRequest {
   const { prefix, pattern, pageSize: count = pageSizeDefault } = options;
   assertValid(numberProblem("pageSize", count, 1, limits.scanKeysMax));
   const bytesOf = (text: Key | undefined) => {
@@ -51,7 +51,7 @@ export function firstPage(namespace: string, options: KeysOptions): PageRequest 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Returns a key as a string, or as bytes if it is not valid text. */
-export function keyOf(bytes: Uint8Array): Key {
+export function decodeKey(bytes: Uint8Array): Key {
   try {
     return decoder.decode(bytes);
   } catch {
@@ -72,7 +72,7 @@ export class KeyScanner {
     const deadline = now() + (timeoutOf(options) ?? settings.timeoutMs);
     const tried = new Set<string>();
     for (let attempt = 1; ; attempt++) {
-      const address = router.any(tried, now());
+      const address = router.pickAny(tried, now());
       try {
         const target = { pool, address, timeoutMs: deadline - now(), signal: options.signal };
         return await callUnary(cacheServiceDefinition.scan, request, target);

@@ -32,11 +32,14 @@ export type Lookup<Value> =
       readonly node: string;
     };
 
-export function foundValue<Value>(_reply: ReplyFrame, value: Value | undefined): Value | undefined {
+export function replyToValue<Value>(
+  _reply: ReplyFrame,
+  value: Value | undefined,
+): Value | undefined {
   return value;
 }
 
-export function foundLookup<Value>(
+export function replyToLookup<Value>(
   { status, version, ttlMs, ageMs, loadStamp }: ReplyFrame,
   value: Value | undefined,
   node: string,

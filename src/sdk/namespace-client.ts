@@ -6,7 +6,6 @@ import { assertValid, namespaceProblem, type Problem } from "../model/argument-c
 import { CacheError } from "../model/cache-error.js";
 import type { IdentitySource } from "../model/identity-source.js";
 import type { Slot } from "../model/ids.js";
-import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { slotOf } from "../model/slot.js";
 import type { SlotSequences } from "../model/slot-sequences.js";
@@ -26,7 +25,7 @@ import {
 } from "./call/operation.js";
 import { OperationRun } from "./call/operation-run.js";
 import type { RunParts } from "./call/run-parts.js";
-import { type CallOptions, callNames, checkCallOptions, noOptions } from "./call-options.js";
+import { type CallOptions, callOptionNames, checkCallOptions, noOptions } from "./call-options.js";
 import type { Codec, TextFor } from "./codec.js";
 import { type LeaderOptions, Leadership } from "./coordination/leader.js";
 import { consumeRateLimit, type LimitOptions, type LimitResult } from "./coordination/limit.js";
@@ -35,47 +34,53 @@ import type { RequestSender } from "./coordination/request-sender.js";
 import { inBatches } from "./in-batches.js";
 import type { InvalidateOptions, InvalidateTargets, Invalidator } from "./invalidator.js";
 import {
+  checkedArray,
   checkedInteger,
   concernOf,
   copyKey,
   type Key,
   keyBytes,
-  listOf,
   slotOfKey,
   tagList,
   ttlFields,
   ttlOf,
   valueBytes,
 } from "./item-fields.js";
-import { firstPage, type KeyScanner, type KeysOptions, keyOf } from "./key-scanner.js";
+import { decodeKey, firstPageRequest, type KeyScanner, type KeysOptions } from "./key-scanner.js";
 import type { Fallback } from "./load/fallback.js";
 import { type Claim, nearbyClaim } from "./load/load-operations.js";
-import { type Loader, type LoadOptions, loadNames, type ManyLoader } from "./load/load-options.js";
+import {
+  type Loader,
+  type LoadOptions,
+  loadOptionNames,
+  type ManyLoader,
+} from "./load/load-options.js";
 import { Loads } from "./load/loads.js";
-import { cachedLookup, foundLookup, foundValue, type Lookup } from "./lookup.js";
+import { cachedLookup, type Lookup, replyToLookup, replyToValue } from "./lookup.js";
 import type { NamespaceRules } from "./map/namespace-rules.js";
 import type { ReadPolicy } from "./map/read-policy.js";
 import type { SeenSlots } from "./map/seen-slots.js";
 import type { ClusterMap } from "./map/shard-view.js";
 import type { HotKeys, HotNamespace } from "./near/hot-keys.js";
 import type { NearCache } from "./near/near-cache.js";
-import { type CachedItem, type Freshness, NearReader } from "./near/near-reader.js";
+import { type CachedItem, NearReader } from "./near/near-reader.js";
 import { deleteOldValue, isUnstorable } from "./old-value.js";
+import { fallbackTtlOf, freshnessOf, requestedMode } from "./read-freshness.js";
 import type { Receipt } from "./receipt.js";
 import {
+  encodeExtraFields,
   hasCondition,
   loadStampOf,
-  rareFields,
   type SetOptions,
-  setNames,
+  setOptionNames,
   type WriteOptions,
-  writeNames,
+  writeOptionNames,
 } from "./set-fields.js";
-import { type Names, warnUnknownOptions } from "./unknown-options.js";
+import { type OptionNames, warnUnknownOptions } from "./unknown-options.js";
 
 /** The key of an internal read option: the enum value of GetRequest.Loader. */
-const asLoader = Symbol("loader");
-type ReadOptions = GetOptions & { readonly [asLoader]?: number };
+const loaderOption = Symbol("loader");
+type ReadOptions = GetOptions & { readonly [loaderOption]?: number };
 
 /** Options of reads. */
 export type GetOptions = CallOptions & {
@@ -95,7 +100,7 @@ export type IncrementResult = {
   readonly ttlMs: number | undefined;
 };
 
-export type NamespaceParts = RunParts & {
+export type NamespaceDeps = RunParts & {
   readonly near?: NearCache | undefined;
   readonly hot?: HotKeys | undefined;
   readonly identities: IdentitySource;
@@ -109,8 +114,12 @@ export type NamespaceParts = RunParts & {
   readonly rules?: NamespaceRules;
 };
 
-const getNames: Names<GetOptions> = { ...callNames, readMode: true, maxStalenessMs: true };
-const incrementNames = { ...writeNames, initial: true };
+const getOptionNames: OptionNames<GetOptions> = {
+  ...callOptionNames,
+  readMode: true,
+  maxStalenessMs: true,
+};
+const incrementOptionNames = { ...writeOptionNames, initial: true };
 
 /**
  * Reads and writes the items of one namespace. Methods reject only with {@link CacheError}, except
@@ -118,11 +127,11 @@ const incrementNames = { ...writeNames, initial: true };
  * and, like `fetch`, the reason of an aborted signal.
  */
 export class NamespaceClient<Value> {
-  readonly #parts: NamespaceParts;
+  readonly #deps: NamespaceDeps;
   readonly #name: string;
   readonly #encodedName: Encoded;
   /** The encoded fields shared by all `set` requests; created lazily. */
-  #common: Encoded | undefined;
+  #commonFields: Encoded | undefined;
   /** The name's validation error, if any. Every operation is rejected with it. */
   readonly #nameProblem: Problem | undefined;
   readonly #codec: Codec<Value>;
@@ -145,7 +154,7 @@ export class NamespaceClient<Value> {
    * @internal
    * @throws {CacheError} INVALID_ARGUMENT when the name is not a string
    */
-  constructor(name: string, codec: Codec<Value>, parts: NamespaceParts, seen?: SeenSlots) {
+  constructor(name: string, codec: Codec<Value>, deps: NamespaceDeps, seen?: SeenSlots) {
     if (typeof name !== "string") {
       throw new CacheError(
         "INVALID_ARGUMENT",
@@ -157,11 +166,11 @@ export class NamespaceClient<Value> {
     this.#encodedName = this.#nameProblem === undefined ? commonFields(name) : noFields;
     this.#seen = seen;
     this.#codec = codec;
-    this.#parts = parts;
-    const near = parts.near?.namespace(name);
-    this.#hot = parts.hot?.namespace(name);
-    if (parts.near && near)
-      this.#appReader = new NearReader(parts.near, near, codec, { hot: this.#hot });
+    this.#deps = deps;
+    const near = deps.near?.namespace(name);
+    this.#hot = deps.hot?.namespace(name);
+    if (deps.near && near)
+      this.#appReader = new NearReader(deps.near, near, codec, { hot: this.#hot });
     if (seen === undefined) this.#defaultReader = this.#appReader;
   }
 
@@ -172,33 +181,32 @@ export class NamespaceClient<Value> {
 
   /** Returns the value of a key, or undefined on a miss. */
   get(key: Key, options: GetOptions = noOptions): Promise<Value | undefined> {
-    if (options !== noOptions) warnUnknownOptions("get", options, getNames);
+    if (options !== noOptions) warnUnknownOptions("get", options, getOptionNames);
     return this.#get(key, options);
   }
 
   /** Private, so that instrumented subclasses do not count internal reads as separate calls. */
   #get(key: Key, options: GetOptions): Promise<Value | undefined> {
     const cached = this.#nearValue(key, options);
-    if (cached !== undefined) return cached.answer as Promise<Value>;
+    if (cached !== undefined) return cached.promise as Promise<Value>;
     return new Promise((resolve, reject) => {
-      this.#read(key, options, foundValue<Value>, resolve, reject);
+      this.#read(key, options, replyToValue<Value>, resolve, reject);
     });
   }
 
   /** Like {@link get}, but also returns the item's version, age and remaining TTL. */
   lookup(key: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
-    if (options !== noOptions) warnUnknownOptions("get", options, getNames);
+    if (options !== noOptions) warnUnknownOptions("get", options, getOptionNames);
     const cached = this.#nearValue(key, options);
-    if (cached !== undefined)
-      return Promise.resolve(cachedLookup(cached.fields, this.#parts.now()));
+    if (cached !== undefined) return Promise.resolve(cachedLookup(cached.fields, this.#deps.now()));
     return new Promise((resolve, reject) => {
-      this.#read(key, options, foundLookup<Value>, resolve, reject);
+      this.#read(key, options, replyToLookup<Value>, resolve, reject);
     });
   }
 
   /** Returns the values in key order, with undefined for misses. Rejects if any read fails. */
   getMany(keys: readonly Key[], options: GetOptions = noOptions): Promise<(Value | undefined)[]> {
-    if (options !== noOptions) warnUnknownOptions("get", options, getNames);
+    if (options !== noOptions) warnUnknownOptions("get", options, getOptionNames);
     return inBatches(keys, (batch) => Promise.all(batch.map((key) => this.#get(key, options))));
   }
 
@@ -218,10 +226,10 @@ export class NamespaceClient<Value> {
     loader: Loader<Value>,
     options: LoadOptions<Value> = noOptions,
   ): Promise<Value | undefined> {
-    if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadNames);
+    if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadOptionNames);
     const cached = this.#nearValue(key, noOptions);
-    if (cached !== undefined) return cached.answer as Promise<Value>;
-    return this.#getLoads().one(key, loader, options);
+    if (cached !== undefined) return cached.promise as Promise<Value>;
+    return this.#getLoads().getOrLoad(key, loader, options);
   }
 
   /**
@@ -233,8 +241,8 @@ export class NamespaceClient<Value> {
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value> = noOptions,
   ): Promise<(Value | undefined)[]> {
-    if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadNames);
-    return this.#getLoads().many(keys, loader, options);
+    if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadOptionNames);
+    return this.#getLoads().getOrLoadMany(keys, loader, options);
   }
 
   /** Without a codec, writes a string as UTF-8. */
@@ -242,7 +250,7 @@ export class NamespaceClient<Value> {
   /** Writes an item. Retries never apply the write twice. */
   set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   set(key: Key, value: Value, options: SetOptions = noOptions): Promise<SetResult> {
-    if (options !== noOptions) warnUnknownOptions("set", options, setNames);
+    if (options !== noOptions) warnUnknownOptions("set", options, setOptionNames);
     return this.#setOrDelete(key, value, options);
   }
 
@@ -261,7 +269,7 @@ export class NamespaceClient<Value> {
   }
 
   #set(key: Key, value: Value, options: SetOptions): Promise<SetResult> {
-    const parts = this.#parts;
+    const parts = this.#deps;
     const written = new Promise<SetResult>((resolve, reject) => {
       assertValid(this.#nameProblem);
       checkCallOptions(options);
@@ -273,14 +281,14 @@ export class NamespaceClient<Value> {
   }
 
   #setFields(key: Key, value: Value, options: SetOptions) {
-    const { identities } = this.#parts;
-    this.#common ??= commonFields(this.#name, identities.clientId);
+    const { identities } = this.#deps;
+    this.#commonFields ??= commonFields(this.#name, identities.clientId);
     return {
-      common: this.#common,
+      common: this.#commonFields,
       item: itemBytes(key, valueBytes(this.#codec, value)),
       ttlMs: ttlOf(options.ttl),
       loadStamp: loadStampOf(options),
-      rare: options === noOptions ? noFields : rareFields(options),
+      rare: options === noOptions ? noFields : encodeExtraFields(options),
       writeConcern: concernOf(options.writeConcern),
       // Allocated last: an unused request id would block trimming of the deduplication table.
       requestSeq: identities.nextSeq(),
@@ -302,14 +310,16 @@ export class NamespaceClient<Value> {
     entries: Iterable<readonly [Key, Value]>,
     options: SetOptions = noOptions,
   ): Promise<(SetResult | CacheError)[]> {
-    if (options !== noOptions) warnUnknownOptions("set", options, setNames);
+    if (options !== noOptions) warnUnknownOptions("set", options, setOptionNames);
     if (typeof entries?.[Symbol.iterator] !== "function" || typeof entries === "string") {
       throw new CacheError("INVALID_ARGUMENT", "entries must be [key, value] pairs or a Map");
     }
     const settled = await inBatches([...entries], (batch) =>
       Promise.allSettled(batch.map((entry) => this.#setPair(entry, options))),
     );
-    return settled.map((one) => (one.status === "fulfilled" ? one.value : errorOf(one.reason)));
+    return settled.map((one) =>
+      one.status === "fulfilled" ? one.value : toCacheError(one.reason),
+    );
   }
 
   async #setPair(entry: readonly [Key, Value], options: SetOptions): Promise<SetResult> {
@@ -320,7 +330,7 @@ export class NamespaceClient<Value> {
 
   /** @internal */
   get rules(): NamespaceRules | undefined {
-    return this.#parts.rules ?? this.#parts.router.map.rules.get(this.#name);
+    return this.#deps.rules ?? this.#deps.router.map.rules.get(this.#name);
   }
 
   /** Removes an item and invalidates running loads of its key. Returns whether it existed. */
@@ -341,7 +351,7 @@ export class NamespaceClient<Value> {
 
   /** Resets an item's TTL to `options.ttl`. Default: the namespace's `ttl_default`. */
   touch(key: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
-    if (options !== noOptions) warnUnknownOptions("touch", options, writeNames);
+    if (options !== noOptions) warnUnknownOptions("touch", options, writeOptionNames);
     return this.#run(options, () => {
       const bytes = keyBytes(key);
       const slot = slotOf(bytes);
@@ -363,7 +373,7 @@ export class NamespaceClient<Value> {
     delta = 1,
     options: WriteOptions & { readonly initial?: number | undefined } = noOptions,
   ): Promise<IncrementResult> {
-    if (options !== noOptions) warnUnknownOptions("increment", options, incrementNames);
+    if (options !== noOptions) warnUnknownOptions("increment", options, incrementOptionNames);
     return this.#run(options, () => {
       const bytes = keyBytes(key);
       const { MIN_SAFE_INTEGER: min, MAX_SAFE_INTEGER: max } = Number;
@@ -417,7 +427,7 @@ export class NamespaceClient<Value> {
 
   /** Invalidates these keys. @throws {CacheError} INDETERMINATE if it may be partial; retry */
   async invalidateKeys(keys: readonly Key[], options: InvalidateOptions = {}): Promise<Receipt> {
-    return this.#invalidate({ keys: listOf("keys", keys).map(keyBytes), tags: [] }, options);
+    return this.#invalidate({ keys: checkedArray("keys", keys).map(keyBytes), tags: [] }, options);
   }
 
   /** Invalidates every item in this namespace that has one of these tags. */
@@ -438,10 +448,10 @@ export class NamespaceClient<Value> {
   async *keys(options: KeysOptions = {}): AsyncGenerator<Key, void, undefined> {
     assertValid(this.#nameProblem);
     checkCallOptions(options);
-    let request = firstPage(this.#name, options);
+    let request = firstPageRequest(this.#name, options);
     do {
-      const { keys, cursor } = await this.#parts.keys.page(request, options);
-      for (const key of keys) yield keyOf(key);
+      const { keys, cursor } = await this.#deps.keys.page(request, options);
+      for (const key of keys) yield decodeKey(key);
       request = { ...request, cursor };
     } while (request.cursor !== 0);
   }
@@ -457,29 +467,29 @@ export class NamespaceClient<Value> {
   /** Also invalidates the near cache before the call resolves. */
   async #runInvalidation(targets: InvalidateTargets, options: InvalidateOptions): Promise<Receipt> {
     assertValid(this.#nameProblem);
-    const { invalidator, inFlight } = this.#parts;
+    const { invalidator, inFlight } = this.#deps;
     const running = invalidator.run(this.#name, targets, options);
     const receipt = await (inFlight?.add(running) ?? running);
-    this.#parts.fallback.recordSuccess();
+    this.#deps.fallback.recordSuccess();
     this.#seen?.recordAll(receipt.shards);
-    this.#parts.own?.recordAll(receipt.shards);
-    if (targets.keys.length > 0) this.#notifiedReader()?.invalidatedKeys(targets.keys, receipt);
-    else this.#notifiedReader()?.invalidated(targets.tags);
+    this.#deps.own?.recordAll(receipt.shards);
+    if (targets.keys.length > 0) this.#notifiedReader()?.onKeysInvalidated(targets.keys, receipt);
+    else this.#notifiedReader()?.onTagsInvalidated(targets.tags);
     return receipt;
   }
 
   /** Updates the session and the near cache after a write of this client. */
   #recordWrite(key: Key, slot: Slot, sequence = 0): void {
     // Fallback loads in flight may predate this write, so later callers must not join them.
-    this.#parts.fallback.recordSuccess();
+    this.#deps.fallback.recordSuccess();
     this.#seen?.note(slot, sequence);
-    this.#parts.own?.note(slot, sequence);
-    this.#notifiedReader()?.wrote(key, sequence);
+    this.#deps.own?.note(slot, sequence);
+    this.#notifiedReader()?.onWrite(key, sequence);
   }
 
   /** The policy for reads without an explicit mode; undefined means read from the primary. */
   #defaultPolicy(): ReadPolicy | undefined {
-    const { map } = this.#parts.router;
+    const { map } = this.#deps.router;
     if (map !== this.#policyMap) {
       this.#policyMap = map;
       this.#policy = map.readPolicies.get(this.#name);
@@ -489,11 +499,11 @@ export class NamespaceClient<Value> {
 
   /** For loads: reads a key from a nearby replica, if the namespace allows that. */
   #readNearby(key: Key, timeoutMs: number, loader: number): Promise<Claim<Value>> | undefined {
-    const { router, now } = this.#parts;
+    const { router, now } = this.#deps;
     if (this.#seen !== undefined || this.#defaultPolicy() === undefined) return undefined;
     if (router.nearest(slotOfKey(key), [], now()) === undefined) return undefined;
     return new Promise((resolve, reject) => {
-      this.#read(key, { timeoutMs, [asLoader]: loader }, nearbyClaim<Value>, resolve, reject);
+      this.#read(key, { timeoutMs, [loaderOption]: loader }, nearbyClaim<Value>, resolve, reject);
     });
   }
 
@@ -503,16 +513,16 @@ export class NamespaceClient<Value> {
       encodedName: this.#encodedName,
       nameProblem: this.#nameProblem,
       codec: this.#codec,
-      parts: this.#parts,
+      parts: this.#deps,
       cached: (key) => this.#nearValue(key, noOptions)?.fields,
-      nearby: (key, timeoutMs, loader) => this.#readNearby(key, timeoutMs, loader),
+      readNearby: (key, timeoutMs, loader) => this.#readNearby(key, timeoutMs, loader),
       fallbackTtlMs: () => fallbackTtlOf(this.#defaultPolicy()),
       mayDrop: () => this.rules?.droppable ?? false,
       negativeMs: () => this.rules?.negativeMs,
-      keep: (key) => this.#defaultReader?.begin(key, slotOfKey(key)),
+      beginNearRead: (key) => this.#defaultReader?.begin(key, slotOfKey(key)),
       hot: this.#hot,
       onSequence: (slot, sequence) => this.#seen?.note(slot, sequence),
-      wrote: (key, sequence) => this.#recordWrite(key, slotOfKey(key), sequence),
+      onWrite: (key, sequence) => this.#recordWrite(key, slotOfKey(key), sequence),
       set: (key, value, options) => this.#set(key, value, options),
     });
     return this.#loads;
@@ -540,12 +550,13 @@ export class NamespaceClient<Value> {
     const spreads = hotKey !== undefined && keep === undefined && mode === "bounded";
     const extras = plan || keep ? { replicaRead: plan, keep, spreads } : undefined;
     const near = keep !== undefined;
-    const plain = { namespace: this.#encodedName, item, key: copyKey(key), readMode: 0, near };
-    const fields = plan === undefined ? plain : this.#readFields(plain, mode, slot, options);
+    const baseFields = { namespace: this.#encodedName, item, key: copyKey(key), readMode: 0, near };
+    const fields =
+      plan === undefined ? baseFields : this.#readFields(baseFields, mode, slot, options);
     const readReply = this.#trackingReply(slot, mode, result);
     const operation = new GetOperation(fields, this.#codec, readReply, extras, this.#hot);
     const onError = this.#seen === undefined ? reject : resetOnLoss(this.#seen, slot, reject);
-    new OperationRun(this.#parts, operation, options, resolve, onError).begin();
+    new OperationRun(this.#deps, operation, options, resolve, onError).begin();
   }
 
   /** Looks up a key in the near cache, if the read's options allow it. */
@@ -555,16 +566,16 @@ export class NamespaceClient<Value> {
     if (policy?.mode === "session") return undefined;
     if (this.#defaultReader !== undefined) return this.#defaultReader.find(key, options);
     if (this.#hot === undefined || this.#hot.isIdle || this.#seen !== undefined) return undefined;
-    const isPlain = options?.readMode === undefined && options?.maxStalenessMs === undefined;
+    const usesDefaults = options?.readMode === undefined && options?.maxStalenessMs === undefined;
     return this.#notifiedReader()?.findBounded(
       key,
-      isPlain && policy ? freshnessOf(policy) : options,
+      usesDefaults && policy ? freshnessOf(policy) : options,
     );
   }
 
   /** The near cache to notify of this client's writes: the application's, or the hot key cache. */
   #notifiedReader(): NearReader<Value> | undefined {
-    const own = this.#hot?.own;
+    const own = this.#hot?.hotCache;
     if (this.#appReader !== undefined || own === undefined) return this.#appReader;
     this.#hotKeyReader ??= new NearReader(own, own.table.namespace(this.#name), this.#codec, {
       hot: this.#hot,
@@ -575,8 +586,8 @@ export class NamespaceClient<Value> {
 
   /** @throws {CacheError} INVALID_ARGUMENT for the `session` read mode outside a session */
   #readPlan(mode: ReadMode, explicit: ReadMode | undefined, options: ReadOptions): ReplicaRead {
-    if (options[asLoader] !== undefined) {
-      const { fallback, now } = this.#parts;
+    if (options[loaderOption] !== undefined) {
+      const { fallback, now } = this.#deps;
       return {
         onLoadRate: (node, rate) => fallback.limiterOf(this.#name).setRate(node, rate, now()),
       };
@@ -589,13 +600,13 @@ export class NamespaceClient<Value> {
   }
 
   #readFields(
-    plain: ReadFields,
+    baseFields: ReadFields,
     mode: ReadMode,
     slot: Slot,
-    { maxStalenessMs, [asLoader]: loader }: ReadOptions,
+    { maxStalenessMs, [loaderOption]: loader }: ReadOptions,
   ): ReadFields {
-    const atLeast = this.#parts.own?.of(slot) ?? 0;
-    return { ...plain, readMode: readModes[mode], maxStalenessMs, atLeast, loader };
+    const atLeast = this.#deps.own?.requiredFor(slot) ?? 0;
+    return { ...baseFields, readMode: readModes[mode], maxStalenessMs, atLeast, loader };
   }
 
   /** Records a read's sequence number in the session, or else in the client. */
@@ -605,7 +616,7 @@ export class NamespaceClient<Value> {
     result: ReadReply<Value, Result>,
   ): ReadReply<Value, Result> {
     if (this.#seen !== undefined) return trackInSession(this.#seen, slot, mode, result);
-    const { own } = this.#parts;
+    const { own } = this.#deps;
     if (mode !== "session" || own === undefined) return result;
     return (reply, value, node) => {
       own.note(slot, reply.version || reply.loadStamp);
@@ -618,14 +629,14 @@ export class NamespaceClient<Value> {
     return new Promise<Result>((resolve, reject) => {
       assertValid(this.#nameProblem);
       checkCallOptions(options);
-      new OperationRun(this.#parts, make(), options, resolve, reject).begin(this.#parts.inFlight);
+      new OperationRun(this.#deps, make(), options, resolve, reject).begin(this.#deps.inFlight);
     });
   }
 
   #writeFields(key: Uint8Array, options: WriteOptions) {
     const ttlMs = ttlOf(options.ttl);
     const writeConcern = concernOf(options.writeConcern);
-    const { clientId, requestSeq } = this.#parts.identities.next();
+    const { clientId, requestSeq } = this.#deps.identities.next();
     return { namespace: this.#name, key, ...ttlFields(ttlMs), writeConcern, clientId, requestSeq };
   }
 }
@@ -654,41 +665,7 @@ function resetOnLoss(seen: SeenSlots, slot: Slot, reject: (error: CacheError) =>
   };
 }
 
-/**
- * The read mode set in the options, if any.
- * @throws {CacheError} INVALID_ARGUMENT when the mode or the bound is invalid, or they conflict
- */
-function requestedMode(options: GetOptions): ReadMode | undefined {
-  const { readMode, maxStalenessMs } = options;
-  if (readMode !== undefined && !Object.hasOwn(readModes, readMode)) {
-    const text = `readMode must be one of ${Object.keys(readModes).join(", ")}, not ${readMode}`;
-    throw new CacheError("INVALID_ARGUMENT", text);
-  }
-  if (maxStalenessMs === undefined) return readMode;
-  if (readMode !== undefined && readMode !== "bounded") {
-    throw new CacheError("INVALID_ARGUMENT", `maxStalenessMs conflicts with readMode ${readMode}`);
-  }
-  checkedInteger("maxStalenessMs", maxStalenessMs, 1, limits.ttlMsMax);
-  return "bounded";
-}
-
-/** The freshness that a read policy requires of the near cache. */
-function freshnessOf({ mode, maxStalenessMs }: ReadPolicy): Freshness {
-  return mode === "bounded" ? { readMode: mode, maxStalenessMs } : { readMode: mode };
-}
-
-/** The maximum local TTL of a value loaded while the cache was unavailable. */
-const fallbackTtlMsMax = 3000;
-
-/** The local TTL of such a value, within the namespace's staleness bound. */
-function fallbackTtlOf(policy: ReadPolicy | undefined): number {
-  if (policy === undefined) return 0;
-  return policy.mode === "bounded"
-    ? Math.min(policy.maxStalenessMs, fallbackTtlMsMax)
-    : fallbackTtlMsMax;
-}
-
-function errorOf(reason: unknown): CacheError {
+function toCacheError(reason: unknown): CacheError {
   if (reason instanceof CacheError) return reason;
   return new CacheError("INTERNAL", String(reason), { cause: reason });
 }

@@ -25,22 +25,22 @@ const reconnectMs = 250;
 const acceptTimeoutMs = 5000;
 
 export class NodeLinks {
-  readonly #parts: NodeLinksParts;
+  readonly #deps: NodeLinksParts;
   readonly #links = new Map<string, Link>();
   readonly #stopListening: () => void;
   readonly #timer: NodeJS.Timeout;
   #isClosed = false;
 
-  constructor(parts: NodeLinksParts) {
-    this.#parts = parts;
-    this.#stopListening = parts.cache.on("topology", () => this.#connectAll());
+  constructor(deps: NodeLinksParts) {
+    this.#deps = deps;
+    this.#stopListening = deps.cache.on("topology", () => this.#connectAll());
     this.#timer = setInterval(() => this.report(), reportMs);
     this.#connectAll();
   }
 
   /** Reports to all nodes. */
   report(): void {
-    const worker = this.#parts.describe();
+    const worker = this.#deps.describe();
     for (const { stream } of this.#links.values()) stream.write({ worker });
   }
 
@@ -58,13 +58,13 @@ export class NodeLinks {
   /** Opens a stream to every node that has none. */
   #connectAll(): void {
     if (this.#isClosed) return;
-    for (const { address, state } of this.#parts.cache.map.nodes.values()) {
+    for (const { address, state } of this.#deps.cache.map.nodes.values()) {
       if (state !== "GONE" && !this.#links.has(address)) this.#open(address);
     }
   }
 
   #open(address: string): void {
-    const client = this.#parts.dial(address);
+    const client = this.#deps.dial(address);
     const { path, requestSerialize, responseDeserialize } = originServiceDefinition.work;
     const stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     this.#links.set(address, { client, stream });
@@ -85,10 +85,10 @@ export class NodeLinks {
       clearTimeout(timer);
       // The first message only confirms that the node has accepted the worker.
       if (task.id === 0) return;
-      void this.#parts.perform(task).then((result) => {
+      void this.#deps.perform(task).then((result) => {
         if (!isEnded) stream.write({ result: { ...result, id: task.id } });
       });
     });
-    stream.write({ worker: this.#parts.describe() });
+    stream.write({ worker: this.#deps.describe() });
   }
 }

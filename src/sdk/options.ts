@@ -1,7 +1,7 @@
 // The options of `connect`, with their validation, environment variables and defaults.
 
 import { randomBytes } from "node:crypto";
-import { redacted } from "../base/redaction.js";
+import { redactUrl } from "../base/redaction.js";
 import { assertValid, textProblem } from "../model/argument-check.js";
 import { CacheError } from "../model/cache-error.js";
 import { type ClientId, clientId } from "../model/ids.js";
@@ -13,7 +13,7 @@ import { fallbacksMax } from "./failover/cluster-marks.js";
 import type { NearSettings } from "./near/near-cache.js";
 import { type SecurityOptions, securityOf } from "./security-options.js";
 import type { OpenTelemetry } from "./telemetry/open-telemetry.js";
-import { type Names, warnUnknownOptions } from "./unknown-options.js";
+import { type OptionNames, warnUnknownOptions } from "./unknown-options.js";
 
 /** The default endpoints: the local cluster that `npm start` runs. */
 export const defaultEndpoints: readonly string[] = [
@@ -108,7 +108,7 @@ export type ConnectOptions = SecurityOptions & {
   readonly shared?: boolean | undefined;
 };
 
-const connectNames: Names<ConnectOptions> = {
+const connectOptionNames: OptionNames<ConnectOptions> = {
   endpoints: true,
   endpointsOnly: true,
   fallback: true,
@@ -163,11 +163,11 @@ const timerMsMax = 2 ** 31 - 1;
 export function resolveOptions(options: ConnectOptions): ClientSettings {
   if (typeof options !== "object" || options === null) {
     throw invalid(
-      `expected options such as { endpoints: ["host:7401"] }, not ${redacted(String(options))}`,
+      `expected options such as { endpoints: ["host:7401"] }, not ${redactUrl(String(options))}`,
     );
   }
-  warnUnknownOptions("connect", options, connectNames);
-  checkedSwitch("shared", options.shared ?? false);
+  warnUnknownOptions("connect", options, connectOptionNames);
+  checkedBoolean("shared", options.shared ?? false);
   const id = options.clientId ?? "";
   if (options.clientId === "" || id.length > nameMax) {
     throw invalid(`clientId must have 1 to ${nameMax} characters`);
@@ -178,26 +178,38 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
   const unique = randomBytes(uniqueBytes).toString("hex");
   return {
     endpoints: checkedEndpoints(options.endpoints ?? endpointsOf(process.env) ?? defaultEndpoints),
-    endpointsOnly: checkedSwitch(
+    endpointsOnly: checkedBoolean(
       "endpointsOnly",
       options.endpointsOnly ?? endpointsOnlyOf(process.env),
     ),
     region: options.region ?? "",
     zone: options.zone ?? "",
-    timeoutMs: positive("timeoutMs", options.timeoutMs ?? limits.defaultDeadlineMs, timerMsMax),
-    tryTimeoutMs: positive("tryTimeoutMs", options.tryTimeoutMs ?? defaultTryTimeoutMs, timerMsMax),
-    attemptsMax: positive("attemptsMax", options.attemptsMax ?? defaultAttemptsMax, 1_000_000),
+    timeoutMs: checkedPositive(
+      "timeoutMs",
+      options.timeoutMs ?? limits.defaultDeadlineMs,
+      timerMsMax,
+    ),
+    tryTimeoutMs: checkedPositive(
+      "tryTimeoutMs",
+      options.tryTimeoutMs ?? defaultTryTimeoutMs,
+      timerMsMax,
+    ),
+    attemptsMax: checkedPositive(
+      "attemptsMax",
+      options.attemptsMax ?? defaultAttemptsMax,
+      1_000_000,
+    ),
     clientId: clientId(id === "" ? unique : `${id}.${unique}`),
     name: id || unique,
     near: options.near === undefined ? undefined : nearSettings(options.near),
-    hotKeys: checkedSwitch("hotKeys", options.hotKeys ?? true),
-    proxy: checkedSwitch("proxy", options.proxy ?? false),
+    hotKeys: checkedBoolean("hotKeys", options.hotKeys ?? true),
+    proxy: checkedBoolean("proxy", options.proxy ?? false),
     telemetry: checkedTelemetry(options.telemetry),
     security: securityOf(options, process.env),
   };
 }
 
-const fallbackNames: Names<FallbackOptions> = {
+const fallbackOptionNames: OptionNames<FallbackOptions> = {
   endpoints: true,
   endpointsOnly: true,
   tls: true,
@@ -208,7 +220,7 @@ const fallbackNames: Names<FallbackOptions> = {
  * The options of the client of each fallback cluster.
  * @throws {CacheError} INVALID_ARGUMENT when `fallback` is malformed
  */
-export function fallbackOptions({ fallback = [], ...own }: ConnectOptions): ConnectOptions[] {
+export function fallbackOptions({ fallback = [], ...base }: ConnectOptions): ConnectOptions[] {
   if (!Array.isArray(fallback) || fallback.some((one) => !Array.isArray(one?.endpoints))) {
     throw invalid(`fallback must be an array such as [{ endpoints: ["host:7401"] }]`);
   }
@@ -216,12 +228,12 @@ export function fallbackOptions({ fallback = [], ...own }: ConnectOptions): Conn
     throw invalid(`fallback may name at most ${fallbacksMax} clusters, not ${fallback.length}`);
   }
   return fallback.map((one: FallbackOptions, at) => {
-    warnUnknownOptions("fallback", one, fallbackNames);
-    const { endpoints, endpointsOnly = own.endpointsOnly, tls = own.tls } = one;
+    warnUnknownOptions("fallback", one, fallbackOptionNames);
+    const { endpoints, endpointsOnly = base.endpointsOnly, tls = base.tls } = one;
     // A token needs TLS, and would override the user of the entry's certificate.
     const takesNoToken = one.tls === false || (one.tls !== true && one.tls?.cert !== undefined);
-    const token = one.token ?? (takesNoToken ? undefined : own.token);
-    const options = { ...own, endpoints, endpointsOnly, tls, token };
+    const token = one.token ?? (takesNoToken ? undefined : base.token);
+    const options = { ...base, endpoints, endpointsOnly, tls, token };
     try {
       resolveOptions(options);
     } catch (error) {
@@ -286,7 +298,7 @@ export function endpointsProblem(endpoints: readonly string[]): string | undefin
   if (wrong < 0) return undefined;
   // A comma in a password splits a URL into several entries.
   const rest = endpoints.slice(wrong).join(",");
-  return `"${redacted(rest.includes("@") ? rest : String(endpoints[wrong]))}" is not host:port`;
+  return `"${redactUrl(rest.includes("@") ? rest : String(endpoints[wrong]))}" is not host:port`;
 }
 
 function checkedEndpoints(endpoints: readonly string[]): readonly string[] {
@@ -297,7 +309,7 @@ function checkedEndpoints(endpoints: readonly string[]): readonly string[] {
   return [...new Set(endpoints)];
 }
 
-function checkedSwitch(name: string, value: boolean): boolean {
+function checkedBoolean(name: string, value: boolean): boolean {
   if (typeof value === "boolean") return value;
   throw invalid(`${name} must be true or false, not ${JSON.stringify(value)}`);
 }
@@ -308,7 +320,7 @@ function checkedTelemetry(api: OpenTelemetry | undefined): OpenTelemetry | undef
   throw invalid(`telemetry must be the module from: import * as api from "@opentelemetry/api"`);
 }
 
-function positive(name: string, value: number, max: number): number {
+function checkedPositive(name: string, value: number, max: number): number {
   if (Number.isFinite(value) && value > 0 && value <= max) return value;
   throw invalid(`${name} must be a number above 0 and at most ${max}, not ${value}`);
 }

@@ -3,7 +3,7 @@
 // the worker publishes the tables that it tracks.
 
 /** The namespace of the results and of the boards. */
-export const queriesName = "queries";
+export const queriesNamespace = "queries";
 
 /** How a key column's values are formatted as text. Only such columns yield per-row tags. */
 export type KeyKind = "number" | "text" | "uuid";
@@ -150,7 +150,7 @@ export function tableTag(database: string, table: string): string {
 }
 
 /** The tag of results that otherwise have only row tags, for changes to the whole table. */
-export function wholeTag(database: string, table: string): string {
+export function wholeTableTag(database: string, table: string): string {
   return `${tableTag(database, table)} *`;
 }
 
@@ -171,5 +171,5 @@ export function valueTag(column: string, value: string): string {
 
 /** Every result that reads the table has one of these tags. */
 export function tableWideTags(database: string, table: string): readonly string[] {
-  return [tableTag(database, table), wholeTag(database, table)];
+  return [tableTag(database, table), wholeTableTag(database, table)];
 }

@@ -2,7 +2,7 @@
 
 import { unknownFieldName } from "../base/redaction.js";
 import { CacheError } from "../model/cache-error.js";
-import { tokenIn } from "../model/user.js";
+import { parseToken } from "../model/user.js";
 import type { SecuritySettings, TlsOptions, TokenSource } from "./call/secure-channel.js";
 
 /** The encryption and authentication options of `connect`. */
@@ -43,7 +43,7 @@ export function securityOf(
   // A certificate also identifies a user, and a token would override it.
   const fallback = given.cert === undefined ? env["HOLDFAST_TOKEN"] || undefined : undefined;
   const secret = token === undefined ? fallback : token;
-  if (typeof secret === "string" && tokenIn(secret) === undefined) {
+  if (typeof secret === "string" && parseToken(secret) === undefined) {
     const origin = token === undefined ? "HOLDFAST_TOKEN" : "token";
     throw invalid(`${origin} is not a Holdfast token: expected 59 characters starting with hf_`);
   }

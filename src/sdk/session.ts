@@ -5,13 +5,13 @@ import { DecodeError } from "../base/binary.js";
 import { CacheError } from "../model/cache-error.js";
 import { SessionToken } from "../model/session-token.js";
 import { bytes, type Codec } from "./codec.js";
-import { type ClientParts, namespaceClient } from "./failover/failover-namespace.js";
+import { type ClientDeps, namespaceClient } from "./failover/failover-namespace.js";
 import { SeenSlots } from "./map/seen-slots.js";
 import type { NamespaceClient } from "./namespace-client.js";
 
 /** Read-your-writes and monotonic reads for one user. Created by `CacheClient.session`. */
 export class Session {
-  readonly #parts: ClientParts;
+  readonly #deps: ClientDeps;
   readonly #seen: SeenSlots;
 
   /**
@@ -19,11 +19,11 @@ export class Session {
    * @internal
    * @throws {CacheError} INVALID_ARGUMENT when the token is malformed
    */
-  constructor(parts: ClientParts, token: string | undefined) {
-    this.#parts = parts;
+  constructor(deps: ClientDeps, token: string | undefined) {
+    this.#deps = deps;
     this.#seen = new SeenSlots(
       tokenOf(token ?? ""),
-      (slot) => parts.router.shardOf(slot) ?? { slots: { lo: slot, hi: slot } },
+      (slot) => deps.router.shardOf(slot) ?? { slots: { lo: slot, hi: slot } },
     );
   }
 
@@ -44,8 +44,8 @@ export class Session {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
-    if (options?.codec === undefined) return namespaceClient(name, bytes, this.#parts, this.#seen);
-    return namespaceClient(name, options.codec, this.#parts, this.#seen);
+    if (options?.codec === undefined) return namespaceClient(name, bytes, this.#deps, this.#seen);
+    return namespaceClient(name, options.codec, this.#deps, this.#seen);
   }
 }
 

@@ -2,12 +2,12 @@
 
 import { cache } from "../gen/messages.js";
 import { CacheError } from "../model/cache-error.js";
-import { itemNumbersOf, noItemNumbers } from "../model/data-request.js";
+import { noNumericOptions, numericOptionsOf } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
 import { type Encoded, encodedOf, noFields } from "../wire/request-frames.js";
-import { type CallOptions, callNames } from "./call-options.js";
+import { type CallOptions, callOptionNames } from "./call-options.js";
 import { checkedInteger, type Ttl, tagList } from "./item-fields.js";
-import type { Names } from "./unknown-options.js";
+import type { OptionNames } from "./unknown-options.js";
 
 /** Options of every write. */
 export type WriteOptions = CallOptions & {
@@ -50,9 +50,13 @@ export type SetOptions = WriteOptions & {
   readonly orDelete?: boolean | undefined;
 };
 
-export const writeNames: Names<WriteOptions> = { ...callNames, writeConcern: true, ttl: true };
-export const setNames: Names<SetOptions> = {
-  ...writeNames,
+export const writeOptionNames: OptionNames<WriteOptions> = {
+  ...callOptionNames,
+  writeConcern: true,
+  ttl: true,
+};
+export const setOptionNames: OptionNames<SetOptions> = {
+  ...writeOptionNames,
   tags: true,
   ifAbsent: true,
   ifPresent: true,
@@ -71,12 +75,12 @@ const noTags: readonly string[] = [];
  * The fields that most sets do not have.
  * @throws {CacheError} INVALID_ARGUMENT on two conditions, or invalid tags
  */
-export function rareFields(options: SetOptions): Encoded {
+export function encodeExtraFields(options: SetOptions): Encoded {
   const tags = options.tags ?? noTags;
   const condition = conditionOf(options);
-  const numbers = itemNumbersOf(options);
+  const numbers = numericOptionsOf(options);
   const ignoreDeletes = options.ignoreDeletes ? true : undefined;
-  const isPlain = tags.length === 0 && numbers === noItemNumbers && !ignoreDeletes;
+  const isPlain = tags.length === 0 && numbers === noNumericOptions && !ignoreDeletes;
   if (isPlain && condition === undefined) return noFields;
   const fields = { ...numbers, tags: tagList(tags), condition, ignoreDeletes };
   return encodedOf(cache.v1.SetRequest.encode(fields).finish());
@@ -99,17 +103,17 @@ export function hasCondition(options: SetOptions): boolean {
 function conditionOf(options: SetOptions): cache.v1.Condition.$Shape | undefined {
   if (!hasCondition(options)) return undefined;
   const { ifAbsent, ifPresent, ifVersion, sourceVersion } = options;
-  const named: cache.v1.Condition.$Shape[] = [];
-  if (ifAbsent) named.push({ ifAbsent: true });
-  if (ifPresent) named.push({ ifPresent: true });
+  const conditions: cache.v1.Condition.$Shape[] = [];
+  if (ifAbsent) conditions.push({ ifAbsent: true });
+  if (ifPresent) conditions.push({ ifPresent: true });
   const version = (name: string, value: number) => {
     return checkedInteger(name, value, 0, Number.MAX_SAFE_INTEGER);
   };
-  if (ifVersion !== undefined) named.push({ ifVersion: version("ifVersion", ifVersion) });
+  if (ifVersion !== undefined) conditions.push({ ifVersion: version("ifVersion", ifVersion) });
   if (sourceVersion !== undefined) {
-    named.push({ sourceVersion: version("sourceVersion", sourceVersion) });
+    conditions.push({ sourceVersion: version("sourceVersion", sourceVersion) });
   }
-  if (named.length > 1)
+  if (conditions.length > 1)
     throw new CacheError(
       "INVALID_ARGUMENT",
       "use at most one of ifAbsent, ifPresent, ifVersion and sourceVersion",
@@ -117,5 +121,5 @@ function conditionOf(options: SetOptions): cache.v1.Condition.$Shape | undefined
   if (options.orDelete) {
     throw new CacheError("INVALID_ARGUMENT", "orDelete cannot be combined with a condition");
   }
-  return named[0];
+  return conditions[0];
 }

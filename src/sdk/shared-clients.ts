@@ -19,7 +19,7 @@ const registryKey = Symbol.for("holdfast.clients");
 const globals = globalThis as { [registryKey]?: Map<string, Entry<Closable>> };
 
 /** The key under which a client is shared; undefined if it must not be shared. */
-export function sharedName({ shared, ...options }: ConnectOptions): string | undefined {
+export function sharingKeyOf({ shared, ...options }: ConnectOptions): string | undefined {
   // In tests, several clients often simulate several processes.
   if (!(shared ?? process.env["NODE_ENV"] !== "test")) return undefined;
   // Two functions with the same text may return the tokens of different users.
@@ -42,24 +42,24 @@ export async function sharedClient<Client extends Closable>(
   connect: () => Promise<Client>,
 ): Promise<Client> {
   globals[registryKey] ??= new Map();
-  const all = globals[registryKey] as Map<string, Entry<Client>>;
-  const entry = all.get(name) ?? { client: connect(), users: 0 };
-  all.set(name, entry);
+  const registry = globals[registryKey] as Map<string, Entry<Client>>;
+  const entry = registry.get(name) ?? { client: connect(), users: 0 };
+  registry.set(name, entry);
   entry.users++;
   const release = async (): Promise<void> => {
     if (--entry.users > 0) return;
-    if (all.get(name) === entry) all.delete(name);
+    if (registry.get(name) === entry) registry.delete(name);
     await (await entry.client).close();
   };
   try {
     return withRelease(await entry.client, release);
   } catch (error) {
-    if (all.get(name) === entry) all.delete(name);
+    if (registry.get(name) === entry) registry.delete(name);
     throw error;
   }
 }
 
-type On = (...args: unknown[]) => () => void;
+type Subscribe = (...args: unknown[]) => () => void;
 
 /** A proxy of the client whose `close` removes its own listeners and calls `release` once. */
 function withRelease<Client extends Closable>(
@@ -74,13 +74,13 @@ function withRelease<Client extends Closable>(
     released ??= release();
     return released;
   };
-  const listening =
-    (on: On): On =>
+  const trackListeners =
+    (on: Subscribe): Subscribe =>
     (...args) => {
-      const end = on.apply(client, args);
+      const unsubscribe = on.apply(client, args);
       const stop = (): void => {
         listeners.delete(stop);
-        end();
+        unsubscribe();
       };
       listeners.add(stop);
       return stop;
@@ -90,7 +90,7 @@ function withRelease<Client extends Closable>(
       if (name === "close" || name === Symbol.asyncDispose) return close;
       // Private fields are not accessible through the proxy.
       const value: unknown = Reflect.get(target, name, target);
-      if (name === "on" && typeof value === "function") return listening(value as On);
+      if (name === "on" && typeof value === "function") return trackListeners(value as Subscribe);
       return typeof value === "function" ? value.bind(target) : value;
     },
   });

@@ -3,20 +3,20 @@
 
 import { assertValid, valueProblem } from "../model/argument-check.js";
 import { type Codec, makesNewBytes } from "./codec.js";
-import { encoded } from "./item-fields.js";
+import { encodedBytes } from "./item-fields.js";
 
 export class StoredForm<Value> {
-  readonly given: Value;
+  readonly original: Value;
   readonly #codec: Codec<Value>;
   /** Undefined if the codec cannot encode the value, in which case `#error` has the error. */
   readonly #bytes: Uint8Array | undefined;
   readonly #error: unknown;
 
   constructor(codec: Codec<Value>, given: Value) {
-    this.given = given;
+    this.original = given;
     this.#codec = codec;
     try {
-      this.#bytes = encoded(codec, given);
+      this.#bytes = encodedBytes(codec, given);
     } catch (error) {
       this.#error = error;
     }
@@ -34,17 +34,17 @@ export class StoredForm<Value> {
   }
 
   /** The value as a cache hit would return it, or the original if it cannot be stored. */
-  asHit(): Value {
-    return this.#read(() => this.given);
+  asCacheHit(): Value {
+    return this.#read(() => this.original);
   }
 
   /** Returns an independent copy of the value for another caller. */
   copy(): Value {
-    return this.#read(() => cloned(this.given));
+    return this.#read(() => tryClone(this.original));
   }
 
   #read(fallback: () => Value): Value {
-    if (!isMutable(this.given) && makesNewBytes(this.#codec)) return this.given;
+    if (!isMutable(this.original) && makesNewBytes(this.#codec)) return this.original;
     if (this.#bytes === undefined) return fallback();
     try {
       return this.#codec.decode(new Uint8Array(this.#bytes));
@@ -59,7 +59,7 @@ export function isMutable(value: unknown): boolean {
   return typeof value === "object" && value !== null;
 }
 
-function cloned<Value>(value: Value): Value {
+function tryClone<Value>(value: Value): Value {
   try {
     return structuredClone(value);
   } catch {

@@ -33,7 +33,7 @@ import type { NamespaceClient } from "./namespace-client.js";
 import type { Receipt } from "./receipt.js";
 import { Session } from "./session.js";
 import { CallWatch } from "./telemetry/call-watch.js";
-import { WatchedNamespace, type WatchedParts } from "./telemetry/watched-namespace.js";
+import { type WatchedDeps, WatchedNamespace } from "./telemetry/watched-namespace.js";
 
 /** Options of a {@link FakeCache}. */
 export type FakeCacheOptions = {
@@ -55,17 +55,17 @@ const { LOADING } = cache.v1.GetResponse.Status;
 export class FakeCache implements Cache {
   readonly #store: FakeStore;
   readonly #events = new Events();
-  readonly #parts: WatchedParts;
+  readonly #deps: WatchedDeps;
   readonly #inFlight = new InFlightWrites();
   readonly #reader = new FrameReader();
   readonly #result = new ResultFrame();
   /** Callers that wait for another caller's load. */
   #waiting: Attempt[] = [];
-  #refusal: ErrorCode | undefined;
+  #injectedError: ErrorCode | undefined;
 
   constructor(options: FakeCacheOptions = {}) {
     this.#store = new FakeStore(options.namespaces);
-    this.#parts = {
+    this.#deps = {
       router: new Router([node], new NodeHealth(), { region: "", zone: "" }),
       streams: { submit: (attempt) => this.#respond(attempt), cancel: () => undefined },
       identities: new IdentitySource(clientId(node)),
@@ -110,7 +110,7 @@ export class FakeCache implements Cache {
    * bypasses the cache for one second of fake time.
    */
   refuse(code: ErrorCode | undefined): void {
-    this.#refusal = code;
+    this.#injectedError = code;
   }
 
   /** Returns a client for a namespace with byte values. */
@@ -121,8 +121,8 @@ export class FakeCache implements Cache {
     name: string,
     options?: { readonly codec: Codec<Value> },
   ): NamespaceClient<Value> | NamespaceClient<Uint8Array> {
-    if (options?.codec === undefined) return new WatchedNamespace(name, bytes, this.#parts);
-    return new WatchedNamespace(name, options.codec, this.#parts);
+    if (options?.codec === undefined) return new WatchedNamespace(name, bytes, this.#deps);
+    return new WatchedNamespace(name, options.codec, this.#deps);
   }
 
   /** Invalidates every item that has one of these tags, in all namespaces. */
@@ -134,7 +134,7 @@ export class FakeCache implements Cache {
 
   /** Creates a session, or resumes the one with this token. */
   session(token?: string): Session {
-    return new Session(this.#parts, token);
+    return new Session(this.#deps, token);
   }
 
   /** Subscribes to a client event. Returns a function that unsubscribes. */
@@ -147,8 +147,8 @@ export class FakeCache implements Cache {
 
   /** Waits for in-flight writes. Later operations fail with SHUTTING_DOWN. */
   async close(): Promise<void> {
-    await this.#inFlight.end();
-    this.#refusal = "SHUTTING_DOWN";
+    await this.#inFlight.drain();
+    this.#injectedError = "SHUTTING_DOWN";
   }
 
   /** Calls {@link close}; supports `await using`. */
@@ -162,16 +162,16 @@ export class FakeCache implements Cache {
     try {
       operation = decodeRequest(attempt);
     } catch (error) {
-      attempt.owner.failed(attempt, asCacheError(error, "INVALID_ARGUMENT"));
+      attempt.owner.onFailure(attempt, asCacheError(error, "INVALID_ARGUMENT"));
       return;
     }
-    const wasOpen = this.#refusal !== "SHUTTING_DOWN";
+    const wasOpen = this.#injectedError !== "SHUTTING_DOWN";
     // Avoid `queueMicrotask`, which test runners replace while they fake timers.
     void Promise.resolve().then(() => {
-      if (attempt.owner.over) return;
+      if (attempt.owner.isDone) return;
       try {
         // As in a real client, an operation that was sent before the close may have taken effect.
-        if (wasOpen && this.#refusal === "SHUTTING_DOWN" && !operation.get) {
+        if (wasOpen && this.#injectedError === "SHUTTING_DOWN" && !operation.get) {
           const text = "this client is closed";
           throw new CacheError("SHUTTING_DOWN", text, { outcome: "indeterminate" });
         }
@@ -184,7 +184,7 @@ export class FakeCache implements Cache {
         if (!operation.get) this.#wake();
         this.#deliver(response, attempt);
       } catch (error) {
-        attempt.owner.failed(attempt, asCacheError(error, "INTERNAL"));
+        attempt.owner.onFailure(attempt, asCacheError(error, "INTERNAL"));
       }
     });
   }
@@ -198,10 +198,10 @@ export class FakeCache implements Cache {
       this.#result.read(this.#reader, result.length);
       read = attempt.operation.read(this.#reader, this.#result, node);
     } catch (error) {
-      attempt.owner.failed(attempt, unreadableError(error));
+      attempt.owner.onFailure(attempt, unreadableError(error));
       return;
     }
-    attempt.owner.answered(attempt, read);
+    attempt.owner.onResponse(attempt, read);
   }
 
   /** Retries the waiting callers after a write or a clock advance. */
@@ -231,8 +231,8 @@ export class FakeCache implements Cache {
   }
 
   #requireAvailable(): void {
-    if (this.#refusal === undefined) return;
-    throw new CacheError(this.#refusal, "simulated failure, set by FakeCache.refuse()");
+    if (this.#injectedError === undefined) return;
+    throw new CacheError(this.#injectedError, "simulated failure, set by FakeCache.refuse()");
   }
 }
 

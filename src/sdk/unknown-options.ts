@@ -2,7 +2,7 @@
 // and for TTLs so small that they were probably meant as seconds.
 
 /** The set of all option names of a type. */
-export type Names<Options> = { readonly [Name in keyof Required<Options>]: true };
+export type OptionNames<Options> = { readonly [Name in keyof Required<Options>]: true };
 
 /** A number below this was probably meant as seconds. */
 const secondMs = 1000;
@@ -24,8 +24,8 @@ export function warnUnknownOptions(method: string, options: object | null, names
   warnOnce("ttl", `ttl: ${ttl} means ${ttl} milliseconds; write "${ttl}s" for seconds`);
 }
 
-function warnOnce(what: string, text: string): void {
-  if (warned.has(what) || warned.size >= warningsMax) return;
-  warned.add(what);
+function warnOnce(key: string, text: string): void {
+  if (warned.has(key) || warned.size >= warningsMax) return;
+  warned.add(key);
   process.emitWarning(text, "HoldfastWarning");
 }

@@ -3,10 +3,10 @@
 
 import { readFileSync } from "node:fs";
 import * as z from "zod";
-import { redactedIn, unknownFieldName } from "../base/redaction.js";
+import { redactInput, unknownFieldName } from "../base/redaction.js";
 import { decodeTextFile } from "../base/saved-text.js";
 import { CacheError } from "../model/cache-error.js";
-import { tokenIn } from "../model/user.js";
+import { parseToken } from "../model/user.js";
 import { type ConnectOptions, endpointsProblem } from "./options.js";
 
 /** How a worker connects to the cluster. */
@@ -20,11 +20,11 @@ export type WorkerOptions = Pick<ConnectOptions, "tls" | "token"> & {
 };
 
 /** Converts "true" and "false", because a value from an environment variable is a string. */
-export function unquotedBoolean(value: unknown): unknown {
+export function coerceBoolean(value: unknown): unknown {
   return value === "true" || value === "false" ? value === "true" : value;
 }
 
-export const booleanField: z.ZodType<boolean> = z.preprocess(unquotedBoolean, z.boolean());
+export const booleanField: z.ZodType<boolean> = z.preprocess(coerceBoolean, z.boolean());
 
 /** Rejects the value inside a transform. The message follows the field's path. */
 export function reject(context: z.RefinementCtx, message: string, ...path: string[]): never {
@@ -60,7 +60,7 @@ const tokenFile = z.string().transform((path, context) => {
 function readToken(path: string): string | { readonly problem: string } {
   try {
     const problem = "does not contain a Holdfast token: expected 59 characters starting with hf_";
-    return tokenIn(decodeTextFile(readFileSync(path)).trim()) ?? { problem };
+    return parseToken(decodeTextFile(readFileSync(path)).trim()) ?? { problem };
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     return { problem: `cannot be read: ${code ?? message}` };
@@ -105,7 +105,7 @@ export function parseOptions<T>(schema: z.ZodType<T>, options: unknown, ...prefi
     throw new CacheError("INVALID_ARGUMENT", `${path || "the configuration"} ${issue?.message}`);
   } catch (error) {
     if (!(error instanceof CacheError)) throw error;
-    throw new CacheError(error.code, redactedIn(error.message, options));
+    throw new CacheError(error.code, redactInput(error.message, options));
   }
 }
 

@@ -3,11 +3,11 @@
 
 import { runCertificates } from "./certificates/program.js";
 import { printFailure } from "./config/failure.js";
-import { exitCodeOfStart } from "./config/flags.js";
+import { startupExitCode } from "./config/flags.js";
 
 try {
   process.stdout.write(await runCertificates(process.argv.slice(3)));
 } catch (error) {
   printFailure(error);
-  process.exitCode = exitCodeOfStart(error);
+  process.exitCode = startupExitCode(error);
 }

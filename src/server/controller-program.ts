@@ -24,7 +24,7 @@ const specs: FlagSpecs = {
 const summary = "Issue certificates, roll out updates and remove scaled-down nodes in Kubernetes.";
 
 async function run(flags: Flags): Promise<void> {
-  const [name, namespace] = [labelIn(flags, "name"), labelIn(flags, "namespace")];
+  const [name, namespace] = [requireDnsLabel(flags, "name"), requireDnsLabel(flags, "namespace")];
   const logger = openPinoLogger({ onLost: () => undefined });
   const api = new KubernetesApi({
     url: process.env["KUBERNETES_API_URL"] || "https://kubernetes.default.svc",
@@ -62,7 +62,7 @@ async function run(flags: Flags): Promise<void> {
 }
 
 /** @throws {UsageError} unless the flag is set and is a valid Kubernetes name */
-function labelIn(flags: Flags, flag: string): string {
+function requireDnsLabel(flags: Flags, flag: string): string {
   const text = flags.get(flag);
   if (text === undefined) throw new UsageError(`--${flag} NAME is required; see --help`);
   if (/^[a-z0-9][a-z0-9-]{0,62}$/.test(text)) return text;

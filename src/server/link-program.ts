@@ -25,7 +25,7 @@ async function start(options: LinkWorkerOptions, logger: Logger): Promise<Runnin
 function measure(links: readonly LinkStatus[], metrics: PrometheusMetrics): void {
   const total = (name: string, count: "delivered" | "gaps"): void => {
     const rows = links.map((link) => ({ labels: { link: link.name }, value: link[count] }));
-    metrics.show({ name, kind: "counter" }, rows);
+    metrics.setRows({ name, kind: "counter" }, rows);
   };
   total("holdfast_link_delivered_total", "delivered");
   total("holdfast_link_gaps_total", "gaps");
@@ -33,9 +33,11 @@ function measure(links: readonly LinkStatus[], metrics: PrometheusMetrics): void
 
 /** An unreachable target does not count: it must not block a rollout in this region. */
 function notReady(links: readonly LinkStatus[]): string | undefined {
-  const behind = links.find(({ following }) => following.shards < following.of);
-  const { shards, of } = behind?.following ?? {};
-  return behind && `link ${behind.name} receives invalidations from only ${shards} of ${of} shards`;
+  const lagging = links.find(({ following }) => following.shards < following.of);
+  const { shards, of } = lagging?.following ?? {};
+  return (
+    lagging && `link ${lagging.name} receives invalidations from only ${shards} of ${of} shards`
+  );
 }
 
 void runProgram({

@@ -8,20 +8,20 @@ import { CacheError } from "../model/cache-error.js";
 import { shardCountHelp } from "../model/first-shards.js";
 import { limits } from "../model/limits.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
-import { onEndSignal } from "../platform/end-signals.js";
+import { onTerminationSignal } from "../platform/end-signals.js";
 import { AddressInUseError, busyAddresses } from "../platform/free-ports.js";
 import { printFailure } from "./config/failure.js";
 import {
-  exitCodeOfStart,
   type FlagSpecs,
   type Flags,
   helpFlag,
   helpText,
+  integerFlag,
   parseFlags,
+  startupExitCode,
   UsageError,
-  wholeNumberFlag,
 } from "./config/flags.js";
-import { memoryOf, requireAddressable } from "./config/node-config.js";
+import { parseMemory, requireAddressable } from "./config/node-config.js";
 import { banner, defaultBasePort, exitNotice } from "./local/banner.js";
 import { awaitHealthy } from "./local/cluster-health.js";
 import {
@@ -29,7 +29,7 @@ import {
   type PlannedNode,
   planCluster,
   prepareCluster,
-  withoutRedis,
+  withoutBusyRedisPorts,
 } from "./local/cluster-plan.js";
 import { isSecured } from "./local/credential-paths.js";
 import { runLinkedRegions } from "./local/linked-regions.js";
@@ -66,7 +66,7 @@ const stopGraceMs = 3000;
 const slowStopMs = 1500;
 
 function main(): void {
-  onEndSignal(() => process.exit(0));
+  onTerminationSignal(() => process.exit(0));
   const args = process.argv.slice(2);
   run(args[0] === "dev" ? args.slice(1) : args).catch((error: unknown) => {
     const isExpected =
@@ -76,7 +76,7 @@ function main(): void {
       error instanceof CacheError;
     const text = error instanceof Error && !isExpected ? error.stack : (error as Error).message;
     printFailure(text);
-    process.exit(exitCodeOfStart(error));
+    process.exit(startupExitCode(error));
   });
 }
 
@@ -104,7 +104,7 @@ async function run(args: readonly string[]): Promise<void> {
   }
   const addresses = plan.flatMap((node) => Object.values(node.redisAddresses ?? {}));
   const taken = await busyAddresses(addresses.filter((address) => address !== "none"));
-  const planned = withoutRedis(plan, taken);
+  const planned = withoutBusyRedisPorts(plan, taken);
   if (taken.length > 0) {
     const what = `${taken.join(", ")} ${taken.length === 1 ? "is" : "are"} in use`;
     process.stderr.write(`holdfast: ${what}, so Redis clients cannot connect there\n`);
@@ -118,11 +118,11 @@ async function run(args: readonly string[]): Promise<void> {
 function optionsOf(flags: Flags): ClusterSpec {
   const number = (name: string, fallback: number, low: number, high: number): number => {
     const text = flags.get(name);
-    return text === undefined ? fallback : wholeNumberFlag(`--${name}`, text, low, high);
+    return text === undefined ? fallback : integerFlag(`--${name}`, text, low, high);
   };
   const lease = flags.get("lease-ms");
   const memory = flags.get("memory");
-  if (memory !== undefined) requireAddressable(memoryOf(memory, "--memory"));
+  if (memory !== undefined) requireAddressable(parseMemory(memory, "--memory"));
   const data = resolve(flags.get("data") ?? ".holdfast");
   const regions = flags.has("regions") ? regionsOf(flags.get("regions") ?? "") : undefined;
   const nodes = number("nodes", regions?.length ?? 3, 1, nodesMax);
@@ -138,14 +138,14 @@ function optionsOf(flags: Flags): ClusterSpec {
     secure: flags.has("secure") || isSecured(data),
     basePort: number("base-port", defaultBasePort, 1, 65_535 - 2 * nodesMax),
     memory,
-    leaseMs: lease === undefined ? undefined : wholeNumberFlag("--lease-ms", lease, 200, 60_000),
+    leaseMs: lease === undefined ? undefined : integerFlag("--lease-ms", lease, 200, 60_000),
   };
 }
 
 class LocalCluster {
   readonly #options: ClusterSpec;
   readonly #nodes: readonly PlannedNode[];
-  readonly #waiting = new AbortController();
+  readonly #healthWait = new AbortController();
   #processes: readonly NodeProcess[] = [];
   #isHealthy = false;
   #stopping = false;
@@ -158,7 +158,7 @@ class LocalCluster {
   /** Starts all nodes. Returns once the cluster is healthy, or cannot become so. */
   async run(): Promise<void> {
     const startedAt = Date.now();
-    onEndSignal(() => this.#stop());
+    onTerminationSignal(() => this.#stop());
     // A closed terminal must not end the cluster.
     process.stdout.on("error", () => undefined);
     process.stderr.on("error", () => undefined);
@@ -168,24 +168,27 @@ class LocalCluster {
     });
     this.#processes = this.#nodes.map((node) => new NodeProcess(node));
     for (const one of this.#processes) {
-      one.ended.then(
-        (reason) => this.#nodeEnded(one, reason),
+      one.exited.then(
+        (reason) => this.#onNodeExit(one, reason),
         () => undefined,
       );
     }
     // Keeps the launcher alive even when every node has died.
     setInterval(() => undefined, 60_000);
     const timeout = setTimeout(() => this.#reportUnhealthy(), timeoutMs);
-    const secured = this.#options.secure ? await adminCredentials(this.#options.data) : undefined;
+    const credentials = this.#options.secure
+      ? await adminCredentials(this.#options.data)
+      : undefined;
     const health = {
       addresses: this.#nodes.map((node) => node.address),
       replicated: this.#nodes.length > 1,
       nodes: () => this.#processes.filter((one) => one.alive).map((one) => one.node.id),
-      signal: this.#waiting.signal,
-      secured,
+      signal: this.#healthWait.signal,
+      credentials,
     };
     const initial = await awaitHealthy(health);
-    const status = initial && (await this.#setHome(secured)) ? await awaitHealthy(health) : initial;
+    const status =
+      initial && (await this.#setHome(credentials)) ? await awaitHealthy(health) : initial;
     clearTimeout(timeout);
     if (status === undefined) return;
     const { data, basePort, secure = false } = this.#options;
@@ -204,19 +207,19 @@ class LocalCluster {
   }
 
   /** Sets the home region of a multi-region cluster. Returns whether shards may move for it. */
-  async #setHome(secured: ChannelCredentials | undefined): Promise<boolean> {
+  async #setHome(credentials: ChannelCredentials | undefined): Promise<boolean> {
     const { regions } = this.#options;
     const [first] = this.#nodes;
     if (regions === undefined || first === undefined) return false;
     const { address } = first;
-    const { signal } = this.#waiting;
-    const blocker = await setHomeRegion({ address, regions, secured, signal });
+    const { signal } = this.#healthWait;
+    const blocker = await setHomeRegion({ address, regions, credentials, signal });
     if (blocker === undefined) return true;
     process.stderr.write(`holdfast: cannot make ${regions[0]} the home region: ${blocker}\n`);
     return false;
   }
 
-  #nodeEnded(one: NodeProcess, reason: string): void {
+  #onNodeExit(one: NodeProcess, reason: string): void {
     if (this.#stopping) return;
     process.stdout.write(exitNotice(one.node, reason, one.storeIsLost));
     if (this.#isHealthy || this.#processes.some((other) => other.alive)) return;
@@ -237,13 +240,13 @@ class LocalCluster {
     if (this.#stopping) kill();
     if (this.#stopping) return;
     this.#stopping = true;
-    this.#waiting.abort();
+    this.#healthWait.abort();
     for (const one of this.#processes) one.stop();
     const stopMsMax = Math.max(0, ...this.#processes.map((one) => one.stopMsMax));
     const force = setTimeout(kill, stopMsMax + stopGraceMs);
     const notice = "Writing the cache to disk; press Ctrl-C again to discard it.\n";
     setTimeout(() => process.stdout.write(notice), slowStopMs).unref();
-    Promise.all(this.#processes.map((one) => one.ended)).then(
+    Promise.all(this.#processes.map((one) => one.exited)).then(
       () => {
         clearTimeout(force);
         process.exit(0);

@@ -6,15 +6,15 @@ import { type OriginOptions, originSettings } from "../origin/origin-options.js"
 import { type OriginStatus, OriginWorker } from "../origin/origin-worker.js";
 import type { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import type { Logger } from "../ports/logger.js";
-import { databaseProblem } from "../postgres/database.js";
+import { describeDbError } from "../postgres/database.js";
 import { type FlagSpecs, type Flags, UsageError } from "./config/flags.js";
 import type { WorkerFile } from "./config/worker-file.js";
 import {
+  exportTotals,
   type RunningWorker,
   readConfig,
   runProgram,
   serveWorker,
-  showTotals,
 } from "./worker-program.js";
 
 const flags: FlagSpecs = {
@@ -38,19 +38,19 @@ async function run(given: Flags): Promise<void> {
 
 /** Prints SQL, with the reasons as comments. Exits with 1 if a worker could not run. */
 async function check({ options }: WorkerFile<OriginOptions>, isReadOnly: boolean): Promise<void> {
-  const onRemark = (text: string) => process.stdout.write(`-- ${text}; check again later\n\n`);
-  const findings = await checkOrigin(options, { isReadOnly, onRemark });
-  for (const { problem, cure, isNeeded } of findings) {
-    process.stdout.write(`-- ${isNeeded ? "needed" : "better"}: ${problem}\n${cure}\n\n`);
+  const onNotice = (text: string) => process.stdout.write(`-- ${text}; check again later\n\n`);
+  const findings = await checkOrigin(options, { isReadOnly, onNotice });
+  for (const { problem, cure, isRequired } of findings) {
+    process.stdout.write(`-- ${isRequired ? "needed" : "better"}: ${problem}\n${cure}\n\n`);
   }
   if (findings.length === 0) process.stdout.write("-- the database is ready for a worker\n");
-  process.exitCode = findings.some(({ isNeeded }) => isNeeded) ? 1 : 0;
+  process.exitCode = findings.some(({ isRequired }) => isRequired) ? 1 : 0;
 }
 
 async function start(options: OriginOptions, logger: Logger): Promise<RunningWorker> {
   const findings = await checkOrigin(options, { isReadOnly: true }).catch(() => []);
-  for (const { problem, cure, isNeeded } of findings) {
-    logger[isNeeded ? "error" : "warn"](problem, { cure });
+  for (const { problem, cure, isRequired } of findings) {
+    logger[isRequired ? "error" : "warn"](problem, { cure });
   }
   const worker = await OriginWorker.start(options, { logger });
   return {
@@ -68,7 +68,7 @@ const importGauges = [
 ] as const;
 
 function measure(status: OriginStatus, metrics: PrometheusMetrics): void {
-  showTotals(metrics, {
+  exportTotals(metrics, {
     holdfast_origin_changes_total: status.changes,
     holdfast_origin_invalidated_total: status.invalidated,
     holdfast_origin_loads_total: status.loads,
@@ -83,7 +83,7 @@ function measure(status: OriginStatus, metrics: PrometheusMetrics): void {
     const rows = status.imports.map((one) => {
       return { labels: { namespace: one.namespace }, value: Number(one[field]) };
     });
-    metrics.show({ name, kind: "gauge" }, rows);
+    metrics.setRows({ name, kind: "gauge" }, rows);
   }
 }
 
@@ -99,5 +99,5 @@ void runProgram({
   flags,
   args: process.argv.slice(isCheck ? 4 : 3),
   run,
-  describeError: databaseProblem,
+  describeError: describeDbError,
 });

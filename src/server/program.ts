@@ -5,13 +5,13 @@ import { resolve } from "node:path";
 import { setLogger } from "@grpc/grpc-js";
 import { CacheError } from "../model/cache-error.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
-import { onEndSignal } from "../platform/end-signals.js";
+import { onTerminationSignal } from "../platform/end-signals.js";
 import { AddressInUseError } from "../platform/free-ports.js";
 import { guardAgainstGarbage } from "../platform/garbage-guard.js";
 import { formatStore } from "../platform/level-log-store.js";
 import { releaseVersion } from "../platform/release.js";
 import { printFailure } from "./config/failure.js";
-import { exitCodeOfStart, helpText, parseFlags, UsageError } from "./config/flags.js";
+import { helpText, parseFlags, startupExitCode, UsageError } from "./config/flags.js";
 import {
   type NodeConfig,
   nodeFlags,
@@ -19,7 +19,7 @@ import {
   readNodeFields,
   requireAddressable,
 } from "./config/node-config.js";
-import { insecurityOf } from "./config/node-security.js";
+import { securityWarning } from "./config/node-security.js";
 import type { LauncherNotice, NodeNotice } from "./local/notices.js";
 import { withClusterVoters } from "./node/join-cluster.js";
 import { recoverStore } from "./node/recover-store.js";
@@ -29,12 +29,12 @@ import { type RunningNode, startNode } from "./node/start-node.js";
 /** The time allowed for final cleanup. */
 const closingMs = 1000;
 /** How often to check which nodes a new cluster is waiting for. */
-const awaitedMs = 1000;
+const bootstrapPollMs = 1000;
 /** Milliseconds for the last message to the launcher. */
 const noticeMsMax = 200;
 
 /** grpc-js prints headers that it cannot read. They may hold a mistyped token. */
-function keepHeadersSecret(): void {
+function suppressHeaderLogs(): void {
   const print = (line: string): void => {
     if (!line.includes("metadata entry")) process.stderr.write(`${line}\n`);
   };
@@ -42,15 +42,15 @@ function keepHeadersSecret(): void {
 }
 
 function main(): void {
-  keepHeadersSecret();
+  suppressHeaderLogs();
   // A full disk or a closed pipe behind the output must not end the node.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
   // Before the node runs, there is nothing to hand over.
-  onEndSignal(() => process.exit(0));
+  onTerminationSignal(() => process.exit(0));
   run(process.argv.slice(2)).catch((error: unknown) => {
     const damaged = error instanceof CacheError && error.code === "CORRUPT";
-    const text = error instanceof Error ? lineOf(error) : String(error);
-    fail(text, exitCodeOfStart(error), damaged);
+    const text = error instanceof Error ? describeError(error) : String(error);
+    fail(text, startupExitCode(error), damaged);
   });
 }
 
@@ -78,22 +78,22 @@ async function run(args: readonly string[]): Promise<void> {
     process.stdout.write(`${await formatStore(configured.data)}\n`);
     return;
   }
-  const lost = flags.get("recover-from");
-  if (lost !== undefined) {
-    const recovered = await recoverStore(resolve(lost), configured.data, configured.id);
+  const recoverFrom = flags.get("recover-from");
+  if (recoverFrom !== undefined) {
+    const recovered = await recoverStore(resolve(recoverFrom), configured.data, configured.id);
     process.stdout.write(`${JSON.stringify(recovered)}\n`);
     return;
   }
   const print = (line: string): void => {
     process.stderr.write(`holdfast: ${line}\n`);
   };
-  const insecurity = insecurityOf(configured);
-  if (insecurity !== undefined) print(insecurity);
+  const warning = securityWarning(configured);
+  if (warning !== undefined) print(warning);
   if (configured.rejoins && (await discardIfRemoved(configured.data))) {
     print(`${configured.id} was removed from its cluster, and joins as a new node`);
   }
   const config = await withClusterVoters(configured, print);
-  const ended = (reason: string): void => {
+  const onFatal = (reason: string): void => {
     // Like a node with a damaged store, a removed node must start again with an empty one.
     const isRemoved = reason.includes("was removed");
     if (isRemoved && config.rejoins) markRemoved(config.data);
@@ -101,7 +101,7 @@ async function run(args: readonly string[]): Promise<void> {
   };
   requireAddressable(config.memoryBytes);
   guardAgainstGarbage(config.memoryBytes);
-  const running = await startNode({ ...config, preallocates: true }, ended, () =>
+  const running = await startNode({ ...config, preallocates: true }, onFatal, () =>
     readNodeFields(flags, process.cwd()),
   );
   printStartup(config);
@@ -109,7 +109,7 @@ async function run(args: readonly string[]): Promise<void> {
     const why = "its store ID in --voters is wrong, or the data directory was replaced";
     print(`${config.id} has no vote: ${why}; see \`cachectl status\` for the fix`);
   }
-  endOnSignals(running, config.stopMsMax);
+  shutDownOnSignals(running, config.stopMsMax);
   reportAwaitedNodes(running, print);
 }
 
@@ -122,7 +122,7 @@ function reportAwaitedNodes({ node }: RunningNode, print: (line: string) => void
     else if (waitsFor !== printed)
       print(`${self} is waiting to bootstrap a cluster with ${waitsFor}`);
     printed = waitsFor ?? "";
-  }, awaitedMs);
+  }, bootstrapPollMs);
 }
 
 function printStartup(config: NodeConfig): void {
@@ -134,9 +134,9 @@ function printStartup(config: NodeConfig): void {
   }
 }
 
-function endOnSignals(running: RunningNode, stopMsMax: number): void {
+function shutDownOnSignals(running: RunningNode, stopMsMax: number): void {
   let leaving = false;
-  const end = (work: Promise<void>): void => {
+  const exitAfter = (work: Promise<void>): void => {
     work.then(() => process.exit(0)).catch((error: unknown) => fail(String(error), 1));
   };
   const leave = (signal: NodeJS.Signals): void => {
@@ -145,17 +145,17 @@ function endOnSignals(running: RunningNode, stopMsMax: number): void {
     running.logger.info("shutting down", { signal });
     const startedAt = performance.now();
     const handedOver = running.leave(stopMsMax - closingMs);
-    const left = (): number => stopMsMax - closingMs - (performance.now() - startedAt);
-    end(handedOver.then(() => running.seal(left())).then(() => running.stop()));
+    const remainingMs = (): number => stopMsMax - closingMs - (performance.now() - startedAt);
+    exitAfter(handedOver.then(() => running.seal(remainingMs())).then(() => running.stop()));
   };
-  onEndSignal((signal) => {
+  onTerminationSignal((signal) => {
     // A terminal signals the whole local cluster, and the launcher decides what to do.
     if (signal !== "SIGINT" || !process.connected) leave(signal);
   });
   // The parent process has died or is stopping the whole cluster, so no node can take over.
   const stopNow = (): void => {
     leaving = true;
-    end(running.seal(stopMsMax - closingMs).then(() => running.stop()));
+    exitAfter(running.seal(stopMsMax - closingMs).then(() => running.stop()));
   };
   process.on("message", (notice: LauncherNotice) => {
     if (notice.kind === "stop") stopNow();
@@ -185,7 +185,7 @@ function notifyParent(notice: NodeNotice, done: () => void = () => undefined): v
 }
 
 /** One line for an expected error, the stack for a bug. */
-function lineOf(error: Error): string {
+function describeError(error: Error): string {
   const { code } = error as { code?: unknown };
   const expected =
     error instanceof UsageError ||

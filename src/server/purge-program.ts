@@ -4,17 +4,17 @@ import type { Logger } from "../ports/logger.js";
 import { type PurgeOptions, purgeSettings } from "../purge/purge-options.js";
 import { type PurgeStatus, PurgeWorker } from "../purge/purge-worker.js";
 import {
+  exportTotals,
   type RunningWorker,
   readConfig,
   runProgram,
   serveWorker,
-  showTotals,
 } from "./worker-program.js";
 
 async function start(options: PurgeOptions, logger: Logger): Promise<RunningWorker> {
   const reasonOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
   const worker = await PurgeWorker.start(options, {
-    onAll: (reason) => logger.warn("purging all pages", { reason }),
+    onFullPurge: (reason) => logger.warn("purging all pages", { reason }),
     onFailure: (cache, error) => logger.warn("purge failed", { cache, reason: reasonOf(error) }),
     onPurged: (cache, keys, ms) => {
       logger.info("purge completed", { cache, keys: keys?.length ?? "all", ms: Math.ceil(ms) });
@@ -25,7 +25,7 @@ async function start(options: PurgeOptions, logger: Logger): Promise<RunningWork
     notReady: () => notReady(worker.status()),
     measure: (metrics) => {
       const { purged, failures, following } = worker.status();
-      showTotals(metrics, {
+      exportTotals(metrics, {
         holdfast_purged_total: purged,
         holdfast_purge_failures_total: failures,
       });

@@ -2,20 +2,20 @@
 // the background thread that runs long scripts.
 
 import { randomBytes } from "node:crypto";
-import { refusedInScripts } from "../api/resp/all-commands.js";
+import { scriptCommandError } from "../api/resp/all-commands.js";
 import { Random } from "../base/random.js";
 import { bytes, counter, flag, message, struct, text } from "../base/shape.js";
 import type { StepProgram } from "../model/step.js";
 import { type Query, StepThreads } from "../platform/step-thread.js";
 import { systemClock } from "../platform/system-clock.js";
-import { threadMs } from "../platform/thread-time.js";
+import { threadCpuMs } from "../platform/thread-time.js";
 import { createStepProgram, type StepEnvironment } from "../redis/executor.js";
 import { defaultSlice } from "../redis/types/work.js";
 
 type Subscribers = NonNullable<StepEnvironment["subscribers"]>;
 
-const audience = message(struct({ namespace: text(), channel: bytes, isSharded: flag }));
-const count = message(counter());
+const subscriberQuery = message(struct({ namespace: text(), channel: bytes, isSharded: flag }));
+const subscriberCount = message(counter());
 
 /** A worker thread cannot load TypeScript, so a node that runs from source uses the build. */
 const stepThreadProgram: URL = new URL(
@@ -31,13 +31,16 @@ export class StepEngine {
   readonly runner: StepThreads;
 
   constructor(memoryBytes: number) {
-    const query: Query = (request) => count.encode(this.subscribers(audience.decode(request)));
+    const query: Query = (request) =>
+      subscriberCount.encode(this.subscribers(subscriberQuery.decode(request)));
     this.runner = new StepThreads({ program: stepThreadProgram, memoryBytes, query });
   }
 }
 
 export function backgroundProgram(query: Query): StepProgram {
-  return programFor("background", (to) => count.decode(query(audience.encode(to))));
+  return programFor("background", (to) =>
+    subscriberCount.decode(query(subscriberQuery.encode(to))),
+  );
 }
 
 function programFor(
@@ -45,9 +48,9 @@ function programFor(
   subscribers: Subscribers,
 ): StepProgram {
   return createStepProgram({
-    clock: { ...systemClock, cpuMs: threadMs },
+    clock: { ...systemClock, cpuMs: threadCpuMs },
     random: new Random(randomBytes(4).readUInt32LE()),
-    refusal: refusedInScripts,
+    refusal: scriptCommandError,
     subscribers,
     thread,
   });

@@ -2,7 +2,7 @@
 // metrics endpoint, shutdown and exit codes.
 
 import { HttpServer } from "../api/http/server.js";
-import { onEndSignal } from "../platform/end-signals.js";
+import { onTerminationSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import type { Logger } from "../ports/logger.js";
@@ -40,7 +40,7 @@ export type RunningWorker = {
 export async function runProgram(program: Program): Promise<void> {
   // A closed log pipe must not end the process.
   for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
-  onEndSignal(() => process.exit(0));
+  onTerminationSignal(() => process.exit(0));
   const specs = { ...program.flags, help: helpFlag };
   try {
     const flags = parseFlags(program.args ?? process.argv.slice(3), specs);
@@ -80,7 +80,7 @@ export async function serveWorker<Options>(
       return metrics.text();
     },
   });
-  onEndSignal(() => {
+  onTerminationSignal(() => {
     void Promise.allSettled([worker.close(), server.close()]).then(() => {
       logger.flush();
       process.exit(0);
@@ -90,11 +90,11 @@ export async function serveWorker<Options>(
 }
 
 /** Publishes counters without labels, which the worker counts itself. */
-export function showTotals(
+export function exportTotals(
   metrics: PrometheusMetrics,
   totals: Readonly<Record<string, number>>,
 ): void {
   for (const [name, value] of Object.entries(totals)) {
-    metrics.show({ name, kind: "counter" }, [{ labels: {}, value }]);
+    metrics.setRows({ name, kind: "counter" }, [{ labels: {}, value }]);
   }
 }

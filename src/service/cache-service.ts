@@ -4,13 +4,13 @@
 import type { Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
 import { nearTerms } from "../driver/shard/near-terms.js";
-import type { Executed, Respond } from "../driver/shard/shard-call.js";
+import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import type { CacheError, ErrorCode } from "../model/cache-error.js";
 import {
   type DataRequest,
   isRead,
   isReplicaRead,
-  type NearTerms,
+  type NearPolicy,
   valueBytesOf,
   waitMsOf,
 } from "../model/data-request.js";
@@ -18,7 +18,7 @@ import { IdentitySource } from "../model/identity-source.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { clientId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
-import { isNeedsTime } from "../model/long-steps/signals.js";
+import { isLongStepTimeout } from "../model/long-steps/signals.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 import { slotOf } from "../model/slot.js";
 import type { TraceContext } from "../model/trace-context.js";
@@ -31,11 +31,10 @@ import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
 import { NewNamespaces } from "./new-namespaces.js";
 import { Parking } from "./parking.js";
-import { endForwardedWait, PeerRequests } from "./peer-requests.js";
+import { cancelForwardedWait, PeerRequests } from "./peer-requests.js";
 import { type HeldLease, releaseLease } from "./release-lease.js";
 import { ReplicaReads } from "./replica-reads.js";
 import {
-  asOf,
   type ExecuteOptions,
   extendDeadlines,
   type Forward,
@@ -44,8 +43,9 @@ import {
   RunningForwards,
   renewOwnerWait,
   requestContextOf,
+  withRemainingWait,
 } from "./request-context.js";
-import { afterUnknownAttempt, mayRetry, Refusals } from "./request-errors.js";
+import { asIndeterminate, mayRetry, RefusalCache } from "./request-errors.js";
 import { shardOf } from "./request-shard.js";
 import { EarlierAttempts, resendTimer } from "./resends.js";
 
@@ -69,7 +69,7 @@ export class CacheService {
   /** The last map against which all forwards were checked. */
   #lastMap: ShardMap | undefined;
   #stopped = false;
-  readonly #refusals: Refusals;
+  readonly #refusals: RefusalCache;
 
   /** @param control reads the current control state */
   constructor(node: DataNode, control: Pick<AdminService, "read">) {
@@ -81,17 +81,17 @@ export class CacheService {
     this.#replicaReads = new ReplicaReads(node);
     this.#nearby = new NearbyReads(node, this.#replicaReads);
     this.#readCache = new HotReadCache(node.clock);
-    this.#refusals = new Refusals(node);
+    this.#refusals = new RefusalCache(node);
     const peers = new PeerRequests(node, {
       execute: (request, options, respond) => this.execute(request, options, respond),
       abandon: (request, executed) => this.#releaseUndelivered(request, executed),
     });
     this.#batches = new ForwardBatches(node, {
-      conclude: (forward, outcome) => this.#conclude(forward, outcome),
+      conclude: (forward, outcome) => this.#completeForward(forward, outcome),
       resend: (forward, reason) => this.#resend(forward, reason),
-      serve: (request, terms, respond) => peers.serveBatched(request, terms, respond),
+      serve: (request, options, respond) => peers.serveBatched(request, options, respond),
     });
-    node.onProgress(() => this.#progress());
+    node.onProgress(() => this.#resumeWaiting());
     const isWaiting = () =>
       this.#forwards.size + this.#parking.length > 0 || this.#newNamespaces.isWaiting;
     node.onTick((now) => this.#tick(now), isWaiting);
@@ -123,14 +123,18 @@ export class CacheService {
     const startedAt = this.#node.clock.now();
     return (executed) => {
       const error = executed.ok ? undefined : executed.error;
-      const about = { operation: kind, namespace, ...(mayForward ? {} : { isForwarded: true }) };
-      this.#node.traced.log({ trace, begun: startedAt, error, about });
+      const requestFields = {
+        operation: kind,
+        namespace,
+        ...(mayForward ? {} : { isForwarded: true }),
+      };
+      this.#node.traced.log({ trace, startedAt, error, requestFields });
       respond(executed);
     };
   }
 
   /** The terms on which a near cache may store the key's current value. */
-  nearTerms(namespace: string, key: Uint8Array): NearTerms | undefined {
+  nearTerms(namespace: string, key: Uint8Array): NearPolicy | undefined {
     const map = this.#node.map();
     const shard = map.shards[map.slotTable[slotOf(key)] ?? -1];
     const driver = shard && this.#node.shard(shard.id);
@@ -141,7 +145,7 @@ export class CacheService {
   recordNearReads(namespace: string, key: Uint8Array, reads: number): void {
     const map = this.#node.map();
     const shard = map.shards[map.slotTable[slotOf(key)] ?? -1];
-    if (shard !== undefined) this.#node.shard(shard.id)?.uses.near(namespace, key, reads);
+    if (shard !== undefined) this.#node.shard(shard.id)?.uses.recordNearHits(namespace, key, reads);
   }
 
   /**
@@ -152,7 +156,7 @@ export class CacheService {
   loadRate(client: object, namespace: string): number | undefined {
     const perSecond = this.#node.origin(namespace)?.perSecond;
     if (perSecond === undefined) return undefined;
-    return this.#rates.of(client, namespace, { perSecond, now: this.#node.clock.now() });
+    return this.#rates.shareFor(client, namespace, { perSecond, now: this.#node.clock.now() });
   }
 
   /** Call this when a client disconnects. */
@@ -183,7 +187,7 @@ export class CacheService {
       return;
     }
     // ⚑ cancelled-request-is-not-forwarded
-    if (context.options.caller?.hasLeft === true) {
+    if (context.options.caller?.isDisconnected === true) {
       this.#refuse(context, "DEADLINE_EXCEEDED", "the caller cancelled the request");
       return;
     }
@@ -200,7 +204,7 @@ export class CacheService {
       return;
     }
     if (!mayForward && shard.primary !== undefined && shard.primary.node !== this.#node.self) {
-      this.#refuseHop(context, shard);
+      this.#rejectWrongOwner(context, shard);
       return;
     }
     // ⚑ lower-epoch-refused
@@ -215,7 +219,7 @@ export class CacheService {
     if (this.#readLocally(context, shard, now) || this.#readNearby(context, shard)) return;
     if (shard.primary === undefined) this.#park(context, shard.id);
     else if (shard.primary.node === this.#node.self) this.#runLocally(context, shard, now);
-    else if (this.#node.isCutOffFrom(shard.primary.node)) this.#noPrimary(context);
+    else if (this.#node.isCutOffFrom(shard.primary.node)) this.#failNoPrimary(context);
     // Other requests are already waiting, and one of them retries at every tick.
     else if (context.attempt === 1 && this.#isUnreachable(shard)) this.#park(context, shard.id);
     else this.#forward(context, shard, shard.primary.node, now);
@@ -255,7 +259,7 @@ export class CacheService {
   #runLocally(context: RequestContext, shard: Shard, now: Instant): void {
     const { attempt, options } = context;
     const isPending = () => attempt === context.attempt && !context.done;
-    const respond = (executed: Executed): void => {
+    const respond = (executed: ShardResult): void => {
       if (isPending()) this.#onLocalResult(context, shard.id, executed);
       else this.#releaseUndelivered(context.request, executed);
     };
@@ -265,21 +269,21 @@ export class CacheService {
       this.#refuse(context, "WRITE_LOST", `shard ${shard.id} lost a write of this session`);
       return;
     }
-    const isWanted = () =>
-      isPending() && options.caller?.hasLeft !== true && (options.isWanted?.() ?? true);
+    const isAwaited = () =>
+      isPending() && options.caller?.isDisconnected !== true && (options.isAwaited?.() ?? true);
     const call = {
       deadline: options.deadline,
       longDeadline: longDeadlineOf(context),
       onLong: () => void extendDeadlines(context),
       now,
       respond,
-      isWanted,
+      isAwaited,
     };
-    const accepted = driver?.execute(asOf(request, context.begun, now), call);
+    const accepted = driver?.execute(withRemainingWait(request, context.startedAt, now), call);
     if (accepted !== true) this.#park(context, shard.id);
   }
 
-  #onLocalResult(context: RequestContext, shard: ShardId, executed: Executed): void {
+  #onLocalResult(context: RequestContext, shard: ShardId, executed: ShardResult): void {
     // ⚑ absent-as-of-now
     if (this.#deferIfUnknown(context, executed)) return;
     if (executed.ok || !mayRetry(context, executed.error, this.#node.clock))
@@ -288,8 +292,8 @@ export class CacheService {
   }
 
   /** Defers the request if this node may not know its namespace yet. Returns true if handled. */
-  #deferIfUnknown(context: RequestContext, executed: Executed): boolean {
-    if (executed.ok || executed.error.code !== "UNKNOWN_NAMESPACE" || context.isCurrent)
+  #deferIfUnknown(context: RequestContext, executed: ShardResult): boolean {
+    if (executed.ok || executed.error.code !== "UNKNOWN_NAMESPACE" || context.hasSyncedWithLeader)
       return false;
     if (!this.#newNamespaces.add(context)) {
       this.#refuse(context, "OVERLOADED", "too many pending requests for unknown namespaces");
@@ -299,7 +303,7 @@ export class CacheService {
 
   /** If `confirmed`, this node now knows every namespace created before the request. */
   #onCaughtUp(context: RequestContext, confirmed: boolean): void {
-    context.isCurrent = true;
+    context.hasSyncedWithLeader = true;
     if (confirmed) this.#dispatch(context, this.#node.clock.now());
     else
       this.#refuse(context, "NO_LEADER", "unknown namespace; no Raft leader to check if it is new");
@@ -311,12 +315,12 @@ export class CacheService {
     // ⚑ forward-has-identity
     if (!isRead(context.request)) this.#assignIdentity(context);
     const { caller, deadline, trace } = context.options;
-    const request = asOf(context.request, context.begun, now);
+    const request = withRemainingWait(context.request, context.startedAt, now);
     const isBounded = request.kind === "get" && request.readMode === "bounded";
     const sentWall = isBounded ? this.#node.clock.wall() : undefined;
     const { epoch } = shard;
     const forward = { context, shard: shard.id, epoch, to, requestedAt: now, sentWall };
-    if (caller !== undefined) caller.onLeave = () => endForwardedWait(this.#node, forward);
+    if (caller !== undefined) caller.onDisconnect = () => cancelForwardedWait(this.#node, forward);
     context.forwarded = forward;
     this.#forwards.add(context);
     const { clusterVersion } = this.#node.state;
@@ -327,16 +331,16 @@ export class CacheService {
     this.#node.metrics.count("holdfast_forwards_total");
     const waitMs = context.isLong ? limits.longDeadlineMs + waitMsOf(request) : waitMsOf(request);
     const { serveBy, isOverdue } = resendTimer(this.#node, deadline, waitMs);
-    const { method, question, answer } = forwardFormatOf(clusterVersion);
-    const payload = question.encodePooled({ epoch, request, trace });
-    const { decode } = answer;
+    const { method, requestCodec, responseCodec } = forwardFormatOf(clusterVersion);
+    const payload = requestCodec.encodePooled({ epoch, request, trace });
+    const { decode } = responseCodec;
     const late =
       context.request.kind === "load"
         ? (lateResponse: ForwardResponse) => this.#releaseUndelivered(context.request, lateResponse)
         : undefined;
     const onResend = (reason: ResendReason): void => this.#resend(forward, reason);
     const call = { to, method, payload, deadline, decode, late, serveBy, isOverdue, onResend };
-    this.#node.calls.call(call, (outcome) => this.#conclude(forward, outcome));
+    this.#node.calls.call(call, (outcome) => this.#completeForward(forward, outcome));
     // A blocked request gets no prompt reply, so the parked ones must not wait for that.
     if (waitMs > 0 && context.forwarded === forward) this.#unreachableShards.delete(shard.id);
   }
@@ -347,7 +351,7 @@ export class CacheService {
     this.#forwards.delete(context);
     context.forwarded = undefined;
     if (isRead(context.request)) return;
-    context.maybeDone = true;
+    context.maybeApplied = true;
     context.earlier ??= new EarlierAttempts();
     context.earlier.add(forward.epoch, forward);
   }
@@ -363,7 +367,7 @@ export class CacheService {
     if (reason === "lost") context.earlier?.end(forward.epoch, forward);
   }
 
-  #conclude(forward: Forward, outcome: CallOutcome<ForwardResponse>): void {
+  #completeForward(forward: Forward, outcome: CallOutcome<ForwardResponse>): void {
     const { context, epoch, requestedAt, sentWall } = forward;
     const { request } = context;
     const response = outcome.kind === "answered" ? outcome.answer : undefined;
@@ -391,7 +395,7 @@ export class CacheService {
   ): void {
     if (outcome.kind === "answered") {
       const { answer } = outcome;
-      if (!answer.ok && isNeedsTime(answer.error) && extendDeadlines(context)) {
+      if (!answer.ok && isLongStepTimeout(answer.error) && extendDeadlines(context)) {
         this.#unreachableShards.delete(shard);
         this.#dispatch(context, this.#node.clock.now());
         return;
@@ -407,7 +411,7 @@ export class CacheService {
       return;
     }
     // ⚑ late-forward-is-unknown
-    if (outcome.kind === "timed-out" && !isRead(context.request)) context.maybeDone = true;
+    if (outcome.kind === "timed-out" && !isRead(context.request)) context.maybeApplied = true;
     if (outcome.kind === "timed-out") {
       this.#refuse(context, "NO_PRIMARY", `the primary of shard ${shard} did not respond in time`);
       return;
@@ -430,7 +434,7 @@ export class CacheService {
   /** Retries once the local map has caught up with the error. */
   #retry(context: RequestContext, error: CacheError, shard: ShardId): void {
     if (error.outcome === "indeterminate") {
-      context.maybeDone = true;
+      context.maybeApplied = true;
       context.earlier?.add(shardOf(this.#node.map(), context.request)?.epoch ?? 0);
     }
     context.lastError = error;
@@ -438,7 +442,7 @@ export class CacheService {
   }
 
   /** Releases the load lease, if any, in a response that cannot be delivered. */
-  #releaseUndelivered(request: DataRequest, executed: Executed): void {
+  #releaseUndelivered(request: DataRequest, executed: ShardResult): void {
     const lease = leaseOf(executed);
     if (request.kind === "load" && lease !== undefined) this.releaseLease({ ...request, lease });
   }
@@ -451,20 +455,20 @@ export class CacheService {
     }
     // A partitioned node will not find a primary soon.
     if (this.#node.clock.now() >= context.ownerDeadline || this.#node.isCutOff()) {
-      this.#noPrimary(context);
+      this.#failNoPrimary(context);
       return;
     }
     if (this.#parking.add(context, shard)) return;
     this.#refuse(context, "OVERLOADED", "too many requests are waiting for a primary on this node");
   }
 
-  #progress(atTick = false): void {
+  #resumeWaiting(atTick = false): void {
     if (this.#forwards.size === 0 && this.#parking.length === 0) return;
     const map = this.#node.map();
     const now = this.#node.clock.now();
-    const isNew = map !== this.#lastMap;
+    const hasMapChanged = map !== this.#lastMap;
     this.#lastMap = map;
-    for (const context of isNew ? this.#forwards.list() : []) {
+    for (const context of hasMapChanged ? this.#forwards.list() : []) {
       const forwarded = context.forwarded;
       if (forwarded === undefined) continue;
       if ((map.shards[forwarded.shard]?.epoch ?? 0) <= forwarded.epoch) continue;
@@ -502,15 +506,15 @@ export class CacheService {
   }
 
   #tick(now: Instant): void {
-    for (const context of this.#parking.expired(now)) this.#noPrimary(context);
+    for (const context of this.#parking.expired(now)) this.#failNoPrimary(context);
     if (this.#node.isCutOff()) this.#failUnreachable();
     this.#newNamespaces.tick(now);
-    this.#progress(true);
+    this.#resumeWaiting(true);
   }
 
   /** Fails parked requests and forwards across the partition, which would get no response. */
   #failUnreachable(): void {
-    for (const context of this.#parking.take()) this.#noPrimary(context);
+    for (const context of this.#parking.take()) this.#failNoPrimary(context);
     for (const context of this.#forwards.list()) {
       if (context.forwarded === undefined) continue;
       if (!this.#node.isCutOffFrom(context.forwarded.to)) continue;
@@ -522,8 +526,8 @@ export class CacheService {
         continue;
       }
       // ⚑ cut-forward-is-unknown
-      if (!isRead(context.request)) context.maybeDone = true;
-      this.#noPrimary(context);
+      if (!isRead(context.request)) context.maybeApplied = true;
+      this.#failNoPrimary(context);
     }
   }
 
@@ -535,7 +539,7 @@ export class CacheService {
     }
   }
 
-  #noPrimary(context: RequestContext): void {
+  #failNoPrimary(context: RequestContext): void {
     const { lastError } = context;
     if (lastError?.code === "WRONG_OWNER" || lastError?.code === "STALE_EPOCH") {
       // This node's map is behind. The other node's response helps the client more than a wait.
@@ -544,8 +548,8 @@ export class CacheService {
     }
     const shard = shardOf(this.#node.map(), context.request);
     if (!this.#node.isCutOff()) {
-      const which = shard === undefined ? "the cluster" : `shard ${shard.id}`;
-      const text = `${which} has no serving primary that this node can reach`;
+      const subject = shard === undefined ? "the cluster" : `shard ${shard.id}`;
+      const text = `${subject} has no serving primary that this node can reach`;
       this.#refuse(context, "NO_PRIMARY", text);
       return;
     }
@@ -558,26 +562,26 @@ export class CacheService {
       this.#refuse(context, "NO_PRIMARY", "this node is partitioned from the cluster's majority");
   }
 
-  #refuseHop(context: RequestContext, shard: Shard): void {
+  #rejectWrongOwner(context: RequestContext, shard: Shard): void {
     const owner = shard.primary?.node ?? "nobody";
     this.#refuse(context, "WRONG_OWNER", `wrong node: shard ${shard.id} is served by ${owner}`);
   }
 
   #refuse(context: RequestContext, code: ErrorCode, message: string): void {
-    const error = this.#refusals.of(context.request, code, message);
+    const error = this.#refusals.errorFor(context.request, code, message);
     this.#finish(context, { ok: false, error });
   }
 
-  #finish(context: RequestContext, executed: Executed): void {
+  #finish(context: RequestContext, executed: ShardResult): void {
     if (context.done) return;
     context.done = true;
     context.attempt++;
     this.#forwards.delete(context);
     const identity = "identity" in context.request ? context.request.identity : undefined;
     if (identity?.clientId === this.#identities.clientId) {
-      this.#identities.conclude(identity.requestSeq);
+      this.#identities.complete(identity.requestSeq);
     }
-    const result = context.maybeDone ? afterUnknownAttempt(executed) : executed;
+    const result = context.maybeApplied ? asIndeterminate(executed) : executed;
     if (context.earlier === undefined) complete(context, result);
     else context.earlier.respond(result, (final) => complete(context, final));
   }
@@ -590,13 +594,13 @@ export class CacheService {
   }
 }
 
-function complete({ request, options, respond }: RequestContext, executed: Executed): void {
+function complete({ request, options, respond }: RequestContext, executed: ShardResult): void {
   if (executed.ok) options.readYourWrites?.recordReply(request, executed.reply);
   respond(executed);
 }
 
 /** The stamp of the load lease in a response. */
-export function leaseOf(executed: Executed): number | undefined {
+export function leaseOf(executed: ShardResult): number | undefined {
   const reply = executed.ok ? executed.reply : undefined;
   return reply?.kind === "get" ? reply.lease?.stamp : undefined;
 }

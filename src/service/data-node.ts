@@ -32,7 +32,7 @@ export type DataNode = {
   map(): ShardMap;
   shard(id: ShardId): ShardDriver | undefined;
   /** The local replicas, if this process's lease is valid for `forMs` after `now`. */
-  leased(now: Instant, forMs: number): ShardTable | undefined;
+  leasedShards(now: Instant, forMs: number): ShardTable | undefined;
   /** Staleness proofs for the local replicas; undefined while there are none. */
   readonly ages: AgeDriver | undefined;
   /** The number of reads served by a local replica instead of the primary. */
@@ -67,14 +67,14 @@ export function dataNodeOf(node: NodeDriver): DataNode {
     },
     map: () => node.map(),
     shard: (id) => node.shard(id),
-    leased: (now, forMs) => node.leased(now, forMs),
+    leasedShards: (now, forMs) => node.leasedShards(now, forMs),
     get ages() {
       return node.ages;
     },
     isCutOff: () => node.isCutOff(),
     isCutOffFrom: (other) => node.isCutOffFrom(other),
     processOf: (other) => {
-      const facts = transport.factsOf(other);
+      const facts = transport.peerInfo(other);
       return facts && (facts.process ?? "");
     },
     origin: (namespace) => {

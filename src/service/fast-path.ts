@@ -3,18 +3,18 @@
 // Hot path: bench:mix.
 
 import { emptyBytes } from "../base/bytes.js";
-import { type Instant, longAgo } from "../base/time.js";
+import { distantPast, type Instant } from "../base/time.js";
 import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
 import type { ShardFastPath } from "../driver/shard/fast-path.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
 import type { DataRequest } from "../model/data-request.js";
 import type { MapVersion, NamespaceId, Slot } from "../model/ids.js";
 import type { ReadMode } from "../model/namespace-config.js";
-import { homeTagOf } from "../model/one-slot.js";
+import { namespaceTagOf } from "../model/one-slot.js";
 import { PlainItem } from "../model/plain-item.js";
 import type { ShardMap } from "../model/shard-map.js";
 import { ReadResult } from "../model/shard-store.js";
-import { slotIn } from "../model/slot.js";
+import { slotInView } from "../model/slot.js";
 import type { DataNode } from "./data-node.js";
 import type { ListenerMeter, MeteredRequests } from "./traffic/request-meter.js";
 
@@ -31,13 +31,13 @@ export class FastPathRoute {
   readonly id: NamespaceId;
   readonly readMode: ReadMode;
   /** Whether each item is in its key's shard, rather than one slot or an import's source. */
-  readonly isRead: boolean;
+  readonly allowsReads: boolean;
   /** Whether, in addition, writes need not reach an origin. */
-  readonly isWritten: boolean;
+  readonly allowsWrites: boolean;
   /** Whether every read may begin a load. */
-  readonly isLoaded: boolean;
+  readonly isReadThrough: boolean;
   /** Whether its requests need no service layer, except to add `prefix` to their keys. */
-  readonly isBatched: boolean;
+  readonly isBatchable: boolean;
   readonly prefix: Uint8Array;
   /** The route's request meters, created on first use. */
   readonly meters: MeteredRequests[] = [];
@@ -48,16 +48,17 @@ export class FastPathRoute {
     this.name = record.name;
     this.id = record.id;
     this.readMode = readModeOf(record);
-    this.isRead = !config.oneSlot && config.import !== "following" && config.import !== "returning";
-    this.isWritten = this.isRead && config.writePolicy === "cache";
-    this.isLoaded = config.origin === "read_through";
+    this.allowsReads =
+      !config.oneSlot && config.import !== "following" && config.import !== "returning";
+    this.allowsWrites = this.allowsReads && config.writePolicy === "cache";
+    this.isReadThrough = config.origin === "read_through";
     const isImported = config.import !== "none" && config.import !== "finished";
-    this.isBatched = config.writePolicy === "cache" && config.origin === "none" && !isImported;
-    this.prefix = config.oneSlot ? homeTagOf(record.id) : emptyBytes;
+    this.isBatchable = config.writePolicy === "cache" && config.origin === "none" && !isImported;
+    this.prefix = config.oneSlot ? namespaceTagOf(record.id) : emptyBytes;
   }
 }
 
-type FastPathNode = Pick<DataNode, "clock" | "leased" | "map" | "self" | "shard" | "state">;
+type FastPathNode = Pick<DataNode, "clock" | "leasedShards" | "map" | "self" | "shard" | "state">;
 
 /** The plain requests of one listener. */
 export class FastPath {
@@ -68,7 +69,7 @@ export class FastPath {
   /** The slot of the last request. */
   slot = 0 as Slot;
   /** When the batch began. */
-  now: Instant = longAgo;
+  now: Instant = distantPast;
   readonly meter: ListenerMeter;
   readonly #node: FastPathNode;
   readonly #routes = new Map<string, FastPathRoute>();
@@ -84,7 +85,7 @@ export class FastPath {
   #metered: MeteredRequests | undefined;
   #uncounted = 0;
   /** The time per request in the last batch. */
-  eachMs = 0;
+  perRequestMs = 0;
   /** Whether the shard map has no primary on another node. */
   leadsAll = false;
 
@@ -107,7 +108,7 @@ export class FastPath {
     const node = this.#node;
     const now = node.clock.now();
     this.now = now;
-    this.#shards = node.leased(now, leaseLeftMsMin);
+    this.#shards = node.leasedShards(now, leaseLeftMsMin);
     if (node.state !== this.#state) this.#refreshState();
     return this.#shards !== undefined;
   }
@@ -133,8 +134,8 @@ export class FastPath {
    * @param mayLoad whether the caller could load the value: only hits that need no load are served
    */
   read(route: FastPathRoute, epoch: number, mayLoad: boolean): ShardFastPath | undefined {
-    const shard = route.isRead ? this.primary(route, epoch) : undefined;
-    if (!shard?.read(this.item, this.result, this.now, mayLoad || route.isLoaded)) {
+    const shard = route.allowsReads ? this.primary(route, epoch) : undefined;
+    if (!shard?.read(this.item, this.result, this.now, mayLoad || route.isReadThrough)) {
       return undefined;
     }
     this.#count(route, mayLoad ? "load" : "get");
@@ -147,7 +148,7 @@ export class FastPath {
    * @param mayWait whether the caller uses {@link ShardFastPath.awaitReplicas} for an `insync` item
    */
   write(route: FastPathRoute, epoch: number, mayWait: boolean): ShardFastPath | undefined {
-    const shard = route.isWritten ? this.primary(route, epoch) : undefined;
+    const shard = route.allowsWrites ? this.primary(route, epoch) : undefined;
     if (!shard?.set(this.item, this.now, mayWait)) return undefined;
     if (this.item.insync) return shard;
     this.#count(route, "set");
@@ -165,7 +166,7 @@ export class FastPath {
   }
 
   /** Records that the batch has a reply that depends on the lease. */
-  served(): void {
+  markServed(): void {
     this.#served++;
   }
 
@@ -176,7 +177,7 @@ export class FastPath {
       this.#metered = meter;
     }
     this.#uncounted++;
-    this.served();
+    this.markServed();
   }
 
   meterOf(route: FastPathRoute, kind: DataRequest["kind"]): MeteredRequests {
@@ -185,7 +186,7 @@ export class FastPath {
       const meter = meters[at] as MeteredRequests;
       if (meter.operation === kind) return meter;
     }
-    const meter = this.meter.of(kind, route.name);
+    const meter = this.meter.rowFor(kind, route.name);
     meters.push(meter);
     return meter;
   }
@@ -196,18 +197,18 @@ export class FastPath {
     this.#shards = undefined;
     if (this.#served === 0) return true;
     const now = this.#node.clock.now();
-    this.eachMs = (now - this.now) / this.#served;
+    this.perRequestMs = (now - this.now) / this.#served;
     this.#served = 0;
     this.#updateMeter();
     // ⚑ batch-ends-under-its-lease
-    return this.#node.leased(now, 0) === shards;
+    return this.#node.leasedShards(now, 0) === shards;
   }
 
   /** The local primary that serves the item's key in this batch. */
   primary({ id }: FastPathRoute, epoch: number): ShardFastPath | undefined {
     const { item } = this;
     item.namespace = id;
-    this.slot = slotIn(item.view, item.keyAt, item.keyEnd);
+    this.slot = slotInView(item.view, item.keyAt, item.keyEnd);
     const shard = this.#shards?.fastPath(this.#slotTable[this.slot] ?? 0);
     return shard?.servesAt(epoch) ? shard : undefined;
   }
@@ -225,7 +226,7 @@ export class FastPath {
   }
 
   #updateMeter(): void {
-    if (this.#uncounted > 0) this.#metered?.latencies.add(this.eachMs, this.#uncounted);
+    if (this.#uncounted > 0) this.#metered?.latencies.add(this.perRequestMs, this.#uncounted);
     this.#uncounted = 0;
   }
 }

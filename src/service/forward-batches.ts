@@ -34,29 +34,33 @@ const messageBytes = 128 * 1024;
 /** Bytes of responses after which the remaining reads of a batch wait for the next turn. */
 const turnBytes = 2 * 1024 * 1024;
 
-export type ForwardBatchesOptions<Sent> = {
+export type ForwardBatchesOptions<Handle> = {
   /** Called once for each request that was added. */
-  readonly conclude: (sent: Sent, outcome: CallOutcome<ForwardResponse>) => void;
+  readonly conclude: (handle: Handle, outcome: CallOutcome<ForwardResponse>) => void;
   /** Requests a resend. `conclude` is still called later. */
-  readonly resend: (sent: Sent, reason: ResendReason) => void;
+  readonly resend: (handle: Handle, reason: ResendReason) => void;
   /** Runs another node's request, and calls `respond` once. */
   readonly serve: (
     request: DataRequest,
-    terms: { readonly epoch: number; readonly deadline: Instant },
+    options: { readonly epoch: number; readonly deadline: Instant },
     respond: (response: ForwardResponse) => void,
   ) => void;
 };
 
-type Batch<Sent> = {
+type Batch<Handle> = {
   readonly to: NodeId;
   readonly deadline: Instant;
   readonly writer: Writer;
   /** An entry is undefined once its request has completed. */
-  readonly requests: (Sent | undefined)[];
+  readonly requests: (Handle | undefined)[];
 };
 
-type Received = { readonly at: number; readonly epoch: number; readonly request: DataRequest };
-type Part = readonly { readonly at: number; readonly answer: ForwardResponse }[];
+type ReceivedRequest = {
+  readonly at: number;
+  readonly epoch: number;
+  readonly request: DataRequest;
+};
+type ResponsePart = readonly { readonly at: number; readonly response: ForwardResponse }[];
 
 /** Whether a forward needs no deadline, trace or late response of its own. */
 export function mayBatch({ request, options, isLong }: RequestContext, now: Instant): boolean {
@@ -66,14 +70,14 @@ export function mayBatch({ request, options, isLong }: RequestContext, now: Inst
 }
 
 /** @template Sent the caller's handle for a request */
-export class ForwardBatches<Sent> {
+export class ForwardBatches<Handle> {
   readonly #node: DataNode;
-  readonly #options: ForwardBatchesOptions<Sent>;
-  #open: Batch<Sent>[] = [];
+  readonly #options: ForwardBatchesOptions<Handle>;
+  #open: Batch<Handle>[] = [];
   /** The number of in-flight requests per node. */
   readonly #inFlight = new Map<NodeId, number>();
 
-  constructor(node: DataNode, options: ForwardBatchesOptions<Sent>) {
+  constructor(node: DataNode, options: ForwardBatchesOptions<Handle>) {
     this.#node = node;
     this.#options = options;
     node.calls.serve("data-batch", ({ payload, remaining, reply }) => {
@@ -81,29 +85,34 @@ export class ForwardBatches<Sent> {
     });
   }
 
-  add(to: NodeId, epoch: number, request: DataRequest, deadline: Instant, sent: Sent): void {
+  add(to: NodeId, epoch: number, request: DataRequest, deadline: Instant, handle: Handle): void {
     if ((this.#inFlight.get(to) ?? 0) >= limits.peerCallsMax) {
-      this.#options.conclude(sent, { kind: "unsent" });
+      this.#options.conclude(handle, { kind: "unsent" });
       return;
     }
     const batch = this.#batchFor(to, deadline);
     dataRequest.write(batch.writer.varint(epoch), request);
-    this.#count(to, 1);
-    if (batch.requests.push(sent) < requestsMax && batch.writer.length < messageBytes) return;
+    this.#adjustInFlight(to, 1);
+    if (batch.requests.push(handle) < requestsMax && batch.writer.length < messageBytes) return;
     this.#open = this.#open.filter((one) => one !== batch);
     this.#send(batch);
   }
 
-  #count(to: NodeId, change: number): void {
+  #adjustInFlight(to: NodeId, change: number): void {
     this.#inFlight.set(to, (this.#inFlight.get(to) ?? 0) + change);
   }
 
-  #batchFor(to: NodeId, deadline: Instant): Batch<Sent> {
+  #batchFor(to: NodeId, deadline: Instant): Batch<Handle> {
     for (const batch of this.#open) {
       const slack = deadline - batch.deadline;
       if (batch.to === to && slack >= 0 && slack <= deadlineSlackMs) return batch;
     }
-    const batch = { to, deadline, writer: new Writer().at(forwardBatchesSince), requests: [] };
+    const batch = {
+      to,
+      deadline,
+      writer: new Writer().withVersion(forwardBatchesSince),
+      requests: [],
+    };
     if (this.#open.push(batch) === 1) this.#node.timers.soon(this.#sendAll);
     return batch;
   }
@@ -114,40 +123,41 @@ export class ForwardBatches<Sent> {
     for (const batch of open) this.#send(batch);
   };
 
-  #send({ to, deadline, writer, requests }: Batch<Sent>): void {
-    let left = requests.length;
+  #send({ to, deadline, writer, requests }: Batch<Handle>): void {
+    let pending = requests.length;
     let isResent = false;
     const conclude = (at: number, outcome: CallOutcome<ForwardResponse>): void => {
-      const sent = requests[at];
-      if (sent === undefined) return;
+      const handle = requests[at];
+      if (handle === undefined) return;
       requests[at] = undefined;
-      left--;
-      if (!isResent) this.#count(to, -1);
-      this.#options.conclude(sent, outcome);
+      pending--;
+      if (!isResent) this.#adjustInFlight(to, -1);
+      this.#options.conclude(handle, outcome);
     };
     const onResend = (reason: ResendReason): void => {
-      if (!isResent) this.#count(to, -left);
+      if (!isResent) this.#adjustInFlight(to, -pending);
       isResent = true;
-      for (const sent of requests) if (sent !== undefined) this.#options.resend(sent, reason);
+      for (const handle of requests) if (handle !== undefined) this.#options.resend(handle, reason);
     };
     const timer = resendTimer(this.#node, deadline);
     const payload = writer.finishPooled();
-    const isComplete = (): boolean => left === 0;
+    const isComplete = (): boolean => pending === 0;
     const method = "data-batch";
-    this.#node.metrics.count("holdfast_forwards_total", left);
+    this.#node.metrics.count("holdfast_forwards_total", pending);
     const call = { to, method, payload, deadline, decode, isComplete, onResend, ...timer } as const;
     this.#node.calls.call(call, (outcome) => {
       if (outcome.kind !== "answered") {
         for (let at = 0; at < requests.length; at++) conclude(at, outcome);
       } else
-        for (const { at, answer } of outcome.answer) conclude(at, { kind: "answered", answer });
+        for (const { at, response } of outcome.answer)
+          conclude(at, { kind: "answered", answer: response });
     });
   }
 
   /** @throws {DecodeError} before any request has run */
   #serve(payload: Uint8Array, deadline: Instant, reply: (part: Uint8Array) => void): void {
-    const reader = new Reader(payload).at(forwardBatchesSince);
-    const requests: Received[] = [];
+    const reader = new Reader(payload).withVersion(forwardBatchesSince);
+    const requests: ReceivedRequest[] = [];
     while (reader.remaining > 0) {
       if (requests.length === requestsMax) throw new DecodeError("too many requests in a batch");
       requests.push({
@@ -159,11 +169,15 @@ export class ForwardBatches<Sent> {
     this.#run(requests, deadline, reply);
   }
 
-  #run(requests: readonly Received[], deadline: Instant, reply: (part: Uint8Array) => void): void {
-    const postponed: Received[] = [];
+  #run(
+    requests: readonly ReceivedRequest[],
+    deadline: Instant,
+    reply: (part: Uint8Array) => void,
+  ): void {
+    const postponed: ReceivedRequest[] = [];
     let bytes = 0;
     let part: Writer | undefined;
-    let isLate = false;
+    let isDeferred = false;
     const flush = (): void => {
       bytes += part?.length ?? 0;
       if (part !== undefined) reply(part.finishPooled());
@@ -178,13 +192,13 @@ export class ForwardBatches<Sent> {
       this.#options.serve(request, { epoch, deadline }, (response) => {
         // Combined with other responses, this one might exceed the message size limit.
         if (response.ok && bytesIn(response.reply) >= messageBytes) flush();
-        if (part === undefined && isLate) this.#node.timers.soon(flush);
-        part ??= new Writer().at(forwardBatchesSince);
+        if (part === undefined && isDeferred) this.#node.timers.soon(flush);
+        part ??= new Writer().withVersion(forwardBatchesSince);
         forwardResponseShape.write(part.varint(at), response);
         if (part.length >= messageBytes) flush();
       });
     }
-    isLate = true;
+    isDeferred = true;
     flush();
     if (postponed.length === 0) return;
     this.#node.timers.soon(() => {
@@ -203,11 +217,11 @@ function bytesIn(reply: DataReply): number {
       : 0;
 }
 
-function decode(payload: Uint8Array): Part {
-  const reader = new Reader(payload).at(forwardBatchesSince);
-  const responses: Part[number][] = [];
+function decode(payload: Uint8Array): ResponsePart {
+  const reader = new Reader(payload).withVersion(forwardBatchesSince);
+  const responses: ResponsePart[number][] = [];
   while (reader.remaining > 0) {
-    responses.push({ at: reader.varint(), answer: forwardResponseShape.read(reader) });
+    responses.push({ at: reader.varint(), response: forwardResponseShape.read(reader) });
   }
   return responses;
 }

@@ -3,12 +3,12 @@
 import {
   bytes,
   counter,
+  encodedAs,
   flag,
   message,
   omittable,
   optional,
   outcome,
-  sentAs,
   since,
   struct,
   text,
@@ -33,7 +33,7 @@ export type ForwardResponse =
   | { readonly ok: true; readonly reply: DataReply }
   | { readonly ok: false; readonly error: CacheError; readonly shard: ShardRecordView | undefined };
 
-const sentResponse = outcome(
+const wireResponse = outcome(
   struct({ reply: dataReply }),
   struct({
     code: errorCode,
@@ -43,23 +43,23 @@ const sentResponse = outcome(
   }),
 );
 
-export const forwardResponseShape = sentAs<ForwardResponse, ValueOf<typeof sentResponse>>(
-  sentResponse,
+export const forwardResponseShape = encodedAs<ForwardResponse, ValueOf<typeof wireResponse>>(
+  wireResponse,
   {
     to(response) {
       if (response.ok) return response;
-      const { code, message: reason, outcome: how } = response.error;
-      const isIndeterminate = how === "indeterminate";
+      const { code, message: reason, outcome: outcomeKind } = response.error;
+      const isIndeterminate = outcomeKind === "indeterminate";
       return { ok: false, code, message: reason, isIndeterminate, shard: response.shard };
     },
     from(response) {
       if (response.ok) return response;
       const { code, message: reason, isIndeterminate, shard } = response;
-      const how = isIndeterminate ? "indeterminate" : "refused";
+      const outcomeKind = isIndeterminate ? "indeterminate" : "refused";
       const details = shard === undefined ? {} : { details: shard };
       return {
         ok: false,
-        error: new CacheError(code, reason, { outcome: how, ...details }),
+        error: new CacheError(code, reason, { outcome: outcomeKind, ...details }),
         shard,
       };
     },
@@ -72,8 +72,8 @@ export const forwardResponse = message(forwardResponseShape);
 /** The forwarding method and codecs of one cluster version. */
 export type ForwardFormat = {
   readonly method: Extract<CallMethod, `data${string}`>;
-  readonly question: typeof forwardRequest;
-  readonly answer: typeof forwardResponse;
+  readonly requestCodec: typeof forwardRequest;
+  readonly responseCodec: typeof forwardResponse;
 };
 
 /**
@@ -81,21 +81,21 @@ export type ForwardFormat = {
  * order, up to the last that added a field.
  */
 export const forwardFormats = [
-  { method: "data", question: forwardRequest, answer: forwardResponse },
+  { method: "data", requestCodec: forwardRequest, responseCodec: forwardResponse },
   {
     method: "data-2",
-    question: message(forward, undefined, 2),
-    answer: message(forwardResponseShape, undefined, 2),
+    requestCodec: message(forward, undefined, 2),
+    responseCodec: message(forwardResponseShape, undefined, 2),
   },
   {
     method: "data-3",
-    question: message(forward, undefined, 3),
-    answer: message(forwardResponseShape, undefined, 3),
+    requestCodec: message(forward, undefined, 3),
+    responseCodec: message(forwardResponseShape, undefined, 3),
   },
   {
     method: "data-4",
-    question: message(forward, undefined, 4),
-    answer: message(forwardResponseShape, undefined, 4),
+    requestCodec: message(forward, undefined, 4),
+    responseCodec: message(forwardResponseShape, undefined, 4),
   },
 ] as const satisfies readonly ForwardFormat[];
 

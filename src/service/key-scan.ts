@@ -5,14 +5,14 @@
 import { emptyBytes } from "../base/bytes.js";
 import type { Instant } from "../base/time.js";
 import { CacheError } from "../model/cache-error.js";
-import { needsVersion } from "../model/cluster-version.js";
+import { versionRequiredError } from "../model/cluster-version.js";
 import type { ScanReply } from "../model/data-request.js";
 import { type ShardId, slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
-import { withHomeTag } from "../model/one-slot.js";
+import { withNamespaceTag } from "../model/one-slot.js";
 import type { ShardMap } from "../model/shard-map.js";
-import { walkEnd } from "../model/shard-store.js";
+import { scanEnd } from "../model/shard-store.js";
 import { slotCount } from "../model/slot.js";
 import type { Clock } from "../ports/clock.js";
 import type { CacheService } from "./cache-service.js";
@@ -65,7 +65,7 @@ const visitsMin = 64;
 /** The number of shards that a scan queries concurrently. */
 const concurrencyMax = 16;
 const requiredVersion = 2;
-const positionEnd = slotCount * walkEnd;
+const positionEnd = slotCount * scanEnd;
 /** A cursor also encodes its shard's merge count, using this many distinct values. */
 const mergeMarks = 64;
 /** One past the highest cursor. */
@@ -74,8 +74,8 @@ export const cursorEnd = positionEnd * mergeMarks;
 const anyMark = mergeMarks - 1;
 
 /** A cursor that starts at this fraction of the key space, in [0, 1). */
-export function cursorAt(part: number): number {
-  return anyMark * positionEnd + Math.floor(part * positionEnd);
+export function cursorAt(fraction: number): number {
+  return anyMark * positionEnd + Math.floor(fraction * positionEnd);
 }
 
 export class KeyScan {
@@ -93,7 +93,7 @@ export class KeyScan {
   ): void {
     const present = this.#options.clusterVersion();
     if (present < requiredVersion) {
-      respond(needsVersion("listing keys", { needed: requiredVersion, present }));
+      respond(versionRequiredError("listing keys", { needed: requiredVersion, present }));
       return;
     }
     const home = this.#options.slots?.homeOf(request.namespace);
@@ -102,9 +102,9 @@ export class KeyScan {
       return;
     }
     const { tag, slot: homeSlot } = home;
-    const prefix = withHomeTag(tag, request.prefix);
+    const prefix = withNamespaceTag(tag, request.prefix);
     const pattern =
-      request.pattern.length === 0 ? request.pattern : withHomeTag(tag, request.pattern);
+      request.pattern.length === 0 ? request.pattern : withNamespaceTag(tag, request.pattern);
     const { includes = () => true } = request;
     const isHome = (shard: ShardId): boolean =>
       this.#options.map().slotTable[homeSlot] === shard && includes(shard);
@@ -168,7 +168,7 @@ class Page {
   #scanned = 0;
   /** The number of fully scanned shards, and how many to query concurrently. */
   #shardsDone = 0;
-  #width = 1;
+  #concurrency = 1;
   #isRunning = false;
   #isDone = false;
 
@@ -178,9 +178,9 @@ class Page {
     this.#call = call;
     this.#startedAt = options.clock.now();
     this.#visits = Math.min(limits.scanLooksMax, Math.max(count, visitsMin));
-    this.#slot = Math.floor((cursor % positionEnd) / walkEnd);
+    this.#slot = Math.floor((cursor % positionEnd) / scanEnd);
     this.#mark = Math.floor(cursor / positionEnd);
-    this.#hash = cursor % walkEnd;
+    this.#hash = cursor % scanEnd;
   }
 
   /** Consumes the available responses in slot order, and requests more. */
@@ -196,15 +196,15 @@ class Page {
   #step(): boolean {
     const { request } = this.#call;
     const slot = this.#nextIncluded(this.#slot);
-    if (slot !== this.#slot) this.#move(slot, 0);
-    if (slot >= slotCount) return this.#end({ entries: this.#entries, cursor: 0 });
+    if (slot !== this.#slot) this.#seek(slot, 0);
+    if (slot >= slotCount) return this.#finish({ entries: this.#entries, cursor: 0 });
     const reply = this.#replies.get(slot);
     const isOverdue =
       reply === undefined &&
       this.#scanned >= request.count &&
       this.#options.clock.now() - this.#startedAt > scanMs;
     if (this.#entries.length >= request.count || isOverdue) {
-      return this.#end({ entries: this.#entries, cursor: this.#cursor() });
+      return this.#finish({ entries: this.#entries, cursor: this.#cursor() });
     }
     if (reply !== undefined) return this.#consume(reply);
     this.#queryFrom(slot);
@@ -213,36 +213,41 @@ class Page {
 
   #consume(reply: MarkedReply | CacheError): boolean {
     this.#replies.delete(this.#slot);
-    if (reply instanceof CacheError) return this.#end(reply);
+    if (reply instanceof CacheError) return this.#finish(reply);
     for (const one of reply.entries) this.#entries.push(one);
     this.#scanned += this.#visits;
-    if (reply.cursor < walkEnd) {
+    if (reply.cursor < scanEnd) {
       this.#hash = reply.cursor;
       this.#mark = reply.mark;
       return true;
     }
     this.#shardsDone++;
-    this.#move(reply.slots.hi + 1, 0);
+    this.#seek(reply.slots.hi + 1, 0);
     // Shards after the end of the page would be read needlessly.
     const missing = this.#call.request.count - this.#entries.length;
-    const likely = Math.ceil((missing * this.#shardsDone) / Math.max(1, this.#entries.length));
-    this.#width = Math.max(1, Math.min(2 * this.#width, concurrencyMax, likely));
+    const estimatedShards = Math.ceil(
+      (missing * this.#shardsDone) / Math.max(1, this.#entries.length),
+    );
+    this.#concurrency = Math.max(
+      1,
+      Math.min(2 * this.#concurrency, concurrencyMax, estimatedShards),
+    );
     return true;
   }
 
   #cursor(): number {
-    const position = this.#slot * walkEnd + this.#hash;
+    const position = this.#slot * scanEnd + this.#hash;
     // The first shard restarts, but a cursor of 0 would mean that the scan is complete.
     if (position === 0) return positionEnd;
     return (this.#hash === 0 ? 0 : this.#mark) * positionEnd + position;
   }
 
-  #move(slot: number, hash: number): void {
+  #seek(slot: number, hash: number): void {
     this.#slot = slot;
     this.#hash = hash;
   }
 
-  #end(response: ScannedKeys | CacheError): false {
+  #finish(response: ScannedKeys | CacheError): false {
     this.#isDone = true;
     this.#call.respond(response);
     return false;
@@ -252,7 +257,7 @@ class Page {
   #queryFrom(first: number): void {
     const { shards, slotTable } = this.#options.map();
     let hash = this.#hash;
-    for (let at = first, left = this.#width; at < slotCount && left > 0; left--) {
+    for (let at = first, left = this.#concurrency; at < slotCount && left > 0; left--) {
       if (!this.#replies.has(at)) this.#query(at, hash);
       hash = 0;
       const next = (shards[slotTable[at] ?? -1]?.slots.hi ?? slotCount) + 1;

@@ -4,7 +4,7 @@
 import { after, type Duration, type Instant } from "../base/time.js";
 
 /** A client counts as active for this long after its last request. */
-const recentMs: Duration = 60_000;
+const activeMs: Duration = 60_000;
 /** The interval between removals of inactive clients. */
 const pruneMs: Duration = 250;
 
@@ -22,7 +22,7 @@ export class LoadRates {
    * @param perSecond the loads that the origin accepts from this node
    * @returns the client's share of that rate
    */
-  of(
+  shareFor(
     client: object,
     namespace: string,
     { perSecond, now }: { readonly perSecond: number; readonly now: Instant },
@@ -37,7 +37,7 @@ export class LoadRates {
     seen.set(client, now);
     if (now >= clients.pruneAt) {
       for (const [one, at] of seen) {
-        if (after(at, recentMs) > now) break;
+        if (after(at, activeMs) > now) break;
         seen.delete(one);
       }
       clients.pruneAt = after(now, pruneMs);

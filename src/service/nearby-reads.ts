@@ -13,15 +13,15 @@ import {
 } from "../model/data-request.js";
 import type { NodeId, Sequence } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
-import { holdersOf, type Shard } from "../model/shard-map.js";
+import { allReplicasOf, type Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
 import type { ReplicaReads } from "./replica-reads.js";
 import { shardOf } from "./request-shard.js";
 
 /** The first cluster version whose nodes support the request. */
-const version = 3;
+const minClusterVersion = 3;
 /** The timeout within the region, and how long an unresponsive node is skipped. */
-const requestMs = 150;
+const requestTimeoutMs = 150;
 const backoffMs = 1000;
 
 /** The read, including fields that forwarded requests normally omit. */
@@ -35,10 +35,10 @@ const requestFormat = message(
     isCutOff: flag,
   }),
   undefined,
-  version,
+  minClusterVersion,
 );
 /** Undefined if the remote replica cannot serve the read either. */
-const responseFormat = message(optional(dataReply), undefined, version);
+const responseFormat = message(optional(dataReply), undefined, minClusterVersion);
 
 export class NearbyReads {
   readonly #node: DataNode;
@@ -70,7 +70,10 @@ export class NearbyReads {
   /** Chooses a node for this read; undefined if only the primary can serve it. */
   neighbourFor({ readMode: mode }: ReplicaRead, shard: Shard): NodeId | undefined {
     const node = this.#node;
-    if ((mode ?? "linearizable") === "linearizable" || node.state.clusterVersion < version)
+    if (
+      (mode ?? "linearizable") === "linearizable" ||
+      node.state.clusterVersion < minClusterVersion
+    )
       return undefined;
     if (node.shard(shard.id) !== undefined) return undefined;
     const { nodes } = node.map();
@@ -79,7 +82,7 @@ export class NearbyReads {
     if (shard.primary !== undefined && isInRegion(shard.primary.node)) return undefined;
     const now = node.clock.now();
     const isSkipped = (id: NodeId): boolean => (this.#skippedUntil.get(id) ?? now) > now;
-    return holdersOf(shard).find(({ node: id }) => isInRegion(id) && !isSkipped(id))?.node;
+    return allReplicasOf(shard).find(({ node: id }) => isInRegion(id) && !isSkipped(id))?.node;
   }
 
   /** Calls `done` with the response, or with undefined when the primary must serve the read. */
@@ -102,7 +105,7 @@ export class NearbyReads {
         maxStalenessMs,
         isCutOff,
       }),
-      deadline: earlier(deadline, after(clock.now(), requestMs)),
+      deadline: earlier(deadline, after(clock.now(), requestTimeoutMs)),
       decode: responseFormat.decode,
     } as const;
     calls.call(call, (outcome) => {

@@ -67,7 +67,7 @@ export function createNodeServices<Worker extends WorkerView>(
   const clusterVersion = () => node.state.clusterVersion;
   const slots = new OneSlots(namespaces);
   const linkHealth = (): LinkHealth[] => [
-    ...outgoingLinks.local().map((link) => ({ isIncoming: false, ...link })),
+    ...outgoingLinks.localStatus().map((link) => ({ isIncoming: false, ...link })),
     ...incomingLinks.health(),
   ];
   const admin = new AdminService({
@@ -80,7 +80,7 @@ export function createNodeServices<Worker extends WorkerView>(
   const shardInvalidations = new InvalidationService(dataNode, shards);
   const outgoingLinks = shardInvalidations.subscriptions.links;
   const incomingLinks = new IncomingLinks(dataNode, admin);
-  node.options.engine.boundRenewals((namespace) => incomingLinks.lagMs(namespace));
+  node.options.engine.setLinkLagSource((namespace) => incomingLinks.lagMs(namespace));
   const ordered = new OrderedRequests(dataNode, shards, timers);
   const origins = createOriginServices<Worker>(node, new OneSlotCache(ordered, slots));
   const withOrigins = new OriginCache({ ...origins, clock }, namespaces);
@@ -112,10 +112,11 @@ export function createNodeServices<Worker extends WorkerView>(
     connect: (): ClientConnection => new ClientConnection(shards, slots, admin.delays),
     /** `data.cache` and its fast path, with requests counted under the name of a listener. */
     cacheFor: (listener: string): ClientCache =>
-      new MeteredCache(cache, meter.door(listener), clock),
-    fastPathFor: (listener: string): FastPath => new FastPath(dataNode, meter.door(listener)),
+      new MeteredCache(cache, meter.forListener(listener), clock),
+    fastPathFor: (listener: string): FastPath =>
+      new FastPath(dataNode, meter.forListener(listener)),
     invalidationsFor: (listener: string) =>
-      meteredInvalidations(invalidations, meter.door(listener), clock),
+      meteredInvalidations(invalidations, meter.forListener(listener), clock),
   };
 }
 

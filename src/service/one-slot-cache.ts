@@ -3,7 +3,7 @@
 
 import type { Respond } from "../driver/shard/shard-call.js";
 import type { DataRequest } from "../model/data-request.js";
-import { withHomeTag } from "../model/one-slot.js";
+import { withNamespaceTag } from "../model/one-slot.js";
 import type { ClientCache } from "./client-cache.js";
 import type { OneSlots } from "./one-slots.js";
 import type { ExecuteOptions } from "./request-context.js";
@@ -23,7 +23,7 @@ export class OneSlotCache implements ClientCache {
       this.#cache.execute(request, options, respond);
       return;
     }
-    const key = withHomeTag(home.tag, request.key);
+    const key = withNamespaceTag(home.tag, request.key);
     // A routing client's epoch refers to the key's usual slot, so it is ignored.
     this.#cache.execute(
       withStoredKey(request, key, options),

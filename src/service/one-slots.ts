@@ -3,7 +3,12 @@
 
 import type { NamespaceId, Slot } from "../model/ids.js";
 import type { NamespaceConfig } from "../model/namespace-config.js";
-import { homeTagOf, withAlias, withHomeTag, withoutAlias } from "../model/one-slot.js";
+import {
+  aliasEmptyKey,
+  namespaceTagOf,
+  unaliasEmptyKey,
+  withNamespaceTag,
+} from "../model/one-slot.js";
 import { slotOf } from "../model/slot.js";
 
 type Namespaces = ReadonlyMap<
@@ -38,22 +43,22 @@ export class OneSlots {
   }
 
   /** The key under which an item is stored. */
-  stored(namespace: string, key: Uint8Array): Uint8Array {
+  storedKey(namespace: string, key: Uint8Array): Uint8Array {
     const home = this.homeOf(namespace);
-    return home === undefined ? withAlias(key) : withHomeTag(home.tag, key);
+    return home === undefined ? aliasEmptyKey(key) : withNamespaceTag(home.tag, key);
   }
 
   /** Returns the key as clients see it. */
-  shown(namespace: string, stored: Uint8Array): Uint8Array {
+  clientKey(namespace: string, stored: Uint8Array): Uint8Array {
     const home = this.homeOf(namespace);
-    return home === undefined ? withoutAlias(stored) : stored.subarray(home.tag.length);
+    return home === undefined ? unaliasEmptyKey(stored) : stored.subarray(home.tag.length);
   }
 
   #rebuild(namespaces: Namespaces): void {
     const homes = new Map<string, Home>();
     for (const [name, { id, config }] of namespaces) {
       if (!config.oneSlot) continue;
-      const tag = homeTagOf(id);
+      const tag = namespaceTagOf(id);
       const slot = slotOf(tag);
       homes.set(name, { tag, slot, slotOf: () => slot });
     }

@@ -9,7 +9,7 @@
 import { bytes, list, message } from "../base/shape.js";
 import { after, type Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
-import type { Executed, Respond } from "../driver/shard/shard-call.js";
+import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { CacheError } from "../model/cache-error.js";
 import { type DataRequest, dataRequest, valueBytesOf } from "../model/data-request.js";
 import { IdentitySource } from "../model/identity-source.js";
@@ -21,20 +21,20 @@ import type { DataNode } from "./data-node.js";
 import { forwardFormatOf } from "./forward.js";
 import type { ExecuteOptions, QueuedRequest, RequestQueue } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
-import { EarlierAttempts, hasFailed, resendTimer } from "./resends.js";
+import { EarlierAttempts, hasPrimaryFailed, resendTimer } from "./resends.js";
 
 const batchesSince = 4;
 const batchRequest = message(list(dataRequest), undefined, batchesSince);
 /** The responses to the first requests of the batch. The others have not started. */
 const batchResponse = message(list(bytes));
-const { answer: response } = forwardFormatOf(batchesSince);
+const { responseCodec: response } = forwardFormatOf(batchesSince);
 
 /** Bytes of requests or responses after which a batch ends. */
 const batchBytesMax = 512 * 1024;
 /** The time limit for starting a batch's requests. */
 const batchMs = 1000;
 /** Milliseconds reserved for the response, which must arrive before the sender gives up. */
-const responseMs = 500;
+const responseReserveMs = 500;
 /** How long local requests may run before yielding to the event loop. */
 const sliceMs = 5;
 
@@ -87,24 +87,24 @@ export class OrderedRequests implements ClientCache {
     this.#run(first.request, options, (executed) => {
       this.#respond(first, executed);
       if (queue.waiting.length === 0) queue.isRunning = false;
-      else this.#continue(since, (from) => this.#advance(queue, from));
+      else this.#continueOrYield(since, (from) => this.#advance(queue, from));
     });
   }
 
   /** Calls `done` outside of the shard's own call, so that it may start the next request. */
   #run(request: DataRequest, options: ExecuteOptions, done: Respond): void {
     let hasReturned = false;
-    let early: Executed | undefined;
+    let syncResult: ShardResult | undefined;
     this.#cache.execute(request, options, (executed) => {
       if (hasReturned) this.#timers.soon(() => done(executed));
-      else early = executed;
+      else syncResult = executed;
     });
     hasReturned = true;
-    if (early !== undefined) done(early);
+    if (syncResult !== undefined) done(syncResult);
   }
 
   /** Yields first if the slice is used up. */
-  #continue(since: Instant, next: (since: Instant) => void): void {
+  #continueOrYield(since: Instant, next: (since: Instant) => void): void {
     const { clock } = this.#node;
     if (clock.now() - since < sliceMs) next(since);
     else this.#timers.soon(() => next(clock.now()));
@@ -184,14 +184,15 @@ export class OrderedRequests implements ClientCache {
     }
     const payload = batchRequest.encodePooled(batch.map(({ request }) => request));
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
-    const decode = (encoded: Uint8Array): Executed[] =>
+    const decode = (encoded: Uint8Array): ShardResult[] =>
       batchResponse.decode(encoded).map(response.decode);
     const shards = batch.map(({ request }) => shardOf(this.#node.map(), request));
     const { serveBy, isOverdue: isLate } = resendTimer(this.#node, deadline, batchMs);
     const isOverdue = (now: Instant): boolean =>
-      isLate?.(now) === true || (shards[0] !== undefined && hasFailed(this.#node, shards[0]));
+      isLate?.(now) === true ||
+      (shards[0] !== undefined && hasPrimaryFailed(this.#node, shards[0]));
     let isResent = false;
-    const endAttempts = (responses: readonly Executed[]): void => {
+    const endAttempts = (responses: readonly ShardResult[]): void => {
       for (const [at, { options }] of batch.entries()) {
         options.earlier?.end(shards[at]?.epoch ?? 0, batch, responses[at]);
       }
@@ -204,7 +205,7 @@ export class OrderedRequests implements ClientCache {
           earlier.add(shards[at]?.epoch ?? 0, batch);
           one.options = { ...one.options, earlier };
         }
-        this.#conclude(batch, queue, { kind: "timed-out" });
+        this.#completeBatch(batch, queue, { kind: "timed-out" });
       }
       if (reason === "lost") endAttempts([]);
     };
@@ -214,7 +215,7 @@ export class OrderedRequests implements ClientCache {
       (outcome) => {
         if (isResent) endAttempts(outcome.kind === "answered" ? outcome.answer : []);
         else if (outcome.kind === "timed-out") this.#timeOut(batch.length, queue);
-        else this.#conclude(batch, queue, outcome);
+        else this.#completeBatch(batch, queue, outcome);
       },
     );
   }
@@ -226,10 +227,10 @@ export class OrderedRequests implements ClientCache {
     this.#advance(queue, this.#node.clock.now());
   }
 
-  #conclude(
+  #completeBatch(
     batch: readonly QueuedRequest[],
     queue: RequestQueue,
-    outcome: CallOutcome<Executed[]>,
+    outcome: CallOutcome<ShardResult[]>,
   ): void {
     const responses = outcome.kind === "answered" ? outcome.answer : [];
     for (const [at, one] of batch.entries()) {
@@ -245,13 +246,13 @@ export class OrderedRequests implements ClientCache {
         one.options = { ...one.options, isRepeated: isUnknown };
       }
     }
-    this.#continue(this.#node.clock.now(), (since) => this.#advance(queue, since));
+    this.#continueOrYield(this.#node.clock.now(), (since) => this.#advance(queue, since));
   }
 
-  #respond({ request, respond }: QueuedRequest, executed: Executed): void {
+  #respond({ request, respond }: QueuedRequest, executed: ShardResult): void {
     const identity = request.kind === "step" ? request.identity : undefined;
     if (identity?.clientId === this.#identities.clientId)
-      this.#identities.conclude(identity.requestSeq);
+      this.#identities.complete(identity.requestSeq);
     respond(executed);
   }
 
@@ -262,8 +263,8 @@ export class OrderedRequests implements ClientCache {
     reply: (payload: Uint8Array) => void,
   ): void {
     const { clock } = this.#node;
-    const startBy = after(clock.now(), batchMs);
-    const options = { deadline: after(end, -responseMs), mayForward: true, epoch: 0 };
+    const startDeadline = after(clock.now(), batchMs);
+    const options = { deadline: after(end, -responseReserveMs), mayForward: true, epoch: 0 };
     const responses: Uint8Array[] = [];
     let size = 0;
     const run = (since: Instant): void => {
@@ -275,9 +276,9 @@ export class OrderedRequests implements ClientCache {
         );
         size += encoded.length;
         const isLast = responses.push(encoded) === requests.length || !executed.ok;
-        if (isLast || size > batchBytesMax || clock.now() > startBy) {
+        if (isLast || size > batchBytesMax || clock.now() > startDeadline) {
           reply(batchResponse.encodePooled(responses));
-        } else this.#continue(since, run);
+        } else this.#continueOrYield(since, run);
       });
     };
     run(clock.now());

@@ -4,7 +4,7 @@
 import { emptyBytes } from "../base/bytes.js";
 import { counter, message, struct, text } from "../base/shape.js";
 import { after, type Instant } from "../base/time.js";
-import type { Executed, Respond } from "../driver/shard/shard-call.js";
+import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { ClientId, NodeId, ShardId } from "../model/ids.js";
 import type { DataNode } from "./data-node.js";
@@ -14,17 +14,21 @@ import { shardRecordOf } from "./request-errors.js";
 import { WaitingPeers } from "./waiting-peers.js";
 
 /** Identifies a step that is blocked at a shard's primary. */
-const endedWait = message(
+const cancelRequest = message(
   struct({ shard: counter<ShardId>(), clientId: text<ClientId>(), requestSeq: counter() }),
 );
 
 /** A no-op cancellation, used as a probe: every version with blocking commands responds to it. */
-const noWait = endedWait.encode({ shard: 0 as ShardId, clientId: "" as ClientId, requestSeq: 0 });
+const probeRequest = cancelRequest.encode({
+  shard: 0 as ShardId,
+  clientId: "" as ClientId,
+  requestSeq: 0,
+});
 
 type Router = {
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void;
   /** Releases anything granted by a response that cannot be delivered. */
-  abandon(request: DataRequest, executed: Executed): void;
+  abandon(request: DataRequest, executed: ShardResult): void;
 };
 
 export class PeerRequests {
@@ -35,15 +39,17 @@ export class PeerRequests {
   constructor(node: DataNode, router: Router) {
     this.#node = node;
     this.#router = router;
-    this.#waiting = new WaitingPeers(node, (to, onReply) => endWait(node, to, noWait, onReply));
+    this.#waiting = new WaitingPeers(node, (to, onReply) =>
+      sendCancel(node, to, probeRequest, onReply),
+    );
     for (const format of forwardFormats) this.#serve(format);
     this.#serveCancellations();
   }
 
-  #serve({ method, question, answer }: ForwardFormat): void {
+  #serve({ method, requestCodec, responseCodec }: ForwardFormat): void {
     const node = this.#node;
     node.calls.serve(method, (call) => {
-      const forward = question.decode(call.payload);
+      const forward = requestCodec.decode(call.payload);
       const deadline = after(node.clock.now(), call.remaining);
       const { epoch, trace } = forward;
       const isBlocking = waitMsOf(forward.request) > 0;
@@ -51,17 +57,17 @@ export class PeerRequests {
       const mayConsume = isBlocking && forward.request.kind === "step" && !forward.request.isRead;
       const wait = mayConsume ? this.#waiting.begin(call.from) : undefined;
       // A result delivered to a process that has exited would be lost.
-      const isWanted = (): boolean => {
+      const isAwaited = (): boolean => {
         // ⚑ silent-node-takes-nothing
         if (wait?.isSilent() === true) return false;
         return process === undefined || node.processOf(call.from) === process;
       };
-      const options = { deadline, mayForward: false, epoch, trace, isWanted };
+      const options = { deadline, mayForward: false, epoch, trace, isAwaited };
       this.#router.execute(forward.request, options, (executed) => {
         wait?.end();
         // The forwarder has given up.
         if (node.clock.now() >= deadline) this.#router.abandon(forward.request, executed);
-        call.reply(answer.encodePooled(this.#responseOf(forward.request, executed)));
+        call.reply(responseCodec.encodePooled(this.#responseOf(forward.request, executed)));
       });
     });
   }
@@ -76,7 +82,7 @@ export class PeerRequests {
     });
   }
 
-  #responseOf(request: DataRequest, executed: Executed): ForwardResponse {
+  #responseOf(request: DataRequest, executed: ShardResult): ForwardResponse {
     return executed.ok
       ? executed
       : { shard: shardRecordOf(this.#node.map(), request), ...executed };
@@ -85,7 +91,7 @@ export class PeerRequests {
   /** Cancels blocked requests whose callers have disconnected from other nodes. */
   #serveCancellations(): void {
     this.#node.calls.serve("end-wait", ({ payload, reply }) => {
-      const { shard, ...identity } = endedWait.decode(payload);
+      const { shard, ...identity } = cancelRequest.decode(payload);
       this.#node.shard(shard)?.endWait(identity);
       reply(emptyBytes);
     });
@@ -93,13 +99,13 @@ export class PeerRequests {
 }
 
 /** Cancels a disconnected caller's blocked step, so that it consumes no other waiter's element. */
-export function endForwardedWait(node: DataNode, { context, shard, to }: Forward): void {
+export function cancelForwardedWait(node: DataNode, { context, shard, to }: Forward): void {
   const { request, done } = context;
   if (done || request.kind !== "step" || request.identity === undefined) return;
-  endWait(node, to, endedWait.encode({ shard, ...request.identity }));
+  sendCancel(node, to, cancelRequest.encode({ shard, ...request.identity }));
 }
 
-function endWait(node: DataNode, to: NodeId, payload: Uint8Array, onReply?: () => void): void {
+function sendCancel(node: DataNode, to: NodeId, payload: Uint8Array, onReply?: () => void): void {
   const deadline = after(node.clock.now(), node.state.settings.leaseMs);
   const call = { to, method: "end-wait", payload, deadline, decode: () => undefined } as const;
   node.calls.call(call, ({ kind }) => {

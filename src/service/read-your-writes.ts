@@ -74,7 +74,7 @@ export class ReadYourWrites extends SlotSequences {
   }
 
   #minSequence(request: ReplicaRead, shard: SlotRange | undefined): Sequence {
-    if (request.kind !== "scan") return this.of(slotOf(request.key));
-    return this.of(shard?.lo ?? request.slot, shard?.hi);
+    if (request.kind !== "scan") return this.requiredFor(slotOf(request.key));
+    return this.requiredFor(shard?.lo ?? request.slot, shard?.hi);
   }
 }

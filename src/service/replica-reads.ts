@@ -38,19 +38,21 @@ export class ReplicaReads {
     if (shard.primary?.node === this.#node.self && replica.mayServe()) return undefined;
     const { readMode, atLeast = noSequence } = request;
     // ⚑ own-writes-are-read
-    const hasOwn = atLeast === noSequence || replica.has(shard.epoch, atLeast);
+    const hasOwnWrites = atLeast === noSequence || replica.has(shard.epoch, atLeast);
     switch (readMode) {
       case "any":
-        return hasOwn ? replica.readAny(request, now) : undefined;
+        return hasOwnWrites ? replica.readAny(request, now) : undefined;
       case "session": {
         const seen = (request.kind === "get" && request.seen) || [];
         const isLost = request.kind === "get" && replica.hasLost(request);
-        const hasAll = replica.has(shard.epoch, seen.at(-1) ?? noSequence);
+        const hasSessionWrites = replica.has(shard.epoch, seen.at(-1) ?? noSequence);
         // ⚑ session-reads-own-writes
-        return !isLost && hasOwn && hasAll ? replica.readAny(request, now) : undefined;
+        return !isLost && hasOwnWrites && hasSessionWrites
+          ? replica.readAny(request, now)
+          : undefined;
       }
       case "bounded":
-        return hasOwn ? this.#readBounded(request, replica, shard, now) : undefined;
+        return hasOwnWrites ? this.#readBounded(request, replica, shard, now) : undefined;
       default:
         return undefined;
     }

@@ -12,13 +12,13 @@ import type { EarlierAttempts } from "./resends.js";
 
 /** Tracks whether the caller of a blocked request has disconnected. */
 export class Caller {
-  hasLeft = false;
+  isDisconnected = false;
   /** Set by code that must be notified immediately. */
-  onLeave: () => void = () => undefined;
+  onDisconnect: () => void = () => undefined;
 
-  leave(): void {
-    this.hasLeft = true;
-    this.onLeave();
+  disconnect(): void {
+    this.isDisconnected = true;
+    this.onDisconnect();
   }
 }
 
@@ -71,7 +71,7 @@ export type ExecuteOptions = {
   /** The caller of a step that may block. */
   readonly caller?: Caller | undefined;
   /** Whether the caller still waits. Default: until the deadline. */
-  readonly isWanted?: () => boolean;
+  readonly isAwaited?: () => boolean;
   /**
    * The connection's read and write history. If present, reads without an explicit mode use the
    * namespace's mode. Clients that know the namespace settings specify the mode themselves.
@@ -98,22 +98,22 @@ export type RequestContext = {
   readonly respond: Respond;
   /** The deadline for finding a primary. */
   ownerDeadline: Instant;
-  readonly begun: Instant;
+  readonly startedAt: Instant;
   /** Incremented to invalidate the callbacks of earlier attempts. */
   attempt: number;
   /** Whether an earlier attempt may have taken effect. */
-  maybeDone: boolean;
+  maybeApplied: boolean;
   earlier: EarlierAttempts | undefined;
   /** The last retryable error. */
   lastError: CacheError | undefined;
   /** The current attempt, if it was forwarded. */
   forwarded: Forward | undefined;
   /** The request's index among the running forwards; −1 if it is not being forwarded. */
-  forwardAt: number;
+  forwardIndex: number;
   /** Whether a replica on another node in this region has been tried. */
   triedNearby: boolean;
   /** Whether this node has synced with the Raft leader after an unknown namespace error. */
-  isCurrent: boolean;
+  hasSyncedWithLeader: boolean;
   /** Whether its deadlines were extended for a long operation. */
   isLong: boolean;
   done: boolean;
@@ -129,22 +129,22 @@ export function requestContextOf(
   request: DataRequest,
   options: ExecuteOptions,
   respond: Respond,
-  begun: Instant,
+  startedAt: Instant,
 ): RequestContext {
   return {
     request,
     options,
     respond,
-    begun,
-    ownerDeadline: after(begun, ownerWaitMs(request, options, begun)),
+    startedAt,
+    ownerDeadline: after(startedAt, ownerWaitMs(request, options, startedAt)),
     attempt: 0,
-    maybeDone: options.isRepeated === true,
+    maybeApplied: options.isRepeated === true,
     earlier: options.earlier,
     lastError: undefined,
     forwarded: undefined,
-    forwardAt: -1,
+    forwardIndex: -1,
     triedNearby: false,
-    isCurrent: false,
+    hasSyncedWithLeader: false,
     isLong: false,
     done: false,
   };
@@ -156,12 +156,13 @@ function ownerWaitMs(
   { deadline, mayForward, ownerWaitMs: requested = limits.ownerWaitMs }: ExecuteOptions,
   now: Instant,
 ): number {
-  const left = Math.max(0, deadline - now);
+  const remainingMs = Math.max(0, deadline - now);
   const waitMs = waitMsOf(request);
   // A blocking request can also wait that long for a primary.
-  if (request.kind === "step" && waitMs > 0) return mayForward ? left : left * forwardedWaitShare;
+  if (request.kind === "step" && waitMs > 0)
+    return mayForward ? remainingMs : remainingMs * forwardedWaitShare;
   const max = Math.max(requested, Math.min(waitMs, limits.ownerWaitOfLoadsMs));
-  return Math.min(max, mayForward ? left : left * forwardedWaitShare);
+  return Math.min(max, mayForward ? remainingMs : remainingMs * forwardedWaitShare);
 }
 
 /** The minimum time allowed for resending a request after a lost message. */
@@ -175,17 +176,21 @@ export function renewOwnerWait(context: RequestContext, now: Instant): void {
 }
 
 /** Returns the request with its remaining wait time. */
-export function asOf(request: DataRequest, begun: Instant, now: Instant): DataRequest {
-  if (request.kind !== "step" || !request.waitMs || now === begun) return request;
-  const passed = Math.floor(now - begun);
-  const waitMs = Math.max(1, request.waitMs - passed);
-  return { ...request, waitMs, waitedMs: (request.waitedMs ?? 0) + passed };
+export function withRemainingWait(
+  request: DataRequest,
+  startedAt: Instant,
+  now: Instant,
+): DataRequest {
+  if (request.kind !== "step" || !request.waitMs || now === startedAt) return request;
+  const elapsedMs = Math.floor(now - startedAt);
+  const waitMs = Math.max(1, request.waitMs - elapsedMs);
+  return { ...request, waitMs, waitedMs: (request.waitedMs ?? 0) + elapsedMs };
 }
 
 /** The deadline of a request if it is a long operation or waits for one. */
-export function longDeadlineOf({ options, begun }: RequestContext): Instant | undefined {
+export function longDeadlineOf({ options, startedAt }: RequestContext): Instant | undefined {
   if (options.mayTakeLong !== true) return undefined;
-  return later(options.deadline, after(begun, limits.longDeadlineMs));
+  return later(options.deadline, after(startedAt, limits.longDeadlineMs));
 }
 
 /**
@@ -210,20 +215,20 @@ export class RunningForwards {
   }
 
   add(context: RequestContext): void {
-    if (context.forwardAt < 0) context.forwardAt = this.#all.push(context) - 1;
+    if (context.forwardIndex < 0) context.forwardIndex = this.#all.push(context) - 1;
   }
 
   delete(context: RequestContext): void {
-    const at = context.forwardAt;
+    const at = context.forwardIndex;
     const last = at < 0 ? undefined : this.#all.pop();
     if (last === undefined) return;
-    last.forwardAt = at;
+    last.forwardIndex = at;
     if (last !== context) this.#all[at] = last;
-    context.forwardAt = -1;
+    context.forwardIndex = -1;
   }
 
   /** Returns a copy of the list, oldest first. */
   list(): RequestContext[] {
-    return [...this.#all].sort((one, other) => one.begun - other.begun);
+    return [...this.#all].sort((one, other) => one.startedAt - other.startedAt);
   }
 }

@@ -1,6 +1,6 @@
 // The errors of routed requests: which ones allow a retry, and what the caller receives.
 
-import type { Executed } from "../driver/shard/shard-call.js";
+import type { ShardResult } from "../driver/shard/shard-call.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import { type DataRequest, isRead } from "../model/data-request.js";
 import { replyLostText } from "../model/long-steps/signals.js";
@@ -16,12 +16,12 @@ const retryMsMin = 200;
 
 /** Whether another attempt may succeed. */
 export function mayRetry(context: RequestContext, error: CacheError, clock: Clock): boolean {
-  const left = context.options.deadline - clock.now();
-  if (left <= 0 || context.options.caller?.hasLeft === true) return false;
+  const remainingMs = context.options.deadline - clock.now();
+  if (remainingMs <= 0 || context.options.caller?.isDisconnected === true) return false;
   switch (error.code) {
     case "NO_PRIMARY":
       // With so little time left, the primary would time out again.
-      if (left < retryMsMin) return false;
+      if (remainingMs < retryMsMin) return false;
       return context.options.mayForward && context.options.epoch === 0;
     case "WRONG_OWNER":
     case "STALE_EPOCH":
@@ -43,7 +43,7 @@ function isRepeatable(request: DataRequest): boolean {
 }
 
 /** The result for the caller if an earlier attempt may have succeeded: never a plain refusal. */
-export function afterUnknownAttempt(executed: Executed): Executed {
+export function asIndeterminate(executed: ShardResult): ShardResult {
   if (executed.ok || executed.error.outcome !== "refused") return executed;
   const { message, details } = executed.error;
   const text = `${message}; an earlier attempt may have taken effect`;
@@ -60,7 +60,7 @@ export function shardRecordOf(
 }
 
 /** Creating errors is slow, so consecutive equal refusals for one shard share an error. */
-export class Refusals {
+export class RefusalCache {
   readonly #node: DataNode;
   #shard: Shard | undefined;
   #error: CacheError | undefined;
@@ -69,7 +69,7 @@ export class Refusals {
     this.#node = node;
   }
 
-  of(request: DataRequest, code: ErrorCode, message: string): CacheError {
+  errorFor(request: DataRequest, code: ErrorCode, message: string): CacheError {
     const map = this.#node.map();
     const shard = shardOf(map, request);
     const last = this.#error;

@@ -7,7 +7,7 @@
 import { after, type Duration, earlier, type Instant } from "../base/time.js";
 import { lossNoticesSince } from "../driver/loss-notices.js";
 import type { PeerCall } from "../driver/peer-calls.js";
-import type { Executed, Respond } from "../driver/shard/shard-call.js";
+import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { replyLostText } from "../model/long-steps/signals.js";
 import type { Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
@@ -26,7 +26,7 @@ export function resendTimer(node: DataNode, deadline: Instant, waitMs: Duration 
 }
 
 /** Whether a shard's primary was replaced or is partitioned. After a handover it still responds. */
-export function hasFailed(node: DataNode, { id, epoch, primary }: Shard): boolean {
+export function hasPrimaryFailed(node: DataNode, { id, epoch, primary }: Shard): boolean {
   const shard = node.map().shards[id];
   if (primary === undefined || node.isCutOffFrom(primary.node)) return true;
   if (shard === undefined) return false;
@@ -40,10 +40,10 @@ export function hasFailed(node: DataNode, { id, epoch, primary }: Shard): boolea
  */
 export class EarlierAttempts {
   /** Calls that have neither completed nor been reported lost. */
-  readonly #open = new Set<object>();
+  readonly #pending = new Set<object>();
   /** The last epoch in which the write may have run. A failover can undo an earlier run. */
   #epoch = 0;
-  #reply: Executed | undefined;
+  #reply: ShardResult | undefined;
   #onChange: (() => void) | undefined;
 
   /** @param attempt identifies a call whose reply may still arrive */
@@ -51,24 +51,25 @@ export class EarlierAttempts {
     if (epoch > this.#epoch) {
       this.#epoch = epoch;
       this.#reply = undefined;
-      this.#open.clear();
+      this.#pending.clear();
     }
-    if (attempt !== undefined) this.#open.add(attempt);
+    if (attempt !== undefined) this.#pending.add(attempt);
   }
 
   /** @param reply undefined means that the call has timed out, or is probably lost */
-  end(epoch: number, attempt: object, reply?: Executed): void {
-    this.#open.delete(attempt);
+  end(epoch: number, attempt: object, reply?: ShardResult): void {
+    this.#pending.delete(attempt);
     // ⚑ late-reply-is-used
     if (reply?.ok === true && epoch === this.#epoch) this.#reply = reply;
     this.#onChange?.();
   }
 
   /** Responds with the last attempt's result, or with the reply that it could not replay. */
-  respond(executed: Executed, respond: Respond): void {
+  respond(executed: ShardResult, respond: Respond): void {
     this.#onChange = undefined;
     if (executed.ok || executed.error.message !== replyLostText) respond(executed);
-    else if (this.#reply !== undefined || this.#open.size === 0) respond(this.#reply ?? executed);
+    else if (this.#reply !== undefined || this.#pending.size === 0)
+      respond(this.#reply ?? executed);
     else this.#onChange = () => this.respond(executed, respond);
   }
 }

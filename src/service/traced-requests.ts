@@ -15,11 +15,11 @@ const linesPerSecond = 20;
 /** A completed traced request. */
 export type TracedRequest = {
   readonly trace: TraceContext;
-  readonly begun: Instant;
+  readonly startedAt: Instant;
   /** Undefined on success. */
   readonly error: CacheError | undefined;
   /** Describes the request. */
-  readonly about: LogFields;
+  readonly requestFields: LogFields;
 };
 
 export class TracedRequests {
@@ -30,14 +30,14 @@ export class TracedRequests {
   constructor(logger: Logger, clock: Clock) {
     this.#logger = logger;
     this.#clock = clock;
-    this.#lines.change(linesPerSecond, linesPerSecond, clock.now());
+    this.#lines.setRate(linesPerSecond, linesPerSecond, clock.now());
   }
 
   /** Logs a request: at level info if it was slow or has failed, otherwise at level debug. */
-  log({ trace, begun, error, about }: TracedRequest): void {
+  log({ trace, startedAt, error, requestFields }: TracedRequest): void {
     const now = this.#clock.now();
-    const tookMs = Math.round((now - begun) * 1000) / 1000;
-    const fields = { ...traceFields(trace), ...about, tookMs, error: error?.code };
+    const tookMs = Math.round((now - startedAt) * 1000) / 1000;
+    const fields = { ...traceFields(trace), ...requestFields, tookMs, error: error?.code };
     const isNotable = error !== undefined || tookMs >= slowMs;
     if (isNotable && this.#lines.available(now) > 0) {
       this.#lines.take(now);

@@ -17,7 +17,7 @@ export function idleDescriptor(socket: Socket): number {
  * Writes as much as the kernel accepts immediately, and returns the byte count. The caller passes
  * the rest to the socket, which waits for space or reports the error.
  */
-export function writeAtOnce(
+export function tryWrite(
   descriptor: number,
   bytes: Uint8Array,
   start: number,
@@ -30,10 +30,10 @@ export function writeAtOnce(
   }
 }
 
-export type DirectWrite = typeof writeAllAtOnce;
+export type DirectWrite = typeof tryWritev;
 
 /** Writes several buffers synchronously, if the socket is idle. */
-export function writeAllAtOnce(socket: Socket, pieces: readonly Uint8Array[]): number {
+export function tryWritev(socket: Socket, pieces: readonly Uint8Array[]): number {
   const descriptor = idleDescriptor(socket);
   try {
     return descriptor < 0 ? 0 : writevSync(descriptor, pieces);

@@ -7,7 +7,7 @@ import { status } from "@grpc/grpc-js";
 import type { DirectWrite } from "./descriptor.js";
 import type { CloseStatus, FrameListener, FrameStream } from "./frame-stream.js";
 import { decodeAcceptance, encodeOpening, type Opening } from "./packets.js";
-import { type Loss, SocketStream, type Timeouts } from "./socket-stream.js";
+import { type ConnectionLoss, SocketStream, type Timeouts } from "./socket-stream.js";
 
 /** The certificate that a TLS connection presents, and the peers that it accepts. */
 export type DialSecurity = {
@@ -26,7 +26,7 @@ export type DialOptions = Opening & {
    * The time after which a silent peer is assumed to be a proxy. By default it is assumed to be a
    * busy node.
    */
-  readonly answerMsMax?: number | undefined;
+  readonly responseMsMax?: number | undefined;
   /**
    * Opens the same stream as a gRPC call; undefined means the stream ends unsent.
    * @param wasConnected false if the connection was never established
@@ -41,7 +41,7 @@ export type DialOptions = Opening & {
   /** See {@link SocketStream}. */
   readonly direct?: DirectWrite;
   /** Opens a connection without TLS. Default: `net.connect`. */
-  readonly connect?: (target: { host: string; port: number }, connected: () => void) => Socket;
+  readonly connect?: (target: { host: string; port: number }, onConnect: () => void) => Socket;
   /** Called when a node has accepted the stream on the socket. */
   readonly onAccepted?: () => void;
   /** Called when an accepted socket is lost without an orderly close. */
@@ -51,7 +51,7 @@ export type DialOptions = Opening & {
 /** The dialing side pings and times out first, since it can fail over to other nodes. */
 const timeouts: Timeouts = { pingTicks: 2, silentTicksMax: 4 };
 
-type Write = { readonly frame: Buffer; readonly taken: () => void };
+type Write = { readonly frame: Buffer; readonly onWritten: () => void };
 
 export class DialedStream implements FrameStream {
   readonly #options: DialOptions;
@@ -69,11 +69,11 @@ export class DialedStream implements FrameStream {
   /** @throws {Error} when the address has no valid port */
   constructor(options: DialOptions) {
     this.#options = options;
-    const socket = dial(options, () => this.#connected());
+    const socket = dial(options, () => this.#onConnected());
     this.#socket = new SocketStream(socket, timeouts, options.frameBytesMax, options.direct);
     this.#socket.listen({
-      frame: (bytes) => (this.#transport ? this.#listener?.frame(bytes) : this.#accepted(bytes)),
-      closed: (closeStatus) => this.#socketClosed(closeStatus),
+      frame: (bytes) => (this.#transport ? this.#listener?.frame(bytes) : this.#onAccepted(bytes)),
+      closed: (closeStatus) => this.#onSocketClosed(closeStatus),
     });
     this.#socket.write(encodeOpening(options), () => undefined);
   }
@@ -82,9 +82,9 @@ export class DialedStream implements FrameStream {
     this.#listener = listener;
   }
 
-  write(frame: Buffer, taken: () => void): void {
-    if (this.#transport === undefined) this.#waiting.push({ frame, taken });
-    else this.#transport.write(frame, taken);
+  write(frame: Buffer, onWritten: () => void): void {
+    if (this.#transport === undefined) this.#waiting.push({ frame, onWritten });
+    else this.#transport.write(frame, onWritten);
   }
 
   pause(): void {
@@ -103,43 +103,43 @@ export class DialedStream implements FrameStream {
     this.#transport?.end();
   }
 
-  #connected(): void {
+  #onConnected(): void {
     this.#wasConnected = true;
-    const { answerMsMax } = this.#options;
-    if (answerMsMax === undefined) return;
+    const { responseMsMax } = this.#options;
+    if (responseMsMax === undefined) return;
     const giveUp = (): void => {
       if (this.#transport === undefined) this.#socket.destroy();
     };
     // If the event loop was delayed, process any pending response before timing out.
-    this.#timer = setTimeout(() => setImmediate(giveUp), answerMsMax).unref();
+    this.#timer = setTimeout(() => setImmediate(giveUp), responseMsMax).unref();
   }
 
-  #accepted(acceptance: Buffer): void {
+  #onAccepted(acceptance: Buffer): void {
     if (this.#phase !== "opening") return;
     const { onAccepted, verify } = this.#options;
     onAccepted?.();
     if (verify === undefined) {
-      this.#choose(this.#socket);
+      this.#setTransport(this.#socket);
       return;
     }
     clearTimeout(this.#timer);
     this.#phase = "verifying";
     void verify(decodeAcceptance(acceptance)).then((isVerified) => {
       if (this.#phase === "closed" || this.#isEnded) return;
-      if (isVerified) this.#choose(this.#socket);
+      if (isVerified) this.#setTransport(this.#socket);
       else this.#socket.destroy();
     });
   }
 
-  #choose(transport: FrameStream): void {
+  #setTransport(transport: FrameStream): void {
     clearTimeout(this.#timer);
     this.#transport = transport;
     if (this.#isPaused) transport.pause();
-    for (const { frame, taken } of this.#waiting) transport.write(frame, taken);
+    for (const { frame, onWritten } of this.#waiting) transport.write(frame, onWritten);
     this.#waiting = [];
   }
 
-  #socketClosed(closeStatus: CloseStatus | Loss): void {
+  #onSocketClosed(closeStatus: CloseStatus | ConnectionLoss): void {
     clearTimeout(this.#timer);
     this.#phase = "closed";
     const loss = "loss" in closeStatus ? closeStatus.loss : undefined;
@@ -158,11 +158,11 @@ export class DialedStream implements FrameStream {
       return;
     }
     if (this.#listener !== undefined) call.listen(this.#listener);
-    this.#choose(call);
+    this.#setTransport(call);
   }
 }
 
-function dial(options: DialOptions, connected: () => void): Socket {
+function dial(options: DialOptions, onConnect: () => void): Socket {
   const { address, tls } = options;
   const colon = address.lastIndexOf(":");
   const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
@@ -171,7 +171,7 @@ function dial(options: DialOptions, connected: () => void): Socket {
   const servername = isIP(host) === 0 ? host : "holdfast";
   const socket =
     tls === undefined
-      ? (options.connect ?? connect)(target, connected)
-      : connectSecurely({ ...target, ...tls, servername }, connected);
+      ? (options.connect ?? connect)(target, onConnect)
+      : connectSecurely({ ...target, ...tls, servername }, onConnect);
   return socket.setNoDelay(true);
 }

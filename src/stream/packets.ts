@@ -20,7 +20,7 @@ export function writeHeader(to: Buffer, type: number, length: number): void {
 }
 
 /** Fragmented packets within this size range are assembled in pooled buffers. */
-const reusedBytes = { least: 16 * 1024, most: 1024 * 1024 };
+const pooledBytes = { min: 16 * 1024, max: 1024 * 1024 };
 const pooledBuffersMax = 4;
 const noBuffer = Buffer.alloc(0);
 
@@ -93,7 +93,7 @@ export class PacketReader {
     this.#buffer = noBuffer;
     this.#retainedBytes = 0;
     this.#deliver(buffer, 0);
-    const isReused = buffer.length >= reusedBytes.least && buffer.length <= reusedBytes.most;
+    const isReused = buffer.length >= pooledBytes.min && buffer.length <= pooledBytes.max;
     if (isReused && (this.#bufferPool?.length ?? 0) < pooledBuffersMax)
       this.#bufferPool?.push(buffer);
     if (this.#bufferPool !== undefined) releaseLargeBuffer(buffer.buffer);
@@ -102,7 +102,7 @@ export class PacketReader {
 
   #grow(bytes: number): void {
     const before = this.#buffer;
-    const spare = this.#neededBytes >= reusedBytes.least ? this.#bufferPool?.pop() : undefined;
+    const spare = this.#neededBytes >= pooledBytes.min ? this.#bufferPool?.pop() : undefined;
     const fits = spare !== undefined && spare.length >= bytes;
     const size = this.#capacityFor(bytes);
     if (size > largeBufferBytes) this.#buffer = Buffer.from(takeLargeBuffer(size));
@@ -114,7 +114,7 @@ export class PacketReader {
   /** Rounds a pooled buffer up, so that it also fits a slightly longer packet. */
   #capacityFor(bytes: number): number {
     const needed = this.#neededBytes;
-    const rounded = needed > reusedBytes.most ? needed : 2 ** Math.ceil(Math.log2(needed));
+    const rounded = needed > pooledBytes.max ? needed : 2 ** Math.ceil(Math.log2(needed));
     return Math.min(4 * bytes, rounded);
   }
 }
@@ -190,7 +190,7 @@ function fieldsOf(bytes: Buffer): Fields | undefined {
         reader.at = end;
       } else reader.skip(key, bytes.length);
     }
-    reader.ended(bytes.length);
+    reader.expectEnd(bytes.length);
     return fields;
   } catch (error) {
     if (error instanceof FrameError) return undefined;

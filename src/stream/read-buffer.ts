@@ -16,12 +16,12 @@ const readBuffer = Buffer.allocUnsafeSlow(256 * 1024);
 /** Opens a connection that reads into a shared buffer. */
 export function connectWithSharedBuffer(
   target: { host: string; port: number },
-  connected: () => void,
+  onConnect: () => void,
 ): Socket {
-  if (!isNode) return net.connect(target, connected);
+  if (!isNode) return net.connect(target, onConnect);
   const socket: Socket = net.connect(
     { ...target, onread: sharedBufferOptions(() => socket) },
-    connected,
+    onConnect,
   );
   return socket;
 }
@@ -32,16 +32,16 @@ export function connectWithSharedBuffer(
  */
 export function connectCopying(
   target: { host: string; port: number },
-  connected: () => void,
+  onConnect: () => void,
 ): Socket {
-  if (!isNode) return net.connect(target, connected);
+  if (!isNode) return net.connect(target, onConnect);
   const callback = (length: number): boolean => {
     socket.emit("data", Buffer.from(readBuffer.subarray(0, length)));
     return true;
   };
   const socket: Socket = net.connect(
     { ...target, onread: { buffer: readBuffer, callback } },
-    connected,
+    onConnect,
   );
   return socket;
 }
@@ -56,12 +56,12 @@ export function takeOver(accepted: Socket, allowHalfOpen = false): Socket | unde
   const handle = owner._handle;
   const isPlain = isNode && !("encrypted" in accepted) && accepted.writableLength === 0;
   if (!isPlain || !accepted.writable || !handle || !("useUserBuffer" in handle)) return undefined;
-  const first: unknown = accepted.readableLength > 0 && accepted.read(accepted.readableLength);
+  const buffered: unknown = accepted.readableLength > 0 && accepted.read(accepted.readableLength);
   owner._handle = null;
   accepted.destroy();
   const options = { handle, allowHalfOpen, onread: sharedBufferOptions(() => socket) };
   const socket: Socket = new net.Socket(options as SocketConstructorOpts);
-  if (first instanceof Buffer) socket.unshift(first);
+  if (buffered instanceof Buffer) socket.unshift(buffered);
   return socket;
 }
 

@@ -33,7 +33,7 @@ const tickMs = 1000;
 export type Timeouts = { readonly pingTicks: number; readonly silentTicksMax: number };
 
 /** The timeout, in ticks, for connecting, the handshake and the first bytes. */
-const firstTicksMax = 10;
+const handshakeTicksMax = 10;
 /** The ticks within which the peer must accept some data while this side is paused. */
 const blockedTicksMax = 60;
 /** Ticks after which a side that only receives sends a keepalive. */
@@ -52,7 +52,7 @@ const emptyPayload = Buffer.alloc(0);
 const header = Buffer.alloc(headerBytes);
 
 /** The status of a socket that closed without one, because it broke or timed out. */
-export type Loss = CloseStatus & { readonly loss: "broken" | "silent" };
+export type ConnectionLoss = CloseStatus & { readonly loss: "broken" | "silent" };
 
 export class SocketStream implements FrameStream {
   readonly #socket: Socket;
@@ -196,7 +196,7 @@ export class SocketStream implements FrameStream {
 
   #afterRead(bytes: number): void {
     // One pong for all pings, so that a flood of them costs little.
-    if (this.#isPongDue) this.#signal(packetType.pong);
+    if (this.#isPongDue) this.#sendControl(packetType.pong);
     this.#isPongDue = false;
     if (this.#held.length === 0) return;
     this.#heldBytes += bytes;
@@ -230,7 +230,7 @@ export class SocketStream implements FrameStream {
   }
 
   /** Sends a ping or pong, unless data is already queued, which proves liveness just as well. */
-  #signal(type: number): void {
+  #sendControl(type: number): void {
     if (this.#socket.writableLength === 0) this.#send(type, emptyPayload);
   }
 
@@ -266,18 +266,18 @@ export class SocketStream implements FrameStream {
       ? blockedTicksMax
       : this.#hasContact
         ? silentTicksMax
-        : firstTicksMax;
+        : handshakeTicksMax;
     // The other side's ping may wait behind a large frame, or in a socket that is not read.
     const needsKeepalive = isBlocked || this.#silentTicks < this.#ticksSinceWrite;
     if (this.#silentTicks >= ticksMax) this.#abort("silent", "the peer stopped responding");
-    else if (this.#silentTicks >= pingTicks) this.#signal(packetType.ping);
+    else if (this.#silentTicks >= pingTicks) this.#sendControl(packetType.ping);
     else if (needsKeepalive && this.#ticksSinceWrite >= keepaliveTicks)
-      this.#signal(packetType.pong);
+      this.#sendControl(packetType.pong);
   }
 
   /** Closes the socket. Returns why the stream ended: this loss, unless it had already ended. */
-  #abort(loss: Loss["loss"], details: string): CloseStatus {
-    const lost: Loss = { code: status.UNAVAILABLE, details, loss };
+  #abort(loss: ConnectionLoss["loss"], details: string): CloseStatus {
+    const lost: ConnectionLoss = { code: status.UNAVAILABLE, details, loss };
     this.#closeStatus ??= lost;
     this.#socket.destroy();
     return this.#closeStatus;

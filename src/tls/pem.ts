@@ -27,8 +27,8 @@ const block = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g;
 const chainMax = 10;
 
 /** All certificates in a text. @throws {PemError} when there is none, or one is malformed */
-export function certificatesIn({ text, source }: PemText): readonly X509Certificate[] {
-  const blocks = blocksIn(text);
+export function parseCertificates({ text, source }: PemText): readonly X509Certificate[] {
+  const blocks = parseBlocks(text);
   const certificates = blocks.filter(({ label }) => label.endsWith("CERTIFICATE"));
   if (certificates.length === 0) {
     const isKey = blocks.some(({ label }) => label.endsWith("PRIVATE KEY"));
@@ -45,9 +45,9 @@ export function certificatesIn({ text, source }: PemText): readonly X509Certific
 }
 
 /** @throws {PemError} when the certificate and key do not match */
-export function keyPairIn(cert: PemText, key: PemText): KeyPair {
-  const certificates = certificatesIn(cert);
-  const privateKey = privateKeyIn(key);
+export function parseKeyPair(cert: PemText, key: PemText): KeyPair {
+  const certificates = parseCertificates(cert);
+  const privateKey = parsePrivateKey(key);
   const leaf = certificates.find((one) => one.checkPrivateKey(privateKey));
   if (leaf === undefined) {
     throw new PemError(
@@ -77,12 +77,12 @@ function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): bool
   return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
 
-function privateKeyIn({ text, source }: PemText): KeyObject {
-  const blocks = blocksIn(text);
+function parsePrivateKey({ text, source }: PemText): KeyObject {
+  const blocks = parseBlocks(text);
   const block = blocks.find(({ label }) => label.endsWith("PRIVATE KEY"));
   if (block === undefined) {
-    const isOther = blocks.some(({ label }) => label.endsWith("CERTIFICATE"));
-    const instead = isOther ? ", only a certificate" : "";
+    const hasCertificate = blocks.some(({ label }) => label.endsWith("CERTIFICATE"));
+    const instead = hasCertificate ? ", only a certificate" : "";
     throw new PemError(`${source} contains no PEM private key${instead}`);
   }
   if (/ENCRYPTED/.test(block.pem)) {
@@ -97,7 +97,7 @@ function privateKeyIn({ text, source }: PemText): KeyObject {
 }
 
 /** Text from JSON or an environment variable often has a literal `\n` instead of line breaks. */
-function blocksIn(text: string): readonly { readonly label: string; readonly pem: string }[] {
+function parseBlocks(text: string): readonly { readonly label: string; readonly pem: string }[] {
   const lines = text.replace(/\\r|\\n/g, "\n").replace(/^[ \t]+|[ \t\r]+$/gm, "");
   return [...lines.matchAll(block)].map(([pem, label = ""]) => ({ label, pem }));
 }

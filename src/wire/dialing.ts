@@ -27,8 +27,9 @@ export function dialHint(failure: string): string {
     return "the server at that address does not speak TLS";
   }
   // This machine's clock caused the rejection, not the CA.
-  const times = /certificate (?:has expired|is not yet valid)/.exec(failure)?.[0];
-  if (times !== undefined) return `a ${times}: renew it, or correct this machine's clock`;
+  const validityError = /certificate (?:has expired|is not yet valid)/.exec(failure)?.[0];
+  if (validityError !== undefined)
+    return `a ${validityError}: renew it, or correct this machine's clock`;
   const certificate = /[^:]*certificate[^:]*$/.exec(failure)?.[0].trim();
   if (certificate !== undefined)
     return `certificate verification failed; check the CA (HOLDFAST_CA): ${certificate}`;

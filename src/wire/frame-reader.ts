@@ -29,7 +29,7 @@ export class FrameReader {
   }
 
   /** Copies the unread bytes, so that the buffer can be reused. */
-  keepRest(): void {
+  copyRemaining(): void {
     if (this.at < this.buffer.length) this.open(Buffer.from(this.buffer.subarray(this.at)));
   }
 
@@ -61,7 +61,7 @@ export class FrameReader {
     byte = buffer[this.at++]!;
     value |= (byte & 0x7f) << 21;
     if (byte < 0x80) return value;
-    return value + this.#high() * two28;
+    return value + this.#readHighBits() * two28;
   }
 
   /** Reads a field's length; returns its end. @throws {FrameError} when that is beyond `limit` */
@@ -95,13 +95,13 @@ export class FrameReader {
   }
 
   /** Checks that a message ended at the expected offset. @throws {FrameError} otherwise */
-  ended(end: number): void {
+  expectEnd(end: number): void {
     if (this.at !== end)
       throw new FrameError(`a message ends at byte ${this.at} instead of ${end}`);
   }
 
   /** The rest of a varint beyond its first 28 bits. */
-  #high(): number {
+  #readHighBits(): number {
     let value = 0;
     let scale = 1;
     for (let count = 0; count < 4; count++) {

@@ -106,7 +106,7 @@ export class FrameWriter {
   }
 
   /** Removes everything beyond this length. */
-  cut(length: number): void {
+  truncate(length: number): void {
     this.#length = Math.min(this.#length, length);
   }
 
@@ -193,9 +193,9 @@ export class FrameWriter {
 
   /** Ends a nested message. `expected` must be the same as for `begin`. */
   end(start: number, expected: number): void {
-    const short = this.#length - start - 1;
-    if (expected < 0x80 && short < 0x80) {
-      this.#bytes[start] = short;
+    const shortLength = this.#length - start - 1;
+    if (expected < 0x80 && shortLength < 0x80) {
+      this.#bytes[start] = shortLength;
       return;
     }
     const guessed = varintLength(expected);

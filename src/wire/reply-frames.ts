@@ -128,7 +128,7 @@ export function writeDeleted(
   let at = putUint(view, inner + 2, 0x08, reply.existed ? 1 : 0);
   at = putUint(view, at, 0x10, reply.achieved);
   at = putFence(view, at, 0x2a, reply.fence);
-  to.extendTo(enclose(view, to.length, 0x0a, enclose(view, inner, 0x22, at)));
+  to.extendTo(putHeader(view, to.length, 0x0a, putHeader(view, inner, 0x22, at)));
 }
 
 /** Writes the result of a fill whose value was stored. */
@@ -143,7 +143,7 @@ export function writeFilled(
   at = putUint(view, at, 0x10, reply.version);
   at = putUint(view, at, 0x18, reply.achieved);
   at = putFence(view, at, 0x32, reply.fence);
-  to.extendTo(enclose(view, to.length, 0x0a, enclose(view, inner, 0x3a, at)));
+  to.extendTo(putHeader(view, to.length, 0x0a, putHeader(view, inner, 0x3a, at)));
 }
 
 /** Writes a miss that grants a load lease. The token is its nonzero stamp as a varint. */
@@ -159,18 +159,18 @@ export function writeLeased(
   view.setUint8(lease + 2, 0x0a);
   let at = putUint(view, lease + 3, varintLength(stamp), stamp);
   at = putUint(view, at, 0x10, stamp);
-  at = enclose(view, lease, 0x42, putUint(view, at, 0x18, leaseMs));
+  at = putHeader(view, lease, 0x42, putUint(view, at, 0x18, leaseMs));
   at = putFence(view, putUint(view, at, 0x48, stamp), 0x6a, fence);
-  to.extendTo(enclose(view, to.length, 0x0a, enclose(view, inner, 0x12, at)));
+  to.extendTo(putHeader(view, to.length, 0x0a, putHeader(view, inner, 0x12, at)));
 }
 
 function putFence(to: DataView, start: number, key: number, fence: Fence): number {
   const at = putUint(to, putUint(to, start + 2, 0x08, fence.shard), 0x10, fence.epoch);
-  return enclose(to, start, key, putUint(to, at, 0x18, fence.sequence));
+  return putHeader(to, start, key, putUint(to, at, 0x18, fence.sequence));
 }
 
 /** Writes the key and the length of a short message into its first two bytes. Returns `end`. */
-function enclose(to: DataView, start: number, key: number, end: number): number {
+function putHeader(to: DataView, start: number, key: number, end: number): number {
   to.setUint16(start, (key << 8) | (end - start - 2));
   return end;
 }
@@ -198,7 +198,7 @@ export class ResultFrame {
         from.at = this.end;
       } else from.skip(key, end);
     }
-    from.ended(end);
+    from.expectEnd(end);
   }
 }
 
@@ -232,7 +232,7 @@ export class ReplyFrame {
    * @throws {FrameError} when it is malformed
    */
   readGet(from: FrameReader, end: number): boolean {
-    this.#begin();
+    this.#reset();
     while (from.at < end) {
       const key = from.varint();
       if (key === 0x08) this.status = from.varint();
@@ -253,7 +253,7 @@ export class ReplyFrame {
         from.at = tagEnd;
       } else return false;
     }
-    from.ended(end);
+    from.expectEnd(end);
     return true;
   }
 
@@ -269,11 +269,11 @@ export class ReplyFrame {
       else if (key === 0x18) this.achieved = from.varint();
       else return false;
     }
-    from.ended(end);
+    from.expectEnd(end);
     return true;
   }
 
-  #begin(): void {
+  #reset(): void {
     this.status = 0;
     this.valueAt = 0;
     this.valueEnd = 0;

@@ -130,8 +130,8 @@ export function writeGet(
   sessionToken?: Uint8Array,
 ): void {
   const { namespace, item, maxStalenessMs, atLeast, load } = get;
-  const others = (sessionToken?.length ?? 0) + (attempt.trace?.length ?? 0);
-  const max = namespace.length + item.length + others + numbersBytesMax;
+  const extraBytes = (sessionToken?.length ?? 0) + (attempt.trace?.length ?? 0);
+  const max = namespace.length + item.length + extraBytes + numbersBytesMax;
   const view = to.reserve(max);
   const width = varintLength(max);
   const inner = beginOperation(view, to.length, width, attempt);
@@ -174,8 +174,8 @@ export type SetFields = {
 
 export function writeSet(to: FrameWriter, attempt: AttemptFields, set: SetFields): void {
   const { common, item, ttlMs, rare } = set;
-  const others = rare.length + (attempt.trace?.length ?? 0);
-  const max = common.length + item.length + others + numbersBytesMax;
+  const extraBytes = rare.length + (attempt.trace?.length ?? 0);
+  const max = common.length + item.length + extraBytes + numbersBytesMax;
   const view = to.reserve(max);
   const width = varintLength(max);
   const inner = beginOperation(view, to.length, width, attempt);
@@ -234,7 +234,7 @@ export class OperationFrame {
         from.at = this.traceEnd;
       } else from.skip(key, end);
     }
-    from.ended(end);
+    from.expectEnd(end);
   }
 }
 
@@ -279,11 +279,11 @@ export class ItemFrame {
    * @throws {FrameError} when it is malformed
    */
   readGet(from: FrameReader, end: number): boolean {
-    this.#begin();
+    this.#reset();
     while (from.at < end) {
       const key = from.varint();
-      if (key === 0x0a) this.#namespace(from, end);
-      else if (key === 0x12) this.#key(from, end);
+      if (key === 0x0a) this.#readNamespace(from, end);
+      else if (key === 0x12) this.#readKey(from, end);
       else if (key === 0x18) this.readMode = from.varint();
       else if (key === 0x48) this.epoch = from.varint();
       else if (key === 0x78) this.near = from.varint();
@@ -298,71 +298,71 @@ export class ItemFrame {
         if (this.maxStalenessMs === 0) return false;
       } else return false;
     }
-    from.ended(end);
+    from.expectEnd(end);
     return true;
   }
 
   /** Reads a SetRequest. @throws {FrameError} when it is malformed */
   readSet(from: FrameReader, end: number): boolean {
-    this.#begin();
+    this.#reset();
     let isCommon = true;
     while (isCommon && from.at < end) {
       const key = from.varint();
-      if (key === 0x0a) this.#namespace(from, end);
-      else if (key === 0x12) this.#key(from, end);
-      else if (key === 0x1a) this.#value(from, end);
-      else if (key === 0x20 || key === 0x28) isCommon = this.#ttl(from, key === 0x20);
+      if (key === 0x0a) this.#readNamespace(from, end);
+      else if (key === 0x12) this.#readKey(from, end);
+      else if (key === 0x1a) this.#readValue(from, end);
+      else if (key === 0x20 || key === 0x28) isCommon = this.#readTtl(from, key === 0x20);
       else if (key === 0x50) this.writeConcern = from.varint();
       else if (key === 0x58) this.loadStamp = from.varint();
-      else if (key === 0x62) this.#clientId(from, end);
+      else if (key === 0x62) this.#readClientId(from, end);
       else if (key === 0x68) this.requestSeq = from.varint();
       else if (key === 0x70) this.ackedUpTo = from.varint();
       else if (key === 0x78) this.epoch = from.varint();
-      else isCommon = key === 0x3a && this.#tag(from, end);
+      else isCommon = key === 0x3a && this.#readTag(from, end);
     }
-    if (isCommon) from.ended(end);
+    if (isCommon) from.expectEnd(end);
     return isCommon;
   }
 
   /** Reads a FillRequest with a value. @throws {FrameError} when it is malformed */
   readFill(from: FrameReader, end: number): boolean {
-    this.#begin();
+    this.#reset();
     this.tokenAt = 0;
     this.tokenEnd = 0;
     let isCommon = true;
     while (isCommon && from.at < end) {
       const key = from.varint();
-      if (key === 0x0a) this.#namespace(from, end);
-      else if (key === 0x12) this.#key(from, end);
-      else if (key === 0x1a) this.#token(from, end);
-      else if (key === 0x22) this.#value(from, end);
-      else if (key === 0x38 || key === 0x40) isCommon = this.#ttl(from, key === 0x38);
+      if (key === 0x0a) this.#readNamespace(from, end);
+      else if (key === 0x12) this.#readKey(from, end);
+      else if (key === 0x1a) this.#readToken(from, end);
+      else if (key === 0x22) this.#readValue(from, end);
+      else if (key === 0x38 || key === 0x40) isCommon = this.#readTtl(from, key === 0x38);
       else if (key === 0x60) this.writeConcern = from.varint();
-      else if (key === 0x6a) this.#clientId(from, end);
+      else if (key === 0x6a) this.#readClientId(from, end);
       else if (key === 0x70) this.requestSeq = from.varint();
       else if (key === 0x78) this.ackedUpTo = from.varint();
       else if (key === 0x80) this.epoch = from.varint();
-      else isCommon = key === 0x52 && this.#tag(from, end);
+      else isCommon = key === 0x52 && this.#readTag(from, end);
     }
-    if (isCommon) from.ended(end);
+    if (isCommon) from.expectEnd(end);
     return isCommon && this.valueEnd !== 0;
   }
 
   /** Reads a DeleteRequest. @throws {FrameError} when it is malformed */
   readDelete(from: FrameReader, end: number): boolean {
-    this.#begin();
+    this.#reset();
     while (from.at < end) {
       const key = from.varint();
-      if (key === 0x0a) this.#namespace(from, end);
-      else if (key === 0x12) this.#key(from, end);
+      if (key === 0x0a) this.#readNamespace(from, end);
+      else if (key === 0x12) this.#readKey(from, end);
       else if (key === 0x18) this.epoch = from.varint();
       else return false;
     }
-    from.ended(end);
+    from.expectEnd(end);
     return true;
   }
 
-  #begin(): void {
+  #reset(): void {
     this.namespaceAt = 0;
     this.namespaceEnd = 0;
     this.keyAt = 0;
@@ -388,45 +388,45 @@ export class ItemFrame {
     this.tags = noTags;
   }
 
-  #namespace(from: FrameReader, end: number): void {
+  #readNamespace(from: FrameReader, end: number): void {
     this.namespaceEnd = from.end(end);
     this.namespaceAt = from.at;
     from.at = this.namespaceEnd;
   }
 
-  #key(from: FrameReader, end: number): void {
+  #readKey(from: FrameReader, end: number): void {
     this.keyEnd = from.end(end);
     this.keyAt = from.at;
     from.at = this.keyEnd;
   }
 
-  #value(from: FrameReader, end: number): void {
+  #readValue(from: FrameReader, end: number): void {
     this.valueEnd = from.end(end);
     this.valueAt = from.at;
     from.at = this.valueEnd;
   }
 
-  #token(from: FrameReader, end: number): void {
+  #readToken(from: FrameReader, end: number): void {
     this.tokenEnd = from.end(end);
     this.tokenAt = from.at;
     from.at = this.tokenEnd;
   }
 
-  #clientId(from: FrameReader, end: number): void {
+  #readClientId(from: FrameReader, end: number): void {
     this.clientIdEnd = from.end(end);
     this.clientIdAt = from.at;
     from.at = this.clientIdEnd;
   }
 
   /** False for an explicit default value, which differs from an absent field. */
-  #ttl(from: FrameReader, expires: boolean): boolean {
+  #readTtl(from: FrameReader, expires: boolean): boolean {
     const ttl = from.varint();
     this.ttlMs = expires ? ttl : -1;
     return ttl !== 0;
   }
 
   /** False if it may be malformed UTF-8, which the generated code rejects. */
-  #tag(from: FrameReader, end: number): boolean {
+  #readTag(from: FrameReader, end: number): boolean {
     const tagEnd = from.end(end);
     const tag = utf8In(from.buffer, from.at, tagEnd);
     from.at = tagEnd;

@@ -12,7 +12,7 @@ import { FakeCache } from "../../src/sdk/testing.js";
 
 type Use = (cache: FakeCache) => () => Promise<unknown>;
 
-const warning: Record<string, Use> = {
+const warningCases: Record<string, Use> = {
   "a Keyv read": (cache) => {
     const keyv = new Keyv({ store: new KeyvHoldfast(cache) });
     return () => keyv.get("key");
@@ -37,17 +37,17 @@ const warning: Record<string, Use> = {
 };
 
 describe.each(["UNAUTHENTICATED", "PERMISSION_DENIED"] as const)("%s", (code) => {
-  const refusing = () => {
+  const refusingCache = () => {
     const cache = new FakeCache();
     cache.refuse(code);
     onTestFinished(() => cache.refuse(undefined));
     return cache;
   };
 
-  it.each(Object.entries(warning))("is reported once by %s", async (_name, use) => {
+  it.each(Object.entries(warningCases))("is reported once by %s", async (_name, use) => {
     const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
     onTestFinished(() => warn.mockRestore());
-    const run = use(refusing());
+    const run = use(refusingCache());
     await run();
     await run();
     const texts = warn.mock.calls.map(([text]) => `${text}`);
@@ -55,7 +55,7 @@ describe.each(["UNAUTHENTICATED", "PERMISSION_DENIED"] as const)("%s", (code) =>
   });
 
   it("fails the request of a session or a rate limit", async () => {
-    const cache = refusing();
+    const cache = refusingCache();
     const store = sessionStore(session, cache);
     const limit = rateLimit(cache.namespace("default"), { max: 1, per: "1s" });
     expect(await new Promise((done) => store.get("id", done))).toMatchObject({ code });

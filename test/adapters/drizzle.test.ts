@@ -6,7 +6,7 @@ import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/drizzle.js";
 import { eventually } from "../eventually.js";
-import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../origin/own-postgres.js";
 import {
   drizzleOn as connected,
   type DrizzleDb as Db,
@@ -20,8 +20,8 @@ import {
 import { neonOn } from "./neon-client.js";
 import { QueryFixture } from "./query/query-fixture.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: cached queries of Drizzle; ${noPostgres}\n`);
+const isMissing = postgresBinDir() === undefined;
+if (isMissing) process.stderr.write(`skipped: cached queries of Drizzle; ${noPostgresMessage}\n`);
 
 describe.skipIf(isMissing)("cached Drizzle queries", () => {
   let fixture: QueryFixture;
@@ -42,7 +42,7 @@ describe.skipIf(isMissing)("cached Drizzle queries", () => {
 
   for (const [name, query] of Object.entries(queries)) {
     it(`returns the same result from cache and database: ${name}`, async () => {
-      await fixture.sameFromCache(
+      await fixture.expectCachedEqual(
         async () => await query(db),
         async () => await query(direct),
       );

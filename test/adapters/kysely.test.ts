@@ -4,7 +4,7 @@ import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/kysely.js";
 import { eventually } from "../eventually.js";
-import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../origin/own-postgres.js";
 import {
   type Database,
   kyselyQueries as queries,
@@ -12,31 +12,31 @@ import {
 } from "./kysely-queries.js";
 import { QueryFixture } from "./query/query-fixture.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: cached queries of Kysely; ${noPostgres}\n`);
+const isMissing = postgresBinDir() === undefined;
+if (isMissing) process.stderr.write(`skipped: cached queries of Kysely; ${noPostgresMessage}\n`);
 
 describe.skipIf(isMissing)("cached Kysely queries", () => {
   let fixture: QueryFixture;
   let db: Kysely<Database>;
-  let plain: Kysely<Database>;
+  let direct: Kysely<Database>;
   const dialect = () => new PostgresDialect({ pool: poolOf(fixture.postgres.url) });
 
   beforeAll(async () => {
     fixture = await QueryFixture.start(schema);
     db = new Kysely({ dialect: holdfastCache(fixture.cache, dialect(), fixture.options) });
-    plain = new Kysely({ dialect: dialect() });
+    direct = new Kysely({ dialect: dialect() });
   });
   afterAll(async () => {
     await db?.destroy();
-    await plain?.destroy();
+    await direct?.destroy();
     await fixture?.[Symbol.asyncDispose]();
   });
 
   for (const [name, query] of Object.entries(queries)) {
     it(`returns the same result from cache and database: ${name}`, async () => {
-      await fixture.sameFromCache(
+      await fixture.expectCachedEqual(
         () => query(db).execute(),
-        () => query(plain).execute(),
+        () => query(direct).execute(),
       );
     });
   }
@@ -174,17 +174,17 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
       dialect: holdfastCache(fixture.cache, dialect(), fixture.options),
       plugins,
     });
-    const same = new Kysely<{ person: { id: number; firstName: string } }>({
+    const uncached = new Kysely<{ person: { id: number; firstName: string } }>({
       dialect: dialect(),
       plugins,
     });
     const query = (from: typeof camel) => from.selectFrom("person").select(["id", "firstName"]);
-    await fixture.sameFromCache(
+    await fixture.expectCachedEqual(
       () => query(camel).where("id", "=", 1).execute(),
-      () => query(same).where("id", "=", 1).execute(),
+      () => query(uncached).where("id", "=", 1).execute(),
     );
     await camel.destroy();
-    await same.destroy();
+    await uncached.destroy();
   });
 });
 

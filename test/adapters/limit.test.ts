@@ -7,9 +7,9 @@ import { type RateLimitOptions, rateLimit } from "../../src/adapters/limit.js";
 import { FakeCache } from "../../src/sdk/testing.js";
 import { freePort } from "../support/port-block.js";
 
-const closing: (() => unknown)[] = [];
+const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
 type Options = RateLimitOptions<{ readonly ip?: string | undefined; readonly headers?: object }>;
@@ -24,7 +24,7 @@ async function withExpress(cache: FakeCache, ...limiters: Options[]): Promise<st
   const server = await new Promise<Server>((resolve) => {
     const one: Server = app.listen(port, "127.0.0.1", () => resolve(one));
   });
-  closing.push(
+  cleanups.push(
     () => server.close(),
     () => server.closeAllConnections(),
   );
@@ -36,7 +36,7 @@ async function withFastify(cache: FakeCache, ...limiters: Options[]): Promise<st
   for (const options of limiters)
     app.addHook("onRequest", rateLimit(cache.namespace("limits"), options));
   app.get("/", () => "hello");
-  closing.push(() => app.close());
+  cleanups.push(() => app.close());
   return app.listen({ port: await freePort(), host: "127.0.0.1" });
 }
 
@@ -93,15 +93,18 @@ describe.each([
     const key = (request: { readonly headers?: object }) =>
       (request.headers as { "x-user"?: string })["x-user"];
     const url = await serve(new FakeCache(), { max: 1, per: "1m", key });
-    const as = async (user: string) => (await fetch(url, { headers: { "x-user": user } })).status;
-    expect([await as("ann"), await as("ann"), await as("bob")]).toEqual([200, 429, 200]);
+    const statusFor = async (user: string) =>
+      (await fetch(url, { headers: { "x-user": user } })).status;
+    expect([await statusFor("ann"), await statusFor("ann"), await statusFor("bob")]).toEqual([
+      200, 429, 200,
+    ]);
     expect([(await fetch(url)).status, (await fetch(url)).status]).toEqual([200, 200]);
   });
 });
 
 describe("rateLimit", () => {
   /** Whether a request from an address is allowed. */
-  const passes = (limiter: ReturnType<typeof rateLimit>, ip: string) =>
+  const isAllowed = (limiter: ReturnType<typeof rateLimit>, ip: string) =>
     new Promise((resolve) => {
       const response = { setHeader: () => undefined, end: () => resolve(false) };
       limiter({ ip }, response, (error) => resolve(error ?? true));
@@ -110,8 +113,8 @@ describe("rateLimit", () => {
   it("counts a strict limit separately from a general one", async () => {
     const limits = new FakeCache().namespace("limits");
     const general = rateLimit(limits, { max: 9, per: "1m" });
-    for (let at = 0; at < 3; at++) await passes(general, "10.0.0.1");
-    expect(await passes(rateLimit(limits, { max: 2, per: "1m" }), "10.0.0.1")).toBe(true);
+    for (let at = 0; at < 3; at++) await isAllowed(general, "10.0.0.1");
+    expect(await isAllowed(rateLimit(limits, { max: 2, per: "1m" }), "10.0.0.1")).toBe(true);
   });
 
   it("counts an IPv6 network as one visitor", async () => {
@@ -119,7 +122,7 @@ describe("rateLimit", () => {
     const addresses = ["2001:db8::1", "2001:DB8:0:0:9::2", "2001:db8:0:1::1"];
     addresses.push("::ffff:10.0.0.1", "10.0.0.1", "::ffff:10.0.0.2");
     const passed: unknown[] = [];
-    for (const address of addresses) passed.push(await passes(limiter, address));
+    for (const address of addresses) passed.push(await isAllowed(limiter, address));
     expect(passed).toEqual([true, false, true, true, false, true]);
   });
 
@@ -132,25 +135,28 @@ describe("rateLimit", () => {
     ["2001:db8::1", "2001:db8::2:50001"],
   ])("counts %s and %s as one visitor", async (first, second) => {
     const limiter = rateLimit(new FakeCache().namespace("limits"), { max: 1, per: "1m" });
-    expect([await passes(limiter, first), await passes(limiter, second)]).toEqual([true, false]);
+    expect([await isAllowed(limiter, first), await isAllowed(limiter, second)]).toEqual([
+      true,
+      false,
+    ]);
   });
 
   it("awaits the key, and fails a request whose key is unusable", async () => {
     const limits = new FakeCache().namespace("limits");
-    const by = (key: () => Promise<unknown>) =>
-      passes(rateLimit(limits, { max: 1, per: "1m", key: key as never }), "10.0.0.1");
+    const tryKey = (key: () => Promise<unknown>) =>
+      isAllowed(rateLimit(limits, { max: 1, per: "1m", key: key as never }), "10.0.0.1");
     const passed: unknown[] = [];
     for (const key of ["ann", 7, "ann", undefined, undefined])
-      passed.push(await by(async () => key));
+      passed.push(await tryKey(async () => key));
     expect(passed).toEqual([true, true, false, true, true]);
-    expect(await by(async () => ({ id: 1 }))).toBeInstanceOf(TypeError);
-    expect(await by(() => Promise.reject())).toBeInstanceOf(Error);
+    expect(await tryKey(async () => ({ id: 1 }))).toBeInstanceOf(TypeError);
+    expect(await tryKey(() => Promise.reject())).toBeInstanceOf(Error);
   });
 
   it("does not fail open when its namespace is missing", async () => {
     const cache = new FakeCache();
     cache.refuse("UNKNOWN_NAMESPACE");
     const limiter = rateLimit(cache.namespace("limits"), { max: 1, per: "1m" });
-    expect(await passes(limiter, "10.0.0.1")).toMatchObject({ code: "UNKNOWN_NAMESPACE" });
+    expect(await isAllowed(limiter, "10.0.0.1")).toMatchObject({ code: "UNKNOWN_NAMESPACE" });
   });
 });

@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/prisma.js";
 import { eventually } from "../eventually.js";
-import { noPostgres, postgresPrograms } from "../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../origin/own-postgres.js";
 import { newPrisma, type TestPrisma } from "./prisma-client.js";
 import { prismaQueries as queries, prismaTables as setup } from "./prisma-queries.js";
 import { QueryFixture } from "./query/query-fixture.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: cached queries of Prisma; ${noPostgres}\n`);
+const isMissing = postgresBinDir() === undefined;
+if (isMissing) process.stderr.write(`skipped: cached queries of Prisma; ${noPostgresMessage}\n`);
 
 describe.skipIf(isMissing)("cached Prisma queries", () => {
   let fixture: QueryFixture;
@@ -31,7 +31,7 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
   const orderBy = { id: "asc" };
   for (const [name, query] of Object.entries(queries)) {
     it(`returns the same result from cache and database: ${name}`, async () => {
-      await fixture.sameFromCache(
+      await fixture.expectCachedEqual(
         async () => await query(prisma),
         async () => await query(direct),
       );
@@ -83,7 +83,7 @@ describe.skipIf(isMissing)("cached Prisma queries", () => {
     for (const [at, read] of reads.entries()) {
       // Each of the clients is the first to load one of the results.
       for (const extension of at === 0 ? [computed, {}] : [{}, computed]) {
-        await fixture.sameFromCache(
+        await fixture.expectCachedEqual(
           async () => textOf(await read(base.$extends(extension))),
           async () => textOf(await read(plain.$extends(extension))),
         );

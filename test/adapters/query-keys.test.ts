@@ -1,6 +1,6 @@
 // The cache key of a query depends on its values, and not on how V8 represents them.
 import { expect, it } from "vitest";
-import { ResultCodec, Uncacheable } from "../../src/adapters/query/result-codec.js";
+import { ResultCodec, UncacheableError } from "../../src/adapters/query/result-codec.js";
 
 const codec = new ResultCodec([
   { is: (value) => value instanceof URL, write: String, read: (text) => new URL(text) },
@@ -27,5 +27,6 @@ it("gives different keys to different values", () => {
 });
 
 it("rejects values whose contents it cannot see", () => {
-  for (const value of [() => 1, new Map()]) expect(() => codec.keyOf([value])).toThrow(Uncacheable);
+  for (const value of [() => 1, new Map()])
+    expect(() => codec.keyOf([value])).toThrow(UncacheableError);
 });

@@ -10,7 +10,7 @@ import { json } from "../../src/sdk/index.js";
 import { FakeCache } from "../../src/sdk/testing.js";
 import { eventually } from "../eventually.js";
 
-type Setting = (id: string, data: SessionData, done: () => void) => void;
+type SetSession = (id: string, data: SessionData, done: () => void) => void;
 type VisitSession = SessionData & { visits?: number };
 
 /** A server that counts the visits of each user; 0 without a session. */
@@ -62,12 +62,12 @@ it("keeps the sessions of express-session until they are destroyed", async () =>
   expect([await server.visit(), await server.visit()]).toEqual(["1", "2"]);
   // Another instance of the application.
   const store = sessionStore(session, cache);
-  expect(await promisify(store.length?.bind(store) ?? never)()).toBe(1);
-  const all = await promisify(store.all?.bind(store) ?? never)();
+  expect(await promisify(store.length?.bind(store) ?? missingMethod)()).toBe(1);
+  const all = await promisify(store.all?.bind(store) ?? missingMethod)();
   expect(Object.values(all ?? {})).toMatchObject([{ visits: 2 }]);
   expect(await server.visit("/out")).toBe("out");
   expect(await server.visit()).toBe("1");
-  await promisify(store.clear?.bind(store) ?? never)();
+  await promisify(store.clear?.bind(store) ?? missingMethod)();
   expect(await server.visit("/look")).toBe("0");
 });
 
@@ -96,16 +96,18 @@ it("keeps a session that the application saves after visits that only renewed it
       vi.advanceTimersByTime(240_000);
       expect(await server.visit("/look")).toBe("1");
     }
-    const [stored] = Object.values((await promisify(store.all?.bind(store) ?? never)()) ?? {});
+    const [stored] = Object.values(
+      (await promisify(store.all?.bind(store) ?? missingMethod)()) ?? {},
+    );
     expect(Number(new Date(stored?.cookie.expires ?? 0))).toBe(Date.now() + 600_000);
     expect(await server.visit("/save")).toBe("saved");
     expect(await server.visit("/look")).toBe("1");
     // The request outlasted the session's remaining TTL.
     const late = { cookie: { originalMaxAge: 600_000, expires: new Date(Date.now() - 1) } };
-    await promisify(store.set.bind(store) as Setting)("late", late as SessionData);
+    await promisify(store.set.bind(store) as SetSession)("late", late as SessionData);
     expect(await promisify(store.get.bind(store))("late")).not.toBeUndefined();
     const ended = { cookie: { originalMaxAge: -1, expires: new Date(Date.now() - 1) } };
-    await promisify(store.set.bind(store) as Setting)("late", ended as SessionData);
+    await promisify(store.set.bind(store) as SetSession)("late", ended as SessionData);
     expect(await promisify(store.get.bind(store))("late")).toBeUndefined();
   } finally {
     vi.useRealTimers();
@@ -162,7 +164,7 @@ it("applies the configured TTL to a session without an expiry", async () => {
   const options = { namespace: "web", prefix: "s/", ttl: "2h" };
   const store = sessionStore(session, cache, options);
   const data = { cookie: { originalMaxAge: null }, visits: 1 } as SessionData;
-  await promisify(store.set.bind(store) as Setting)("a", data);
+  await promisify(store.set.bind(store) as SetSession)("a", data);
   const items = cache.namespace("web", { codec: json<VisitSession>() });
   expect(await items.lookup("s/a")).toMatchObject({ value: { visits: 1 }, ttlMs: 7_200_000 });
 });
@@ -180,6 +182,6 @@ it("serves requests without sessions during a cache outage, and loses no session
   expect(await server.visit()).toBe("2");
 });
 
-function never(): never {
+function missingMethod(): never {
   throw new Error("the store lacks a method");
 }

@@ -18,7 +18,8 @@ function biased<T>(usual: T, ...unusual: T[]): fc.Arbitrary<T> {
 }
 
 const lengths = (max: number): string[] => [0, max, max + 1].map((one) => "x".repeat(one));
-const numbered = (count: number): string[] => Array.from({ length: count }, (_, at) => `t${at}`);
+const numberedTags = (count: number): string[] =>
+  Array.from({ length: count }, (_, at) => `t${at}`);
 const integers = (max: number) => biased(60_000, -1, 0, 1, max, max + 1, 2 ** 53, 2 ** 62);
 
 const fields = fc.record({
@@ -29,7 +30,7 @@ const fields = fc.record({
   tags: fc.constantFrom(
     [],
     ["tag"],
-    ...[limits.tagsPerItemMax, limits.tagsPerItemMax + 1, 256, 257].map(numbered),
+    ...[limits.tagsPerItemMax, limits.tagsPerItemMax + 1, 256, 257].map(numberedTags),
     ...[...lengths(limits.tagBytesMax), "ü".repeat(200), "\ud800"].map((tag) => ["tag", tag]),
   ),
   ttl: integers(limits.ttlMsMax),
@@ -131,7 +132,7 @@ function writesOf(redis: ReturnType<RedisNode["client"]>): Record<string, Write>
 }
 
 /** Waits until both nodes have every shard, and makes the second the primary of half of them. */
-async function spread({ node, second }: Apis): Promise<void> {
+async function spreadPrimaries({ node, second }: Apis): Promise<void> {
   await using client = await connect({ endpoints: [node.address] });
   await eventually(async () => {
     const shards = await client.admin.shards();
@@ -156,7 +157,7 @@ async function decodingFailures(url: string): Promise<string[]> {
 it("accepts only writes that replicas and the checkpoint reader can decode", async () => {
   await using node = await startOneNode();
   await using second = await startRedisNode({ id: "n2", join: node.address });
-  await spread({ node, second });
+  await spreadPrimaries({ node, second });
   const redis = second.client();
   for (const [name, write] of Object.entries(writesOf(redis))) {
     const outcomes = new Set<string>();
@@ -170,7 +171,7 @@ it("accepts only writes that replicas and the checkpoint reader can decode", asy
   }
   // A delete is acknowledged by the replica, which proves that it has read all earlier records of
   // the shard.
-  await Promise.all(numbered(100).map((key) => redis.del(key)));
+  await Promise.all(numberedTags(100).map((key) => redis.del(key)));
   expect(await decodingFailures(second.url)).toEqual([]);
   expect(await decodingFailures(`http://${node.httpAddress}`)).toEqual([]);
   await node.running.seal(60_000);
@@ -184,9 +185,9 @@ it("rejects invalid tags of HOLDFAST.SET with their cause, and keeps the old val
   const redis = listener.client();
   const set = (tags: string[]) => redis.call("HOLDFAST.SET", "key", "new", "TAGS", ...tags);
   await redis.set("key", "old");
-  await expect(set(numbered(17))).rejects.toThrow("tags has 17 entries; at most 16");
+  await expect(set(numberedTags(17))).rejects.toThrow("tags has 17 entries; at most 16");
   await expect(set([""])).rejects.toThrow("a tag has 0 bytes");
   await expect(set(["ü".repeat(129)])).rejects.toThrow("a tag has 258 bytes");
   expect(await redis.get("key")).toBe("old");
-  expect(await set([...numbered(16), "t0"])).toBe("OK");
+  expect(await set([...numberedTags(16), "t0"])).toBe("OK");
 });

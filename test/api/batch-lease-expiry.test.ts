@@ -4,21 +4,21 @@ import { SessionFastPath } from "../../src/api/grpc/session/fast-path.js";
 import { FrameReader } from "../../src/wire/frame-reader.js";
 import { FrameWriter } from "../../src/wire/frame-writer.js";
 import { ItemFrame } from "../../src/wire/request-frames.js";
-import { listener } from "../service/fast-path-client.js";
+import { fastPathClient } from "../service/fast-path-client.js";
 
 /** A fast path whose process pauses after its first clock read. */
-function pausing() {
-  const { plain, node } = listener();
+function pausingFastPath() {
+  const { fastPath, node } = fastPathClient();
   const times = [10, 2000];
   node.clock.now = () => times.shift() ?? 2000;
-  return plain;
+  return fastPath;
 }
 
 it("refuses every operation of a request stream's batch", () => {
   const [reader, fields, results] = [new FrameReader(), new ItemFrame(), new FrameWriter()];
   const refused: unknown[] = [];
   const operations = new SessionFastPath({
-    plain: pausing(),
+    fastPath: pausingFastPath(),
     reader,
     fields,
     out: { results } as never,

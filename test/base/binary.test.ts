@@ -78,7 +78,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   ),
 );
 
-function written(steps: readonly Step[]): Uint8Array {
+function encodeSteps(steps: readonly Step[]): Uint8Array {
   const writer = new Writer(1);
   for (const one of steps) one.write(writer);
   return writer.finish();
@@ -88,7 +88,7 @@ describe("binary", () => {
   it("round-trips any sequence of values", () => {
     fc.assert(
       fc.property(fc.array(anyStep), (steps) => {
-        const reader = new Reader(written(steps));
+        const reader = new Reader(encodeSteps(steps));
         for (const one of steps) expect(one.read(reader)).toEqual(one.value);
         reader.end();
       }),
@@ -98,7 +98,7 @@ describe("binary", () => {
   it("throws DecodeError for input truncated at any offset", () => {
     fc.assert(
       fc.property(fc.array(anyStep, { minLength: 1, maxLength: 6 }), fc.nat(), (steps, at) => {
-        const bytes = written(steps);
+        const bytes = encodeSteps(steps);
         const reader = new Reader(bytes.subarray(0, at % bytes.length));
         expect(() => {
           for (const one of steps) one.read(reader);

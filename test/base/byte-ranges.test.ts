@@ -4,7 +4,7 @@ import "../model/fixed-seed.js";
 import { expect, it } from "vitest";
 import { copyRange, rangesEqual, viewOf } from "../../src/base/byte-ranges.js";
 import { hash32, hashIn } from "../../src/base/hash.js";
-import { slotIn, slotOf } from "../../src/model/slot.js";
+import { slotInView, slotOf } from "../../src/model/slot.js";
 
 const byte = fc.oneof({ arbitrary: fc.nat(255), weight: 20 }, fc.constantFrom(0x7b, 0x7d, 0x7a));
 const anyBytes = (maxLength: number) =>
@@ -21,7 +21,7 @@ it("finds the slot and the hash of a key", () => {
   fc.assert(
     fc.property(anyBytes(40), fc.integer(), (key, seed) => {
       const [view, end] = [embedded(key), 3 + key.length];
-      expect(slotIn(view, 3, end)).toBe(slotOf(key));
+      expect(slotInView(view, 3, end)).toBe(slotOf(key));
       expect(hashIn(view, 3, end, seed) >>> 0).toBe(hash32(key, seed));
     }),
     { numRuns: 2000 },

@@ -15,7 +15,7 @@ it.each([1, mib + 1, 3_000_000, 8 * mib + 70_000, 17 * mib])("has room for %i by
 });
 
 it("reuses a released buffer once, for any value of similar size", () => {
-  reuseLargeBuffers({ keep: (buffer) => new WeakRef(buffer), onTake: () => undefined });
+  reuseLargeBuffers({ weakRef: (buffer) => new WeakRef(buffer), onTake: () => undefined });
   onTestFinished(() => reuseLargeBuffers(undefined));
   const first = takeLargeBuffer(8 * mib + 100);
   releaseLargeBuffer(first);

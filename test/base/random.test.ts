@@ -2,7 +2,14 @@
 import { describe, expect, it } from "vitest";
 import { AssertionError, assert, unreachable } from "../../src/base/assert.js";
 import { Random } from "../../src/base/random.js";
-import { earlier, instant, later, longAgo, never, after as shifted } from "../../src/base/time.js";
+import {
+  distantFuture,
+  distantPast,
+  earlier,
+  instant,
+  later,
+  after as shifted,
+} from "../../src/base/time.js";
 
 function draw(random: Random, count: number): number[] {
   return Array.from({ length: count }, () => random.u32());
@@ -61,6 +68,6 @@ describe("time", () => {
     expect(shifted(noon, 3)).toBe(15);
     expect(later(noon, shifted(noon, 1))).toBe(13);
     expect(earlier(noon, shifted(noon, 1))).toBe(12);
-    expect(longAgo < noon && noon < never).toBe(true);
+    expect(distantPast < noon && noon < distantFuture).toBe(true);
   });
 });

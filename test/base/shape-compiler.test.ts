@@ -4,31 +4,31 @@ import { expect, it } from "vitest";
 import {
   counter,
   flag,
+  intRange,
   joined,
   list,
   message,
   omittable,
   optional,
-  rarely,
   since,
   sized,
   sparse,
+  sparseField,
   struct,
   text,
   useShapeCompiler,
   usesBeforeCompiling,
-  within,
 } from "../../src/base/shape.js";
 import { shapeCompiler } from "../../src/base/shape-compiler.js";
 
 function describeRecord() {
   const rare = sparse({
-    tags: rarely(sized(list(text()), 0, 2), []),
-    grace: rarely(within(0, 5), 0),
-    isSet: rarely(flag, false),
-    inner: rarely(omittable(optional(struct({ id: counter() })), undefined), undefined),
+    tags: sparseField(sized(list(text()), 0, 2), []),
+    grace: sparseField(intRange(0, 5), 0),
+    isSet: sparseField(flag, false),
+    inner: sparseField(omittable(optional(struct({ id: counter() })), undefined), undefined),
   });
-  const shape = joined(struct({ 'a "name"': text(), later: since(2, within(0, 5), 1) }), rare);
+  const shape = joined(struct({ 'a "name"': text(), later: since(2, intRange(0, 5), 1) }), rare);
   return { shape, ...message(shape, undefined, 2) };
 }
 

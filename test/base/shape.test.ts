@@ -3,8 +3,11 @@ import { describe, expect, it } from "vitest";
 import { DecodeError, Reader, Writer } from "../../src/base/binary.js";
 import {
   counter,
+  encodedAs,
+  enumOf,
   flag,
   flags,
+  intRange,
   joined,
   list,
   message,
@@ -12,26 +15,23 @@ import {
   optional,
   outcome,
   pair,
-  rarely,
   type Shape,
-  sentAs,
   since,
   sparse,
+  sparseField,
   struct,
   text,
   union,
   type ValueOf,
-  within,
   without,
-  word,
 } from "../../src/base/shape.js";
 
 const isLetter = (value: string): value is "a" | "b" => value === "a" || value === "b";
 
 const order = struct({
   item: text({ what: "letter", is: isLetter }),
-  count: within(1, 10),
-  size: word(["small", "large"]),
+  count: intRange(1, 10),
+  size: enumOf(["small", "large"]),
   notes: list(text()),
   gift: optional(counter()),
   urgent: since(2, flag, false),
@@ -48,7 +48,7 @@ const plain: Order = {
 };
 
 function bytesOf(value: Order, version: number): Uint8Array {
-  const writer = new Writer().at(version);
+  const writer = new Writer().withVersion(version);
   order.write(writer, value);
   return writer.finish();
 }
@@ -57,13 +57,13 @@ describe("a record shape", () => {
   it("encodes fields in declaration order and decodes them", () => {
     const bytes = bytesOf(plain, 2);
     expect([...bytes]).toEqual([1, 97, 3, 1, 2, 1, 120, 2, 121, 122, 0, 1]);
-    expect(order.read(new Reader(bytes).at(2))).toEqual(plain);
+    expect(order.read(new Reader(bytes).withVersion(2))).toEqual(plain);
   });
 
   it("omits newer fields for older readers", () => {
     const bytes = bytesOf(plain, 1);
     expect(bytes).toHaveLength(bytesOf(plain, 2).length - 1);
-    expect(order.read(new Reader(bytes).at(1))).toEqual({ ...plain, urgent: false });
+    expect(order.read(new Reader(bytes).withVersion(1))).toEqual({ ...plain, urgent: false });
   });
 
   it("names an out-of-range field and rejects it when decoding", () => {
@@ -72,7 +72,7 @@ describe("a record shape", () => {
     const description = "count is 11; expected whole numbers from 1 to 10";
     expect(order.wrong?.(tooMany)).toBe(description);
     expect(list(order).wrong?.([plain, tooMany])).toBe(`[1] ${description}`);
-    const sent = new Reader(bytesOf(tooMany, 2)).at(2);
+    const sent = new Reader(bytesOf(tooMany, 2)).withVersion(2);
     expect(() => order.read(sent)).toThrow(DecodeError);
     expect(() => order.read(new Reader(new Uint8Array([1, 99])))).toThrow("not a valid letter");
   });
@@ -80,10 +80,10 @@ describe("a record shape", () => {
 
 describe("fields with default values", () => {
   const rows = {
-    size: rarely(counter(), 0),
-    notes: rarely(list(text()), []),
-    urgent: rarely(flag, false),
-    colour: rarely(omittable(text(), "grey"), "grey", 2),
+    size: sparseField(counter(), 0),
+    notes: sparseField(list(text()), []),
+    urgent: sparseField(flag, false),
+    colour: sparseField(omittable(text(), "grey"), "grey", 2),
   };
   const shape = sparse(rows);
   const defaultValue = { size: 0, notes: [], urgent: false, colour: "grey" };
@@ -105,7 +105,7 @@ describe("fields with default values", () => {
     const all = { size: 7, notes: ["x"], urgent: true, colour: "red" };
     expect(readBack(all)).toEqual(all);
     expect(readBack({ size: 1, notes: [], urgent: false })).toEqual({ ...defaultValue, size: 1 });
-    expect(shape.isUsual({ ...defaultValue, size: 1 })).toBe(false);
+    expect(shape.isDefault({ ...defaultValue, size: 1 })).toBe(false);
     expect(shape.of({ ...all, other: 1 } as never)).toEqual(all);
   });
 
@@ -171,8 +171,8 @@ describe("composed shapes", () => {
   });
 
   it("can be mapped to another wire representation", () => {
-    const map = sentAs<ReadonlyMap<string, number>, readonly (readonly [string, number])[]>(
-      list(pair(text(), within(0, 9))),
+    const map = encodedAs<ReadonlyMap<string, number>, readonly (readonly [string, number])[]>(
+      list(pair(text(), intRange(0, 9))),
       { to: (entries) => [...entries], from: (entries) => new Map(entries) },
     );
     expect(roundTrip(map, new Map([["x", 3]]))).toEqual({

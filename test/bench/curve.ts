@@ -51,13 +51,13 @@ function optionsOf(args: readonly string[]) {
 
 /** CPU microseconds per request, with and without the curve: the best of three runs. */
 function costOf(trace: Trace, setting: Setting) {
-  const timed = (curves: boolean): number => {
+  const cpuPerRequest = (curves: boolean): number => {
     const before = process.cpuUsage();
     replay(trace, setting, curves);
     const { user, system } = process.cpuUsage(before);
     return (user + system) / trace.requests.length;
   };
-  const runs = [1, 2, 3].map(() => [timed(false), timed(true)] as const);
+  const runs = [1, 2, 3].map(() => [cpuPerRequest(false), cpuPerRequest(true)] as const);
   const plainUs = Math.min(...runs.map(([plain]) => plain));
   const curveUs = Math.min(...runs.map(([, sampled]) => sampled)) - plainUs;
   return { plainUs, curveUs, corePct: (curveUs * setting.rate) / 10_000 };
@@ -75,7 +75,7 @@ async function run(options: ReturnType<typeof optionsOf>): Promise<number> {
       }
     }
   }
-  const measured = <Result>(measure: (trace: Trace, setting: Setting) => Result) =>
+  const measureAll = <Result>(measure: (trace: Trace, setting: Setting) => Result) =>
     cases.map(({ trace, setting }) => {
       log(`${trace.name}, ${setting.items}, ${setting.policy}, ${setting.rate} a second`);
       return { trace: trace.name, ...setting, ...measure(trace, setting) };
@@ -85,7 +85,7 @@ async function run(options: ReturnType<typeof optionsOf>): Promise<number> {
     console.log(table(columns, rows));
   };
   if (options.cost) {
-    const rows = measured(costOf);
+    const rows = measureAll(costOf);
     show(
       ["µS A REQUEST", "µS MORE WITH THE CURVE", "% OF A CORE"],
       rows.map((row) => [
@@ -97,7 +97,7 @@ async function run(options: ReturnType<typeof optionsOf>): Promise<number> {
     return 0;
   }
   let truth: readonly number[] | undefined;
-  const rows = measured((trace, setting) => {
+  const rows = measureAll((trace, setting) => {
     const comparison = compare(
       trace,
       setting,

@@ -144,9 +144,9 @@ function measure(trace: Trace, options: Options): Row[] {
     options.policies.map((policy) => {
       log(`${trace.name}, ${size}, ${policy}`);
       const capacity = Math.max(1, Math.floor(size / options.shards));
-      const parts = shards.map(([own, theirs]) => simulate(own, policy, capacity, theirs));
-      const sum = (of: "hits" | "hitBytes" | "bytes" | "tableBytes") =>
-        parts.reduce((total, part) => total + part[of], 0);
+      const parts = shards.map(([own, itemSizes]) => simulate(own, policy, capacity, itemSizes));
+      const sum = (metric: "hits" | "hitBytes" | "bytes" | "tableBytes") =>
+        parts.reduce((total, part) => total + part[metric], 0);
       const requests = trace.requests.length;
       return {
         trace: trace.name,
@@ -175,23 +175,23 @@ const baselines: readonly PolicyName[] = [
 ];
 
 function tableOf(rows: readonly Row[], policies: readonly PolicyName[], bytes: boolean): string {
-  const of = (row: Row) => (bytes ? row.byteHitRatio : row.hitRatio);
+  const metric = (row: Row) => (bytes ? row.byteHitRatio : row.hitRatio);
   const groups: Row[][] = [];
   for (let at = 0; at < rows.length; at += policies.length) {
     groups.push(rows.slice(at, at + policies.length));
   }
-  let behind = 0;
+  let lossCount = 0;
   const lines = groups.map((group) => {
     const { trace, percent, size } = group[0] as Row;
-    const best = Math.max(...group.filter((row) => baselines.includes(row.policy)).map(of));
+    const best = Math.max(...group.filter((row) => baselines.includes(row.policy)).map(metric));
     const own = group.find((row) => row.policy === "adaptive");
-    const ahead = own === undefined || best < 0 ? "" : (100 * (of(own) - best)).toFixed(2);
-    if (own !== undefined && of(own) < best - 0.01) behind++;
+    const ahead = own === undefined || best < 0 ? "" : (100 * (metric(own) - best)).toFixed(2);
+    if (own !== undefined && metric(own) < best - 0.01) lossCount++;
     const at = percent === undefined ? `${size}` : `${percent} % (${size})`;
-    return [trace, at, ...group.map((row) => of(row).toFixed(4)), ahead];
+    return [trace, at, ...group.map((row) => metric(row).toFixed(4)), ahead];
   });
   const mean = (policy: PolicyName) => {
-    const ratios = rows.filter((row) => row.policy === policy).map(of);
+    const ratios = rows.filter((row) => row.policy === policy).map(metric);
     return (ratios.reduce((sum, one) => sum + one, 0) / ratios.length).toFixed(4);
   };
   lines.push(["mean", "", ...policies.map(mean), ""]);
@@ -199,7 +199,7 @@ function tableOf(rows: readonly Row[], policies: readonly PolicyName[], bytes: b
   const heads = ["SIZE", ...policies.map((policy) => policy.toUpperCase()), "ADAPTIVE − BEST"];
   const shown = table([{ head: "TRACE" }, ...heads.map(right)], lines);
   if (!policies.includes("adaptive")) return shown;
-  const cells = `${behind} of ${groups.length} cells`;
+  const cells = `${lossCount} of ${groups.length} cells`;
   return `${shown}\nadaptive is more than a point behind the best in ${cells}`;
 }
 

@@ -36,10 +36,16 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const empty = spawn(process.execPath, ["-e", emptyServer, `${basePort + emptyOffset}`]);
   process.once("exit", () => empty.kill());
   await once(empty.stdout, "data");
-  const cost = async (port: number, pid: number | undefined, one: Case): Promise<number> => {
+  const cpuPerRequest = async (
+    port: number,
+    pid: number | undefined,
+    one: Case,
+  ): Promise<number> => {
     const before = processCpuUs(pid ?? 0);
-    const each = requests / connections;
-    await Promise.all(Array.from({ length: connections }, () => sendRequests(port, one, each)));
+    const perConnection = requests / connections;
+    await Promise.all(
+      Array.from({ length: connections }, () => sendRequests(port, one, perConnection)),
+    );
     return (processCpuUs(pid ?? 0) - before) / requests;
   };
   const rows = [];
@@ -47,8 +53,8 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
     log(name);
     const [node, peer]: [number[], number[]] = [[], []];
     for (let round = 0; round <= rounds; round++) {
-      node.push(await cost(basePort + httpOffset, cluster.program("n1").pid, one));
-      peer.push(await cost(basePort + emptyOffset, empty.pid, one));
+      node.push(await cpuPerRequest(basePort + httpOffset, cluster.program("n1").pid, one));
+      peer.push(await cpuPerRequest(basePort + emptyOffset, empty.pid, one));
     }
     // The first round is JIT warm-up.
     const [cpuUs, emptyCpuUs] = [rounded(median(node.slice(1))), rounded(median(peer.slice(1)))];

@@ -42,7 +42,7 @@ const namespace = "tagged";
 const targets = { nearP99Ms: 10, tenfold: 1.5 };
 
 /** The result of invalidations with this many items. */
-type Part = {
+type Measurement = {
   readonly items: number;
   /** Until the receipt, which confirms all in-sync replicas. */
   readonly receipt: Summary;
@@ -60,7 +60,7 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   await admin.waitEffective(namespace, index);
   await using group = await NearCacheGroup.connect(cluster);
   const items = cluster.client.namespace(namespace);
-  const parts: Part[] = [];
+  const parts: Measurement[] = [];
   let loaded = 0;
   /** Counts invalidated tags, so that each round uses a tag with live items. */
   let usedTags = 0;
@@ -111,16 +111,16 @@ async function measure(
   items: NamespaceClient<Uint8Array>,
   nearCaches: NearCacheGroup,
   options: { readonly items: number; readonly rounds: number; readonly from: number },
-): Promise<Part> {
+): Promise<Measurement> {
   const receipts: number[] = [];
   const received: number[] = [];
   for (let round = 0; round < options.rounds; round++) {
     const tag = `t${(options.from + round) % tags}`;
     const all = nearCaches.waitForTag(tag);
-    const since = performance.now();
+    const startedAt = performance.now();
     await items.invalidateTags([tag]);
-    receipts.push(performance.now() - since);
-    received.push((await all) - since);
+    receipts.push(performance.now() - startedAt);
+    received.push((await all) - startedAt);
   }
   return { items: options.items, receipt: summarize(receipts), near: summarize(received) };
 }
@@ -138,11 +138,11 @@ class NearCacheGroup implements AsyncDisposable {
   static async connect({ client }: BenchCluster): Promise<NearCacheGroup> {
     const group = new NearCacheGroup();
     const router = new Router([], new NodeHealth(), { region: "", zone: "" });
-    router.learn(client.map, 0);
+    router.updateMap(client.map, 0);
     const settings = { maxBytes: 2 ** 20, maxStalenessMs: 1000, namespaces: [namespace] };
     for (let one = 0; one < nearCaches; one++) {
       const pool = new ChannelPool();
-      const connect = group.#instrumented(nearConnections(pool));
+      const connect = group.#instrument(nearConnections(pool));
       const common = { settings, router, connect, now: () => performance.now() };
       const near = new NearCache({ ...common, clientId: clientId(`bench-${one}`) });
       near.reconcile();
@@ -152,7 +152,7 @@ class NearCacheGroup implements AsyncDisposable {
     // Stagger the requests, as independent applications would.
     let next = 0;
     group.#ticks = setInterval(() => {
-      router.learn(client.map, performance.now());
+      router.updateMap(client.map, performance.now());
       group.#caches[next++ % nearCaches]?.tick();
     }, nearTickMs / nearCaches);
     const deadline = performance.now() + subscribeMsMax;
@@ -182,7 +182,7 @@ class NearCacheGroup implements AsyncDisposable {
   }
 
   /** Wraps the connections to count events after the near cache has processed them. */
-  #instrumented(connect: NearConnect): NearConnect {
+  #instrument(connect: NearConnect): NearConnect {
     return (address, receive) =>
       connect(address, {
         ...receive,
@@ -203,14 +203,14 @@ class NearCacheGroup implements AsyncDisposable {
   }
 }
 
-const right = (head: string) => ({ head, align: "right" as const });
+const rightAligned = (head: string) => ({ head, align: "right" as const });
 
-function partTable(parts: readonly Part[]): string {
+function partTable(parts: readonly Measurement[]): string {
   const heads = ["ITEMS", "RECEIPT P50 ms", "P99", "ALL NEAR CACHES P50 ms", "P99", "RUNS"];
   const cells = parts.map(({ items, receipt, near }) => {
     return [items, receipt.p50Ms, receipt.p99Ms, near.p50Ms, near.p99Ms, near.samples];
   });
-  return table(heads.map(right), cells);
+  return table(heads.map(rightAligned), cells);
 }
 
 function ratioTable(ratios: Record<keyof typeof targets, number | null>): string {
@@ -223,7 +223,10 @@ function ratioTable(ratios: Record<keyof typeof targets, number | null>): string
       value === null ? "" : value <= target ? "yes" : "NO",
     ];
   });
-  return table([{ head: "FIGURE" }, right("VALUE"), right("TARGET"), { head: "MET" }], cells);
+  return table(
+    [{ head: "FIGURE" }, rightAligned("VALUE"), rightAligned("TARGET"), { head: "MET" }],
+    cells,
+  );
 }
 
 runBench("bench:invalidation", bench);

@@ -80,12 +80,12 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const first = launcher.program("n1");
   await delay(5000);
   await using client = await connect({ endpoints: launcher.addresses, timeoutMs: 60_000 });
-  const healthy = () => untilHealthy(client, launcher.programs);
+  const awaitHealthy = () => untilHealthy(client, launcher.programs);
   // So many items can take longer than the time limit of one wait.
-  const recovered = () => healthy().catch(healthy).catch(healthy);
+  const awaitRecovery = () => awaitHealthy().catch(awaitHealthy).catch(awaitHealthy);
   const itemCount = async () =>
     (await client.admin.namespaceStats({ name: "default" })).stats[0]?.items ?? 0;
-  await recovered();
+  await awaitRecovery();
   const pid = first.pid ?? 0;
   const socket = createConnection(
     Number(first.planned.redisAddresses?.redisProxy.split(":")[1]),
@@ -117,10 +117,10 @@ async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   report("peak resident, MB", peakBytes(pid) / mib);
   await timed("stop, s", () => first.stop(600_000));
   first.start(undefined, ["--trust-outages", "on"]);
-  await timed("start, s", recovered);
+  await timed("start, s", awaitRecovery);
   report("items after the restart", await itemCount());
   const second = launcher.join("n2", fields);
-  await timed("refill of a replica, s", recovered);
+  await timed("refill of a replica, s", awaitRecovery);
   report("items after the refill", await itemCount());
   report(
     "peak resident after both, MB",

@@ -23,7 +23,7 @@ function reportLine(what: string, { loads, most, failed, failures, tookMs }: Bur
 }
 
 /** Fails the database under load. Returns how long callers were affected after it recovered. */
-async function recovery(fleet: LoaderFleet): Promise<number> {
+async function measureRecovery(fleet: LoaderFleet): Promise<number> {
   fleet.isDown = true;
   const duringOutage = fleet.run({ ...burst, callers: 2000, prefix: "down", timeoutMs: downMs });
   await delay(downMs);
@@ -51,13 +51,13 @@ async function bench({ basePort }: BenchOptions): Promise<BenchResult> {
   await fleet.run({ ...probe, prefix: "first" });
   const steady = await fleet.run({ ...burst, prefix: "cold" });
   const lines = [reportLine("cold start", steady)];
-  const begun = fleet.untilLoads(100);
+  const loadsStarted = fleet.untilLoads(100);
   const storm = fleet.run({ ...burst, prefix: "killed" });
-  await begun;
+  await loadsStarted;
   cluster.program("n2").kill();
   const killed = await storm;
   lines.push(reportLine("cold start, and a node is killed", killed));
-  const recoveryMs = await recovery(fleet);
+  const recoveryMs = await measureRecovery(fleet);
   lines.push(`all is normal ${recoveryMs} ms after the database`);
   const loadsMax = Math.max(steady.most, killed.most);
   const failed = steady.failed + killed.failed;

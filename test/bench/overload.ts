@@ -16,7 +16,7 @@ import { holdfastVersion } from "../support/machine.js";
 const topology = { nodes: 3, shards: 3, leaseMs: 1000 };
 const timeoutMs = 1000;
 /** The recovery phase: its load as a fraction of capacity, and its duration. */
-const normal = { load: 0.5, seconds: 7, successRate: 0.99, stepMs: 250 };
+const recoveryPhase = { load: 0.5, seconds: 7, successRate: 0.99, stepMs: 250 };
 /** An overload is repeated if the capacity changed by more than this fraction meanwhile. */
 const driftMax = 0.2;
 const roundsMax = 3;
@@ -27,7 +27,7 @@ type Metrics = Record<string, number>;
 type Send = (turn: number, call: { readonly timeoutMs: number }) => Promise<unknown>;
 
 /** Replies per second while this many requests are in flight. */
-async function capacityOf(send: Send, inFlight: number, seconds: number): Promise<number> {
+async function measureCapacity(send: Send, inFlight: number, seconds: number): Promise<number> {
   const from = performance.now();
   let turn = 0;
   const loop = async (): Promise<void> => {
@@ -40,12 +40,12 @@ async function capacityOf(send: Send, inFlight: number, seconds: number): Promis
 /**
  * Sends at a fixed rate, however long replies take. A request's latency is measured from when it
  * was due.
- * @param ended gets both times in milliseconds from the start
+ * @param onComplete gets both times in milliseconds from the start
  */
-async function offer(
+async function runOpenLoop(
   send: Send,
   { perSecond, seconds }: Load,
-  ended: (isInTime: boolean, dueMs: number, endedMs: number) => void,
+  onComplete: (isInTime: boolean, dueMs: number, endedMs: number) => void,
 ): Promise<void> {
   const from = performance.now();
   for (let turn = 0; turn < perSecond * seconds; await delay(2)) {
@@ -54,7 +54,7 @@ async function offer(
       const dueMs = (turn * 1000) / perSecond;
       const end = (isOk: boolean): void => {
         const endedMs = performance.now() - from;
-        ended(isOk && endedMs - dueMs <= timeoutMs, dueMs, endedMs);
+        onComplete(isOk && endedMs - dueMs <= timeoutMs, dueMs, endedMs);
       };
       send(turn, { timeoutMs }).then(
         () => end(true),
@@ -74,13 +74,13 @@ async function overload(
 ): Promise<{ timely: number; recovery: number }> {
   const { seconds } = load;
   let timely = 0;
-  await offer(send, load, (isInTime, _, endedMs) => {
+  await runOpenLoop(send, load, (isInTime, _, endedMs) => {
     if (isInTime && endedMs <= seconds * 1000) timely++;
   });
-  const { stepMs, successRate } = normal;
-  const perSecond = capacity * normal.load;
-  const failures = new Array<number>((normal.seconds * 1000) / stepMs).fill(0);
-  await offer(send, { perSecond, seconds: normal.seconds }, (isInTime, dueMs) => {
+  const { stepMs, successRate } = recoveryPhase;
+  const perSecond = capacity * recoveryPhase.load;
+  const failures = new Array<number>((recoveryPhase.seconds * 1000) / stepMs).fill(0);
+  await runOpenLoop(send, { perSecond, seconds: recoveryPhase.seconds }, (isInTime, dueMs) => {
     const step = Math.floor(dueMs / stepMs);
     if (!isInTime) failures[step] = (failures[step] ?? 0) + 1;
   });
@@ -135,15 +135,19 @@ async function epochsOf({ admin }: CacheClient): Promise<number[]> {
 }
 
 async function keysOn({ admin }: CacheClient, node: string): Promise<string[]> {
-  const led = (await admin.shards()).filter(({ record }) => record.primary?.node === node);
+  const primaryShards = (await admin.shards()).filter(
+    ({ record }) => record.primary?.node === node,
+  );
   return Array.from({ length: 1500 }, (_, at) => `key:${at}`).filter((key) => {
     const slot = slotOf(utf8(key));
-    return led.some(({ record: { slots } }) => slots.lo <= slot && slot <= slots.hi);
+    return primaryShards.some(({ record: { slots } }) => slots.lo <= slot && slot <= slots.hi);
   });
 }
 
 /** Chooses the node to limit, and keys that it serves. */
-async function targetOf(client: CacheClient): Promise<{ id: string; pid: number; keys: string[] }> {
+async function chooseTarget(
+  client: CacheClient,
+): Promise<{ id: string; pid: number; keys: string[] }> {
   // Either would move the load away from the limited node.
   await client.admin.setCluster({ auto_split: "off", auto_balance: "off" });
   await untilBalanced(client);
@@ -167,11 +171,11 @@ async function measure(
 ): Promise<Metrics> {
   const epochs = await epochsOf(client);
   const rates: number[] = [];
-  for (const inFlight of concurrencies) rates.push(await capacityOf(send, inFlight, 2));
+  for (const inFlight of concurrencies) rates.push(await measureCapacity(send, inFlight, 2));
   const inFlight = concurrencies[rates.indexOf(Math.max(...rates))] ?? 1;
-  let latest = await capacityOf(send, inFlight, 4);
+  let latest = await measureCapacity(send, inFlight, 4);
   let recoverySeconds = 0;
-  const steadiest = async (times: number): Promise<Round> => {
+  const steadiestRound = async (times: number): Promise<Round> => {
     let best: Round = { capacity: 0, goodput: 0, drift: Number.POSITIVE_INFINITY };
     for (let left = quick ? 1 : roundsMax; left > 0 && best.drift > driftMax; left--) {
       const before = latest;
@@ -181,7 +185,7 @@ async function measure(
       const { timely, recovery } = await overload(send, before, load);
       rates.push(timely);
       recoverySeconds = Math.max(recoverySeconds, recovery);
-      latest = await capacityOf(send, inFlight, 4);
+      latest = await measureCapacity(send, inFlight, 4);
       const [from, during, to] = [before, timely, latest].map(Math.round);
       log(`${times}x: ${during} timely replies/s; capacity ${from} before, ${to} after`);
       const capacity = (before + latest) / 2;
@@ -190,8 +194,8 @@ async function measure(
     }
     return best;
   };
-  const twice = await steadiest(2);
-  const fivefold = await steadiest(5);
+  const twice = await steadiestRound(2);
+  const fivefold = await steadiestRound(5);
   return {
     capacity: twice.capacity,
     capacityDrift: Math.max(twice.drift, fivefold.drift),
@@ -207,11 +211,11 @@ async function cpu(options: BenchOptions): Promise<Metrics> {
   const { basePort } = options;
   await using cluster = await BenchCluster.start({ ...topology, memory: "512mb", basePort });
   const { client } = cluster;
-  const { pid, keys } = await targetOf(client);
+  const { pid, keys } = await chooseTarget(client);
   const items = client.namespace("default");
   const send: Send = (turn, call) => items.increment(keys[turn % keys.length] ?? "", 1, call);
   // Throughput rises for about 6 s while the code is compiled, and far longer under the quota.
-  await capacityOf(send, 256, 8);
+  await measureCapacity(send, 256, 8);
   const quota = limitCpu(pid);
   try {
     return await measure(client, send, [512, 1024, 2048], options);
@@ -225,14 +229,14 @@ async function bandwidth(options: BenchOptions): Promise<Metrics> {
   await using cluster = await LiveCluster.start({ ...topology, basePort: options.basePort });
   await boot(cluster);
   await using client = await connect({ endpoints: [...cluster.clientAddresses().values()] });
-  const { id, keys } = await targetOf(client);
+  const { id, keys } = await chooseTarget(client);
   // Otherwise the client would go around the narrow link through other nodes.
   const endpoints = [cluster.network.clientAddressOf(id)];
   await using direct = await connect({ endpoints, endpointsOnly: true });
   const items = direct.namespace("default");
   const send: Send = (turn, call) => items.get(keys[turn % keys.length] ?? "", call);
   await Promise.all(keys.map((key) => items.set(key, "x".repeat(10_000))));
-  await capacityOf(send, 256, 2);
+  await measureCapacity(send, 256, 2);
   cluster.network.setClientLink(id, { kind: "throttle", bytesPerSecond: 2e6 });
   return await measure(client, send, [32], options);
 }

@@ -87,7 +87,7 @@ async function fill(
 }
 
 /** Application latencies at baseline and while the slots move. */
-async function measured({ get, set, move }: Subject, back: boolean): Promise<Run> {
+async function measureMove({ get, set, move }: Subject, back: boolean): Promise<Run> {
   const value = Buffer.alloc(valueBytes, "w");
   let times: number[] = [];
   let errors = 0;
@@ -120,7 +120,7 @@ async function measured({ get, set, move }: Subject, back: boolean): Promise<Run
 }
 
 /** Moves n1's primaries that have no replica on n3 to n3 and back. Their backups do not move. */
-async function holdfast(
+async function holdfastSubject(
   cluster: BenchCluster,
   megabytes: number,
 ): Promise<{ subject: Subject; shards: number }> {
@@ -142,8 +142,9 @@ async function holdfast(
       const operations = await admin.operations({ ids });
       const left = operations.filter(({ phase }) => phase !== "done");
       if (operations.length === ids.length && left.length === 0) return;
-      const lost = left.find(({ underWay }) => !underWay);
-      if (lost !== undefined) throw new Error(`operation ${lost.id}: ${JSON.stringify(lost)}`);
+      const failed = left.find(({ underWay }) => !underWay);
+      if (failed !== undefined)
+        throw new Error(`operation ${failed.id}: ${JSON.stringify(failed)}`);
       if (performance.now() > deadline) throw new Error(`${left.length} moves did not end`);
       await delay(20);
     }
@@ -164,7 +165,7 @@ async function holdfast(
 }
 
 /** The first slots of the first master. */
-function redis(cluster: RedisCluster, slots: number): Subject {
+function redisSubject(cluster: RedisCluster, slots: number): Subject {
   return {
     name: "Redis Cluster",
     isMoved: (slot) => slot < slots,
@@ -185,12 +186,12 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
     memory,
     shards: shardsOfCluster,
   });
-  const { subject, shards } = await holdfast(own, megabytes);
+  const { subject, shards } = await holdfastSubject(own, megabytes);
   if (shards === 0) throw new Error("n1 leads no shard that could go to n3");
   const slots = shards * slotsOfShard;
   await using peer =
     version === undefined ? undefined : await RedisCluster.start(options.basePort + redisOffset);
-  const subjects = [subject, ...(peer === undefined ? [] : [redis(peer, slots)])];
+  const subjects = [subject, ...(peer === undefined ? [] : [redisSubject(peer, slots)])];
   for (const one of subjects) await fill(one, megabytes, budget);
   const runsBySubject = new Map<string, Run[]>(subjects.map(({ name }) => [name, []]));
   let roundMs = 0;
@@ -199,7 +200,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
     if (round > 0 && !budget.fits(roundMs * 1.2)) break;
     const from = performance.now();
     for (const one of subjects) {
-      const run = await measured(one, round % 2 === 1);
+      const run = await measureMove(one, round % 2 === 1);
       runsBySubject.get(one.name)?.push(run);
       log(`${one.name}: ${run.seconds} s, p99 ${run.p99BeforeMs} → ${run.p99DuringMs} ms`);
     }
@@ -218,10 +219,10 @@ function resultOf(
 ): BenchResult {
   const { slots, megabytes, version } = moved;
   const rows = [...runsBySubject].map(([name, all]) => {
-    const of = (field: keyof Run): number => rounded(median(all.map((run) => run[field])));
-    const [before, during] = [of("p99BeforeMs"), of("p99DuringMs")];
+    const medianOf = (field: keyof Run): number => rounded(median(all.map((run) => run[field])));
+    const [before, during] = [medianOf("p99BeforeMs"), medianOf("p99DuringMs")];
     const errors = all.reduce((sum, run) => sum + run.errors, 0);
-    const seconds = of("seconds");
+    const seconds = medianOf("seconds");
     return { name, seconds, before, during, times: rounded(during / before), errors, runs: all };
   });
   const [own, peer] = rows;

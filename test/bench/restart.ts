@@ -40,9 +40,9 @@ async function write(
 }
 
 /** Seconds for a node to shut down, and to bring all its replicas in sync after restarting. */
-async function restarted(
+async function timeRestart(
   cluster: BenchCluster,
-  meanwhile: () => Promise<void> | void,
+  whileDown: () => Promise<void> | void,
 ): Promise<number> {
   const program = cluster.program(node);
   await cluster.untilHealthy();
@@ -50,7 +50,7 @@ async function restarted(
   program.terminate();
   await program.ended();
   const down = performance.now() - from;
-  await meanwhile();
+  await whileDown();
   await delay(downtimeMs);
   from = performance.now();
   program.start(undefined, ["--trust-outages", "on"]);
@@ -91,7 +91,7 @@ async function redisRestart(port: number, count: number): Promise<number> {
 const range = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
 
 /** Measures a rolling restart from an application's point of view. */
-async function rolling(cluster: BenchCluster, count: number) {
+async function measureRollingRestart(cluster: BenchCluster, count: number) {
   const data = cluster.client.namespace("default");
   let times: number[] = [];
   let [errors, hits, reads] = [0, 0, 0];
@@ -127,7 +127,7 @@ async function rolling(cluster: BenchCluster, count: number) {
 
 async function bench(options: BenchOptions): Promise<BenchResult> {
   const count = itemCount[options.quick ? "quick" : "full"];
-  const held = Math.round((count * 2) / 3);
+  const itemsPerNode = Math.round((count * 2) / 3);
   const peer = redisVersion();
   const memory = options.quick ? "512mb" : "2gb";
   await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort, memory });
@@ -139,23 +139,23 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   await write(set, range(count), "v");
   const checkpoint = join(cluster.folderOf(node), "copies");
 
-  const seconds = rounded(await restarted(cluster, () => undefined));
+  const seconds = rounded(await timeRestart(cluster, () => undefined));
   log(`a node came back in ${seconds} s`);
   const isMissed = (_: unknown, at: number): boolean => at % (1 / missedShare) === 0;
   let checkpointBytes = 0;
-  await restarted(cluster, async () => {
+  await timeRestart(cluster, async () => {
     checkpointBytes = statSync(checkpoint).size;
     await write(set, range(count).filter(isMissed), "w");
   });
   const sent = (await bytesReadWhileIdle(cluster.program(node).pid)) - checkpointBytes;
-  const returnedBytesShare = rounded(sent / (held * valueBytes));
+  const returnedBytesShare = rounded(sent / (itemsPerNode * valueBytes));
   log(`${Math.round(sent / 1e6)} MB were sent to a node that missed ${missedShare * 100} %`);
-  const withoutCheckpoint = rounded(await restarted(cluster, () => rmSync(checkpoint)));
+  const withoutCheckpoint = rounded(await timeRestart(cluster, () => rmSync(checkpoint)));
   log(`without its copies it took ${withoutCheckpoint} s`);
-  const impact = await rolling(cluster, count);
+  const impact = await measureRollingRestart(cluster, count);
   log(`rolling restart: ${JSON.stringify(impact)}`);
   const redis =
-    peer === undefined ? null : rounded(await redisRestart(options.basePort + 150, held));
+    peer === undefined ? null : rounded(await redisRestart(options.basePort + 150, itemsPerNode));
 
   const rows = [
     ["node back in sync, its copies kept", `${seconds} s`, "≤ 0.5 × without"],
@@ -169,7 +169,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   return {
     versions: { Holdfast: holdfastVersion(), ...(peer && { Redis: peer }) },
     text: [
-      `${held} items of ${valueBytes} bytes on the node`,
+      `${itemsPerNode} items of ${valueBytes} bytes on the node`,
       table([{ head: "WHAT" }, { head: "MEASURED", align: "right" }, { head: "TARGET" }], rows),
     ].join("\n"),
     record: {

@@ -4,7 +4,7 @@
 
 import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";
 import { table } from "../../cli/output/table.js";
-import { coresFor, sizeOf, type Workload } from "../../cli/sizing.js";
+import { coresFor, sizeCluster, type Workload } from "../../cli/sizing.js";
 import { BenchCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion, processCpuUs, residentBytes } from "../support/machine.js";
@@ -26,20 +26,20 @@ type Row = { valueBytes: number; what: string; predicted: number; measured: numb
 async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const rows: Row[] = [];
   for (const one of cases) {
-    const demand = { ...defaults, ...one, reads: 0, writes: 0, inFlight: 1, memoryBytesMax: 1e9 };
-    rows.push(...(await measured(demand, { basePort, seconds: quick ? 5 : 15 })));
+    const workload = { ...defaults, ...one, reads: 0, writes: 0, inFlight: 1, memoryBytesMax: 1e9 };
+    rows.push(...(await measureCase(workload, { basePort, seconds: quick ? 5 : 15 })));
   }
   const heads = ["VALUE", "WHAT", "PREDICTED", "MEASURED"].map((head) => ({ head }));
   const text = table(heads, rows.map(Object.values));
   return { versions: { holdfast: holdfastVersion() }, text, record: { rows } };
 }
 
-async function measured(
-  demand: Workload,
+async function measureCase(
+  workload: Workload,
   { basePort, seconds }: { readonly basePort: number; readonly seconds: number },
 ): Promise<Row[]> {
-  const { items: keys, valueBytes } = demand;
-  const { itemBytes, maxBytes, regions } = sizeOf(demand);
+  const { items: keys, valueBytes } = workload;
+  const { itemBytes, maxBytes, regions } = sizeCluster(workload);
   const [home] = regions;
   if (home === undefined) throw new Error("no region");
   const { nodes, memoryBytes, containerBytes } = home;
@@ -48,7 +48,7 @@ async function measured(
   await using cluster = await BenchCluster.start({ nodes, basePort, memory, leaseMs: 10_000 });
   const { admin } = cluster.client;
   const pids = Array.from({ length: nodes }, (_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
-  await admin.setCluster({ copies: `${demand.copies}` }, longTimeout);
+  await admin.setCluster({ copies: `${workload.copies}` }, longTimeout);
   await cluster.untilHealthy();
   await admin.setNamespace("default", { max_bytes: `${maxBytes}` }, longTimeout);
   const items = cluster.client.namespace("default");
@@ -64,7 +64,7 @@ async function measured(
   addRow("bytes an item", itemBytes, (stats?.bytes ?? 0) / (stats?.items ?? 1));
   for (const inFlight of [64, 1]) {
     for (const reads of [1, 0]) {
-      const million = { ...demand, inFlight, reads: reads * 1e6, writes: (1 - reads) * 1e6 };
+      const million = { ...workload, inFlight, reads: reads * 1e6, writes: (1 - reads) * 1e6 };
       const us = await cpuUsPerRequest(pids, { ...plan, concurrency: inFlight, reads });
       const what = `µs a ${reads === 1 ? "read" : "write"}, ${inFlight} in flight`;
       addRow(what, coresFor(home, nodes, million), us);

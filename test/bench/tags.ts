@@ -60,21 +60,21 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   await Promise.all(Array.from({ length: 64 }, load));
   await measure(items, "warm-up");
   const before = await measure(items, "before");
-  const measured: LoadSample[] = [];
+  const loadSamples: LoadSample[] = [];
   let tags = 0;
   while (tags < size.tags && budget.fits(measuringMs)) {
     const from = performance.now();
-    const until = Math.round((size.tags / samples) * (measured.length + 1));
+    const until = Math.round((size.tags / samples) * (loadSamples.length + 1));
     const done = tags;
     tags = await invalidate(items, tags, until, budget);
     const tagsPerSecond = Math.round((tags - done) / ((performance.now() - from) / 1000));
-    measured.push({ tags, tagsPerSecond, memoryMib: await memoryOf(cluster) });
+    loadSamples.push({ tags, tagsPerSecond, memoryMib: await memoryOf(cluster) });
     log(`${tags} tags`);
   }
   const after = await measure(items, "after");
   const found = await withRetries(hasTime, () => items.getMany(keys, { timeoutMs: 10_000 }));
   const alive = found.filter((item) => item !== undefined).length / keys.length;
-  const memory = measured.map(({ memoryMib }) => memoryMib);
+  const memory = loadSamples.map(({ memoryMib }) => memoryMib);
   const ratios = {
     alive: rounded(alive),
     memoryGrowth: memory.length < 3 ? null : rounded((memory.at(-1) ?? 0) / (memory[1] ?? 0)),
@@ -82,14 +82,18 @@ async function bench(spec: BenchOptions, budget: TimeBudget): Promise<BenchResul
   };
   return {
     versions: { holdfast: holdfastVersion() },
-    text: [sampleTable(measured), "", receiptTable({ before, after }), "", ratioTable(ratios)].join(
-      "\n",
-    ),
+    text: [
+      sampleTable(loadSamples),
+      "",
+      receiptTable({ before, after }),
+      "",
+      ratioTable(ratios),
+    ].join("\n"),
     record: {
       shards,
       tags,
       items: keys.length,
-      looks: measured,
+      looks: loadSamples,
       receipts: { before, after },
       ratios,
       targets,
@@ -136,7 +140,7 @@ async function memoryOf(cluster: BenchCluster): Promise<number> {
   return Math.round(Math.max(...nodes.map(({ pid }) => residentBytes(pid ?? 0))) / mib);
 }
 
-const right = (head: string) => ({ head, align: "right" as const });
+const rightAligned = (head: string) => ({ head, align: "right" as const });
 
 function sampleTable(samples: readonly LoadSample[]): string {
   const cells = samples.map(({ tags, tagsPerSecond, memoryMib }) => [
@@ -144,12 +148,12 @@ function sampleTable(samples: readonly LoadSample[]): string {
     tagsPerSecond,
     memoryMib,
   ]);
-  return table(["TAGS", "A SECOND", "LARGEST NODE MiB"].map(right), cells);
+  return table(["TAGS", "A SECOND", "LARGEST NODE MiB"].map(rightAligned), cells);
 }
 
 function receiptTable(times: Readonly<Record<string, Summary>>): string {
   const cells = Object.entries(times).map(([name, { p50Ms, p99Ms }]) => [name, p50Ms, p99Ms]);
-  return table([{ head: "RECEIPTS" }, right("P50 ms"), right("P99")], cells);
+  return table([{ head: "RECEIPTS" }, rightAligned("P50 ms"), rightAligned("P99")], cells);
 }
 
 function ratioTable(ratios: Readonly<Record<keyof typeof targets, number | null>>): string {
@@ -160,7 +164,10 @@ function ratioTable(ratios: Readonly<Record<keyof typeof targets, number | null>
     const isMet = name === "alive" ? value >= target : value <= target;
     return [name, value, wanted, isMet ? "yes" : "NO"];
   });
-  return table([{ head: "FIGURE" }, right("VALUE"), right("TARGET"), { head: "MET" }], cells);
+  return table(
+    [{ head: "FIGURE" }, rightAligned("VALUE"), rightAligned("TARGET"), { head: "MET" }],
+    cells,
+  );
 }
 
 runBench("bench:tags", bench);

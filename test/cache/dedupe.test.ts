@@ -17,8 +17,8 @@ import { SingleShard } from "./single-shard.js";
 
 const sessionMs = 1000;
 
-function shard(more: { clientsMax?: number; rowsPerClientMax?: number } = {}) {
-  const dedupe = { clientsMax: 100, rowsPerClientMax: 50, sessionMs, ...more };
+function newShard(overrides: { clientsMax?: number; rowsPerClientMax?: number } = {}) {
+  const dedupe = { clientsMax: 100, rowsPerClientMax: 50, sessionMs, ...overrides };
   return new SingleShard({ limits: { dedupe } });
 }
 
@@ -33,7 +33,7 @@ function increment(primary: SingleShard, client: string, seq: number, acked = 0)
 
 describe("a retry", () => {
   it("returns the outcome and version of the first attempt", () => {
-    const primary = shard();
+    const primary = newShard();
     expect(increment(primary, "c", 1)).toBe("applied 1");
     const version = primary.last;
     expect(increment(primary, "c", 2)).toBe("applied 2");
@@ -44,7 +44,7 @@ describe("a retry", () => {
   });
 
   it("returns the same result after the value, namespace or condition has changed", () => {
-    const primary = shard();
+    const primary = newShard();
     const identity = identityOf("c", 1);
     const ifAbsent = setRequest("k", "v", { condition: { kind: "if-absent" }, identity });
     expect(primary.send(ifAbsent).kind).toBe("apply");
@@ -59,7 +59,7 @@ describe("a retry", () => {
   });
 
   it("of a no-op returns the same result and is never applied later", () => {
-    const primary = shard();
+    const primary = newShard();
     const touch = touchRequest("k", { ttl: 100, identity: identityOf("c", 1) });
     expect(primary.send(touch)).toMatchObject({ outcome: { status: "MISS" } });
     primary.send(setRequest("k", "v"));
@@ -75,7 +75,7 @@ describe("a retry", () => {
   });
 
   it("of a touch returns the original expiry", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.send(setRequest("k", "v"));
     const touch = touchRequest("k", { ttl: 100, identity: identityOf("c", 1) });
     expect(primary.send(touch).kind).toBe("apply");
@@ -84,7 +84,7 @@ describe("a retry", () => {
   });
 
   it("of an in-sync write waits for replication like the first attempt", () => {
-    const primary = shard();
+    const primary = newShard();
     const request = setRequest("k", "v", { writeConcern: "insync", identity: identityOf("c", 1) });
     primary.send(request);
     expect(primary.evaluate({ ...request, writeConcern: "async" })).toMatchObject({ insync: true });
@@ -94,7 +94,7 @@ describe("a retry", () => {
   });
 
   it("of an already acknowledged request is refused, and never applied", () => {
-    const primary = shard();
+    const primary = newShard();
     increment(primary, "c", 1);
     increment(primary, "c", 5, 3);
     expect(increment(primary, "c", 1)).toBe("REQUEST_EXPIRED");
@@ -105,14 +105,14 @@ describe("a retry", () => {
   });
 
   it("is refused once its result has been evicted", () => {
-    const primary = shard({ rowsPerClientMax: 2 });
+    const primary = newShard({ rowsPerClientMax: 2 });
     for (let seq = 1; seq <= 4; seq++) increment(primary, "c", seq);
     expect(increment(primary, "c", 2)).toBe("REQUEST_EXPIRED");
     expect(increment(primary, "c", 3)).toBe("REPEATED 3");
   });
 
   it("is recognized despite reordered requests until it is acknowledged", () => {
-    const primary = shard();
+    const primary = newShard();
     for (const seq of [5, 2, 9, 3]) increment(primary, "c", seq);
     expect(increment(primary, "c", 2)).toBe("REPEATED 2");
     increment(primary, "c", 10, 3);
@@ -123,7 +123,7 @@ describe("a retry", () => {
   });
 
   it("with a malformed identity is refused", () => {
-    const primary = shard();
+    const primary = newShard();
     for (const [client, seq, acked] of [
       ["", 1, 0],
       ["c".repeat(limits.clientIdMax + 1), 1, 0],
@@ -138,18 +138,18 @@ describe("a retry", () => {
 
 describe("a session", () => {
   it("expires after an idle period in shard time, and then refuses requests", () => {
-    const primary = shard();
+    const primary = newShard();
     increment(primary, "c", 7);
-    expect(primary.store.expiryDue(shardTime(primary.now))).toBe(false);
+    expect(primary.store.isExpiryDue(shardTime(primary.now))).toBe(false);
     primary.now += sessionMs;
-    expect(primary.store.expiryDue(shardTime(primary.now))).toBe(true);
+    expect(primary.store.isExpiryDue(shardTime(primary.now))).toBe(true);
     primary.tick();
     expect(increment(primary, "c", 7)).toBe("REPEATED 1");
     primary.now += sessionMs - 1;
-    expect(primary.store.expiryDue(shardTime(primary.now))).toBe(false);
+    expect(primary.store.isExpiryDue(shardTime(primary.now))).toBe(false);
     primary.tick();
     primary.now += 1;
-    expect(primary.store.expiryDue(shardTime(primary.now))).toBe(true);
+    expect(primary.store.isExpiryDue(shardTime(primary.now))).toBe(true);
     primary.tick();
     expect(increment(primary, "c", 7)).toBe("REQUEST_EXPIRED");
     expect(increment(primary, "c", 3)).toBe("REQUEST_EXPIRED");
@@ -159,7 +159,7 @@ describe("a session", () => {
   });
 
   it("stays alive while its client is active", () => {
-    const primary = shard();
+    const primary = newShard();
     increment(primary, "c", 1);
     for (let i = 0; i < 5; i++) {
       primary.now += sessionMs / 2;
@@ -170,7 +170,7 @@ describe("a session", () => {
   });
 
   it("is evicted at the session limit, longest idle first", () => {
-    const primary = shard({ clientsMax: 2 });
+    const primary = newShard({ clientsMax: 2 });
     increment(primary, "a", 1);
     increment(primary, "b", 1);
     increment(primary, "a", 2);
@@ -217,11 +217,11 @@ describe("at most once", () => {
     fc.assert(
       fc.property(events, (run) => {
         // The table tracks as many evicted clients as active ones, so three clients always fit.
-        const primary = shard({ clientsMax: 3, rowsPerClientMax: 4 });
+        const primary = newShard({ clientsMax: 3, rowsPerClientMax: 4 });
         const applied = new Map<string, string>();
         for (const { client, seq, acked, wait } of run) {
           primary.now += wait;
-          if (primary.store.expiryDue(shardTime(primary.now))) primary.tick();
+          if (primary.store.isExpiryDue(shardTime(primary.now))) primary.tick();
           const response = increment(primary, client, seq, Math.max(0, seq - 1 - acked));
           const name = `${client}/${seq}`;
           const [status = "", value] = response.split(" ");

@@ -2,7 +2,7 @@
 // overwritten.
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
-import type { BehindRequest } from "../../src/model/data-request.js";
+import type { WriteBehindRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import type { Evaluation } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
@@ -20,18 +20,22 @@ const id = namespaceId(7);
 
 function writeBehindRequest(
   key: string,
-  change: BehindRequest["change"],
-  more: Partial<BehindRequest> = {},
-): BehindRequest {
-  const rest = { ttl: "none", writeConcern: undefined, identity: undefined, ...more } as const;
+  change: WriteBehindRequest["change"],
+  overrides: Partial<WriteBehindRequest> = {},
+): WriteBehindRequest {
+  const rest = { ttl: "none", writeConcern: undefined, identity: undefined, ...overrides } as const;
   return { kind: "behind", namespace: "n", key: utf8(key), change, ...rest };
 }
 
-const set = (key: string, value: string, more: Partial<BehindRequest> = {}) =>
-  writeBehindRequest(key, { kind: "set", value: utf8(value), condition: { kind: "none" } }, more);
+const set = (key: string, value: string, overrides: Partial<WriteBehindRequest> = {}) =>
+  writeBehindRequest(
+    key,
+    { kind: "set", value: utf8(value), condition: { kind: "none" } },
+    overrides,
+  );
 const remove = (key: string) => writeBehindRequest(key, { kind: "delete" });
-const add = (key: string, more: Partial<BehindRequest> = {}) =>
-  writeBehindRequest(key, { kind: "increment", delta: 1, initial: 10 }, more);
+const add = (key: string, overrides: Partial<WriteBehindRequest> = {}) =>
+  writeBehindRequest(key, { kind: "increment", delta: 1, initial: 10 }, overrides);
 
 function outcomeOf(evaluation: Evaluation): string | number {
   if (evaluation.kind === "refuse") return evaluation.code;
@@ -46,16 +50,16 @@ class WriteBehindShard extends SingleShard {
 
   /** Marks all current values as flushed to the origin. */
   clean(): void {
-    const items = [...this.store.dirty(id)].map(({ key, version }) => ({ key, version }));
+    const items = [...this.store.dirtyItems(id)].map(({ key, version }) => ({ key, version }));
     this.log({ kind: "clean", namespace: id, items, isDropped: false });
   }
 
   /** Acquires a load lease. */
   lease(key: string): number {
     const name = { namespace: id, key: utf8(key) };
-    const right = this.store.loadRight(name, shardTime(this.now), 1000);
-    if (right.kind !== "free") throw new Error(right.kind);
-    return this.log(right.record);
+    const grant = this.store.leaseAvailability(name, shardTime(this.now), 1000);
+    if (grant.kind !== "free") throw new Error(grant.kind);
+    return this.log(grant.record);
   }
 
   load(key: string, value: string | undefined): void {
@@ -74,7 +78,7 @@ class WriteBehindShard extends SingleShard {
   }
 
   dirtyKeys(): string {
-    return [...this.store.dirty(id)].map(({ key }) => new TextDecoder().decode(key)).join(" ");
+    return [...this.store.dirtyItems(id)].map(({ key }) => new TextDecoder().decode(key)).join(" ");
   }
 }
 
@@ -95,7 +99,7 @@ describe("a dirty item", () => {
     shard.send(invalidateRequest([]));
     shard.store.sweep(sequence(shard.last), 10_000);
     expect(["a", "b", "gone"].map((key) => shard.valueAt(key))).toEqual(["1", "1", "negative"]);
-    const copied = shard.present(["a", "b", "gone"]);
+    const copied = shard.storedKeys(["a", "b", "gone"]);
     expect(copied).toEqual(["a", "b", "gone"]);
     shard.clean();
     expect(["a", "b", "gone"].map((key) => shard.valueAt(key))).toEqual(["miss", "miss", "miss"]);
@@ -108,8 +112,8 @@ describe("a dirty item", () => {
     shard.send(set("a", "1"));
     shard.send(setRequest("b", "1"));
     shard.configure({ shareBytes: 10, version: 11, config: { eviction: "lru" } });
-    for (const record of shard.store.overflow(10)) shard.log(record);
-    expect(shard.present(["a", "b"])).toEqual(["a"]);
+    for (const record of shard.store.dueEvictions(10)) shard.log(record);
+    expect(shard.storedKeys(["a", "b"])).toEqual(["a"]);
   });
 
   it("keeps its TTL after the flush, and ignores a delete older than its last write", () => {
@@ -131,14 +135,14 @@ describe("a dirty item", () => {
     const shard = new WriteBehindShard();
     shard.send(set("hot", "1"));
     const since = shard.now;
-    const [first] = shard.store.dirty(id);
+    const [first] = shard.store.dirtyItems(id);
     shard.now += 5;
     shard.send(set("other", "1"));
     shard.send(set("hot", "2"));
     const items = [{ key: utf8("hot"), version: first?.version ?? sequence(0) }];
     shard.log({ kind: "clean", namespace: id, items, isDropped: false });
     expect(shard.dirtyKeys()).toBe("hot other");
-    expect([...shard.store.dirty(id)][0]).toMatchObject({ since, version: shard.last - 1 });
+    expect([...shard.store.dirtyItems(id)][0]).toMatchObject({ since, version: shard.last - 1 });
     shard.clean();
     expect(shard.store.hasDirty()).toBe(false);
   });
@@ -199,7 +203,7 @@ describe("a dirty item", () => {
     const [half] = shard.engine.fork(shardId(0), { lo: slot(0), hi: slot(8191) }, parts);
     const isUpper = (key: string) => slotOfText(key) >= 8192;
     expect(shard.dirtyKeys()).toBe(keys.filter((key) => !isUpper(key)).join(" "));
-    expect([...(half?.dirty(id) ?? [])]).toHaveLength(keys.filter(isUpper).length);
+    expect([...(half?.dirtyItems(id) ?? [])]).toHaveLength(keys.filter(isUpper).length);
     expect(half?.isFenced(id)).toBe(true);
   });
 });

@@ -30,7 +30,7 @@ export function decideOnFastPath(
   const item = new PlainItem();
   const namespace = store.resolve(request.namespace)?.id;
   if (namespace === undefined || !fillPlainSet(item, request)) return undefined;
-  const evictions = store.decidePlain(Object.assign(item, { namespace, time: now, stamp: last }));
+  const evictions = store.evaluatePlain(Object.assign(item, { namespace, time: now, stamp: last }));
   if (evictions === undefined) return undefined;
   if (item.sequence !== last + evictions.length + 1) throw new Error("a set follows its evictions");
   return [...evictions, item];
@@ -43,7 +43,7 @@ export function readOnFastPath(
   out: ReadResult,
 ): boolean {
   const item = Object.assign(new PlainItem(), { namespace, time });
-  item.point(viewOf(key), 0, key.length);
+  item.setKeyRange(viewOf(key), 0, key.length);
   return store.readPlain(item, out) ? out.isHit : store.read(namespace, key, time, out);
 }
 
@@ -54,7 +54,7 @@ function fillPlainSet(item: PlainItem, request: MutationRequest): boolean {
   if (condition.kind !== "none") return false;
   if (graceMs !== undefined || loadStamp !== undefined) return false;
   const frame = concatBytes([key, value, utf8(identity?.clientId ?? "")]);
-  item.point(viewOf(frame), 0, key.length);
+  item.setKeyRange(viewOf(frame), 0, key.length);
   item.valueAt = key.length;
   item.valueEnd = key.length + value.length;
   item.tags = tags;

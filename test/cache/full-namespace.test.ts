@@ -14,7 +14,7 @@ it("lets a write wait while invalidated items may be left, and frees the large o
   const large = "v".repeat(60_000);
   const isEarly = () => {
     const evaluation = primary.evaluate(setRequest("new", large + large));
-    return evaluation.kind === "refuse" ? evaluation.isEarly : "fits";
+    return evaluation.kind === "refuse" ? evaluation.awaitsEviction : "fits";
   };
   for (let at = 0; at < 300; at++) primary.send(setRequest(`small-${at}`, "v"));
   for (const key of ["a", "b"]) primary.send({ ...setRequest(key, large), tags: ["old"] });

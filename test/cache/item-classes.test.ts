@@ -19,7 +19,7 @@ function addNotes(shard: SingleShard, key: string, notes: number): void {
   }
 }
 
-function classOf({ store }: SingleShard, only: ItemClass) {
+function itemsOfClass({ store }: SingleShard, only: ItemClass) {
   const { items } = store.walkAll(0, Number.POSITIVE_INFINITY, undefined, only);
   const all = [...items].map(({ key }) => key);
   const keys = all.filter((key) => !isPageKey(key)).map((key) => fromUtf8(key));
@@ -34,12 +34,15 @@ it.each(policies)("keeps items without a TTL and their pages under %s", (evictio
   addNotes(shard, "expiring-notes", 4);
   shard.send(touchRequest("expiring-notes", { ttl: 60_000 }));
   const persistent = { keys: ["lasting", "lasting-notes"], pages: 4 };
-  expect(classOf(shard, "unevictable")).toEqual(persistent);
-  expect(classOf(shard, "evictable")).toEqual({ keys: ["expiring", "expiring-notes"], pages: 2 });
+  expect(itemsOfClass(shard, "unevictable")).toEqual(persistent);
+  expect(itemsOfClass(shard, "evictable")).toEqual({
+    keys: ["expiring", "expiring-notes"],
+    pages: 2,
+  });
   shard.store.dropEvictableCollections();
   shard.store.sweep(sequence(shard.last), 100);
-  expect(classOf(shard, "unevictable")).toEqual(persistent);
-  expect(classOf(shard, "evictable").keys).toEqual(["expiring"]);
+  expect(itemsOfClass(shard, "unevictable")).toEqual(persistent);
+  expect(itemsOfClass(shard, "evictable").keys).toEqual(["expiring"]);
 });
 
 it.each(policies)("evicts an item that a catch-up resends with a TTL under %s", (eviction) => {
@@ -49,5 +52,5 @@ it.each(policies)("evicts an item that a catch-up resends with a TTL under %s", 
   primary.send(touchRequest("b", { ttl: 60_000 }));
   replica.store.seed(primary.store.walk(0, Number.POSITIVE_INFINITY).items);
   replica.send(setRequest("c", "v"));
-  expect(replica.present([..."abc"])).toEqual([..."ac"]);
+  expect(replica.storedKeys([..."abc"])).toEqual([..."ac"]);
 });

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import { emptyBytes, utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
-import { uncoded } from "../../src/cache/item/epoch-codes.js";
+import { noEpochCode } from "../../src/cache/item/epoch-codes.js";
 import { Arena } from "../../src/cache/memory/arena.js";
 import { type DataRecord, groupSlice } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
@@ -75,7 +75,7 @@ it("does not sweep an item whose new TTL is deferred", () => {
   shard.now += 5000;
   shard.tick();
   sweep(shard);
-  expect(shard.present(names)).toHaveLength(count);
+  expect(shard.storedKeys(names)).toHaveLength(count);
 });
 
 it("does not evict a new item because its predecessor has expired", () => {
@@ -85,7 +85,7 @@ it("does not evict a new item because its predecessor has expired", () => {
   shard.now += 5000;
   for (let at = 0; at < 1000; at++) shard.send(setRequest(`other${at}`, "v".repeat(400)));
   // The first item of a record is not deferred.
-  expect(shard.present(names.slice(1))).toHaveLength(count - 1);
+  expect(shard.storedKeys(names.slice(1))).toHaveLength(count - 1);
 });
 
 it("admits no write that would exceed a hard limit together with deferred items", () => {
@@ -129,7 +129,7 @@ it("keeps the reserved memory while other items are compacted", () => {
 function occupyEpochCodes({ engine, now }: SingleShard) {
   const source = shardWith();
   source.send(setRequest("other", "v"));
-  return Array.from({ length: uncoded }, (_, at) => {
+  return Array.from({ length: noEpochCode }, (_, at) => {
     const store = engine.open(shardId(1 + at));
     let last = (100 + at) * 2 ** 32;
     const log = (record: DataRecord) => store.apply(sequence(last++), record, shardTime(now));
@@ -152,7 +152,7 @@ it("needs only the reserved memory if an epoch code becomes free", () => {
   run(shard, true, setAll("new"));
   other?.release();
   expect(unreservedAllocations(shard)).toBe(0);
-  expect(shard.present(names)).toHaveLength(count);
+  expect(shard.storedKeys(names)).toHaveLength(count);
 });
 
 it("needs only the reserved memory if other shards use up the epoch codes", () => {
@@ -163,7 +163,7 @@ it("needs only the reserved memory if other shards use up the epoch codes", () =
   occupyEpochCodes(shard);
   expect(shard.engine.hasDeferred()).toBe(true);
   expect(unreservedAllocations(shard)).toBe(0);
-  expect(shard.present(names)).toHaveLength(count - 1);
+  expect(shard.storedKeys(names)).toHaveLength(count - 1);
 });
 
 /** Changes many keys, or many pages of one item. */
@@ -189,7 +189,7 @@ function change(items: StepItems, random: Random, size: number): void {
 }
 
 /** Runs a random history and returns all of its results. */
-function history(seed: number, defers: boolean): unknown[] {
+function runHistory(seed: number, defers: boolean): unknown[] {
   const shard = shardWith({ memory: { pageBytes: 1024 } });
   const random = new Random(seed);
   const seen: unknown[] = [];
@@ -221,5 +221,5 @@ function history(seed: number, defers: boolean): unknown[] {
 }
 
 it.each([1, 2, 3])("gives the results of a store that defers nothing, seed %i", (seed) => {
-  expect(history(seed, true)).toEqual(history(seed, false));
+  expect(runHistory(seed, true)).toEqual(runHistory(seed, false));
 });

@@ -28,7 +28,7 @@ it.each([
   ],
 ])(
   "retains the documented number of %s, in order, on replicas too",
-  (_what, least, count, namesAt) => {
+  (_what, minRetained, count, namesAt) => {
     const recordAt = (at: number): LinkRecord => ({ ...base, ...namesAt(at) });
     const log = new LinkLog();
     for (let at = 1; at < count / 2; at++) log.add(sequenceOf(at), recordAt(at));
@@ -37,7 +37,7 @@ it.each([
       for (let at = count / 2; at <= count; at++) one.add(sequenceOf(at), recordAt(at));
       const retained = [...one.after(0 as Sequence)].map(({ sequence }) => sequence);
       const dropped = count - retained.length;
-      expect(retained.length).toBeGreaterThanOrEqual(least);
+      expect(retained.length).toBeGreaterThanOrEqual(minRetained);
       expect(retained).toEqual(retained.map((_, at) => sequenceOf(dropped + 1 + at)));
       expect([one.floor, one.newest]).toEqual([sequenceOf(dropped), sequenceOf(count)]);
       for (let at = dropped; at < count; at += Math.ceil(retained.length / 100)) {

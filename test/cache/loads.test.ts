@@ -18,20 +18,24 @@ import { SingleShard } from "./single-shard.js";
 const namespace = namespaceId(7);
 
 class LoadingShard extends SingleShard {
-  right(key: string, leaseMs = 1000): ReturnType<SingleShard["store"]["loadRight"]> {
-    return this.store.loadRight({ namespace, key: utf8(key) }, shardTime(this.now), leaseMs);
+  tryLease(key: string, leaseMs = 1000): ReturnType<SingleShard["store"]["leaseAvailability"]> {
+    return this.store.leaseAvailability(
+      { namespace, key: utf8(key) },
+      shardTime(this.now),
+      leaseMs,
+    );
   }
 
   /** Acquires a key's lease and returns its stamp. */
   lease(key: string, leaseMs?: number): number {
-    const right = this.right(key, leaseMs);
-    if (right.kind !== "free") throw new Error(`the lease of ${key} is ${right.kind}`);
-    return this.log(right.record);
+    const grant = this.tryLease(key, leaseMs);
+    if (grant.kind !== "free") throw new Error(`the lease of ${key} is ${grant.kind}`);
+    return this.log(grant.record);
   }
 
   /** Returns the outcome of a fill. */
-  fill(key: string, lease: number, more: Partial<FillRequest> = {}): string {
-    const evaluation = this.send(fillRequest(key, lease, more));
+  fill(key: string, lease: number, overrides: Partial<FillRequest> = {}): string {
+    const evaluation = this.send(fillRequest(key, lease, overrides));
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.status;
   }
 
@@ -47,18 +51,18 @@ describe("a load lease", () => {
   it("is granted to one caller and redeemed once", () => {
     const shard = new LoadingShard();
     const lease = shard.lease("k");
-    expect(shard.right("k").kind).toBe("taken");
-    expect(shard.right("other").kind).toBe("free");
+    expect(shard.tryLease("k").kind).toBe("taken");
+    expect(shard.tryLease("other").kind).toBe("free");
     expect(shard.fill("k", lease)).toBe("STORED");
     expect(shard.read("k")?.value).toBe("loaded");
-    expect(shard.right("k").kind).toBe("free");
+    expect(shard.tryLease("k").kind).toBe("free");
     expect(shard.fill("k", lease)).toBe("CONDITION_NOT_MET");
   });
 
   it("ends with a failed load", () => {
     const shard = new LoadingShard();
     shard.fill("k", shard.lease("k"), { loaded: { kind: "failed" } });
-    expect(shard.right("k").kind).toBe("free");
+    expect(shard.tryLease("k").kind).toBe("free");
     expect(shard.read("k")).toBeUndefined();
   });
 
@@ -66,9 +70,9 @@ describe("a load lease", () => {
     const shard = new LoadingShard({ config: { config: { maxItemBytes: 1024 } } });
     const large = { loaded: { kind: "value", value: utf8("x".repeat(2000)) } } as const;
     expect(shard.fill("k", shard.lease("k"), large)).toBe("ITEM_TOO_LARGE");
-    expect(shard.right("k").kind).toBe("free");
+    expect(shard.tryLease("k").kind).toBe("free");
     expect(shard.fill("k", shard.lease("k"), { ttl: 1e15 })).toBe("INVALID_ARGUMENT");
-    expect(shard.right("k").kind).toBe("free");
+    expect(shard.tryLease("k").kind).toBe("free");
   });
 
   it("passes to the next caller after expiry, and can be redeemed until then", () => {
@@ -97,7 +101,7 @@ describe("a load lease", () => {
     const before = shard.read("k")?.value;
     expect(shard.fill("k", lease, { tags: ["t"] })).toBe("CONDITION_NOT_MET");
     expect(shard.read("k")?.value).toBe(before);
-    expect(shard.right("k").kind).toBe("free");
+    expect(shard.tryLease("k").kind).toBe("free");
     expect(shard.fill("k", shard.lease("k"), { tags: ["t"] })).toBe("STORED");
   });
 
@@ -125,10 +129,10 @@ describe("a load lease", () => {
     const shard = new LoadingShard({ limits: { loadLeasesMax: 2 } });
     shard.lease("a", 100);
     shard.lease("b");
-    expect(shard.right("c").kind).toBe("crowded");
+    expect(shard.tryLease("c").kind).toBe("crowded");
     shard.now += 100;
     shard.lease("c");
-    expect(shard.right("b").kind).toBe("taken");
+    expect(shard.tryLease("b").kind).toBe("taken");
   });
 });
 
@@ -140,11 +144,11 @@ describe("a loaded value", () => {
     shard.tick();
     expect(shard.read("k")).toBeUndefined();
     expect(shard.stale("k")).toBe("loaded");
-    expect(shard.present(["k"])).toEqual(["k"]);
+    expect(shard.storedKeys(["k"])).toEqual(["k"]);
     shard.now += 500;
     expect(shard.stale("k")).toBe("miss");
     shard.tick();
-    expect(shard.present(["k"])).toEqual([]);
+    expect(shard.storedKeys(["k"])).toEqual([]);
   });
 
   it("is not served stale without a grace period or after a delete", () => {
@@ -186,24 +190,33 @@ describe("a loaded value", () => {
 
   it("is refreshed early with a probability that grows with load time", () => {
     const shard = new LoadingShard();
-    const due = (key: string, left: number) => {
-      const expiresAt = shardTime(shard.now + left);
-      return shard.store.refreshDue({ namespace, key: utf8(key) }, shardTime(shard.now), expiresAt);
+    const isDue = (key: string, remainingMs: number) => {
+      const expiresAt = shardTime(shard.now + remainingMs);
+      return shard.store.isRefreshDue(
+        { namespace, key: utf8(key) },
+        shardTime(shard.now),
+        expiresAt,
+      );
     };
     const keys = Array.from({ length: 200 }, (_, i) => `k${i}`);
-    const share = (left: number) => keys.filter((key) => due(key, left)).length / keys.length;
-    expect(share(1)).toBe(0);
+    const dueFraction = (remainingMs: number) =>
+      keys.filter((key) => isDue(key, remainingMs)).length / keys.length;
+    expect(dueFraction(1)).toBe(0);
     const lease = shard.lease("slow");
     shard.now += 200;
     shard.fill("slow", lease);
     // The expected fraction of callers is exp(-left / 200 ms).
-    expect(share(200)).toBeGreaterThan(0.25);
-    expect(share(200)).toBeLessThan(0.5);
-    expect(share(5000)).toBe(0);
-    expect(due("k", 0 - shard.now)).toBe(false);
+    expect(dueFraction(200)).toBeGreaterThan(0.25);
+    expect(dueFraction(200)).toBeLessThan(0.5);
+    expect(dueFraction(5000)).toBe(0);
+    expect(isDue("k", 0 - shard.now)).toBe(false);
     // With more time left than this, no random draw triggers a refresh.
-    const mayRefresh = (left: number) =>
-      shard.store.mayBeRefreshed(namespace, shardTime(shard.now), shardTime(shard.now + left));
+    const mayRefresh = (remainingMs: number) =>
+      shard.store.mayBeRefreshed(
+        namespace,
+        shardTime(shard.now),
+        shardTime(shard.now + remainingMs),
+      );
     expect([mayRefresh(200), mayRefresh(4400), mayRefresh(5000)]).toEqual([true, true, false]);
   });
 });

@@ -24,7 +24,7 @@ import { SingleShard } from "./single-shard.js";
 const config = { eviction: "none", writeConcern: "insync", minInSync: 2 } as const;
 
 /** One lock at a primary that blocks requests as the shard driver does. */
-function primary() {
+function lockFixture() {
   const shard = new SingleShard({
     steps: (call, items) => coordinate(payloadBytes(call), items),
     config: { config },
@@ -34,14 +34,16 @@ function primary() {
   const counts = { evaluations: 0 };
   const run = (request: StepRequest, call: ShardCall): boolean => {
     counts.evaluations++;
-    const done = shard.send(request);
-    if (done.kind === "refuse") throw new Error(done.message);
-    if (done.kind === "answer" && done.awaits && request.waitMs) {
-      waits.add(request, call, done.awaits);
+    const evaluation = shard.send(request);
+    if (evaluation.kind === "refuse") throw new Error(evaluation.message);
+    if (evaluation.kind === "answer" && evaluation.awaits && request.waitMs) {
+      waits.add(request, call, evaluation.awaits);
       return true;
     }
-    if (done.kind === "apply") waits.onRecords(done.records, call.now);
-    const response = decodeResponse((done.kind === "apply" ? done.step : done)?.result ?? utf8(""));
+    if (evaluation.kind === "apply") waits.onRecords(evaluation.records, call.now);
+    const response = decodeResponse(
+      (evaluation.kind === "apply" ? evaluation.step : evaluation)?.result ?? utf8(""),
+    );
     if (response.kind === "lock")
       responses.push({ owner: owners.get(payloadBytes(request.call)) ?? "", ...response });
     return true;
@@ -95,7 +97,7 @@ it("stores the queue as the list that earlier releases read", () => {
         queue = queue.without(owner);
         model.delete(owner);
       } else {
-        queue = queue.unexpired(until);
+        queue = queue.withoutExpired(until);
         for (const [name, expiry] of model) if (expiry <= until) model.delete(name);
       }
       const bytes = legacy.encode([...model].map(([owner, until]) => ({ owner, until })));
@@ -107,7 +109,7 @@ it("stores the queue as the list that earlier releases read", () => {
 });
 
 it("wakes only the next waiter, in whatever order the waiters blocked", () => {
-  const { send, holds, counts } = primary();
+  const { send, holds, counts } = lockFixture();
   const owners = Array.from({ length: 100 }, (_, index) => `${index}`);
   for (const owner of owners) send(owner);
   // The first waiter renews every queue entry before it blocks.
@@ -123,7 +125,7 @@ it("wakes only the next waiter, in whatever order the waiters blocked", () => {
 });
 
 it("wakes a waiter when the holder expires, and before it would lose its place", () => {
-  const { send, advance } = primary();
+  const { send, advance } = lockFixture();
   for (const owner of ["a", "b", "c"]) send(owner);
   for (const owner of ["b", "c"]) send(owner, {}, 60_000);
   expect(advance(999)).toEqual([]);
@@ -132,7 +134,7 @@ it("wakes a waiter when the holder expires, and before it would lose its place",
 });
 
 it("renews a long queue with few writes, and drops its dead waiters together", () => {
-  const { shard, send, advance, holds } = primary();
+  const { shard, send, advance, holds } = lockFixture();
   const owners = Array.from({ length: 100 }, (_, index) => `${index}`);
   const poll = (live: readonly string[], seconds: number): void => {
     for (let second = 0; second < seconds; second += 2) {
@@ -151,7 +153,7 @@ it("renews a long queue with few writes, and drops its dead waiters together", (
 });
 
 it("lets a caller take the lock again under the same name", () => {
-  const { send, holds } = primary();
+  const { send, holds } = lockFixture();
   for (let job = 0; job < 3; job++) {
     expect(holds("worker")).toBe(true);
     send("worker", { want: "leave", ttlMs: 0 });
@@ -159,7 +161,7 @@ it("lets a caller take the lock again under the same name", () => {
 });
 
 it.each([false, true])("keeps a held lock through a flush, and nothing else (soft: %s)", (soft) => {
-  const { shard, holds, advance } = primary();
+  const { shard, holds, advance } = lockFixture();
   expect(holds("a")).toBe(true);
   shard.send(setRequest("plain", "v", { ttl: 60_000 }));
   shard.send({ ...invalidateRequest([]), soft });

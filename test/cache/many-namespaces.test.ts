@@ -37,7 +37,7 @@ describe("an unused namespace", () => {
     for (let i = 0; i < count; i++) applyRecord(state, namespaceRecord(i), at);
     expect(state.namespaces.views()).toHaveLength(count);
     expect([...state.namespaces.values()]).toEqual([]);
-    expect(state.named("n7")?.id).toBe(107);
+    expect(state.findByName("n7")?.id).toBe(107);
     expect([...state.namespaces.values()].map(({ id }) => id)).toEqual([107]);
   });
 
@@ -150,10 +150,10 @@ it("keeps nothing of a deleted namespace on a replica that never evicts", async 
   const state = new ShardState({ shard: shardId(0), rules: { clusterVersion: 2 }, ...parts });
   const at = { sequence: sequence(firstEpoch), now: shardTime(1) };
   applyRecord(state, namespaceRecord(0), at);
-  const namespace = new WeakRef(state.named("n0") ?? state);
+  const namespace = new WeakRef(state.findByName("n0") ?? state);
   state.watchlist.addAll();
   applyRecord(state, { kind: "drop", namespace: namespaceId(100), version: 1000 }, at);
   await new Promise((resolve) => setImmediate(resolve));
   collect();
-  expect([namespace.deref(), state.named("n0")]).toEqual([undefined, undefined]);
+  expect([namespace.deref(), state.findByName("n0")]).toEqual([undefined, undefined]);
 });

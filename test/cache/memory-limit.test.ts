@@ -4,7 +4,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
-import { allowanceFor, type Holding } from "../../src/compat/allowances.js";
+import { allowanceFor, type NamespaceUsage } from "../../src/compat/allowances.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { setRequest } from "./requests.js";
@@ -13,7 +13,11 @@ import { SingleShard } from "./single-shard.js";
 const mib = 1024 ** 2;
 
 describe("allowanceFor", () => {
-  const full = (shareBytes: number): Holding => ({ bytes: shareBytes, shareBytes, evicts: true });
+  const full = (shareBytes: number): NamespaceUsage => ({
+    bytes: shareBytes,
+    shareBytes,
+    evicts: true,
+  });
 
   it("leaves budgets unchanged while they fit", () => {
     expect(allowanceFor([full(60), full(40)], 100, 1)).toBe(1);
@@ -56,7 +60,7 @@ function apply(shard: SingleShard, records: readonly DataRecord[]): void {
 function fill(shard: SingleShard, count: number, bytesMax: number): string[] {
   const refusals: string[] = [];
   for (let i = 0; i < count; i++) {
-    if (i % 250 === 0) shard.store.allow(shard.engine.allowance(false));
+    if (i % 250 === 0) shard.store.setAllowance(shard.engine.allowance(false));
     const evaluation = shard.evaluate(setRequest(`key-${i}`, "v".repeat((i * 7) % bytesMax)));
     if (evaluation.kind === "refuse") refusals.push(evaluation.message);
     if (evaluation.kind === "apply") apply(shard, evaluation.records);
@@ -111,9 +115,9 @@ describe("an engine with a memory limit", () => {
       if (i % 4 > 0) apply(shard, [{ kind: "delete", namespace: namespaceId(7), key }]);
     }
     for (let i = 0; i < 4000; i++) {
-      if (i % 50 === 0) shard.store.allow(shard.engine.allowance(false));
+      if (i % 50 === 0) shard.store.setAllowance(shard.engine.allowance(false));
       put(`larger-${i}`, 2000);
-      apply(shard, shard.store.overflow(100));
+      apply(shard, shard.store.dueEvictions(100));
     }
     expect(shard.store.stats()[0]?.items).toBe(count / 4 + 4000);
   });
@@ -166,7 +170,7 @@ describe("a reduced shard budget", () => {
     fill(shard, 6000, 40);
     expect(shard.refusal(setRequest("large", "v".repeat(380_000)))).toMatch(/^OVERLOADED/);
     shard.configure(shrunk(200_000));
-    const tick = () => apply(shard, shard.store.overflow(10_000));
+    const tick = () => apply(shard, shard.store.dueEvictions(10_000));
     tick();
     shard.send(setRequest("kept", "v"));
     tick();

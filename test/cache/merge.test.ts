@@ -56,7 +56,7 @@ class AdjacentShards {
     return this;
   }
 
-  of(key: string): StoreState {
+  stateOf(key: string): StoreState {
     return this.states.at(slotOfText(key) < middle ? 0 : -1) as StoreState;
   }
 
@@ -75,7 +75,7 @@ class AdjacentShards {
 
   /** Sends a request to the shard of its key, or to all. */
   send(request: MutationRequest): Evaluation | undefined {
-    const states = "key" in request ? [this.of(fromUtf8(request.key))] : this.states;
+    const states = "key" in request ? [this.stateOf(fromUtf8(request.key))] : this.states;
     return states.map((state) => {
       const context = { now: shardTime(state.now), last: sequence(state.last) };
       const evaluation = state.store.evaluate(request, context);
@@ -86,7 +86,7 @@ class AdjacentShards {
 
   /** Everything that a read returns for a key, except its version. */
   read(key: string) {
-    const { store, now } = this.of(key);
+    const { store, now } = this.stateOf(key);
     const out = emptyResult();
     const isHit = store.read(id, utf8(key), shardTime(now), out);
     const status = isHit ? "hit" : store.readStale(id, utf8(key), shardTime(now), out, true);
@@ -138,7 +138,7 @@ it("frees all memory of its parts", () => {
 it("flushes a part that was released before the flush reached it", () => {
   const shards = new AdjacentShards();
   for (const key of [lower, upper]) shards.send(setRequest(key, "old"));
-  shards.log(shards.of(lower), configRecord({ version: 11, generation: 2 }));
+  shards.log(shards.stateOf(lower), configRecord({ version: 11, generation: 2 }));
   shards.merge();
   expect([shards.read(lower), shards.read(upper)]).toEqual([
     { status: "miss" },
@@ -155,9 +155,9 @@ it("keeps a dirty item that was invalidated until it is clean, and no longer", (
   write(upper);
   shards.send(invalidateRequest([]));
   write(lower);
-  const { store } = shards.merge().of(lower);
+  const { store } = shards.merge().stateOf(lower);
   expect(shards.read(upper).value).toBe("new");
-  const items = [...store.dirty(id)].map(({ key, version }) => ({ key, version }));
+  const items = [...store.dirtyItems(id)].map(({ key, version }) => ({ key, version }));
   shards.logAll({ kind: "clean", namespace: id, items, isDropped: false });
   expect([shards.read(lower).status, shards.read(upper).status]).toEqual(["hit", "miss"]);
 });
@@ -198,7 +198,7 @@ it("keeps the pages of live items, and frees those of dead ones", () => {
   shards.send(invalidateRequest([]));
   fill(lower);
   const notes = shards.step(lower, `notes ${lower}`);
-  const { store, last } = shards.merge().of(lower);
+  const { store, last } = shards.merge().stateOf(lower);
   while (shards.engine.maintain());
   store.sweep(sequence(last), 1000);
   expect([notes, shards.step(lower, `notes ${lower}`)]).toEqual(["0,1,2", "0,1,2"]);
@@ -243,7 +243,7 @@ it("yields identical replicas regardless of which has freed or moved its items",
     for (const { store, last } of eager.states) store.sweep(sequence(last), 1000);
     for (eager.merge(); eager.engine.maintain(); );
     const digests = [eager, lazy.merge()].map((shards) =>
-      shards.of(lower).store.digest(shardTime(0)),
+      shards.stateOf(lower).store.digest(shardTime(0)),
     );
     expect(digests[0]).toBe(digests[1]);
   });

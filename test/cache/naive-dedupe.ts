@@ -52,7 +52,7 @@ export class NaiveDedupe {
     this.#sessions = [...this.#sessions.filter((one) => one !== session), session];
   }
 
-  pass(now: number): void {
+  advanceTime(now: number): void {
     for (const session of this.#sessions) session.idleSince ??= now;
     for (const session of [...this.#sessions]) {
       if ((session.idleSince ?? now) + this.#limits.sessionMs <= now) this.#evict(session);

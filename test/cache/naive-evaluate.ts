@@ -18,16 +18,24 @@ export type ModelView = Pick<NaiveShard, "dedupe" | "countOf" | "items" | "live"
 };
 type NamespaceState = Omit<NaiveNamespace, "order">;
 
-type Moment = { readonly now: number; readonly last: number; readonly clusterVersion: number };
+type EvaluationPoint = {
+  readonly now: number;
+  readonly last: number;
+  readonly clusterVersion: number;
+};
 type Context = {
   readonly model: ModelView;
   readonly namespace: NamespaceState;
   readonly key: string;
   readonly live: NaiveItem | undefined;
-  readonly at: Moment;
+  readonly at: EvaluationPoint;
 };
 
-export function expectedOf(model: ModelView, request: MutationRequest, at: Moment): Expected {
+export function expectedOf(
+  model: ModelView,
+  request: MutationRequest,
+  at: EvaluationPoint,
+): Expected {
   if ("identity" in request && request.identity !== undefined) {
     const { clientId, requestSeq, ackedUpTo } = request.identity;
     const previous = model.dedupe.lookup(clientId, requestSeq, ackedUpTo);
@@ -82,7 +90,7 @@ function expectedSet(
   const { condition } = request;
   const marksLoads = namespace.config.eviction === "none" && at.clusterVersion >= 4;
   const expiresAt = expiry(context, request.ttl);
-  return stored(
+  return expectedStore(
     context,
     { status: "STORED", value: 0, expiresAt },
     {
@@ -112,7 +120,7 @@ function expectedIncrement(
   const value = Number(text) + request.delta;
   if (!Number.isSafeInteger(value)) return { kind: "refuse", code: "NOT_AN_INTEGER" };
   const expiresAt = shardTime(live?.expiresAt ?? expiry(context, request.ttl));
-  return stored(
+  return expectedStore(
     context,
     { status: "INCREMENTED", value, expiresAt },
     {
@@ -130,7 +138,7 @@ function expectedIncrement(
   );
 }
 
-function stored(
+function expectedStore(
   context: Context,
   outcome: Extract<Expected, { kind: "apply" }>["outcome"],
   put: Omit<NaiveItem, "version">,
@@ -143,8 +151,10 @@ function stored(
   }
   const isNoLarger = live !== undefined && naiveFootprint(live) >= bytes;
   if (namespace.config.eviction === "none" && !isNoLarger) {
-    const here = model.items.filter((item) => item.namespace === namespace.id && item.key !== key);
-    const retained = here.filter((item) => model.live(item.namespace, item.key, at.now) === item);
+    const others = model.items.filter(
+      (item) => item.namespace === namespace.id && item.key !== key,
+    );
+    const retained = others.filter((item) => model.live(item.namespace, item.key, at.now) === item);
     const sum = retained.reduce((total, item) => total + naiveFootprint(item), bytes);
     if (sum > namespace.shareBytes || (bounded && retained.length + 1 > namespace.shareItems)) {
       return { kind: "refuse", code: "OUT_OF_MEMORY" };

@@ -100,7 +100,7 @@ export class NaiveShard {
   }
 
   /** The sequences of the records that invalidated an item. */
-  killsOf(item: Pick<NaiveItem, "namespace" | "stamp" | "tags">): number[] {
+  invalidatedAt(item: Pick<NaiveItem, "namespace" | "stamp" | "tags">): number[] {
     return this.#invalidations
       .filter((one) => one.namespace === item.namespace)
       .filter((one) => {
@@ -112,7 +112,7 @@ export class NaiveShard {
 
   /** Whether a record has invalidated the item, or advanced time past its expiry and grace. */
   isDead(item: NaiveItem): boolean {
-    return isPastGrace(item, this.#time) || this.killsOf(item).length > 0;
+    return isPastGrace(item, this.#time) || this.invalidatedAt(item).length > 0;
   }
 
   live(namespace: number, key: string, now: number): NaiveItem | undefined {
@@ -124,7 +124,7 @@ export class NaiveShard {
   /** Whether a load that began at `stamp` is invalidated by later changes. */
   tooLate(namespace: number, key: string, tags: readonly string[], stamp: number): boolean {
     if (stamp < (this.#deletes.get(`${namespace}/${key}`) ?? 0)) return true;
-    return this.killsOf({ namespace, stamp, tags }).length > 0;
+    return this.invalidatedAt({ namespace, stamp, tags }).length > 0;
   }
 
   bytesOf(namespace: number): number {
@@ -172,12 +172,12 @@ export class NaiveShard {
    */
   tagsToEvict(namespace: number, tags: readonly string[]): { namespace: number; tag: string }[] {
     const stamps = this.#tagStamps();
-    const isHere = (one: Invalidation, tag: string) =>
+    const matches = (one: Invalidation, tag: string) =>
       one.namespace === namespace && one.tag === tag;
-    const fresh = tags.filter((tag) => !stamps.some((one) => isHere(one, tag)));
+    const fresh = tags.filter((tag) => !stamps.some((one) => matches(one, tag)));
     const excess = stamps.length + fresh.length - this.#tagsMax;
     return stamps
-      .filter((one) => !tags.some((tag) => isHere(one, tag)))
+      .filter((one) => !tags.some((tag) => matches(one, tag)))
       .sort((a, b) => a.at - b.at)
       .slice(0, Math.max(0, excess))
       .map((one) => ({ namespace: one.namespace, tag: one.tag ?? "" }));
@@ -192,9 +192,9 @@ export class NaiveShard {
   }
 
   /** Applies a TIME record, which expires items and idle sessions. */
-  pass(now: number): void {
+  advanceTime(now: number): void {
     this.#time = now;
-    this.dedupe.pass(now);
+    this.dedupe.advanceTime(now);
   }
 
   drop(namespace: number): void {

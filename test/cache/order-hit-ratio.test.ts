@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { AdaptiveOrder } from "../../src/cache/eviction/adaptive-order.js";
-import { RuleTrials } from "../../src/cache/eviction/rule-trials.js";
+import { ShadowCaches } from "../../src/cache/eviction/shadow-caches.js";
 import { backAndForth, loop } from "../support/traces/draws.js";
 import { familyTrace } from "../support/traces/families.js";
 import { optimalHits } from "../support/traces/optimum.js";
@@ -25,7 +25,7 @@ function family(name: string): Trace {
 }
 
 /** The hit count of the default policy when it adapts using `trials`. */
-function run(trace: Trace, trials: RuleTrials, capacity: number): number {
+function run(trace: Trace, trials: ShadowCaches, capacity: number): number {
   const items = new ItemArrays(trace.distinct, undefined);
   const order = new AdaptiveOrder(items, trials);
   const cache = new OrderCache(order, items, trace.distinct, capacity);
@@ -159,7 +159,12 @@ describe("the default policy", () => {
     const half = trace.requests.length / 2;
     const empty = () => {
       const items = new ItemArrays(trace.distinct, undefined);
-      return new OrderCache(new AdaptiveOrder(items, new RuleTrials()), items, trace.distinct, 500);
+      return new OrderCache(
+        new AdaptiveOrder(items, new ShadowCaches()),
+        items,
+        trace.distinct,
+        500,
+      );
     };
     const [old, successor] = [empty(), empty()];
     for (const key of trace.requests.slice(0, half)) old.request(key);
@@ -171,9 +176,9 @@ describe("the default policy", () => {
 
   it("adapts after a large cache shrinks", () => {
     const trace = family("recency-weak");
-    const trials = new RuleTrials();
+    const trials = new ShadowCaches();
     run(family("uniform"), trials, 20_000);
-    const fresh = run(trace, new RuleTrials(), 200);
+    const fresh = run(trace, new ShadowCaches(), 200);
     expect(run(trace, trials, 200)).toBeGreaterThan(fresh - 0.01 * trace.requests.length);
   });
 

@@ -16,7 +16,7 @@ const request: StepRequest = {
 const hex = (bytes: Uint8Array | undefined) => bytes && Buffer.from(bytes).toString("hex");
 
 /** A shard, and a function that evaluates a change of one item's pages without applying it. */
-function primary(options: SingleShardOptions = {}) {
+function pageFixture(options: SingleShardOptions = {}) {
   let change: (pages: StepPages) => void;
   const shard = new SingleShard({
     ...options,
@@ -46,7 +46,7 @@ function storedPages({ store }: SingleShard) {
 it.each([1, 2, 3])("edits give equal pages in place and in new memory, seed %i", (seed) => {
   const random = new Random(seed);
   const noise = (length: number) => Uint8Array.from({ length }, () => random.between(0, 255));
-  const { shard, evaluate } = primary();
+  const { shard, evaluate } = pageFixture();
   // Its slots are too small for most pages, so it rewrites them.
   const replica = new SingleShard({ memory: { pageBytes: 1024 } });
   // Neighbours in one size class, and both sides of the lengths at which the layout changes.
@@ -80,7 +80,7 @@ it.each([1, 2, 3])("edits give equal pages in place and in new memory, seed %i",
 });
 
 it("a replica edits no page if the rest of the record does not fit", () => {
-  const { shard, evaluate } = primary();
+  const { shard, evaluate } = pageFixture();
   const replica = new SingleShard({ memory: { pageBytes: 4096, bytesMax: 64 * 1024 } });
   const first = evaluate((pages) => pages.write(0, new Uint8Array(100)));
   for (const one of [shard, replica]) one.log(first);

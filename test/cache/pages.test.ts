@@ -6,7 +6,7 @@ import type { StepRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import { ItemRun } from "../../src/model/item-run.js";
 import { isPageKey } from "../../src/model/page-key.js";
-import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
+import { scanEnd, type TransferredItem } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
 import { payloadBytes, type StepProgram } from "../../src/model/step.js";
 import { deleteRequest, emptyResult, setRequest } from "./requests.js";
@@ -29,7 +29,7 @@ function run(shard: SingleShard, command: string): string {
   return fromUtf8(result ?? new Uint8Array(0));
 }
 
-function allItems(shard: SingleShard): readonly ItemCopy[] {
+function allItems(shard: SingleShard): readonly TransferredItem[] {
   return [...shard.store.walkAll(0, Number.POSITIVE_INFINITY).items];
 }
 
@@ -75,7 +75,7 @@ describe("pages", () => {
     const grow = step("{k}a");
     while (count < 50) shard.send(grow);
     expect(shard.refusal(grow)).toMatch(/ITEM_TOO_LARGE.*max_bytes, 41943040 bytes/);
-    expect(shard.store.overflow(10)).toEqual([]);
+    expect(shard.store.dueEvictions(10)).toEqual([]);
     expect(shard.stats()?.bytes).toBeGreaterThan(36 * mib);
   });
 
@@ -187,11 +187,11 @@ describe("pages", () => {
     replica.store.importTables(shard.store.exportTables());
     replica.last = shard.last;
     const versions = new Map(
-      replica.store.aside(0, 1e6).items.map((one) => [one.hash, one.version]),
+      replica.store.listSetAside(0, 1e6).items.map((one) => [one.hash, one.version]),
     );
     const isHeld = (hash: number, version: number) => versions.get(hash) === version;
-    for (let from = 0; from < walkEnd; ) {
-      const chunk = shard.store.walk(from, 100, { to: walkEnd, isHeld });
+    for (let from = 0; from < scanEnd; ) {
+      const chunk = shard.store.walk(from, 100, { to: scanEnd, isHeld });
       replica.store.seed(chunk.items);
       for (const hash of chunk.skipped) expect(replica.store.restoreItem(hash)).toBe(true);
       replica.store.sweep(sequence(replica.last), 1000);
@@ -261,7 +261,7 @@ describe("pages", () => {
     const shard = shardWith();
     const notes = fill(shard, "{k}a", 10);
     const name = { namespace: namespaceId(7), key: utf8("{k}a") };
-    const item = shard.store.copyOf(name) as ItemCopy;
+    const item = shard.store.copyOf(name) as TransferredItem;
     const splitAt = sequence(shard.last);
     const cut = slotOfText("k");
     const upper = { shard: shardId(1), slots: { lo: slot(cut + 1), hi: slot(16_383) } };

@@ -99,7 +99,7 @@ export class PrimaryShards {
       for (const record of evaluation.records) this.#log(shard, record);
     }
     if (!this.engine.needsEviction) return;
-    for (const one of this.shards) this.#evict(one.store.overflow(100_000));
+    for (const one of this.shards) this.#evict(one.store.dueEvictions(100_000));
     this.engine.finishEviction();
   }
 

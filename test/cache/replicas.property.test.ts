@@ -6,14 +6,14 @@ import { describe, expect, it } from "vitest";
 import { Reader, Writer } from "../../src/base/binary.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import type { DataRecord } from "../../src/model/data-record.js";
-import { itemCopy } from "../../src/model/data-record.js";
+import { transferredItem } from "../../src/model/data-record.js";
 import { epoch, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { ItemRun } from "../../src/model/item-run.js";
 import {
-  type ItemCopy,
-  type KeyName,
+  type NamespacedKey,
   type ShardStore,
-  walkEnd,
+  scanEnd,
+  type TransferredItem,
 } from "../../src/model/shard-store.js";
 import { configRecord, firstEpoch, setRequest } from "./requests.js";
 import { ShardWorld, smallLimits } from "./shard-world.js";
@@ -24,14 +24,14 @@ function emptyStore(): ShardStore {
 }
 
 /** Returns the item as it would arrive over the network. */
-function roundTrip(item: ItemCopy): ItemCopy {
+function roundTrip(item: TransferredItem): TransferredItem {
   const writer = new Writer();
-  itemCopy.write(writer, item);
-  return itemCopy.read(new Reader(writer.finish()));
+  transferredItem.write(writer, item);
+  return transferredItem.read(new Reader(writer.finish()));
 }
 
 /** All items of a store, without their access frequencies. */
-function itemsOf(store: ShardStore): ItemCopy[] {
+function itemsOf(store: ShardStore): TransferredItem[] {
   return Array.from(store.walk(0, Number.MAX_SAFE_INTEGER).items, (item) => ({
     ...item,
     frequency: 0,
@@ -47,10 +47,10 @@ class Joiner {
   }
 
   chunk(world: ShardWorld, bytes: number): void {
-    if (this.hash === walkEnd) return;
+    if (this.hash === scanEnd) return;
     const chunk = world.primary.walk(this.hash, bytes);
     expect(chunk.to).toBeGreaterThan(this.hash);
-    expect(chunk.done).toBe(chunk.to === walkEnd);
+    expect(chunk.done).toBe(chunk.to === scanEnd);
     for (const item of chunk.items) {
       const at = this.store.hashOf(item);
       expect(at >= this.hash && at < chunk.to, "items of a chunk lie within it").toBe(true);
@@ -92,7 +92,7 @@ describe("a catch-up scan", () => {
           if (index % (every + 1) === 0) joiner?.chunk(world, bytes);
         }
         joiner ??= new Joiner(world);
-        while (joiner.hash < walkEnd) joiner.chunk(world, bytes);
+        while (joiner.hash < scanEnd) joiner.chunk(world, bytes);
         const now = shardTime(world.now);
         expect(joiner.store.digest(now)).toBe(world.primary.digest(now));
       }),
@@ -114,7 +114,7 @@ describe("a catch-up scan", () => {
           const all = itemsOf(world.primary);
           const copied = itemsOf(joiner.store);
           expect(all).toEqual(expect.arrayContaining([...copied]));
-          const isScanned = (one: ItemCopy) => joiner.store.hashOf(one) < joiner.hash;
+          const isScanned = (one: TransferredItem) => joiner.store.hashOf(one) < joiner.hash;
           expect(copied.filter(isScanned)).toEqual(all.filter(isScanned));
         }
       }),
@@ -134,7 +134,7 @@ describe("a catch-up scan", () => {
     }
     store.apply(sequence(firstEpoch + 6000), { kind: "time", now: shardTime(2000) }, now);
     let steps = 0;
-    for (let from = 0; from < walkEnd; steps++) {
+    for (let from = 0; from < scanEnd; steps++) {
       const chunk = store.walk(from, Number.MAX_SAFE_INTEGER);
       expect(chunk.items).toHaveLength(0);
       expect(chunk.to).toBeGreaterThan(from);
@@ -144,14 +144,14 @@ describe("a catch-up scan", () => {
   });
 
   it("of an empty store is one empty chunk", () => {
-    const nothing = { items: ItemRun.of([]), skipped: [], to: walkEnd };
+    const nothing = { items: ItemRun.of([]), skipped: [], to: scanEnd };
     expect(emptyStore().walk(0, 100)).toEqual({ ...nothing, done: true });
-    expect(emptyStore().walk(walkEnd, 100)).toEqual({ ...nothing, done: true });
+    expect(emptyStore().walk(scanEnd, 100)).toEqual({ ...nothing, done: true });
   });
 });
 
 /** The keys that a record touched, according to a deposed primary's log. */
-function touchedBy(record: DataRecord): KeyName[] {
+function touchedBy(record: DataRecord): NamespacedKey[] {
   switch (record.kind) {
     case "set":
     case "delete":
@@ -165,7 +165,7 @@ function touchedBy(record: DataRecord): KeyName[] {
 
 /** Runs operations on a standalone primary, starting after a given sequence number. */
 class StandalonePrimary {
-  readonly touched: KeyName[] = [];
+  readonly touched: NamespacedKey[] = [];
   readonly world: ShardWorld;
   readonly store: ShardStore;
   last: number;

@@ -25,7 +25,7 @@ type Overrides<Request> = Partial<Omit<Request, "kind" | "key">>;
 export function setRequest(
   key: string,
   value: string | Uint8Array,
-  more: Overrides<SetRequest> = {},
+  overrides: Overrides<SetRequest> = {},
 ): SetRequest {
   return {
     kind: "set",
@@ -40,7 +40,7 @@ export function setRequest(
     writeConcern: undefined,
     loadStamp: undefined,
     identity: undefined,
-    ...more,
+    ...overrides,
   };
 }
 
@@ -48,7 +48,7 @@ export function setRequest(
 export function fillRequest(
   key: string,
   lease: number,
-  more: Overrides<FillRequest> = {},
+  overrides: Overrides<FillRequest> = {},
 ): FillRequest {
   return {
     kind: "fill",
@@ -62,7 +62,7 @@ export function fillRequest(
     graceMs: undefined,
     writeConcern: undefined,
     identity: undefined,
-    ...more,
+    ...overrides,
   };
 }
 
@@ -70,7 +70,7 @@ export function deleteRequest(key: string, namespace = "n"): DeleteRequest {
   return { kind: "delete", namespace, key: utf8(key) };
 }
 
-export function touchRequest(key: string, more: Overrides<TouchRequest> = {}): TouchRequest {
+export function touchRequest(key: string, overrides: Overrides<TouchRequest> = {}): TouchRequest {
   return {
     kind: "touch",
     namespace: "n",
@@ -78,13 +78,13 @@ export function touchRequest(key: string, more: Overrides<TouchRequest> = {}): T
     ttl: "default",
     writeConcern: undefined,
     identity: undefined,
-    ...more,
+    ...overrides,
   };
 }
 
 export function incrementRequest(
   key: string,
-  more: Overrides<IncrementRequest> = {},
+  overrides: Overrides<IncrementRequest> = {},
 ): IncrementRequest {
   return {
     kind: "increment",
@@ -95,7 +95,7 @@ export function incrementRequest(
     ttl: "default",
     writeConcern: undefined,
     identity: undefined,
-    ...more,
+    ...overrides,
   };
 }
 

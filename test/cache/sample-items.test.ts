@@ -10,13 +10,13 @@ const config = { maxBytes: 2 ** 28, eviction: "lru" } as const;
 
 function sampleOf(
   node: PrimaryShards,
-  between: () => void = () => undefined,
+  betweenSteps: () => void = () => undefined,
 ): readonly SampledItem[] {
   const quotas = new Map([[testNamespace, { small: 1000, large: 20, largest: 3 }]]);
-  const steps = node.shards[0]?.store.sample({ quotas, looksMax: 1e6, now: shardTime(node.now) });
+  const steps = node.shards[0]?.store.sample({ quotas, visitsMax: 1e6, now: shardTime(node.now) });
   for (let step = steps?.next(); step !== undefined; step = steps?.next()) {
     if (step.done) return step.value.get(testNamespace) ?? [];
-    between();
+    betweenSteps();
   }
   return [];
 }

@@ -172,9 +172,10 @@ export class ShardWorld {
     );
     expect(hit).toBe(item !== undefined);
     if (item === undefined) {
-      const killed = this.model.find(namespace.id, key);
-      const kills = killed === undefined ? [] : this.model.killsOf(killed);
-      if (kills.length > 0) expect(out.dependsOn).toBeGreaterThanOrEqual(Math.min(...kills));
+      const stored = this.model.find(namespace.id, key);
+      const invalidations = stored === undefined ? [] : this.model.invalidatedAt(stored);
+      if (invalidations.length > 0)
+        expect(out.dependsOn).toBeGreaterThanOrEqual(Math.min(...invalidations));
       expect(out.dependsOn).toBeLessThanOrEqual(this.last);
       return;
     }
@@ -262,9 +263,9 @@ export class ShardWorld {
       return item;
     });
     const replaced = this.model.find(put.namespace, put.key);
-    const fits = (gone: readonly NaiveItem[]) => {
+    const fits = (evicted: readonly NaiveItem[]) => {
       const bytes = this.model.bytesOf(namespace.id) + naiveFootprint(put);
-      const freed = [...gone, ...(replaced ? [replaced] : [])];
+      const freed = [...evicted, ...(replaced ? [replaced] : [])];
       const left = freed.reduce((sum, item) => sum - naiveFootprint(item), bytes);
       const count = this.model.countOf(namespace.id) + 1 - freed.length;
       const itemsMax =
@@ -295,10 +296,10 @@ export class ShardWorld {
     const isDetected = ({ expiresAt }: NaiveItem) =>
       expiresAt !== 0 &&
       Math.ceil(expiresAt / expiryGranularityMs) <= Math.floor(this.now / expiryGranularityMs);
-    const stays = this.model.items.filter(
+    const overdue = this.model.items.filter(
       (item) => item.namespace === first.namespace && item.key !== replaced && isDetected(item),
     );
-    const left = stays.map((item) => item.key).filter((key) => !expiredFirst.includes(key));
+    const left = overdue.map((item) => item.key).filter((key) => !expiredFirst.includes(key));
     expect(left, "long-expired items are freed").toEqual([]);
   }
 
@@ -336,22 +337,22 @@ export class ShardWorld {
     const now = shardTime(this.now);
     const due = this.model.items.filter((item) => item.expiresAt !== 0 && item.expiresAt <= now);
     // Expiry is detected up to about a second late.
-    if (due.length > 0) expect(this.primary.expiryDue(shardTime(now + 2000))).toBe(true);
+    if (due.length > 0) expect(this.primary.isExpiryDue(shardTime(now + 2000))).toBe(true);
     this.log({ kind: "time", now });
-    this.model.pass(this.now);
-    expect(this.primary.expiryDue(now)).toBe(false);
+    this.model.advanceTime(this.now);
+    expect(this.primary.isExpiryDue(now)).toBe(false);
   }
 
   /** The primary frees all dead items, and the backup only some. */
   #sweep(lag: number): void {
     const dead = this.model.items.filter((item) => this.model.isDead(item));
-    const hidden = this.engine.bytesUsed();
+    const bytesBefore = this.engine.bytesUsed();
     const freed = this.primary.sweep(sequence(this.last), 1000);
     expect(freed).toBeGreaterThanOrEqual(dead.length);
     for (const item of dead) this.model.remove(item.namespace, item.key, false);
     const used = this.primary.stats().reduce((sum, one) => sum + one.bytes, 0);
     expect(this.engine.bytesUsed(), "dropped namespaces return their memory").toBe(used);
-    expect(hidden).toBeGreaterThanOrEqual(used);
+    expect(bytesBefore).toBeGreaterThanOrEqual(used);
     this.backup.sweep(sequence(this.last), lag % 2);
   }
 
@@ -384,7 +385,7 @@ export class ShardWorld {
   /** A policy that never evicts cannot shrink, so restore the share, as an operator would. */
   #trimToBudget(step: Extract<Step, { op: "config" }>): void {
     for (;;) {
-      const records = this.primary.overflow(2);
+      const records = this.primary.dueEvictions(2);
       expect(records.length).toBeLessThanOrEqual(2);
       if (records.length === 0) break;
       for (const record of records) this.#applyToModel(record, this.log(record));
@@ -415,8 +416,8 @@ export class ShardWorld {
     const version = ++this.#configVersion;
     const at = this.log(configRecord({ id, name, version, config, shareBytes, shareItems: 0 }));
     const order = new NaiveOrder("lru");
-    const made = { id, name, config, shareBytes, shareItems: 0, generation: 1, order };
-    this.model.namespaces.push(made);
+    const created = { id, name, config, shareBytes, shareItems: 0, generation: 1, order };
+    this.model.namespaces.push(created);
     this.model.invalidate(id, at);
   }
 

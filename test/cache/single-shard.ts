@@ -29,11 +29,11 @@ export class SingleShard {
   /** Each invariant check reads every item, so tests with many items check less often. */
   recordsPerCheck = 1;
 
-  constructor(options: SingleShardOptions = {}, beginning = firstEpoch) {
+  constructor(options: SingleShardOptions = {}, firstSequence = firstEpoch) {
     this.engine = createCacheEngine(options);
     this.engine.setClusterVersion(options.clusterVersion ?? supportedVersions.newest);
     this.store = this.engine.open(shardId(0));
-    this.last = beginning - 1;
+    this.last = firstSequence - 1;
     this.log({ kind: "epoch", epoch: epoch(1) });
     this.log(configRecord(options.config));
   }
@@ -81,14 +81,14 @@ export class SingleShard {
   }
 
   /** The sequence that a miss reveals. */
-  revealedByMiss(key: string, namespace = 7): number {
+  missDependsOn(key: string, namespace = 7): number {
     const out = emptyResult();
     const hit = this.store.read(namespaceId(namespace), utf8(key), shardTime(this.now), out);
     return hit ? Number.NaN : out.dependsOn;
   }
 
   /** Returns those of `keys` that are stored, without affecting the eviction order. */
-  present(keys: readonly string[], namespace = 7): string[] {
+  storedKeys(keys: readonly string[], namespace = 7): string[] {
     return keys.filter((key) =>
       this.store.copyOf({ namespace: namespaceId(namespace), key: utf8(key) }),
     );

@@ -7,7 +7,7 @@ import { fromUtf8, toHex, utf8 } from "../../src/base/bytes.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../src/model/shard-store.js";
-import { walkEnd } from "../../src/model/shard-store.js";
+import { scanEnd } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
 import {
   type ConfigOptions,
@@ -40,7 +40,7 @@ class Halves {
     return this;
   }
 
-  of(key: string): ShardStore {
+  storeOf(key: string): ShardStore {
     const isUpper = this.#upper !== undefined && slotOfText(key) >= middle;
     return isUpper ? (this.#upper as ShardStore) : this.source.store;
   }
@@ -52,7 +52,8 @@ class Halves {
   /** Applies a record to the half that owns its key, or to both if it has no key. */
   log(record: DataRecord): void {
     this.source.last++;
-    const stores = "key" in record ? [this.of(new TextDecoder().decode(record.key))] : this.stores;
+    const stores =
+      "key" in record ? [this.storeOf(new TextDecoder().decode(record.key))] : this.stores;
     for (const store of stores) {
       store.apply(sequence(this.source.last), record, shardTime(this.source.now));
     }
@@ -61,19 +62,19 @@ class Halves {
   send(request: MutationRequest): Evaluation {
     const context = { now: shardTime(this.source.now), last: sequence(this.source.last) };
     const key = "key" in request ? new TextDecoder().decode(request.key) : "";
-    const evaluation = this.of(key).evaluate(request, context);
+    const evaluation = this.storeOf(key).evaluate(request, context);
     if (evaluation.kind === "apply") for (const record of evaluation.records) this.log(record);
     return evaluation;
   }
 
   /** A key's item as sent to another replica, without its access frequency. */
   item(key: string) {
-    const item = this.of(key).copyOf({ namespace: namespaceId(7), key: utf8(key) });
+    const item = this.storeOf(key).copyOf({ namespace: namespaceId(7), key: utf8(key) });
     return item && { ...item, frequency: 0 };
   }
 
   /** The total item count and footprint, as accounted. */
-  held(): { items: number; bytes: number } {
+  usage(): { items: number; bytes: number } {
     const all = this.stores.flatMap((store) => store.stats());
     const sum = (unit: "items" | "bytes") => all.reduce((total, one) => total + one[unit], 0);
     return { items: sum("items"), bytes: sum("bytes") };
@@ -139,14 +140,14 @@ describe("a store that is split", () => {
     const one = keys.find((key) => slotOfText(key) < middle) ?? "";
     const other = keys.find((key) => slotOfText(key) >= middle) ?? "";
     halves.send(request(other));
-    const began = halves.source.last;
+    const loadStart = halves.source.last;
     halves.send(invalidateRequest(["red"]));
     const tables = toHex(halves.source.store.exportTables());
     halves.fork();
     for (const store of halves.stores) expect(toHex(store.exportTables())).toBe(tables);
     expect(halves.send(request(other))).toMatchObject({ kind: "answer", status: "REPEATED" });
     for (const key of [one, other]) {
-      const late = setRequest(key, "late", { tags: ["red"], loadStamp: sequence(began) });
+      const late = setRequest(key, "late", { tags: ["red"], loadStamp: sequence(loadStart) });
       expect(halves.send(late)).toMatchObject({ kind: "answer", status: "CONDITION_NOT_MET" });
     }
   });
@@ -156,7 +157,7 @@ describe("a store that is split", () => {
     const config = { maxBytes: shareBytes, eviction: "lru" } as const;
     const halves = new Halves({ config, shareBytes });
     for (let at = 0; at < 3000; at++) halves.send(setRequest(`old-${at}`, "x".repeat(40)));
-    const before = halves.held();
+    const before = halves.usage();
     halves.fork();
     const half = configRecord({ config, shareBytes: shareBytes / 2 });
     for (const store of halves.stores)
@@ -164,17 +165,17 @@ describe("a store that is split", () => {
     for (let at = 0; at < 400; at++) {
       halves.send(setRequest(`new-${at}`, "x".repeat(40)));
       // Shared overhead is rounded when it is divided between the halves.
-      expect(halves.held().bytes).toBeLessThanOrEqual(shareBytes + 1000);
+      expect(halves.usage().bytes).toBeLessThanOrEqual(shareBytes + 1000);
       if (at % 100 === 99) halves.source.engine.maintain();
     }
     while (halves.source.engine.maintain());
     for (const store of halves.stores) {
-      for (const record of store.overflow(1000)) halves.log(record);
+      for (const record of store.dueEvictions(1000)) halves.log(record);
       const [stats] = store.stats();
       expect(stats?.bytes).toBeLessThanOrEqual(shareBytes / 2);
       store.checkInvariants();
     }
-    expect(halves.held().items).toBeGreaterThan(before.items * 0.95);
+    expect(halves.usage().items).toBeGreaterThan(before.items * 0.95);
     // The oldest items were evicted, and none of the newest.
     for (let at = 0; at < 400; at++) expect(halves.item(`new-${at}`), `new-${at}`).toBeDefined();
     expect(halves.item("old-2999")).toBeDefined();
@@ -193,12 +194,12 @@ describe("a store that is split", () => {
       return to;
     };
     let started = 0;
-    while (started < walkEnd / 3) started = list(halves.source.store, started);
+    while (started < scanEnd / 3) started = list(halves.source.store, started);
     halves.fork();
     const cursors = halves.stores.map(() => started);
-    while (cursors.some((cursor) => cursor < walkEnd)) {
+    while (cursors.some((cursor) => cursor < scanEnd)) {
       for (const [at, store] of halves.stores.entries()) {
-        cursors[at] = list(store, cursors[at] ?? walkEnd);
+        cursors[at] = list(store, cursors[at] ?? scanEnd);
       }
       halves.source.engine.maintain();
     }
@@ -209,9 +210,9 @@ describe("a store that is split", () => {
     const halves = new Halves();
     for (const key of keys) halves.send(setRequest(key, "v"));
     halves.fork().source.engine.drop(shardId(1));
-    const mine = keys.filter((key) => slotOfText(key) < middle);
+    const lowerKeys = keys.filter((key) => slotOfText(key) < middle);
     while (halves.source.engine.maintain());
-    expect(halves.source.store.walk(0, walkEnd).items).toHaveLength(mine.length);
+    expect(halves.source.store.walk(0, scanEnd).items).toHaveLength(lowerKeys.length);
     expect(halves.source.engine.bytesUsed()).toBe(halves.source.store.stats()[0]?.bytes);
   });
 });

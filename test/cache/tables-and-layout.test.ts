@@ -8,7 +8,7 @@ import { utf8, utf8Length } from "../../src/base/bytes.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
 import { footprintOf, sizeClassOf } from "../../src/cache/footprint.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../src/model/ids.js";
-import { walkEnd } from "../../src/model/shard-store.js";
+import { scanEnd } from "../../src/model/shard-store.js";
 import { naiveFootprint } from "./naive-shard.js";
 import {
   configRecord,
@@ -66,7 +66,7 @@ describe("hashes", () => {
     expect(hashOf("a")).not.toBe(hashOf("a", 8));
     expect(hashOf("a", 7)).not.toBe(hashOf("a", 7 + 2 ** 32));
     const many = Array.from({ length: 2000 }, (_, i) => hashOf(`key ${i}`));
-    expect(many.every((at) => Number.isInteger(at) && at >= 0 && at < walkEnd)).toBe(true);
+    expect(many.every((at) => Number.isInteger(at) && at >= 0 && at < scanEnd)).toBe(true);
     expect(new Set(many.map((at) => at >>> 26)).size).toBe(64);
   });
 

@@ -68,7 +68,7 @@ it("bounds a node's tags when each shard has different ones", () => {
     stamps.invalidate({ id, seed: 1 }, `t${at}`, sequence(at), shardTime(0));
     stamps.acknowledge(sequence(at));
     const through = stamps.discardable(nodeMax, nodeMax);
-    if (through > 0) stamps.forget(through, () => undefined);
+    if (through > 0) stamps.discardThrough(through, () => undefined);
   }
   expect(names.size).toBeGreaterThanOrEqual(nodeMax);
   expect(names.size).toBeLessThan(1.25 * nodeMax);

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
-import { EpochCodes, uncoded } from "../../src/cache/item/epoch-codes.js";
+import { EpochCodes, noEpochCode } from "../../src/cache/item/epoch-codes.js";
 import { WriteTimes } from "../../src/cache/write-times.js";
 import { sequence, shardTime } from "../../src/model/ids.js";
 
@@ -44,16 +44,16 @@ describe("write times", () => {
 describe("epoch codes", () => {
   it("can run out, and are reused once no item references them", () => {
     const codes = new EpochCodes();
-    const taken = Array.from({ length: uncoded }, (_, epoch) => {
+    const taken = Array.from({ length: noEpochCode }, (_, epoch) => {
       const code = codes.codeOf(epoch + 5);
       codes.add(code);
       return code;
     });
-    expect(new Set(taken).size).toBe(uncoded);
+    expect(new Set(taken).size).toBe(noEpochCode);
     expect(taken.map((code) => codes.epochOf(code))).toEqual(taken.map((_, at) => at + 5));
-    expect(codes.codeOf(1000)).toBe(uncoded);
-    codes.add(uncoded);
-    codes.remove(taken[7] ?? uncoded);
+    expect(codes.codeOf(1000)).toBe(noEpochCode);
+    codes.add(noEpochCode);
+    codes.remove(taken[7] ?? noEpochCode);
     expect(codes.codeOf(1000)).toBe(taken[7]);
     expect(codes.epochOf(codes.codeOf(5))).toBe(5);
   });

@@ -1,15 +1,10 @@
 // The invalidations of the change feed and the positions that it confirms, without any database.
 import { expect, it } from "vitest";
 import { ChangeFeed } from "../../src/changes/change-feed.js";
-import {
-  isVisibleIn,
-  logPosition,
-  positionText,
-  snapshotOf,
-} from "../../src/changes/log-position.js";
+import { formatLsn, isVisibleIn, parseLsn, parseSnapshot } from "../../src/changes/log-position.js";
 
 const snapshotAt = (next: number, ...running: number[]) =>
-  snapshotOf(`${Math.min(next, ...running)}:${next}:${running.join(",")}`);
+  parseSnapshot(`${Math.min(next, ...running)}:${next}:${running.join(",")}`);
 
 /** A feed with one committed transaction that changes these keys. */
 function feedWith({ id = 7, keys = ["a"], end = 100n, replicas = 0 } = {}) {
@@ -47,9 +42,9 @@ it("confirms a position once all earlier invalidations are acknowledged", () => 
   feed.onSnapshot(snapshotAt(9));
   const second = feed.take();
   expect(feed.confirmed).toBe(10n);
-  if (second) feed.received(second);
+  if (second) feed.acknowledge(second);
   expect(feed.confirmed).toBe(10n);
-  if (first) feed.received(first);
+  if (first) feed.acknowledge(first);
   expect(feed.confirmed).toBe(200n);
   expect(feed.lag).toBe(0n);
 });
@@ -60,7 +55,7 @@ it("invalidates a visible commit ahead of an invisible one, but confirms them in
   feed.onSnapshot(snapshotAt(9, 7));
   const batch = feed.take();
   expect(keysOf(batch)).toEqual(["b"]);
-  if (batch) feed.received(batch);
+  if (batch) feed.acknowledge(batch);
   expect(feed.confirmed).toBe(10n);
 });
 
@@ -76,7 +71,7 @@ it("confirms the received WAL position when nothing is pending", () => {
   expect(feed.confirmed).toBe(50n);
   feed.onSnapshot(snapshotAt(8));
   const batch = feed.take();
-  if (batch) feed.received(batch);
+  if (batch) feed.acknowledge(batch);
   expect(feed.confirmed).toBe(150n);
 });
 
@@ -84,17 +79,17 @@ it("invalidates a second time once the replicas have the change", () => {
   const feed = feedWith({ replicas: 1 });
   feed.onSnapshot(snapshotAt(8));
   const first = feed.take();
-  if (first) feed.received(first);
+  if (first) feed.acknowledge(first);
   feed.advanceTo(300n);
   expect(feed.confirmed).toBe(10n);
   expect(feed.awaitedReplay(0)).toBe(100n);
-  feed.replayed(0, 99n);
+  feed.onReplayed(0, 99n);
   expect(feed.take()).toBeUndefined();
-  feed.replayed(0, 100n);
+  feed.onReplayed(0, 100n);
   const second = feed.take();
   expect(keysOf(second)).toEqual(["a"]);
   expect(feed.confirmed).toBe(10n);
-  if (second) feed.received(second);
+  if (second) feed.acknowledge(second);
   expect(feed.confirmed).toBe(300n);
 });
 
@@ -104,10 +99,10 @@ it("releases WAL despite a dead replica if no other worker can resume from it", 
   feed.onSnapshot(snapshotAt(8));
   const first = feed.take();
   expect(feed.discardable).toBe(10n);
-  if (first) feed.received(first);
+  if (first) feed.acknowledge(first);
   expect([feed.discardable, feed.confirmed]).toEqual([100n, 10n]);
   // The keys must still be invalidated for readers of the replica.
-  feed.replayed(0, 100n);
+  feed.onReplayed(0, 100n);
   expect(keysOf(feed.take())).toEqual(["a"]);
 });
 
@@ -127,7 +122,7 @@ it("applies backpressure to a large transaction until its changes are sent", () 
     for (let batch = feed.take(); batch; batch = feed.take()) {
       expect(batch.targets.size).toBeLessThanOrEqual(4096);
       sent += batch.targets.size;
-      feed.received(batch);
+      feed.acknowledge(batch);
     }
   }
   feed.commit(100n);
@@ -142,7 +137,7 @@ it("invalidates everything once if a transaction changes more rows than are cach
       for (const [name, { isWhole, keys }] of batch.targets.entries()) {
         sent.push(isWhole ? name : `${keys.size} of ${name}`);
       }
-      feed.received(batch);
+      feed.acknowledge(batch);
     }
   };
   feed.begin(7, 99n);
@@ -185,11 +180,11 @@ it("invalidates a target once per transaction, however many rows map to it", () 
     feed.change("users", (to) => to.addTag("users", "org:1"));
   }
   expect([feed.take(), feed.awaitedItems]).toEqual([undefined, undefined]);
-  feed.change("users", (to) => to.addWhole("users"));
+  feed.change("users", (to) => to.addNamespace("users"));
   const second = feed.take();
   expect([...(second?.targets.entries() ?? [])]).toMatchObject([["users", { isWhole: true }]]);
   feed.commit(100n);
-  for (const batch of [first, second]) if (batch) feed.received(batch);
+  for (const batch of [first, second]) if (batch) feed.acknowledge(batch);
   expect(feed.confirmed).toBe(100n);
 });
 
@@ -205,14 +200,14 @@ it("includes unsent keys in a whole-namespace invalidation", () => {
   for (let batch = feed.take(); batch; batch = feed.take()) {
     expect([...batch.targets.entries()]).toMatchObject([["users", { isWhole: true }]]);
     expect(feed.confirmed).toBe(0n);
-    feed.received(batch);
+    feed.acknowledge(batch);
   }
   expect(feed.confirmed).toBe(100n);
 });
 
 it("tracks 64-bit transaction ids across 32-bit wraparound", () => {
   const epoch = 3n << 32n;
-  const snapshot = snapshotOf(`${epoch - 5n}:${epoch + 10n}:${epoch - 2n},${epoch + 4n}`);
+  const snapshot = parseSnapshot(`${epoch - 5n}:${epoch + 10n}:${epoch - 2n},${epoch + 4n}`);
   const last = 2 ** 32;
   expect(
     [last - 6, last - 2, last - 1, 3, 4, 9, 10].map((id) => isVisibleIn(snapshot, id)),
@@ -220,6 +215,6 @@ it("tracks 64-bit transaction ids across 32-bit wraparound", () => {
 });
 
 it("parses and formats LSNs like PostgreSQL", () => {
-  expect(logPosition("16/B374D848")).toBe(0x16_b374_d848n);
-  expect(positionText(0x16_0000_00ffn)).toBe("16/FF");
+  expect(parseLsn("16/B374D848")).toBe(0x16_b374_d848n);
+  expect(formatLsn(0x16_0000_00ffn)).toBe("16/FF");
 });

@@ -1,7 +1,7 @@
 // Which tags of cached queries a transaction invalidates.
 import { expect, it } from "vitest";
 import { ChangeFeed } from "../../src/changes/change-feed.js";
-import { snapshotOf } from "../../src/changes/log-position.js";
+import { parseSnapshot } from "../../src/changes/log-position.js";
 import { type QueriedColumn, QueriedRows } from "../../src/changes/queried-rows.js";
 import type { RowChange } from "../../src/changes/table-mapping.js";
 
@@ -10,9 +10,9 @@ function tagsAfter(changes: readonly RowChange[], columns: QueriedColumn[] = [])
   const rows = new QueriedRows({ ...table, tagOf: (key) => `row ${key.join()}` });
   const feed = new ChangeFeed({ from: 10n, replicas: 0 });
   feed.begin(7, 99n);
-  for (const change of changes) rows.changed(feed, change);
+  for (const change of changes) rows.onChange(feed, change);
   feed.commit(100n);
-  feed.onSnapshot(snapshotOf("8:8:"));
+  feed.onSnapshot(parseSnapshot("8:8:"));
   return [...(feed.take()?.targets.entries() ?? [])].flatMap(([, { tags }]) => [...tags]);
 }
 

@@ -1,6 +1,6 @@
 // Which keys and tags a row change invalidates, and how templates are parsed.
 import { expect, it } from "vitest";
-import { addOutdated, type RowChange } from "../../src/changes/table-mapping.js";
+import { addInvalidations, type RowChange } from "../../src/changes/table-mapping.js";
 import { Targets } from "../../src/changes/targets.js";
 import { Template } from "../../src/changes/template.js";
 
@@ -10,9 +10,9 @@ const users = {
   tags: [new Template("org:{org_id}")],
 };
 
-function outdated(change: RowChange, mapping = users) {
+function invalidatedBy(change: RowChange, mapping = users) {
   const targets = new Targets();
-  addOutdated(targets, mapping, change);
+  addInvalidations(targets, mapping, change);
   const [target] = [...targets.entries()].map(([, { isWhole, keys, tags }]) => ({
     isWhole,
     keys: [...keys],
@@ -29,22 +29,22 @@ it("bounds backtracking on highly ambiguous input", () => {
 it("invalidates the key and the tags of a row before and after its change", () => {
   const change = { before: { id: "1", org_id: "7" }, after: { id: "2", org_id: "8" } };
   const all = { isWhole: false, keys: ["1", "2"], tags: ["org:7", "org:8"] };
-  expect(outdated(change)).toEqual(all);
+  expect(invalidatedBy(change)).toEqual(all);
 });
 
 it("invalidates the namespace when the WAL lacks a row's old tag value", () => {
   const change = { before: { id: "1" }, after: { id: "1", org_id: "8" } };
-  expect(outdated(change)).toEqual({ isWhole: true, keys: [], tags: [] });
+  expect(invalidatedBy(change)).toEqual({ isWhole: true, keys: [], tags: [] });
 });
 
 it("derives no tag from a NULL column", () => {
   const change = { before: undefined, after: { id: "1", org_id: null } };
-  expect(outdated(change)).toEqual({ isWhole: false, keys: ["1"], tags: [] });
+  expect(invalidatedBy(change)).toEqual({ isWhole: false, keys: ["1"], tags: [] });
 });
 
 it("skips invalid keys and tags", () => {
   const change = { before: undefined, after: { id: "", org_id: "7".repeat(300) } };
-  expect(outdated(change)).toBeUndefined();
+  expect(invalidatedBy(change)).toBeUndefined();
 });
 
 it("extracts column values from a key", () => {

@@ -198,7 +198,7 @@ describe("namespace", () => {
   });
 
   it("exits with 1 if a committed change does not take effect in time", async () => {
-    cluster.effective = false;
+    cluster.isEffective = false;
     const args = [...at, "namespace", "create", "users", "--wait", "--timeout", "300ms"];
     const { code, err } = await cachectl(args);
     expect(code).toBe(1);
@@ -281,13 +281,13 @@ describe("items", () => {
 
   it("prompt before setting a unitless number or removing a healthy node", async () => {
     const set = [...at, "namespace", "set", "default", "ttl_default=10"];
-    const no = await cachectl(set, { agrees: false });
+    const no = await cachectl(set, { confirms: false });
     expect([no.code, no.err]).toEqual([2, expect.stringMatching(/nothing was changed\n$/)]);
     const before = await cachectl([...at, "namespace", "get", "default"]);
-    expect((await cachectl(set, { agrees: true })).code).toBe(0);
+    expect((await cachectl(set, { confirms: true })).code).toBe(0);
     const after = await cachectl([...at, "namespace", "get", "default"]);
     expect(after.out).not.toBe(before.out);
-    const remove = await cachectl([...at, "node", "remove", "n3"], { agrees: false });
+    const remove = await cachectl([...at, "node", "remove", "n3"], { confirms: false });
     expect([remove.code, remove.err]).toEqual([2, expect.stringMatching(/^n3 is healthy/)]);
   });
 

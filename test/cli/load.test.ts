@@ -101,7 +101,7 @@ describe("a trace", () => {
     await Promise.all(Array.from({ length: 8 }, read));
     expect(keys.length).toBe(many.length);
     expect(new Set(keys).size).toBe(many.length);
-    expect(trace.share).toBe(1);
+    expect(trace.fractionRead).toBe(1);
   });
 
   it("that is truncated is an error", async () => {
@@ -230,11 +230,11 @@ describe("a retried request", () => {
     const outcomes = new Outcomes();
     const error = new CacheError("NO_PRIMARY", "nobody");
     const now = performance.now();
-    outcomes.failed(now - 50_000, error);
+    outcomes.recordFailure(now - 50_000, error);
     expect(outcomes.isDown).toBe(false);
-    outcomes.succeeded();
-    outcomes.failed(now - 70_000, error);
-    outcomes.failed(now - 10_000, error);
+    outcomes.recordSuccess();
+    outcomes.recordFailure(now - 70_000, error);
+    outcomes.recordFailure(now - 10_000, error);
     expect([outcomes.isDown, outcomes.errors]).toEqual([true, 3]);
   });
 

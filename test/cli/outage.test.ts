@@ -1,7 +1,7 @@
 // CLI output when a cluster has lost quorum or a required part: the problem comes first, and stale
 // state is never shown as current.
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { healthIn } from "../../cli/output/health.js";
+import { clusterHealth } from "../../cli/output/health.js";
 import type { ClusterStatus, NodeView } from "../../src/sdk/index.js";
 import { FakeCluster } from "../sdk/fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
@@ -117,7 +117,7 @@ describe("health", () => {
     const healthy = { total: 8, serving: 8, underReplicated: 0, unserved: [], shortOfCopies: [] };
     const votes = { voters: [], silentVoters: [], lostVotes };
     const all = { leader: "n1", nodes, shards: { ...healthy, ...shards }, copies: 2, ...votes };
-    return healthIn(all as unknown as ClusterStatus);
+    return clusterHealth(all as unknown as ClusterStatus);
   };
 
   it("names the shards that do not serve or lack a replica", () => {

@@ -16,11 +16,11 @@ afterEach(() => cluster[Symbol.asyncDispose]());
 const abandonArgs = ["region", "home", "us", "--lost"];
 
 it("asks for confirmation before abandoning a region with live nodes", async () => {
-  const refused = await cachectl([...at, ...abandonArgs], { agrees: false });
+  const refused = await cachectl([...at, ...abandonArgs], { confirms: false });
   expect(refused.err).toContain("eu is not lost: n1 still responds.");
   expect(refused.code).not.toBe(0);
   expect(cluster.settings).toEqual({ home: "eu" });
-  expect((await cachectl([...at, ...abandonArgs], { agrees: true })).code).toBe(0);
+  expect((await cachectl([...at, ...abandonArgs], { confirms: true })).code).toBe(0);
   expect(cluster.settings).toEqual({ home: "us", lost_region: "eu" });
 });
 
@@ -30,6 +30,6 @@ it("does not prompt in non-interactive use", async () => {
 
 it("does not prompt when no node in the region responds", async () => {
   await cluster.node("n1").stop();
-  const { code, err } = await cachectl([...at, ...abandonArgs], { agrees: false });
+  const { code, err } = await cachectl([...at, ...abandonArgs], { confirms: false });
   expect([code, err]).toEqual([0, ""]);
 });

@@ -100,7 +100,7 @@ it("rebalance plan shows moves, bytes and balance without starting anything", as
 
 describe("a repeated command", () => {
   beforeEach(() => {
-    cluster.settled = true;
+    cluster.isConverged = true;
   });
 
   it("succeeds if the cluster is balanced or the node already has its share", async () => {

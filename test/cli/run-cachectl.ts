@@ -17,7 +17,7 @@ export type TerminalOptions = {
   readonly onOutput?: (text: string) => void;
   readonly commandLine?: Buffer;
   /** The user's response to any prompt; undefined if not interactive. */
-  readonly agrees?: boolean;
+  readonly confirms?: boolean;
 };
 
 /** Runs `cachectl` with these arguments. */
@@ -40,11 +40,11 @@ export async function cachectl(
     errIsTerminal: isTerminal,
     env,
     ask:
-      options.agrees === undefined
+      options.confirms === undefined
         ? undefined
         : (request) => {
             err += request;
-            return Promise.resolve(options.agrees === true);
+            return Promise.resolve(options.confirms === true);
           },
     input: () => Promise.resolve(Buffer.from(input)),
     onInterrupt: (interrupted) => {

@@ -2,12 +2,12 @@
 // down.
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { coresFor, sizeOf, type Workload } from "../../cli/sizing.js";
-import { type BudgetBasis, largestFittingSize } from "../../src/control/commands/budget.js";
+import { coresFor, sizeCluster, type Workload } from "../../cli/sizing.js";
+import { type BudgetState, largestFittingSize } from "../../src/control/commands/budget.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import { cachectl, cachectlJson } from "./run-cachectl.js";
 
-const demands: fc.Arbitrary<Workload> = fc.record({
+const workloads: fc.Arbitrary<Workload> = fc.record({
   items: fc.integer({ min: 0, max: 5_000_000 }),
   keyBytes: fc.integer({ min: 1, max: 200 }),
   valueBytes: fc.integer({ min: 0, max: 20_000 }),
@@ -22,23 +22,23 @@ const demands: fc.Arbitrary<Workload> = fc.record({
 });
 
 it("recommends clusters that keep budget, replicas and throughput with one node down", () => {
-  const property = fc.property(demands, (demand) => {
-    const { maxBytes, regions } = sizeOf(demand);
+  const property = fc.property(workloads, (workload) => {
+    const { maxBytes, regions } = sizeCluster(workload);
     const [home] = regions;
     if (home === undefined) throw new Error("no home region");
-    const left = home.nodes - 1;
+    const survivors = home.nodes - 1;
     const node = { state: "ACTIVE", memoryBytes: home.memoryBytes };
     const basis = {
-      nodes: new Map(Array.from({ length: left }, (_, at) => [`n${at}`, node])),
+      nodes: new Map(Array.from({ length: survivors }, (_, at) => [`n${at}`, node])),
       namespaces: new Map(),
-      settings: { ...defaultSettings, copies: demand.copies },
+      settings: { ...defaultSettings, copies: workload.copies },
     };
-    expect(largestFittingSize("all", basis as unknown as BudgetBasis)).toBeGreaterThanOrEqual(
+    expect(largestFittingSize("all", basis as unknown as BudgetState)).toBeGreaterThanOrEqual(
       maxBytes,
     );
-    expect(left).toBeGreaterThanOrEqual(Math.max(2, demand.copies));
-    expect(coresFor(home, left, demand) / left).toBeLessThanOrEqual(0.6);
-    expect(home.memoryBytes).toBeLessThanOrEqual(demand.memoryBytesMax);
+    expect(survivors).toBeGreaterThanOrEqual(Math.max(2, workload.copies));
+    expect(coresFor(home, survivors, workload) / survivors).toBeLessThanOrEqual(0.6);
+    expect(home.memoryBytes).toBeLessThanOrEqual(workload.memoryBytesMax);
   });
   fc.assert(property, { seed: 47, numRuns: 200 });
 });

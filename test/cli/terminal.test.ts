@@ -6,7 +6,7 @@ import { ProgressBar } from "../../cli/output/progress.js";
 import { OutputError, type TerminationSignal, writeAll } from "../../cli/terminal.js";
 import { build, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { FakeCluster } from "../sdk/fake-cluster.js";
 import { onVirtualTime } from "../virtual-time.js";
 import { cachectl, cachectlJson } from "./run-cachectl.js";
@@ -36,7 +36,7 @@ describe("output to a file", () => {
   it.skipIf(!existsSync("/dev/full"))("exits with 1 and the reason on a full disk", () => {
     build();
     const line = `"${process.execPath}" "${programs.cachectl}" --help > /dev/full`;
-    const { status, stderr } = spawnSync("sh", ["-c", line], { cwd: home, encoding: "utf8" });
+    const { status, stderr } = spawnSync("sh", ["-c", line], { cwd: repoRoot, encoding: "utf8" });
     expect(stderr).toMatch(/^cachectl: cannot write output: ENOSPC.*\n$/);
     expect(status).toBe(1);
   });

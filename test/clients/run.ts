@@ -63,7 +63,7 @@ class Writer {
   }
 
   /** Waits until it has written to every list again. */
-  async progress(): Promise<void> {
+  async awaitProgress(): Promise<void> {
     const goal = this.acknowledged.length + 2 * lists;
     await until(`${this.name} writes`, () => {
       if (this.#failure) throw new Error(this.#failure);
@@ -102,10 +102,10 @@ async function check({ basePort }: BenchOptions): Promise<BenchResult> {
     new Writer(library, "proxy", [balancer.port]),
     new Writer(library, "cluster", ports(150)),
   ]);
-  const progress = () => Promise.all(writers.map((writer) => writer.progress()));
+  const awaitProgress = () => Promise.all(writers.map((writer) => writer.awaitProgress()));
   const rows = [];
   try {
-    await progress();
+    await awaitProgress();
     for (const how of ["terminate", "kill"] as const) {
       for (const node of how === "kill" ? nodes.slice(0, 1) : nodes) {
         log(`${how} ${node}`);
@@ -115,7 +115,7 @@ async function check({ basePort }: BenchOptions): Promise<BenchResult> {
         await delay(2000);
         program.start();
         await cluster.untilHealthy();
-        await progress();
+        await awaitProgress();
       }
       const redis = new Redis(balancer.port, "127.0.0.1");
       for (const one of writers) rows.push({ how, client: one.name, ...(await one.audit(redis)) });

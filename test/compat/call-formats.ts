@@ -30,7 +30,7 @@ function callsFrom(id: number): { calls: PeerCalls; sent: PeerMessage[] } {
     transport: {
       send: (_to, _lane, message) => sent.push(message) > 0,
       onLoss: () => undefined,
-      factsOf: () => undefined,
+      peerInfo: () => undefined,
     },
     clock: { now: () => 0 as Instant, wall: () => 0 },
     identity: { unique: () => (id - 1).toString(16).padStart(12, "0").padEnd(32, "0") },

@@ -8,7 +8,7 @@ const names = Array.from({ length: 300 }, (_, at) => `item-${at}`);
 const policy = { max_bytes: "8mb", trusted_outage: "none", eviction: "none" };
 
 /** The expected result of {@link readBack} after {@link fill}. */
-export const filled = {
+export const expectedItems = {
   items: names.map((name, at) => (at % 10 === 0 ? undefined : `value of ${name}`)),
   large: 100_000,
   visits: 42,
@@ -43,7 +43,10 @@ export async function fill(client: CacheClient, redisPort: number): Promise<void
 }
 
 /** The same items, as this checkout reads them. */
-export async function readBack(client: CacheClient, redisPort: number): Promise<typeof filled> {
+export async function readBack(
+  client: CacheClient,
+  redisPort: number,
+): Promise<typeof expectedItems> {
   const items = client.namespace("kept", { codec: text });
   const options = { timeoutMs: 30_000 };
   const redis = new Redis(redisPort, { db: 3 });
@@ -52,7 +55,7 @@ export async function readBack(client: CacheClient, redisPort: number): Promise<
       items: await Promise.all(names.map((name) => items.get(name, options))),
       large: Buffer.byteLength((await items.get("large", options)) ?? ""),
       visits: (await items.increment("visits", 0, options)).value,
-      hash: (await redis.hgetall("hash")) as typeof filled.hash,
+      hash: (await redis.hgetall("hash")) as typeof expectedItems.hash,
       list: await redis.lrange("list", 0, -1),
       set: (await redis.smembers("set")).sort(),
       ranking: await redis.zrange("ranking", 0, -1, "WITHSCORES"),

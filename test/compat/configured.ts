@@ -5,19 +5,19 @@ import { join } from "node:path";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
 
-type Plain = Readonly<Record<string, unknown>>;
+type JsonObject = Readonly<Record<string, unknown>>;
 
 /** A file or a command line, and the configuration that results from it. */
 export type ConfigSample = {
-  readonly file?: Plain;
+  readonly file?: JsonObject;
   readonly words?: readonly string[];
-  readonly config: Plain;
+  readonly config: JsonObject;
 };
 
 const store = (digit: string): string => digit.repeat(32);
 
 /** Sample files. The second matches what `npm start` writes. */
-export const nodeFiles: readonly Plain[] = [
+export const nodeFiles: readonly JsonObject[] = [
   { id: "n1", data: "/srv/n1" },
   {
     region: "local",
@@ -63,22 +63,22 @@ export const commandLines: readonly (readonly string[])[] = [
 ];
 
 /** A node's settings from a command line. */
-export function configOfArgs(args: readonly string[]): Plain {
-  return plain(readNodeConfig(parseFlags(args, nodeFlags), "/"));
+export function configOfArgs(args: readonly string[]): JsonObject {
+  return toJson(readNodeConfig(parseFlags(args, nodeFlags), "/"));
 }
 
 /** The configuration as plain JSON. */
-function plain(config: NodeConfig): Plain {
+function toJson(config: NodeConfig): JsonObject {
   return JSON.parse(JSON.stringify({ ...config, peers: Object.fromEntries(config.peers) }));
 }
 
 /** A node's settings from a file. */
-export function configOf(file: Plain): Plain {
+export function configOf(file: JsonObject): JsonObject {
   const folder = mkdtempSync(join(tmpdir(), "holdfast-config-"));
   try {
     const path = join(folder, "config.json");
     writeFileSync(path, JSON.stringify(file));
-    return plain(readNodeConfig(new Map([["config", path]]), folder));
+    return toJson(readNodeConfig(new Map([["config", path]]), folder));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -7,7 +7,7 @@ import { samplesByVersion } from "./byte-files.js";
 import { formats } from "./formats.js";
 
 /** protobufjs decodes these, with its own errors. The envelopes of calls are tested in driver/. */
-const others = new Set([
+const skippedFormats = new Set([
   "answer",
   "call",
   "peer-frame",
@@ -22,7 +22,7 @@ describe("damaged bytes", () => {
   );
   for (const { name, values, version } of all) {
     const format = formats[name];
-    if (format === undefined || others.has(name)) continue;
+    if (format === undefined || skippedFormats.has(name)) continue;
     it(`in format ${name} version ${version} throw only DecodeError`, () => {
       const valid = Object.values(values).map((value) => format.encode(value as never, version));
       const edits = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 });

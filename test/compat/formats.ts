@@ -50,9 +50,9 @@ import {
 } from "../../src/service/invalidation/fan-out-message.js";
 import {
   decodeRequest,
+  deliveryRequest,
+  deliveryResponse,
   encodeRequest,
-  reachRequest,
-  reachResponse,
 } from "../../src/service/invalidation/reach-message.js";
 import { traceRequest, traceResponse } from "../../src/service/invalidation/receipts.js";
 import { positionRequest, positionResponse } from "../../src/service/replica-reads.js";
@@ -67,17 +67,20 @@ export type Format = {
 };
 
 /** The format of a value that is embedded in other formats. */
-function part<T>(write: (writer: Writer, value: T) => void, read: (reader: Reader) => T): Format {
+function embeddedFormat<T>(
+  write: (writer: Writer, value: T) => void,
+  read: (reader: Reader) => T,
+): Format {
   return {
     encode: (value, version) => {
       const writer = new Writer();
       // The first release had only one format version.
-      if (version > 1) writer.at(version);
+      if (version > 1) writer.withVersion(version);
       write(writer, value);
       return writer.finish();
     },
     decode: (bytes, version = 1) => {
-      const reader = new Reader(bytes).at(version);
+      const reader = new Reader(bytes).withVersion(version);
       const value = read(reader);
       reader.end();
       return value;
@@ -86,40 +89,47 @@ function part<T>(write: (writer: Writer, value: T) => void, read: (reader: Reade
 }
 
 /** A generated protobuf message as plain fields. */
-function generated(type: {
+function protobufFormat(type: {
   encode(value: never): { finish(): Uint8Array };
   decode(bytes: Uint8Array): object;
 }): Format {
   return {
     encode: (value) => type.encode(value).finish(),
-    decode: (bytes) => plain(type.decode(bytes)),
+    decode: (bytes) => toPlainObject(type.decode(bytes)),
   };
 }
 
 /** Converts a message and its nested messages to plain objects. */
-function plain(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(plain);
+function toPlainObject(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(toPlainObject);
   if (value === null || typeof value !== "object" || value instanceof Uint8Array) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, plain(field)]));
+  return Object.fromEntries(
+    Object.entries(value).map(([name, field]) => [name, toPlainObject(field)]),
+  );
 }
 
 /** Records retain the bytes that they were decoded from. Removing those forces re-encoding. */
 function withoutBytes(frame: ReplicationFrame): ReplicationFrame {
-  const bare = (entry: StreamRecord): StreamRecord => {
+  const stripEncoded = (entry: StreamRecord): StreamRecord => {
     const { encoded: _, ...record } = decodeStreamRecord(new Reader(bytesOfRecord(entry)));
     return record;
   };
   const messages = frame.messages.map((message) =>
-    message.kind === "append" ? { ...message, records: [...message.records].map(bare) } : message,
+    message.kind === "append"
+      ? { ...message, records: [...message.records].map(stripEncoded) }
+      : message,
   );
   return { ...frame, messages };
 }
 
 /** Converts a scan's items between an ItemRun and the array that samples use. */
-function withItems(frame: ReplicationFrame, as: (items: ItemRun) => unknown): ReplicationFrame {
+function withItems(
+  frame: ReplicationFrame,
+  convert: (items: ItemRun) => unknown,
+): ReplicationFrame {
   const messages = frame.messages.map((one) =>
     one.kind === "chunk" || one.kind === "changes"
-      ? { ...one, items: as(one.items) as ItemRun }
+      ? { ...one, items: convert(one.items) as ItemRun }
       : one,
   );
   return { ...frame, messages };
@@ -152,7 +162,7 @@ const sessionToken: Format = {
   encode: ({ seen }: { seen: readonly [lo: number, hi: number, sequence: number][] }) => {
     const token = new SessionToken();
     for (const [lo, hi, sequence] of seen) {
-      token.note({ lo: lo as never, hi: hi as never }, sequence as never);
+      token.observe({ lo: lo as never, hi: hi as never }, sequence as never);
     }
     return token.bytes();
   },
@@ -177,19 +187,19 @@ export const formats: Readonly<Record<string, Format>> = {
   "raft-snapshot": { encode: encodeSnapshot, decode: decodeSnapshot },
   "raft-membership": { encode: encodeMembership, decode: decodeMembership },
   replication,
-  record: part(encodeDataRecord, decodeDataRecord),
-  "namespace-config": part(namespaceConfig.write, namespaceConfig.read),
+  record: embeddedFormat(encodeDataRecord, decodeDataRecord),
+  "namespace-config": embeddedFormat(namespaceConfig.write, namespaceConfig.read),
   tables,
   call: callFormat,
   answer: responseFormat,
   forward: forwardRequest,
   "forward-answer": forwardResponse,
-  "forward-2": forwardFormats[1].question,
-  "forward-answer-2": forwardFormats[1].answer,
-  "forward-3": forwardFormats[2].question,
-  "forward-answer-3": forwardFormats[2].answer,
-  "forward-4": forwardFormats[3].question,
-  "forward-answer-4": forwardFormats[3].answer,
+  "forward-2": forwardFormats[1].requestCodec,
+  "forward-answer-2": forwardFormats[1].responseCodec,
+  "forward-3": forwardFormats[2].requestCodec,
+  "forward-answer-3": forwardFormats[2].responseCodec,
+  "forward-4": forwardFormats[3].requestCodec,
+  "forward-answer-4": forwardFormats[3].responseCodec,
   "import-question": relayRequest,
   "import-answer": relayResponse,
   "submit-answer": { encode: encodeSubmitAnswer, decode: decodeSubmitAnswer },
@@ -202,17 +212,17 @@ export const formats: Readonly<Record<string, Format>> = {
   "read-index": readIndexResponse,
   status: nodeReport,
   transfers: transferResponse,
-  reach: reachRequest,
+  reach: deliveryRequest,
   "reach-3": { encode: encodeRequest, decode: decodeRequest },
-  "reach-answer": reachResponse,
+  "reach-answer": deliveryResponse,
   "receipt-question": traceRequest,
   receipt: traceResponse,
   "namespace-stats": statsRequest,
   "namespace-stats-answer": statsResponse,
   "session-token": sessionToken,
-  "session-request": generated(cache.v1.SessionRequest),
-  "session-response": generated(cache.v1.SessionResponse),
-  "peer-frame": generated(cache.v1.PeerFrame),
+  "session-request": protobufFormat(cache.v1.SessionRequest),
+  "session-response": protobufFormat(cache.v1.SessionResponse),
+  "peer-frame": protobufFormat(cache.v1.PeerFrame),
 };
 
 export function formatOf(name: string): Format {

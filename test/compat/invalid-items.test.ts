@@ -38,7 +38,7 @@ describe.each(Object.entries(invalidTags))("with %s tags from an older primary",
   const deleted = { kind: "delete", key: invalid.key };
 
   /** Decodes the message as a replica would, and collects the reported problems. */
-  function received(sent: object) {
+  function receive(sent: object) {
     const frame = { from: 1, to: 2, allowance: 1, messages: [{ ...head, ...sent }] };
     const reports: number[][] = [];
     const { messages } = decodeFrame(encodeFrame(frame as never), [], (...report) => {
@@ -56,7 +56,7 @@ describe.each(Object.entries(invalidTags))("with %s tags from an older primary",
       { kind: "set", namespace: 3, ...invalid, dedupe },
     ].map((record, at) => ({ sequence: 10 + at, time: 1000, record }));
     const append = { kind: "append", previous: 9, walked: 0, acked: 9, records };
-    const { message, reports } = received(append);
+    const { message, reports } = receive(append);
     const entries = message?.kind === "append" ? [...message.records] : [];
     const logged = entries.map(({ encoded = utf8("") }) => decodeStreamRecord(new Reader(encoded)));
     const expected = [
@@ -75,7 +75,7 @@ describe.each(Object.entries(invalidTags))("with %s tags from an older primary",
   it.each(["chunk", "changes"])("are omitted from the %s of a catch-up", (kind) => {
     const sent = [invalid, valid, invalid, invalid, valid].map((item) => ({ ...copy, ...item }));
     const items = ItemRun.of(sent as never);
-    const { message, reports } = received({ kind, at: 10, from: 0, to: 9, items, kept: [] });
+    const { message, reports } = receive({ kind, at: 10, from: 0, to: 9, items, kept: [] });
     const read = message !== undefined && "items" in message ? [...message.items] : [];
     expect(read).toMatchObject([valid, valid]);
     expect(reports).toEqual([[5, 3]]);
@@ -83,7 +83,7 @@ describe.each(Object.entries(invalidTags))("with %s tags from an older primary",
 
   it("count as absent in a rewind response", () => {
     const answers = [invalid, valid].map((item) => ({ ...copy, ...item }));
-    const { message, reports } = received({ kind: "rewind-answer", offset: 0, at: 10, answers });
+    const { message, reports } = receive({ kind: "rewind-answer", offset: 0, at: 10, answers });
     expect(message).toMatchObject({ answers: [undefined, valid] });
     expect(reports).toEqual([[5, 1]]);
   });

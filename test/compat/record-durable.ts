@@ -5,10 +5,10 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LinkWorker } from "../../src/link/link-worker.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { removeOnExit } from "../support/command-line.js";
 import { fillQueue, linkedConfig, queueConfig } from "./durable-items.js";
-import { packed } from "./stores.js";
+import { pack } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 
 const [folder = ".", clusterVersion] = process.argv.slice(2);
@@ -16,7 +16,7 @@ const scratch = mkdtempSync(join(tmpdir(), "holdfast-durable-"));
 removeOnExit(scratch);
 
 async function start(): Promise<MixedCluster> {
-  const cluster = await MixedCluster.start({ build: home, shards: 4, hasRedis: true });
+  const cluster = await MixedCluster.start({ build: repoRoot, shards: 4, hasRedis: true });
   await cluster.until("has its version", ({ version }) => version === Number(clusterVersion));
   await cluster.untilHealthy();
   const { admin } = cluster.client;
@@ -41,17 +41,17 @@ async function record(): Promise<void> {
   await items.invalidateKeys(["delivered"], { wait: "all", timeoutMs: 30_000 });
   await source.until("has no backlog", () => worker.status()[0]?.pending === 0);
   await target.killAndCopy(join(scratch, "crashed"));
-  writeFileSync(join(folder, "journals.br"), packed(join(scratch, "crashed")));
+  writeFileSync(join(folder, "journals.br"), pack(join(scratch, "crashed")));
 
   await items.delete("in-backlog");
   await source.until("has a backlog", () => worker.status()[0]?.pending === 1);
   await worker.close();
   await items.delete("in-link-log");
   await source.client.admin.users.create("shop", [{ role: "writer", namespaces: "jobs" }]);
-  const exporting = [join(home, "dist/cli/cachectl.js"), "export", "--endpoints", cache];
+  const exporting = [join(repoRoot, "dist/cli/cachectl.js"), "export", "--endpoints", cache];
   writeFileSync(join(folder, "policy.yaml"), execFileSync(process.execPath, exporting));
   await source.stopAndCopy(join(scratch, "stopped"));
-  writeFileSync(join(folder, "linked.br"), packed(join(scratch, "stopped")));
+  writeFileSync(join(folder, "linked.br"), pack(join(scratch, "stopped")));
 }
 
 await record();

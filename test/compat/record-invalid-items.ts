@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Redis } from "ioredis";
 import { fill } from "./checkpoint-items.js";
 import { acceptingRelease, invalidItemsFile, invalidTags } from "./invalid-items.js";
-import { packed } from "./stores.js";
+import { pack } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 import { buildOf } from "./upgrade/release-build.js";
 
@@ -27,7 +27,7 @@ try {
   }
   redis.disconnect();
   await cluster.stopAndCopy(directory);
-  writeFileSync(invalidItemsFile, packed(directory));
+  writeFileSync(invalidItemsFile, pack(directory));
 } finally {
   rmSync(directory, { recursive: true, force: true });
 }

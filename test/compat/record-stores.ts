@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type * as sdk from "../../src/sdk/index.js";
 import { type CacheClient, text } from "../../src/sdk/index.js";
 import { fill } from "./checkpoint-items.js";
-import { packed, type StoredFacts } from "./stores.js";
+import { pack, type RecordedState } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 import { buildOf } from "./upgrade/release-build.js";
 
@@ -58,10 +58,10 @@ async function writeKeys(client: CacheClient): Promise<void> {
 }
 
 /** Everything that operators see, as reported by the release's own client. */
-async function factsOf(cluster: MixedCluster, build: string): Promise<StoredFacts> {
+async function clusterSnapshot(cluster: MixedCluster, build: string): Promise<RecordedState> {
   const { connect }: typeof sdk = await import(`${build}/dist/src/sdk/index.js`);
   const { admin } = await connect({ endpoints: cluster.endpoints });
-  const { index, stateHash } = await cluster.untilAgreed();
+  const { index, stateHash } = await cluster.untilConverged();
   return {
     index,
     stateHash,
@@ -74,7 +74,7 @@ async function factsOf(cluster: MixedCluster, build: string): Promise<StoredFact
 }
 
 /** JSON with a line for each row of each list. */
-function jsonByRows(facts: StoredFacts): string {
+function jsonByRows(facts: RecordedState): string {
   const parts = Object.entries(facts).map(([name, value]) => {
     const rows = Array.isArray(value) && value.map((row) => `\n  ${JSON.stringify(row)}`).join();
     return `\n"${name}": ${rows === false ? JSON.stringify(value) : `[${rows}]`}`;
@@ -94,7 +94,7 @@ async function recordCheckpoints(build: string): Promise<void> {
     await fill(cluster.client, cluster.redisPort);
     await cluster.untilHealthy();
     await cluster.stopAndCopy(directory);
-    writeFileSync(join(folder, "items.br"), packed(directory));
+    writeFileSync(join(folder, "items.br"), pack(directory));
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
@@ -107,13 +107,13 @@ try {
   await using cluster = await MixedCluster.start({ build, shards });
   await cluster.untilHealthy();
   await exercise(cluster, build);
-  const facts = await factsOf(cluster, build);
+  const facts = await clusterSnapshot(cluster, build);
   await cluster.killAndCopy(dataDir);
   // Also record a store that starts from a snapshot instead of a log.
   const main = join(build, "dist/src/server/main.js");
   const from = ["--recover-from", join(dataDir, "n1"), "--data", join(dataDir, "recovered")];
   execFileSync(process.execPath, [main, "--id", "n1", ...from]);
-  writeFileSync(join(folder, "stores.br"), packed(dataDir));
+  writeFileSync(join(folder, "stores.br"), pack(dataDir));
   writeFileSync(join(folder, "known.json"), jsonByRows(facts));
 } finally {
   rmSync(dataDir, { recursive: true, force: true });

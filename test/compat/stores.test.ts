@@ -15,13 +15,13 @@ import { recover } from "../../src/raft/recovery.js";
 import { connect, text } from "../../src/sdk/index.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { startOneNode } from "../server/one-node.js";
-import { filled, readBack } from "./checkpoint-items.js";
+import { expectedItems, readBack } from "./checkpoint-items.js";
 import { durableSince, queueContents, readQueue } from "./durable-items.js";
 import { invalidItemsFile, invalidTags } from "./invalid-items.js";
 import { folderOf, readFixture, releases } from "./releases.js";
-import { type StoredFacts, unpack } from "./stores.js";
+import { type RecordedState, unpack } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 
 /** The control state that a store holds, up to an index. */
@@ -45,7 +45,7 @@ async function stateIn(
 
 for (const release of releases) {
   describe(`stores of release ${release.commit.slice(0, 7)}`, () => {
-    const facts: StoredFacts = JSON.parse(readFixture(release, "known.json"));
+    const facts: RecordedState = JSON.parse(readFixture(release, "known.json"));
     const populate = (folder: string) =>
       unpack(readFileSync(join(folderOf(release), "stores.br")), folder);
     let folder = "";
@@ -77,7 +77,7 @@ for (const release of releases) {
     });
 
     it("can start a cluster on the current code", async () => {
-      await using cluster = await MixedCluster.start({ build: home, shards: 1, populate });
+      await using cluster = await MixedCluster.start({ build: repoRoot, shards: 1, populate });
       await cluster.untilHealthy();
       const { admin } = cluster.client;
       const namespaces = await admin.namespaces();
@@ -101,10 +101,10 @@ for (const release of releases) {
     if (release.clusterVersion === 1) return;
     it("contain checkpointed items of every type", async () => {
       const bytes = readFileSync(join(folderOf(release), "items.br"));
-      const options = { build: home, shards: 1, populate: (at: string) => unpack(bytes, at) };
+      const options = { build: repoRoot, shards: 1, populate: (at: string) => unpack(bytes, at) };
       await using cluster = await MixedCluster.start({ ...options, hasRedis: true });
       await cluster.untilHealthy();
-      expect(await readBack(cluster.client, cluster.redisPort)).toEqual(filled);
+      expect(await readBack(cluster.client, cluster.redisPort)).toEqual(expectedItems);
     });
   });
 }
@@ -114,7 +114,7 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
     const pathOf = (name: string) => join(folderOf(release), name);
     const startFrom = (name: string) => {
       const populate = (folder: string) => unpack(readFileSync(pathOf(name)), folder);
-      return MixedCluster.start({ build: home, shards: 1, populate, hasRedis: true });
+      return MixedCluster.start({ build: repoRoot, shards: 1, populate, hasRedis: true });
     };
 
     it("wrote journals that restore a durable namespace after a crash", async () => {
@@ -159,13 +159,13 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
 it("checkpoints with invalid items lose only those, and report them", async () => {
   const populate = (folder: string) => unpack(readFileSync(invalidItemsFile), folder);
   await using cluster = await MixedCluster.start({
-    build: home,
+    build: repoRoot,
     shards: 1,
     populate,
     hasRedis: true,
   });
   const { nodes } = await cluster.untilHealthy();
-  expect(await readBack(cluster.client, cluster.redisPort)).toEqual(filled);
+  expect(await readBack(cluster.client, cluster.redisPort)).toEqual(expectedItems);
   const redis = new Redis(cluster.redisPort, { db: 3 });
   const keys = Object.keys(invalidTags);
   const values = await redis.mget(keys.flatMap((key) => [key, `{${key}}later`]));

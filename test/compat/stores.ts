@@ -6,7 +6,7 @@ import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import type { HistoryView, LossView, NamespaceView, OperationView } from "../../src/sdk/index.js";
 
 /** The facts recorded when the stores were saved. */
-export type StoredFacts = {
+export type RecordedState = {
   /** The state of the control plane at an index. */
   readonly index: number;
   readonly stateHash: string;
@@ -22,7 +22,7 @@ export type StoredFacts = {
 const transient = /(?:^|\/)(?:LOCK|LOG|LOG\.old|config\.json|node\.log|node\.out)$/;
 
 /** Packs all files in a directory into one buffer. */
-export function packed(folder: string): Buffer {
+export function pack(folder: string): Buffer {
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)))

@@ -1,6 +1,6 @@
 // A release's public interfaces: SDK, APIs, command line and configuration. Each is a list of lines
 // that may only grow.
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { linesOfCachectl } from "./surfaces/cachectl.js";
 import { linesOfJson } from "./surfaces/json.js";
 import { linesOfProto } from "./surfaces/proto.js";
@@ -9,11 +9,11 @@ import { linesOfPrograms } from "./surfaces/server.js";
 
 /** Lazily generated lines, by file name. */
 export const surfaces: Readonly<Record<string, () => string[] | Promise<string[]>>> = {
-  "sdk.txt": () => linesOfLibrary(home),
-  "proto.txt": () => linesOfProto(home),
+  "sdk.txt": () => linesOfLibrary(repoRoot),
+  "proto.txt": () => linesOfProto(repoRoot),
   "cachectl.txt": linesOfCachectl,
   "json.txt": linesOfJson,
-  "programs.txt": () => linesOfPrograms(home),
+  "programs.txt": () => linesOfPrograms(repoRoot),
 };
 
 /** The breaking changes: removed lines and new requirements. */
@@ -24,7 +24,9 @@ export function breakingChanges(old: readonly string[], now: readonly string[]):
     const flag = /^(?:holdfast|npm start) --\S+ /.exec(line)?.[0];
     // A line without a kind or value may have one now.
     const hasKind = now.some((one) => one.startsWith(flag ?? `${line} `));
-    return after.has(line) || after.has(widened(line)) || hasKind || acceptsAllOf(line, old, now);
+    return (
+      after.has(line) || after.has(widenRecordType(line)) || hasKind || acceptsAllOf(line, old, now)
+    );
   };
   const removed = old.filter((line) => !exists(line)).map((line) => `gone: ${line}`);
   const required = now
@@ -35,7 +37,7 @@ export function breakingChanges(old: readonly string[], now: readonly string[]):
 }
 
 /** A parameter that took a record of strings may also accept numbers and booleans. */
-function widened(line: string): string {
+function widenRecordType(line: string): string {
   const others = "number | boolean | undefined";
   return line.replace(/(?<=\(\d\): )Readonly<Record<string, string(?=>>$)/, `$& | ${others}`);
 }

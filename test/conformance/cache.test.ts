@@ -74,9 +74,9 @@ describe("an invalidation in many namespaces", () => {
   const names = Array.from({ length: 100 }, (_, index) => `${index}`);
   const receipt = { id: "n1.1", shards: [], appliedMs: {}, mapVersion: 1 };
   /** Runs an invalidation that some of its targets reject. */
-  const run = (refusal: CacheError, refusing: readonly string[]) =>
+  const run = (refusal: CacheError, rejectedBy: readonly string[]) =>
     invalidateEach(names, async (name) => {
-      if (refusing.includes(name)) throw refusal;
+      if (rejectedBy.includes(name)) throw refusal;
       return receipt;
     });
 

@@ -3,19 +3,22 @@
 import { expect, it } from "vitest";
 import { type Cache, CacheError, json, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { clientConformance, code, fresh } from "./client.js";
+import { clientConformance, errorCode, uniqueKeys } from "./client.js";
 
 /**
  * Defines the suite; `open` gives the cache to test, whose namespaces are `default` and `other`.
- * `pass` advances its fake clock, if it has one.
+ * `advance` advances its fake clock, if it has one.
  */
-export function cacheConformance(open: () => Cache, pass: (ms: number) => void = () => {}): void {
+export function cacheConformance(
+  open: () => Cache,
+  advance: (ms: number) => void = () => {},
+): void {
   const items = () => open().namespace("default", { codec: text });
 
-  clientConformance(open, { json, text }, pass);
+  clientConformance(open, { json, text }, advance);
 
   it("returns written values and misses other keys", async () => {
-    const [a = "", b = ""] = fresh("a", "ü{tag}");
+    const [a = "", b = ""] = uniqueKeys("a", "ü{tag}");
     expect(await items().get(a)).toBeUndefined();
     const missed = await items().lookup(a);
     expect(missed).toMatchObject({ status: "MISS", loadStamp: expect.any(Number) });
@@ -28,7 +31,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   });
 
   it("is unaffected when the caller modifies its buffers", async () => {
-    const keys = fresh(...Array.from({ length: 3000 }, (_, at) => `${at}`));
+    const keys = uniqueKeys(...Array.from({ length: 3000 }, (_, at) => `${at}`));
     const bytes = Buffer.alloc(4);
     const writes = keys.map((key, at) => {
       bytes.writeUInt32LE(at);
@@ -54,7 +57,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
       () => cache.getOrLoadMany(invalid("ab"), async () => []),
       () => open().invalidateTags(invalid(undefined)),
     ];
-    for (const call of calls) expect(await code(call())).toBe("INVALID_ARGUMENT");
+    for (const call of calls) expect(await errorCode(call())).toBe("INVALID_ARGUMENT");
     const [pair] = await cache.setMany([invalid(null)]);
     expect(pair).toMatchObject({ code: "INVALID_ARGUMENT" });
     expect(() => open().on(invalid("bogus"), () => {})).toThrow(/one of topology/);
@@ -62,7 +65,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   });
 
   it("reads and updates TTLs", async () => {
-    const [key = "", other = ""] = fresh("t", "none");
+    const [key = "", other = ""] = uniqueKeys("t", "none");
     await items().set(key, "v", { ttl: "10m", ttlJitterPct: 0 });
     const lookup = await items().lookup(key);
     expect(lookup.status === "HIT" && lookup.ttlMs).toBeGreaterThan(590_000);
@@ -72,18 +75,18 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   });
 
   it("increments counters", async () => {
-    const [key = "", word = ""] = fresh("n", "w");
+    const [key = "", word = ""] = uniqueKeys("n", "w");
     expect(await items().increment(key, 5, { initial: 10 })).toMatchObject({ value: 15 });
     expect(await items().increment(key, -20)).toMatchObject({ value: -5 });
     expect(await items().get(key)).toBe("-5");
     for (const value of ["many", "007", `${Number.MAX_SAFE_INTEGER}`]) {
       await items().set(word, value);
-      expect(await code(items().increment(word))).toBe("NOT_AN_INTEGER");
+      expect(await errorCode(items().increment(word))).toBe("NOT_AN_INTEGER");
     }
   });
 
   it("deletes a key and rejects fills that started earlier", async () => {
-    const [key = ""] = fresh("d");
+    const [key = ""] = uniqueKeys("d");
     const missed = await items().lookup(key);
     const loadStamp = missed.status === "MISS" ? missed.loadStamp : 0;
     expect((await items().set(key, "v", { loadStamp })).stored).toBe(true);
@@ -94,7 +97,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   });
 
   it("invalidates by key and by tag", async () => {
-    const [a = "", b = "", c = "", tag = ""] = fresh("a", "b", "c", "tag");
+    const [a = "", b = "", c = "", tag = ""] = uniqueKeys("a", "b", "c", "tag");
     await items().set(a, "1", { tags: [tag] });
     await items().set(b, "2", { tags: [`${tag}?`] });
     await items().set(c, "3");
@@ -107,7 +110,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   });
 
   it("invalidates a tag in all namespaces at once", async () => {
-    const [key = "", tag = "", spared = ""] = fresh("a", "tag", "b");
+    const [key = "", tag = "", spared = ""] = uniqueKeys("a", "tag", "b");
     const other = open().namespace("other", { codec: text });
     for (const namespace of [items(), other]) {
       await namespace.set(key, "v", { tags: [tag] });
@@ -120,7 +123,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
     for (const namespace of [items(), other]) {
       expect(await namespace.getMany([key, spared])).toEqual([undefined, "v"]);
     }
-    expect(await code(open().invalidateTags([""]))).toBe("INVALID_ARGUMENT");
+    expect(await errorCode(open().invalidateTags([""]))).toBe("INVALID_ARGUMENT");
   });
 
   it("serves softly invalidated items only to loading reads", async () => {
@@ -132,7 +135,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
       () => items().invalidateAll(soft),
     ];
     for (const invalidate of invalidations) {
-      const [key = ""] = fresh("soft");
+      const [key = ""] = uniqueKeys("soft");
       await items().set(key, "old", { tags: [key], graceMs: 600_000 });
       await invalidate(key);
       expect(await items().get(key)).toBeUndefined();
@@ -142,7 +145,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   });
 
   it("provides read-your-writes for a session, even across processes", async () => {
-    const [key = ""] = fresh("s");
+    const [key = ""] = uniqueKeys("s");
     const session = open().session();
     await session.namespace("default", { codec: text }).set(key, "mine");
     const next = open().session(session.token);
@@ -153,7 +156,7 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   });
 
   it("loads many keys with one call, each once", async () => {
-    const keys = fresh("m1", "m2", "m3");
+    const keys = uniqueKeys("m1", "m2", "m3");
     await items().set(keys[1] ?? "", "set");
     const requested: string[][] = [];
     const load = async (missing: readonly string[]) => {
@@ -168,10 +171,10 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
   });
 
   it("rejects a batch loader result that omits missing keys", async () => {
-    const keys = fresh("a", "b");
+    const keys = uniqueKeys("a", "b");
     const [, b = ""] = keys;
     const rows = items().getOrLoadMany(keys, () => ["of b"]);
-    expect(await code(rows)).toBe("INVALID_ARGUMENT");
+    expect(await errorCode(rows)).toBe("INVALID_ARGUMENT");
     expect(await items().getOrLoadMany(keys, () => [undefined, "of b"])).toEqual([
       undefined,
       "of b",
@@ -181,19 +184,19 @@ export function cacheConformance(open: () => Cache, pass: (ms: number) => void =
 
   it("returns the right error code for malformed, unknown and aborted requests", async () => {
     const signal = AbortSignal.abort(new Error("enough"));
-    expect(await code(items().get(""))).toBe("KEY_TOO_LARGE");
-    expect(await code(items().set("k", "v", { ttl: -1 }))).toBe("INVALID_ARGUMENT");
-    expect(await code(items().get("k", { readMode: "session" }))).toBe("INVALID_ARGUMENT");
-    expect(await code(items().get("k", { signal }))).toBe("DEADLINE_EXCEEDED");
+    expect(await errorCode(items().get(""))).toBe("KEY_TOO_LARGE");
+    expect(await errorCode(items().set("k", "v", { ttl: -1 }))).toBe("INVALID_ARGUMENT");
+    expect(await errorCode(items().get("k", { readMode: "session" }))).toBe("INVALID_ARGUMENT");
+    expect(await errorCode(items().get("k", { signal }))).toBe("DEADLINE_EXCEEDED");
     const message = "aborted by the caller before it was sent";
     const reason = { message, cause: { message: "enough" } };
     await expect(items().get("k", { signal })).rejects.toMatchObject(reason);
     const never = { timeoutMs: Number.NaN };
-    expect(await code(items().get("k", never))).toBe("INVALID_ARGUMENT");
-    expect(await code(open().invalidateTags(["t"], never))).toBe("INVALID_ARGUMENT");
+    expect(await errorCode(items().get("k", never))).toBe("INVALID_ARGUMENT");
+    expect(await errorCode(open().invalidateTags(["t"], never))).toBe("INVALID_ARGUMENT");
     const set = items().set("k", "v", { signal });
     await expect(set).rejects.toMatchObject({ code: "DEADLINE_EXCEEDED", outcome: "refused" });
-    expect(await code(open().namespace("nope").get("k"))).toBe("UNKNOWN_NAMESPACE");
-    expect(await code(open().namespace("no name").get("k"))).toBe("INVALID_ARGUMENT");
+    expect(await errorCode(open().namespace("nope").get("k"))).toBe("UNKNOWN_NAMESPACE");
+    expect(await errorCode(open().namespace("no name").get("k"))).toBe("INVALID_ARGUMENT");
   });
 }

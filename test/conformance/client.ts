@@ -17,12 +17,12 @@ type Client = Pick<fetchClient.FetchCache, "invalidateTags"> & {
 
 let runs = 0;
 /** Keys that no other test uses. */
-export const fresh = (...names: string[]): string[] => {
+export const uniqueKeys = (...names: string[]): string[] => {
   runs++;
   return names.map((name) => `conformance-${process.pid}-${runs}-${name}`);
 };
 
-export const code = async (promise: Promise<unknown>): Promise<string> => {
+export const errorCode = async (promise: Promise<unknown>): Promise<string> => {
   const error: unknown = await promise.then(
     () => "no error",
     (reason: unknown) => reason,
@@ -30,16 +30,16 @@ export const code = async (promise: Promise<unknown>): Promise<string> => {
   return error instanceof CacheError ? error.code : String(error);
 };
 
-/** Defines the suite for a client and its codecs. `pass` advances a fake clock. */
+/** Defines the suite for a client and its codecs. `advance` advances a fake clock. */
 export function clientConformance(
   open: () => Client,
   { json, text }: Pick<typeof fetchClient, "json" | "text">,
-  pass: (ms: number) => void = () => {},
+  advance: (ms: number) => void = () => {},
 ): void {
   const items = () => open().namespace("default", { codec: text });
 
   it("encodes values with the codec and copies bytes", async () => {
-    const [key = ""] = fresh("user");
+    const [key = ""] = uniqueKeys("user");
     const users = open().namespace("default", { codec: json<{ name: string }>() });
     await users.set(key, { name: "Ada" });
     expect(await users.get(key)).toEqual({ name: "Ada" });
@@ -58,21 +58,21 @@ export function clientConformance(
         return Buffer.from(stored).toString().slice(this.#mark.length);
       }
     }
-    const [key = ""] = fresh("marked");
+    const [key = ""] = uniqueKeys("marked");
     const marked = open().namespace("default", { codec: new Marked() });
     await marked.set(key, "one");
     expect(await marked.get(key)).toBe("one");
   });
 
   it("rejects undecodable values and reports that nothing changed", async () => {
-    const [key = ""] = fresh("broken");
+    const [key = ""] = uniqueKeys("broken");
     await items().set(key, "{no");
     const read = open().namespace("default", { codec: json<unknown>() }).get(key);
     await expect(read).rejects.toMatchObject({ code: "INVALID_ARGUMENT", outcome: "refused" });
   });
 
   it("enforces write conditions", async () => {
-    const [key = ""] = fresh("c");
+    const [key = ""] = uniqueKeys("c");
     expect((await items().set(key, "0", { ifPresent: true })).stored).toBe(false);
     const { version } = await items().set(key, "1", { ifAbsent: true });
     expect(await items().set(key, "2", { ifAbsent: true })).toMatchObject({
@@ -89,7 +89,7 @@ export function clientConformance(
   });
 
   it("serves nothing stale without a grace period or after a hard invalidation", async () => {
-    const [both = "", graceless = "", tag = ""] = fresh("both", "graceless", "tag");
+    const [both = "", graceless = "", tag = ""] = uniqueKeys("both", "graceless", "tag");
     await items().set(both, "old", { tags: [both, tag], graceMs: 600_000 });
     await items().set(graceless, "old", { tags: [tag] });
     await items().invalidateTags([tag], { soft: true });
@@ -99,7 +99,7 @@ export function clientConformance(
   });
 
   it("coalesces concurrent misses into one load and caches the result", async () => {
-    const [key = ""] = fresh("l");
+    const [key = ""] = uniqueKeys("l");
     let loads = 0;
     const load = async () => `${++loads}`;
     const callers = Array.from({ length: 5 }, () => items());
@@ -109,7 +109,7 @@ export function clientConformance(
   });
 
   it("caches a negative result until the key is written", async () => {
-    const [key = ""] = fresh("none");
+    const [key = ""] = uniqueKeys("none");
     const origin = vi.fn(({ notFound }: LoadContext<string>) => notFound({ ttl: "1m" }));
     const load = () => items().getOrLoad(key, origin);
     expect([await load(), await load()]).toEqual([undefined, undefined]);
@@ -120,16 +120,16 @@ export function clientConformance(
   });
 
   it("returns but does not store a value invalidated during its load", async () => {
-    const overtaking = [
+    const racingWrites = [
       (key: string) => items().delete(key),
       (key: string) => items().set(key, "newer"),
       (key: string) => items().invalidateTags([key]),
     ];
-    for (const overtake of overtaking) {
-      const [key = ""] = fresh("late");
+    for (const race of racingWrites) {
+      const [key = ""] = uniqueKeys("late");
       const loaded = await items().getOrLoad(key, async ({ setTags }) => {
         setTags([key]);
-        await overtake(key);
+        await race(key);
         return "old";
       });
       expect(loaded).toBe("old");
@@ -138,17 +138,17 @@ export function clientConformance(
   });
 
   it("rejects with the loader's error and lets the next caller load", async () => {
-    const [key = ""] = fresh("fails");
+    const [key = ""] = uniqueKeys("fails");
     const fails = () => Promise.reject(new Error("no database"));
     await expect(items().getOrLoad(key, fails)).rejects.toThrow("no database");
     expect(await items().getOrLoad(key, () => "good")).toBe("good");
   });
 
   it("serves an expired value during its grace period and reloads it", async () => {
-    const [key = ""] = fresh("g");
+    const [key = ""] = uniqueKeys("g");
     const options = { ttl: 20, grace: "10m" };
     await items().getOrLoad(key, () => "old", options);
-    pass(20);
+    advance(20);
     await eventually(async () => expect(await items().get(key)).toBeUndefined());
     const fails = () => Promise.reject(new Error("no database"));
     expect(await items().getOrLoad(key, fails, { ...options, softTimeout: "5s" })).toBe("old");
@@ -160,7 +160,7 @@ export function clientConformance(
   });
 
   it("rejects out-of-range arguments, before starting any load", async () => {
-    const [key = ""] = fresh("range");
+    const [key = ""] = uniqueKeys("range");
     const tags = Array.from({ length: 17 }, (_, index) => `${index}`);
     const wrong: Pick<SetOptions, "tags" | "ttlJitterPct" | "graceMs">[] = [
       { tags },
@@ -172,9 +172,9 @@ export function clientConformance(
       { graceMs: 0.5 },
     ];
     for (const options of wrong) {
-      expect(await code(items().set(key, "v", options))).toBe("INVALID_ARGUMENT");
+      expect(await errorCode(items().set(key, "v", options))).toBe("INVALID_ARGUMENT");
     }
-    expect(await code(items().getOrLoad(key, () => "v", { tags }))).toBe("INVALID_ARGUMENT");
+    expect(await errorCode(items().getOrLoad(key, () => "v", { tags }))).toBe("INVALID_ARGUMENT");
     expect(await items().get(key)).toBeUndefined();
     const allowed = { tags: tags.slice(1), ttlJitterPct: 100, graceMs: 0 };
     expect((await items().set(key, "v", allowed)).stored).toBe(true);
@@ -183,7 +183,7 @@ export function clientConformance(
   it.each(["", "\ufeffname;city", "\0\r\n", "grüße 🌍"])(
     "stores, invalidates and deletes %j",
     async (value) => {
-      const [key = ""] = fresh(value);
+      const [key = ""] = uniqueKeys(value);
       const tags = [key, "t".repeat(limits.tagBytesMax)];
       await items().set(key, value, { tags, ttl: Number.POSITIVE_INFINITY });
       expect(await items().get(key)).toBe(value);
@@ -195,16 +195,16 @@ export function clientConformance(
   );
 
   it("calls a failing loader once for concurrent callers", async () => {
-    const [key = ""] = fresh("stampede");
+    const [key = ""] = uniqueKeys("stampede");
     const cache = items();
     const load = vi.fn(() => Promise.reject(new Error("no database")));
-    const calls = Array.from({ length: 20 }, () => code(cache.getOrLoad(key, load)));
+    const calls = Array.from({ length: 20 }, () => errorCode(cache.getOrLoad(key, load)));
     expect(await Promise.all(calls)).toEqual(Array(20).fill("Error: no database"));
     expect(load).toHaveBeenCalledTimes(1);
   });
 
   it("waits for a fresh value until softTimeout, and then returns the stale one", async () => {
-    const [key = ""] = fresh("soft");
+    const [key = ""] = uniqueKeys("soft");
     const options = { tags: [key], grace: "10m", hardTimeout: "1m" };
     const reload = async (load: () => Promise<string>, softTimeout: string) => {
       await items().invalidateTags([key], { soft: true });
@@ -222,14 +222,14 @@ export function clientConformance(
   });
 
   it("releases the lease of a value that cannot be stored", async () => {
-    const [key = ""] = fresh("unstorable");
+    const [key = ""] = uniqueKeys("unstorable");
     const options = { hardTimeout: "1m", tags: () => ["t".repeat(limits.tagBytesMax + 1)] };
-    await code(items().getOrLoad(key, () => "bad", options));
+    await errorCode(items().getOrLoad(key, () => "bad", options));
     expect(await items().getOrLoad(key, () => "good")).toBe("good");
   });
 
   it("replaces a value that its codec cannot decode", async () => {
-    const [key = ""] = fresh("undecodable");
+    const [key = ""] = uniqueKeys("undecodable");
     await items().set(key, "{");
     const numbers = open().namespace("default", { codec: json<number>() });
     expect(await numbers.getOrLoad(key, () => 1)).toBe(1);
@@ -237,7 +237,7 @@ export function clientConformance(
   });
 
   it("has no effect if an argument is invalid or the call is already aborted", async () => {
-    const [key = ""] = fresh("invalid");
+    const [key = ""] = uniqueKeys("invalid");
     const load = vi.fn(() => "v");
     const calls = [
       () => items().set(`${key}\ud800`, "v"),
@@ -250,7 +250,7 @@ export function clientConformance(
         (options) => () => items().getOrLoad(key, load, options),
       ),
     ];
-    for (const call of calls) expect(await code(call()), `${call}`).toBe("INVALID_ARGUMENT");
+    for (const call of calls) expect(await errorCode(call()), `${call}`).toBe("INVALID_ARGUMENT");
     const signal = AbortSignal.abort(new Error("enough"));
     await expect(items().getOrLoad(key, load, { signal })).rejects.toThrow("enough");
     await expect(items().set(key, "v", { signal })).rejects.toMatchObject({ outcome: "refused" });

@@ -6,10 +6,10 @@ import { parseArgs } from "node:util";
 import { text } from "../../src/sdk/index.js";
 import { slotMs } from "../../src/service/traffic/traffic-history.js";
 import { BenchCluster } from "../support/cluster.js";
-import { home } from "../support/machine.js";
+import { repoRoot } from "../support/machine.js";
 import { openBrowser } from "./browser.js";
 
-const file = join(home, "docs/console.png");
+const file = join(repoRoot, "docs/console.png");
 const { values } = parseArgs({ options: { "base-port": { type: "string", default: "9601" } } });
 const basePort = Number(values["base-port"]);
 /** The offset of the nodes' HTTP ports from the base port. */
@@ -21,9 +21,9 @@ const warmUpSeconds = 100;
 await using cluster = await BenchCluster.start({ nodes: 3, basePort });
 const items = cluster.client.namespace("default", { codec: text });
 await using browser = await openBrowser();
-let isOver = false;
+let isStopped = false;
 const load = Array.from({ length: callers }, async (_, caller) => {
-  for (let at = caller; !isOver; at += callers) {
+  for (let at = caller; !isStopped; at += callers) {
     const key = `user:${at % 2000}`;
     await items.getOrLoad(key, () => `name of ${key}`, { ttl: "10m" }).catch(() => undefined);
     await delay(5);
@@ -45,6 +45,6 @@ await page.getByText("failed over from").first().waitFor();
 await page.getByText("unavailable").first().waitFor({ state: "hidden" });
 const seconds = (performance.now() - killedAt) / 1000;
 await page.screenshot({ path: file });
-isOver = true;
+isStopped = true;
 await Promise.all(load);
 process.stdout.write(`${file}, ${seconds.toFixed(1)} s after the kill\n`);

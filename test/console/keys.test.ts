@@ -54,7 +54,7 @@ describe.skipIf(missing !== undefined)("the console behind a reverse proxy", () 
   });
 
   async function openAs(role: string, name: string): Promise<Page> {
-    const token = await cluster.user(`${role}-${name}`, [`${role} shop`]);
+    const token = await cluster.createUser(`${role}-${name}`, [`${role} shop`]);
     const page = await browser.newPage({ viewport: { width: 360, height: 800 } });
     page.setDefaultTimeout(120_000);
     // The nodes share this process. If it stalls, the page must not try to leave the proxy.

@@ -165,7 +165,10 @@ describe.skipIf(noBrowser !== undefined)("the console's page", () => {
   it("offers sign-out only to signed-in users", async () => {
     const guard: AccessGuard = { ...openGuard, isOpen: false };
     let refusal: CacheError | undefined = new CacheError("UNAUTHENTICATED", "no such token");
-    const { url } = await serve(new SimulatedSource(3, 16), { ...guard, mayDo: () => refusal });
+    const { url } = await serve(new SimulatedSource(3, 16), {
+      ...guard,
+      checkAccess: () => refusal,
+    });
     const { page } = await open(url);
     const signOut = page.getByRole("button", { name: /^Sign .*out$/ });
     const signIn = async (token: string) => {

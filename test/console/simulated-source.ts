@@ -162,8 +162,8 @@ export class SimulatedSource implements ConsoleSource {
       const wave =
         1 + 0.22 * Math.sin(at / 14) + 0.09 * Math.sin(at * 1.7) + 0.05 * Math.sin(at * 5.3);
       const isSlow = at > present - 96 && at < present - 92;
-      const passed = at === present ? (now % slotMs) / slotMs : 1;
-      const requests = Math.round(rate * scale * 20 * wave * passed * (isSlow ? 0.55 : 1));
+      const elapsed = at === present ? (now % slotMs) / slotMs : 1;
+      const requests = Math.round(rate * scale * 20 * wave * elapsed * (isSlow ? 0.55 : 1));
       const hits = Math.round(requests * (0.93 + 0.03 * Math.sin(at / 23) - (isSlow ? 0.2 : 0)));
       const [p50, p99] = [0.041 + 0.004 * wave, (isSlow ? 9 : 0.42) + 0.12 * wave];
       const bytes = rate * 48_000 * scale * (1 + 0.1 * Math.sin(at / 40));

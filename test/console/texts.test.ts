@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { eventText, rangesOf } from "../../src/api/console/event-text.js";
 import { lossViews, problemText } from "../../src/api/console/views.js";
 import { shardText } from "../../src/console/shard-text.js";
-import { latest, latestAt, TrafficLog, whenText } from "../../src/console/traffic-log.js";
+import { ageText, latest, latestIndex, TrafficLog } from "../../src/console/traffic-log.js";
 import { initialControlState } from "../../src/control/state/control-state.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { configTexts, parseNamespaceAssignments } from "../../src/model/namespace-schema.js";
@@ -62,8 +62,8 @@ it("shows which replicas of a shard are catching up or down", () => {
 
 it("labels only current data as now", () => {
   const values = [null, 4, 7, null, null, null, null];
-  expect([latest(values), whenText(values, latestAt(values), 20_000)]).toEqual([7, "1 min ago"]);
-  expect(whenText(values, 6, 20_000)).toBe("now");
+  expect([latest(values), ageText(values, latestIndex(values), 20_000)]).toEqual([7, "1 min ago"]);
+  expect(ageText(values, 6, 20_000)).toBe("now");
 });
 
 it("formats every setting in a form that the node can parse", () => {

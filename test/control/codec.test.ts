@@ -12,7 +12,7 @@ import {
 } from "../../src/control/codec.js";
 import type { Command, CommandResult, LoggedCommand } from "../../src/control/commands/command.js";
 import { initialControlState } from "../../src/control/state/control-state.js";
-import { brokenState } from "../../src/control/state/invariants.js";
+import { findStateViolation } from "../../src/control/state/invariants.js";
 import { stateHash } from "../../src/control/state/state-hash.js";
 import { errorTable } from "../../src/model/cache-error.js";
 import { supportedVersions } from "../../src/model/cluster-version.js";
@@ -279,7 +279,7 @@ describe("round trips", () => {
 
 describe("invalid input", () => {
   /** Decoding may only throw DecodeError, and anything that decodes must encode again. */
-  const survives = <T>(decode: (bytes: Uint8Array) => T, encode: (value: T) => Uint8Array) => {
+  const decodeCheck = <T>(decode: (bytes: Uint8Array) => T, encode: (value: T) => Uint8Array) => {
     return (bytes: Uint8Array) => {
       try {
         encode(decode(bytes));
@@ -289,9 +289,9 @@ describe("invalid input", () => {
     };
   };
   const formats = [
-    ["command", survives(decodeLoggedCommand, (logged) => encodeLoggedCommand(logged, newest))],
-    ["result", survives(decodeCommandResult, encodeCommandResult)],
-    ["state", survives(decodeControlState, encodeControlState)],
+    ["command", decodeCheck(decodeLoggedCommand, (logged) => encodeLoggedCommand(logged, newest))],
+    ["result", decodeCheck(decodeCommandResult, encodeCommandResult)],
+    ["state", decodeCheck(decodeControlState, encodeControlState)],
   ] as const;
 
   it.each(formats)("of random bytes for a %s throws only DecodeError", (_, check) => {
@@ -302,7 +302,7 @@ describe("invalid input", () => {
 
   it("with one changed byte is rejected or decodes to a different state", () => {
     const bytes = encodeControlState(populatedMachine().state);
-    const check = survives(decodeControlState, encodeControlState);
+    const check = decodeCheck(decodeControlState, encodeControlState);
     for (let at = 0; at < bytes.length; at++) {
       const broken = bytes.slice();
       broken[at] = (broken[at] ?? 0) ^ 0x81;
@@ -375,15 +375,15 @@ describe("stateHash", () => {
   });
 });
 
-describe("brokenState", () => {
+describe("findStateViolation", () => {
   it("accepts a fully populated state and detects a stale replica", () => {
     const { state } = populatedMachine();
-    expect(brokenState(state)).toBeUndefined();
+    expect(findStateViolation(state)).toBeUndefined();
     const [shard, ...rest] = state.shards;
     if (shard === undefined) throw new Error("no shard");
     const joining = [{ node: "n9" as never, incarnation: 1 as never }];
     const broken = { ...state, shards: [{ ...shard, joining }, ...rest] };
-    expect(brokenState(broken)).toContain("I15");
+    expect(findStateViolation(broken)).toContain("I15");
   });
 });
 

@@ -9,7 +9,7 @@ import type {
   SealedReplicas,
 } from "../../src/control/commands/command.js";
 import type { ControlState, HistoryRow } from "../../src/control/state/control-state.js";
-import { brokenInvariant } from "../../src/control/state/invariants.js";
+import { findViolation } from "../../src/control/state/invariants.js";
 import { clusterId, nodeId, type ShardId, shardId, storeId } from "../../src/model/ids.js";
 import { defaultSettings, type Settings } from "../../src/model/settings.js";
 import { expectationOf, type Member, type Shard } from "../../src/model/shard-map.js";
@@ -18,7 +18,7 @@ export const gib = 1024 ** 3;
 export const mib = 1024 ** 2;
 
 /** Fields of a command that only some tests need. */
-type Logged = { requestId?: string; basisIndex?: number; at?: number; by?: string };
+type LogFields = { requestId?: string; basisIndex?: number; at?: number; by?: string };
 
 export class Machine {
   state: ControlState = initialControlState;
@@ -26,7 +26,7 @@ export class Machine {
   index = 0;
 
   /** Applies a command at the next index. */
-  apply(command: Command, logged: Logged = {}): CommandResult {
+  apply(command: Command, logged: LogFields = {}): CommandResult {
     this.index += 1;
     const before = this.state;
     const { state, result } = applyCommand(before, this.index, {
@@ -37,7 +37,7 @@ export class Machine {
       command,
     });
     this.state = state;
-    expect(brokenInvariant(before, state)).toBeUndefined();
+    expect(findViolation(before, state)).toBeUndefined();
     return result;
   }
 

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { removeOnExit } from "../support/command-line.js";
-import { home } from "../support/machine.js";
+import { repoRoot } from "../support/machine.js";
 import { PortBlock } from "../support/port-block.js";
 import { exitCodes, passes } from "./verdict.js";
 
@@ -36,7 +36,7 @@ async function run(name: string, script: string, args: readonly string[]): Promi
   const startedAt = performance.now();
   const program = script.split(" ").at(-1) ?? "";
   const all = ["--import", "tsx", program, ...args, `--base-port=${ports.base}`];
-  const child = spawn(process.execPath, all, { cwd: home, timeout: demoMsMax });
+  const child = spawn(process.execPath, all, { cwd: repoRoot, timeout: demoMsMax });
   const printed = { stdout: "", stderr: "" };
   for (const stream of ["stdout", "stderr"] as const) {
     child[stream].on("data", (data: Buffer) => {
@@ -53,7 +53,7 @@ async function run(name: string, script: string, args: readonly string[]): Promi
 }
 
 const { scripts }: { scripts: Record<string, string> } = JSON.parse(
-  readFileSync(join(home, "package.json"), "utf8"),
+  readFileSync(join(repoRoot, "package.json"), "utf8"),
 );
 const missing = Object.keys(scripts).filter((name) => /^demo:/.test(name) && !(name in shortRuns));
 if (missing.length > 0) throw new Error(`no short run is defined for ${missing.join(", ")}`);

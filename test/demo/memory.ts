@@ -48,7 +48,7 @@ runMain("demo:memory", async () => {
   }
 
   /** Returns the hit ratio of `users`. */
-  async function traffic(reads: number): Promise<number> {
+  async function runTraffic(reads: number): Promise<number> {
     let misses = 0;
     await inBatches(reads, async (at) => {
       const [user, page] = [`user:${userOf()}:profile`, `/products/${pageOf()}`];
@@ -63,7 +63,7 @@ runMain("demo:memory", async () => {
   }
 
   /** The CPU milliseconds that each node uses during `work`. */
-  async function costOf(work: () => Promise<unknown>): Promise<number[]> {
+  async function cpuMsDuring(work: () => Promise<unknown>): Promise<number[]> {
     const used = () => ["n1", "n2", "n3"].map((id) => processCpuUs(cluster.program(id).pid ?? 0));
     const before = used();
     await work();
@@ -74,13 +74,13 @@ runMain("demo:memory", async () => {
   await inBatches(archived, (at) => archive.set(`order:${at}`, "o".repeat(100), longTimeout));
   await archive.set("export:2025", "e".repeat(900_000), longTimeout);
   log("reading");
-  const hitRatio = await traffic(readCount);
+  const hitRatio = await runTraffic(readCount);
   const report = await admin.memory.report(longTimeout);
   console.log(memoryText(report, { isSingle: false, prefix: undefined }));
 
   log("waiting for balance=auto, and measuring what reports cost meanwhile");
-  const idleMs = await costOf(() => delay(windowMs));
-  const askedMs = await costOf(async () => {
+  const idleMs = await cpuMsDuring(() => delay(windowMs));
+  const askedMs = await cpuMsDuring(async () => {
     for (
       const end = Date.now() + windowMs;
       Date.now() < end;
@@ -103,7 +103,7 @@ runMain("demo:memory", async () => {
   );
   // Start from empty, as when the curve was measured.
   await admin.flushNamespace("users", longTimeout);
-  const realHitRatio = await traffic(readCount);
+  const realHitRatio = await runTraffic(readCount);
   console.log(
     JSON.stringify({ hitRatio, steppedBytes, promised: doubled?.hitRatio, realHitRatio }),
   );

@@ -9,7 +9,7 @@ import { median, quantile, rounded } from "../support/samples.js";
 const flags = readFlags({ quick: false, "base-port": 9801 });
 const basePort = flags["base-port"];
 const layout = { shards: 16, regions: ["eu", "eu", "us", "us", "ap"] };
-const [home, away] = ["eu", "us"] as const;
+const [home, remote] = ["eu", "us"] as const;
 const key = "price";
 const readMs = flags.quick ? 300 : 3000;
 
@@ -20,21 +20,21 @@ function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 
-function title(text: string): void {
+function printTitle(text: string): void {
   print(`\n== ${text}`);
 }
 
 /** The responses that one region's readers get over an interval. */
-async function readersOf(client: RegionClient): Promise<readonly [string, string]> {
+async function measureReads(client: RegionClient): Promise<readonly [string, string]> {
   const { times, local, failed } = await client.call("read", { keys: [key], ms: readMs });
   const all = times.length + failed;
-  const near = all === 0 ? 0 : Math.round((100 * local) / all);
+  const localPct = all === 0 ? 0 : Math.round((100 * local) / all);
   const slowest = rounded(quantile(times, 0.99));
   const speed = `half of them in ${rounded(median(times))} ms, 99 % in ${slowest} ms`;
   const seen = times.length === 0 ? "none was answered" : speed;
   return [
     client.region,
-    `${all} reads, ${near} % answered in the region, ${failed} refused; ${seen}`,
+    `${all} reads, ${localPct} % answered in the region, ${failed} refused; ${seen}`,
   ];
 }
 
@@ -60,7 +60,7 @@ async function demo(): Promise<void> {
   print("Five nodes in three regions: eu (2, home), us (2), ap (1).");
   print("Round trips: eu–us 80 ms, us–ap 110 ms, eu–ap 150 ms.");
   await using world = await RegionCluster.start({ ...layout, basePort });
-  await world.settle(home, "region");
+  await world.setHome(home, "region");
   await world.createNamespace();
   const [eu, us, ap] = [
     await world.client("eu"),
@@ -70,14 +70,14 @@ async function demo(): Promise<void> {
   const all = [eu, us, ap];
   await eu.call("write", { keys: [key], value: "10 €" });
 
-  title("Everybody reads, and the row changes in eu");
-  const reading = Promise.all(all.map(readersOf));
+  printTitle("Everybody reads, and the row changes in eu");
+  const reading = Promise.all(all.map(measureReads));
   await change(eu, all, "11 €");
   print(propertyTable(await reading));
 
-  title("us is cut off from everybody");
-  world.setCut(away, true);
-  print(propertyTable(await Promise.all(all.map(readersOf))));
+  printTitle("us is cut off from everybody");
+  world.setCut(remote, true);
+  print(propertyTable(await Promise.all(all.map(measureReads))));
   await change(eu, [eu, ap], "12 €");
   await world.untilRejecting(us);
   const { times } = await us.call("tryWrites", { count: 50 });
@@ -87,22 +87,22 @@ async function demo(): Promise<void> {
     ]),
   );
 
-  title("us is back");
-  const backAt = clock();
-  world.setCut(away, false);
+  printTitle("us is back");
+  const healedAt = clock();
+  world.setCut(remote, false);
   const at = await us.call("awaitValue", { key, value: "12 €" });
-  print(propertyTable([["us", `sees 12 € after ${Math.round(at - backAt)} ms`]]));
+  print(propertyTable([["us", `sees 12 € after ${Math.round(at - healedAt)} ms`]]));
 
-  title("eu, the home region, dies");
-  await world.settle(home, "region");
+  printTitle("eu, the home region, dies");
+  await world.setHome(home, "region");
   const killedAt = clock();
   world.kill(home);
-  const again = await us.call("awaitWrites", { keys: ["another"] });
-  const kept = await ap.call("count", { keys: [key], value: "12 €" });
-  if (kept !== 1) throw new Error("ap has lost the row");
+  const resumedAt = await us.call("awaitWrites", { keys: ["another"] });
+  const foundCount = await ap.call("count", { keys: [key], value: "12 €" });
+  if (foundCount !== 1) throw new Error("ap has lost the row");
   print(
     propertyTable([
-      ["us", `writes again after ${Math.round(again - killedAt)} ms`],
+      ["us", `writes again after ${Math.round(resumedAt - killedAt)} ms`],
       ["ap", "still reads 12 €"],
     ]),
   );

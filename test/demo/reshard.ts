@@ -28,7 +28,7 @@ const hitTarget = 0.01;
 /**
  * Only one in this many shards is written, so that a small machine shows pauses, not CPU queueing.
  */
-const writtenEvery = 8;
+const writtenShardStride = 8;
 /** Milliseconds between operations of one shard. */
 const writePauseMs = 5;
 const readPauseMs = 50;
@@ -59,8 +59,8 @@ class HitMeter {
   async fill(): Promise<void> {
     const keys = Array.from({ length: itemCount }, (_, at) => `item-${at}`);
     while (keys.length > 0) {
-      const some = keys.splice(0, 100);
-      await Promise.all(some.map((key) => this.#cache.set(key, key.padEnd(200, "."))));
+      const batch = keys.splice(0, 100);
+      await Promise.all(batch.map((key) => this.#cache.set(key, key.padEnd(200, "."))));
     }
   }
 
@@ -99,8 +99,8 @@ async function untilDone({ admin }: CacheClient, id: number): Promise<void> {
   for (;;) {
     const [operation] = await admin.operations({ ids: [id] });
     if (operation?.phase === "done") return;
-    const isOver = operation?.underWay === false || performance.now() > deadline;
-    if (isOver) throw new Error(`operation ${id}: ${JSON.stringify(operation)}`);
+    const hasFailed = operation?.underWay === false || performance.now() > deadline;
+    if (hasFailed) throw new Error(`operation ${id}: ${JSON.stringify(operation)}`);
     await delay(50);
   }
 }
@@ -149,23 +149,23 @@ async function demo(basePort: number, isQuick: boolean) {
   const hottest = await hottestShard(client);
   const shards = (await client.admin.shards())
     .map(({ record }) => record.id)
-    .filter((id) => id % writtenEvery === 0 || id === hottest);
+    .filter((id) => id % writtenShardStride === 0 || id === hottest);
   const load = await ShardLoad.start(cluster, { shards, writePauseMs, readPauseMs });
   meter.start();
-  const errorsNow = () =>
+  const errorCount = () =>
     load.writers.reduce(
       (sum, { errors }) => sum + [...errors.values()].reduce((a, b) => a + b, 0),
       0,
     );
   const steps: Step[] = [];
   const step = async (name: string, work: () => Promise<void>): Promise<void> => {
-    const [from, before] = [performance.now(), errorsNow()];
+    const [from, before] = [performance.now(), errorCount()];
     await work();
     const to = performance.now();
     const pauses = load.writers.map((writer) => writer.longestPause({ from, to }));
     const { p50Ms: p50, p99Ms: p99, maxMs: max }: Summary = summarize(pauses);
     const seconds = Math.round((to - from) / 100) / 10;
-    const errors = errorsNow() - before;
+    const errors = errorCount() - before;
     steps.push({ name, seconds, errors, writePauseMs: { p50, p99, max } });
     log(`${name}: ${seconds} s, ${errors} errors, write pause ${p50}/${p99}/${max} ms`);
   };

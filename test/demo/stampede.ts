@@ -18,10 +18,10 @@ const layout = { processes: clients, loadMs: 250 };
 /** No caller should give up during a failover on a busy machine. */
 const timeoutMs = 60_000;
 
-type StormReport = Awaited<ReturnType<typeof runStorm>>;
+type StampedeReport = Awaited<ReturnType<typeof runStampede>>;
 
 /** All callers read the key `PREFIX-0`. A row older than `oldestRow` counts as stale. */
-async function runStorm(fleet: LoaderFleet, prefix: string, callers: number, oldestRow = 0) {
+async function runStampede(fleet: LoaderFleet, prefix: string, callers: number, oldestRow = 0) {
   const burst = { prefix, keys: 1, callers, timeoutMs };
   const { responses, loads, failed, failures } = await fleet.run(burst);
   if (failed > 0) log(`errors: ${JSON.stringify(failures)}`);
@@ -36,31 +36,31 @@ async function runStorm(fleet: LoaderFleet, prefix: string, callers: number, old
 }
 
 /** The result of a stampede during which the row changed. */
-type Changed = StormReport & {
+type UpdateStampedeReport = StampedeReport & {
   /** Whether the cache holds the old row at the end. */
   readonly staleAfterwards: boolean;
 };
 
-function printReport(name: string, report: StormReport): void {
+function printReport(name: string, report: StampedeReport): void {
   const { loads, errors, stale, p99Ms } = report;
   log(`${name}: ${loads} loads, ${errors} errors, ${stale} stale, p99 ${p99Ms} ms`);
 }
 
 /** Updates the row and invalidates its key while the load is in progress. */
-async function changedStorm(
+async function runStampedeWithUpdate(
   fleet: LoaderFleet,
   prefix: string,
   invalidate: () => Promise<unknown>,
   read: () => Promise<string | undefined>,
-): Promise<Changed> {
-  const begun = fleet.untilLoads(1);
-  const storm = runStorm(fleet, prefix, requests);
-  await begun;
+): Promise<UpdateStampedeReport> {
+  const loadStarted = fleet.untilLoads(1);
+  const stampede = runStampede(fleet, prefix, requests);
+  await loadStarted;
   const row = ++fleet.row;
   await invalidate();
-  const report = await storm;
+  const report = await stampede;
   // These callers start after the invalidation.
-  const later = await runStorm(fleet, prefix, clients, row);
+  const later = await runStampede(fleet, prefix, clients, row);
   const staleAfterwards = Number((await read()) ?? row) < row;
   return { ...report, stale: later.stale, staleAfterwards };
 }
@@ -73,7 +73,7 @@ async function failoversOf({ admin }: CacheClient, shard: number | undefined): P
   }).length;
 }
 
-async function onHoldfast(basePort: number, apart: boolean) {
+async function runOnHoldfast(basePort: number, apart: boolean) {
   log("starting 3 nodes and 8 applications");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort });
   const { client } = cluster;
@@ -82,9 +82,9 @@ async function onHoldfast(basePort: number, apart: boolean) {
     layout,
   );
   const items = client.namespace("default");
-  const quiet = await runStorm(fleet, "quiet", requests);
+  const quiet = await runStampede(fleet, "quiet", requests);
   printReport("all miss at once", quiet);
-  const changed = await changedStorm(
+  const changed = await runStampedeWithUpdate(
     fleet,
     "changed",
     () => items.delete("changed-0"),
@@ -94,22 +94,22 @@ async function onHoldfast(basePort: number, apart: boolean) {
     },
   );
   printReport("the row changes meanwhile", changed);
-  const begun = fleet.untilLoads(1);
-  const storm = runStorm(fleet, "killed", requests);
-  await begun;
+  const loadStarted = fleet.untilLoads(1);
+  const stampede = runStampede(fleet, "killed", requests);
+  await loadStarted;
   const slot = slotOf(Buffer.from("killed-0"));
   const shard = client.map.shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
   const victim = shard?.primary?.node ?? "n1";
   const before = await failoversOf(client, shard?.id);
   cluster.program(victim).kill();
-  const report = await storm;
+  const report = await stampede;
   // On a machine that is busy enough the next primary may lose its lease, too.
   const failovers = (await failoversOf(client, shard?.id)) - before;
   printReport(`${victim}, the primary, is killed meanwhile (${failovers} failovers)`, report);
   return { quiet, changed, killed: { ...report, failovers } };
 }
 
-async function onRedis(port: number) {
+async function runOnRedis(port: number) {
   const version = redisVersion();
   if (version === undefined) return "not installed: skipped (apt-get install redis-server)";
   await using peer = await RedisProcess.start({ port });
@@ -118,9 +118,9 @@ async function onRedis(port: number) {
     layout,
   );
   const redis = new Redis({ port: peer.port });
-  const quiet = await runStorm(fleet, "quiet", requests);
+  const quiet = await runStampede(fleet, "quiet", requests);
   printReport(`Redis ${version}: all miss at once`, quiet);
-  const changed = await changedStorm(
+  const changed = await runStampedeWithUpdate(
     fleet,
     "changed",
     () => redis.del("changed-0"),
@@ -139,8 +139,8 @@ async function main(): Promise<void> {
     "base-port": 9701,
   });
   const basePort = flags["base-port"];
-  const { quiet, changed, killed } = await onHoldfast(basePort, flags.apart);
-  const redis = await onRedis(basePort + 150);
+  const { quiet, changed, killed } = await runOnHoldfast(basePort, flags.apart);
+  const redis = await runOnRedis(basePort + 150);
   if (typeof redis === "string") log(`Redis is ${redis}`);
   const reports = [quiet, changed, killed];
   const verdict = verdictOf({

@@ -11,21 +11,21 @@ import { parse } from "yaml";
 import { linkSettings } from "../../src/link/link-options.js";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import {
+  allFeatures,
   chartObjects,
   chartText,
-  everything,
+  findObject,
   hasHelm,
   helm,
   type Installation,
-  objectOf,
   plainManifest,
   plainObjects,
 } from "./chart.js";
 
 function statefulSet(installation?: Installation): StatefulSet["spec"] {
-  return objectOf<StatefulSet>(chartObjects(installation), "StatefulSet").spec;
+  return findObject<StatefulSet>(chartObjects(installation), "StatefulSet").spec;
 }
 
 /** The configuration that the last of ten pods derives from its flags. */
@@ -39,7 +39,7 @@ function configOf(installation: Installation): NodeConfig {
 }
 
 it("keeps the StatefulSet's immutable fields stable in the plain manifest", () => {
-  expect(objectOf(plainObjects(), "StatefulSet", "cache")).toMatchObject({
+  expect(findObject(plainObjects(), "StatefulSet", "cache")).toMatchObject({
     metadata: { namespace: "holdfast" },
     spec: {
       serviceName: "cache",
@@ -55,7 +55,7 @@ it("keeps the StatefulSet's immutable fields stable in the plain manifest", () =
 describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
   it("passes Helm's lint, and has the package's version", () => {
     expect(helm(["lint", "--strict", "ops/helm"])).toContain("0 chart(s) failed");
-    const { version } = JSON.parse(readFileSync(join(home, "package.json"), "utf8"));
+    const { version } = JSON.parse(readFileSync(join(repoRoot, "package.json"), "utf8"));
     expect(parse(helm(["show", "chart", "ops/helm"]))).toMatchObject({ appVersion: version });
   });
 
@@ -128,10 +128,10 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
       set: [`prunePolicy=${prunes}`],
     });
     const text =
-      objectOf<ConfigMap>(objects, "ConfigMap", "cache-policy").data?.["policy.yaml"] ?? "";
+      findObject<ConfigMap>(objects, "ConfigMap", "cache-policy").data?.["policy.yaml"] ?? "";
     expect(parse(text)).toEqual(policy);
     expect(text).toContain("25000000");
-    const command = objectOf<Job>(objects, "Job").spec?.template.spec?.containers[0]?.command;
+    const command = findObject<Job>(objects, "Job").spec?.template.spec?.containers[0]?.command;
     expect(command?.at(-1)).toMatch(prunes ? /apply -f \S+ --prune$/ : /apply -f \S+$/);
   });
 
@@ -155,9 +155,9 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     [47, true],
   ])("gives a name of %i characters valid, unique objects (link: %s)", (length, isLinked) => {
     const release = "a".repeat(length);
-    const set = (everything.set ?? []).filter((one) => isLinked || !one.startsWith("link."));
+    const set = (allFeatures.set ?? []).filter((one) => isLinked || !one.startsWith("link."));
     const names = ["one", "two"].flatMap((namespace) =>
-      chartObjects({ ...everything, set, release, namespace }).map(({ kind, metadata }) => {
+      chartObjects({ ...allFeatures, set, release, namespace }).map(({ kind, metadata }) => {
         if (!kind.startsWith("Cluster")) expect(metadata?.name?.length).toBeLessThanOrEqual(63);
         return `${kind} ${metadata?.namespace} ${metadata?.name}`;
       }),
@@ -167,7 +167,7 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
   });
 
   it("quotes names that YAML would not parse as strings", () => {
-    const objects = chartObjects({ ...everything, release: "no", namespace: "2024" });
+    const objects = chartObjects({ ...allFeatures, release: "no", namespace: "2024" });
     expect(JSON.stringify(objects)).not.toMatch(/"(?:name|namespace|app)":(?:false|2024)/);
   });
 
@@ -185,24 +185,24 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
   });
 
   it("admits only its own pods and Prometheus in its network policy", () => {
-    const flags = [...(everything.flags ?? []), "--set-json", "networkPolicy.clients=[]"];
-    const objects = chartObjects({ ...everything, flags });
-    const own = {
+    const flags = [...(allFeatures.flags ?? []), "--set-json", "networkPolicy.clients=[]"];
+    const objects = chartObjects({ ...allFeatures, flags });
+    const ownPods = {
       key: "app",
       operator: "In",
       values: ["cache", "cache-controller", "cache-link", "cache-policy"],
     };
-    expect(objectOf<NetworkPolicy>(objects, "NetworkPolicy").spec?.ingress).toEqual([
-      { from: [{ podSelector: { matchExpressions: [own] } }] },
+    expect(findObject<NetworkPolicy>(objects, "NetworkPolicy").spec?.ingress).toEqual([
+      { from: [{ podSelector: { matchExpressions: [ownPods] } }] },
       { from: [{ namespaceSelector: { matchLabels: { a: "b" } } }], ports: [{ port: 7501 }] },
     ]);
   });
 
   it("passes the alerts to Prometheus unchanged, with its selector labels", () => {
-    const objects = chartObjects(everything);
-    const spec = parse(readFileSync(join(home, "ops/prometheus/alerts.yml"), "utf8"));
+    const objects = chartObjects(allFeatures);
+    const spec = parse(readFileSync(join(repoRoot, "ops/prometheus/alerts.yml"), "utf8"));
     const metadata = { labels: { release: "stack" } };
-    expect(objectOf(objects, "PrometheusRule")).toMatchObject({ metadata, spec });
-    expect(objectOf(objects, "PodMonitor")).toMatchObject({ metadata });
+    expect(findObject(objects, "PrometheusRule")).toMatchObject({ metadata, spec });
+    expect(findObject(objects, "PodMonitor")).toMatchObject({ metadata });
   });
 });

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ObjectMeta } from "kubernetes-types/meta/v1.js";
 import { parseAllDocuments } from "yaml";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 
 export type KubernetesObject = { kind: string; apiVersion: string; metadata?: ObjectMeta };
 
@@ -18,10 +18,10 @@ export type Installation = {
 
 export const helmProgram = process.env["HELM_BIN"] ?? "helm";
 export const hasHelm = spawnSync(helmProgram, ["version"]).status === 0;
-export const plainManifest = join(home, "ops/kubernetes/holdfast.yaml");
+export const plainManifest = join(repoRoot, "ops/kubernetes/holdfast.yaml");
 
 /** Enables every feature of the chart. */
-export const everything: Installation = {
+export const allFeatures: Installation = {
   set: [
     "redis=true,storageClass=fast,priorityClassName=high,extraArgs={--client-rate=20000}",
     "prometheus.podMonitor=true,prometheus.tokenSecret=scraper,prometheus.labels.release=stack",
@@ -36,7 +36,7 @@ export const everything: Installation = {
 
 /** Runs Helm in the checkout, and returns what it prints. @throws {Error} with its error output */
 export function helm(args: readonly string[]): string {
-  const run = spawnSync(helmProgram, args, { cwd: home, encoding: "utf8" });
+  const run = spawnSync(helmProgram, args, { cwd: repoRoot, encoding: "utf8" });
   if (run.status !== 0) throw new Error(`${run.stderr}${run.stdout}`);
   return run.stdout;
 }
@@ -48,22 +48,26 @@ export function chartText(installation: Installation = {}): string {
 }
 
 export function chartObjects(installation?: Installation): KubernetesObject[] {
-  return objectsIn(chartText(installation));
+  return parseObjects(chartText(installation));
 }
 
 export function plainObjects(): KubernetesObject[] {
-  return objectsIn(readFileSync(plainManifest, "utf8"));
+  return parseObjects(readFileSync(plainManifest, "utf8"));
 }
 
 /** @throws {Error} when there is no such object */
-export function objectOf<T>(objects: readonly KubernetesObject[], kind: string, name?: string): T {
-  const fitting = objects.filter((one) => one.kind === kind);
-  const object = fitting.find(({ metadata }) => name === undefined || metadata?.name === name);
+export function findObject<T>(
+  objects: readonly KubernetesObject[],
+  kind: string,
+  name?: string,
+): T {
+  const candidates = objects.filter((one) => one.kind === kind);
+  const object = candidates.find(({ metadata }) => name === undefined || metadata?.name === name);
   if (object === undefined) throw new Error(`there is no ${kind} ${name ?? ""}`);
   return object as T;
 }
 
 /** Reads YAML as Kubernetes does. */
-function objectsIn(text: string): KubernetesObject[] {
+function parseObjects(text: string): KubernetesObject[] {
   return parseAllDocuments(text, { version: "1.1" }).flatMap((each) => each.toJS() ?? []);
 }

@@ -12,7 +12,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import type { Pod, Secret } from "kubernetes-types/core/v1.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { freePort } from "../support/port-block.js";
 import { hasHelm, helmProgram } from "./chart.js";
 import { untilUnblocked } from "./wait.js";
@@ -145,14 +145,14 @@ export class ControlPlane implements AsyncDisposable {
   async run(program: "helm" | "kubectl", args: readonly string[]): Promise<string> {
     const path = program === "helm" ? helmProgram : join(bin, program);
     const all = [`--kubeconfig=${this.#kubeconfig}`, ...args];
-    return (await promisify(execFile)(path, all, { cwd: home, env: this.#env })).stdout;
+    return (await promisify(execFile)(path, all, { cwd: repoRoot, env: this.#env })).stdout;
   }
 
   /** The same for a shell script that passes its last arguments to kubectl. */
   async runScript(path: string, args: readonly string[]): Promise<string> {
     const env = { ...this.#env, PATH: `${bin}:${this.#env.PATH}` };
     const all = [path, ...args, `--kubeconfig=${this.#kubeconfig}`];
-    return (await promisify(execFile)("sh", all, { cwd: home, env })).stdout;
+    return (await promisify(execFile)("sh", all, { cwd: repoRoot, env })).stdout;
   }
 
   /** Returns a directory with a service account's token and ca.crt, as pods mount it. */

@@ -21,7 +21,7 @@ type Pod = {
 };
 
 const accountFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
-const removal = /was removed/;
+const removalPattern = /was removed/;
 const syncMs = 1000;
 
 function required<T>(value: T | undefined, what: string): T {
@@ -122,11 +122,11 @@ export class Kubelet implements AsyncDisposable {
         mount.name,
       );
       // Claimed volumes persist; others live as long as the pod.
-      const own = persistentVolumeClaim?.claimName ?? `${name}-${mount.name}-${Date.now()}`;
+      const volumeName = persistentVolumeClaim?.claimName ?? `${name}-${mount.name}-${Date.now()}`;
       const map =
         configMap && (await plane.call<ConfigMap>("GET", `${path}/configmaps/${configMap.name}`));
       folders[mount.mountPath] = this.#writeFolder(
-        secret ? `secret-${secret.secretName}` : own,
+        secret ? `secret-${secret.secretName}` : volumeName,
         map?.data,
       );
     }
@@ -166,7 +166,7 @@ export class Kubelet implements AsyncDisposable {
       const { hasExited, output } = required(pod.program, "container");
       if (hasExited && !pod.hasCrashed) {
         // A node may exit only when it learns of its removal, and only once.
-        if (!removal.test(output) || restarts++ > 0) throw new Error(output);
+        if (!removalPattern.test(output) || restarts++ > 0) throw new Error(output);
         this.#startContainer(pod);
       }
       const isReady = !probe?.httpGet || (await httpProbe(pod, probe.httpGet)) === undefined;
@@ -188,7 +188,7 @@ export class Kubelet implements AsyncDisposable {
     await hook?.kill();
     const grace = (pod.spec.terminationGracePeriodSeconds ?? 30) * 1000;
     await program.stop(grace - (performance.now() - startedAt)).catch((error: unknown) => {
-      if (!removal.test(program.output)) throw error;
+      if (!removalPattern.test(program.output)) throw error;
     });
   }
 
@@ -221,11 +221,14 @@ export class Kubelet implements AsyncDisposable {
       const path = valueFrom?.fieldRef?.fieldPath;
       return [name, value ?? required(fields[path ?? ""], `value for ${name}`)];
     });
-    const filled = Object.fromEntries(values);
+    const variables = Object.fromEntries(values);
     const argv = [...command, ...args].map((arg) =>
-      arg.replace(/\$\((\w+)\)/g, (_all, name) => required(filled[name], `variable ${name}`)),
+      arg.replace(/\$\((\w+)\)/g, (_all, name) => required(variables[name], `variable ${name}`)),
     );
-    return new Program(machine, argv, { KUBERNETES_API_URL: this.#release.plane.url, ...filled });
+    return new Program(machine, argv, {
+      KUBERNETES_API_URL: this.#release.plane.url,
+      ...variables,
+    });
   }
 }
 

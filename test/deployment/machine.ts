@@ -6,7 +6,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { removeOnExit } from "../support/command-line.js";
-import { home } from "../support/machine.js";
+import { repoRoot } from "../support/machine.js";
 
 /** The user of the image and of the unit. */
 export const user = 10_001;
@@ -23,7 +23,7 @@ export class Lan {
   readonly isLoopback: boolean;
   readonly #names = new Map<string, string>();
   readonly #machines = new Set<Machine>();
-  #last = 1;
+  #lastOctet = 1;
 
   constructor(network: "loopback" | "bridge") {
     this.isLoopback = network === "loopback";
@@ -38,7 +38,7 @@ export class Lan {
 
   /** Allocates a new address. */
   nextAddress(): string {
-    return `${this.isLoopback ? "127.0.0" : subnet}.${++this.#last}`;
+    return `${this.isLoopback ? "127.0.0" : subnet}.${++this.#lastOctet}`;
   }
 
   /** Makes a name resolve to this address on all machines. */
@@ -131,8 +131,8 @@ export class Machine {
     const link = `m${address.split(".").at(-1)}`;
     ip("link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", `${holder.pid}`);
     ip("link", "set", link, "master", "lan", "up");
-    const inside = ["-t", `${holder.pid}`, "-n", "ip"];
-    const nsenter = (...args: string[]) => void execFileSync("nsenter", [...inside, ...args]);
+    const nsenterArgs = ["-t", `${holder.pid}`, "-n", "ip"];
+    const nsenter = (...args: string[]) => void execFileSync("nsenter", [...nsenterArgs, ...args]);
     nsenter("address", "add", `${address}/24`, "dev", "eth0");
     nsenter("link", "set", "eth0", "up");
     nsenter("link", "set", "lo", "up");
@@ -146,11 +146,19 @@ export class Machine {
     stdio: SpawnOptions["stdio"],
   ): ChildProcess {
     const [id, path] = [`${user}`, `/opt/bin:${process.env["PATH"]}`];
-    const as = ["setpriv", "--reuid", id, "--regid", id, "--clear-groups", "--no-new-privs"];
-    const inside = ["-t", `${this.#holder.pid}`, "-n", "-m"];
+    const dropPrivileges = [
+      "setpriv",
+      "--reuid",
+      id,
+      "--regid",
+      id,
+      "--clear-groups",
+      "--no-new-privs",
+    ];
+    const nsenterArgs = ["-t", `${this.#holder.pid}`, "-n", "-m"];
     const { isLoopback } = this.#lan;
     const args = isLoopback ? argv.map((arg) => arg.replaceAll("0.0.0.0", this.address)) : argv;
-    return spawn("nsenter", [...inside, ...as, "--", ...args], {
+    return spawn("nsenter", [...nsenterArgs, ...dropPrivileges, "--", ...args], {
       cwd: "/",
       // Use a new process group, so that it can be killed with its children.
       detached: true,
@@ -173,14 +181,14 @@ function imageFolders({ folder }: Lan): Record<string, string> {
   );
   const built = process.env["HOLDFAST_IMAGE"];
   if (built !== undefined) return { "/opt/holdfast": built };
-  const own = join(folder, "image");
-  mkdirSync(own, { recursive: true });
+  const imageDir = join(folder, "image");
+  mkdirSync(imageDir, { recursive: true });
   for (const file of ["package.json", ...scripts]) {
-    cpSync(join(home, file), join(own, basename(file)));
+    cpSync(join(repoRoot, file), join(imageDir, basename(file)));
   }
   return {
-    "/opt/holdfast": own,
-    "/opt/holdfast/dist": join(home, "dist"),
-    "/opt/holdfast/node_modules": join(home, "node_modules"),
+    "/opt/holdfast": imageDir,
+    "/opt/holdfast/dist": join(repoRoot, "dist"),
+    "/opt/holdfast/node_modules": join(repoRoot, "node_modules"),
   };
 }

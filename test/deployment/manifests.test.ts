@@ -10,15 +10,15 @@ import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
-import { home } from "../house/scratch.js";
-import { chartObjects, everything, hasHelm, plainObjects } from "./chart.js";
+import { repoRoot } from "../house/scratch.js";
+import { allFeatures, chartObjects, hasHelm, plainObjects } from "./chart.js";
 
-const file = (path: string) => join(home, "ops", path);
+const file = (path: string) => join(repoRoot, "ops", path);
 const text = (path: string) => readFileSync(file(path), "utf8");
 
 it("the manifests match the Kubernetes schema", () => {
   // The compiler rejects unknown fields in literals, which the published schemas accept.
-  const objects = [...plainObjects(), ...(hasHelm ? chartObjects(everything) : [])];
+  const objects = [...plainObjects(), ...(hasHelm ? chartObjects(allFeatures) : [])];
   const builtIn = objects.filter(({ apiVersion }) => !apiVersion.startsWith("monitoring."));
   const lines = builtIn.map((object, at) => {
     const group = object.apiVersion.includes("/") ? object.apiVersion : "core/v1";
@@ -29,10 +29,10 @@ it("the manifests match the Kubernetes schema", () => {
     return `export const object${at}: ${type} = ${literal};`;
   });
   expect(lines.length).toBeGreaterThan(5);
-  const folder = mkdtempSync(join(home, "node_modules/.manifests-"));
+  const folder = mkdtempSync(join(repoRoot, "node_modules/.manifests-"));
   try {
     writeFileSync(join(folder, "objects.ts"), lines.join("\n"));
-    const compiler = join(home, "node_modules/typescript-native/bin/tsc");
+    const compiler = join(repoRoot, "node_modules/typescript-native/bin/tsc");
     const args = [
       "--ignoreConfig",
       "--noEmit",

@@ -11,13 +11,14 @@ import { CertificateSecrets } from "../../src/kubernetes/certificate-secrets.js"
 import { RollingUpdate } from "../../src/kubernetes/rolling-update.js";
 import { issue, makeAuthority } from "../../src/server/certificates/authority.js";
 import { eventually } from "../eventually.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { ControlPlane, hasKubernetes, Release } from "./control-plane.js";
 
 const shards = { total: 4, serving: 4, underReplicated: 0 };
 const healthy = { leader: "cache-1", silentVoters: [], lostVotes: [], shards };
 const releasedChart = "eb621196:ops/helm";
-const hasHistory = spawnSync("git", ["cat-file", "-e", releasedChart], { cwd: home }).status === 0;
+const hasHistory =
+  spawnSync("git", ["cat-file", "-e", releasedChart], { cwd: repoRoot }).status === 0;
 const forceReplace = ["--force-replace", "--server-side=false"];
 
 async function apiOf(
@@ -34,7 +35,7 @@ async function apiOf(
   return api;
 }
 
-async function certify(release: Release): Promise<void> {
+async function issueCertificates(release: Release): Promise<void> {
   const certificates = new CertificateSecrets({
     api: await apiOf(release),
     name: "cache",
@@ -117,7 +118,7 @@ describe.skipIf(!hasKubernetes)("a release (needs Helm 4 and KUBERNETES_BIN)", (
   it("keeps its certificates through a forced replacement and a rollback", async () => {
     const release = new Release(plane, "secrets");
     await release.upgrade();
-    await certify(release);
+    await issueCertificates(release);
     const secrets = await release.secrets();
     expect(Object.keys(secrets["cache-authority"] ?? {})).toEqual(["ca.key", "ca.pem"]);
     await release.upgrade(...forceReplace);
@@ -131,7 +132,7 @@ describe.skipIf(!hasKubernetes)("a release (needs Helm 4 and KUBERNETES_BIN)", (
       const release = new Release(plane, `released-${isServerSide}`);
       const chart = join(plane.folder, "released.tgz");
       execFileSync("git", ["archive", "--prefix=holdfast/", "-o", chart, releasedChart], {
-        cwd: home,
+        cwd: repoRoot,
       });
       await release.helm(
         "install",
@@ -140,7 +141,7 @@ describe.skipIf(!hasKubernetes)("a release (needs Helm 4 and KUBERNETES_BIN)", (
         "--create-namespace",
         `--server-side=${isServerSide}`,
       );
-      await certify(release);
+      await issueCertificates(release);
       await release.scale(5);
       const secrets = await release.secrets();
       if (isServerSide) {
@@ -178,7 +179,7 @@ describe.skipIf(!hasKubernetes)("a release (needs Helm 4 and KUBERNETES_BIN)", (
       POD_NAME: "cache-0",
     };
     const hook = (...args: string[]) =>
-      promisify(execFile)(process.execPath, args, { env, cwd: join(home, "ops/docker") });
+      promisify(execFile)(process.execPath, args, { env, cwd: join(repoRoot, "ops/docker") });
     const file = join(account, "node.json");
     await eventually(() => hook("zone.mjs", file), 500);
     expect(JSON.parse(readFileSync(file, "utf8"))).toEqual({ zone: "zone-2" });

@@ -14,7 +14,7 @@ import {
   initAuthority,
   writeCertificate,
 } from "../../src/server/certificates/certificate-files.js";
-import { home } from "../support/machine.js";
+import { repoRoot } from "../support/machine.js";
 import { plainManifest } from "./chart.js";
 import { ControlPlane, hasKubernetes, Release } from "./control-plane.js";
 import { Kubelet, secretFolder } from "./kubelet.js";
@@ -27,7 +27,7 @@ const days = 10;
 const nodes = [0, 1, 2];
 const reversed = [2, 1, 0];
 const stopMsMax = 35_000;
-const { positionals: only, values } = parseArgs({
+const { positionals: selected, values } = parseArgs({
   allowPositionals: true,
   // On a busy machine, nodes would lose the default one-second lease, and the result would depend
   // on the machine's speed.
@@ -35,7 +35,7 @@ const { positionals: only, values } = parseArgs({
 });
 const leaseMs = Number(values["lease-ms"]);
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
 /** The nodes of one kind of deployment. */
 type Cluster = {
@@ -57,7 +57,7 @@ class Application {
 
   static async start(lan: Lan, endpoints: readonly string[], tls?: string): Promise<Application> {
     const folders = {
-      "/opt/application": join(home, "test/deployment"),
+      "/opt/application": join(repoRoot, "test/deployment"),
       ...(tls === undefined ? {} : { "/run/holdfast/tls": tls }),
     };
     const machine = await lan.start("application", folders);
@@ -78,7 +78,7 @@ class Application {
       .find((line) => line[0] === "{");
     this.#machine.stop();
     const { operations, errors, foundKept } = JSON.parse(output ?? "{}");
-    say(`  ${operations} operations, ${errors?.length} errors`);
+    print(`  ${operations} operations, ${errors?.length} errors`);
     if (errors?.length !== 0) throw new Error(errors?.slice(0, 5).join("\n"));
     if (!isFirst && !foundKept) throw new Error("what was written before the stop is gone");
   }
@@ -91,19 +91,19 @@ async function runLifecycle(
 ): Promise<void> {
   for (const node of reversed) await cluster.start(node);
   for (const node of nodes) await cluster.untilReady(node);
-  say("  all are ready, started in reverse order");
+  print("  all are ready, started in reverse order");
   const first = await application();
   for (const node of reversed) {
     await cluster.stop(node);
     await cluster.start(node);
     await cluster.untilReady(node);
   }
-  say("  updated one by one, each with a new address");
+  print("  updated one by one, each with a new address");
   await first.stop(true);
   await Promise.all(nodes.map((node) => cluster.stop(node)));
   for (const node of nodes) await cluster.start(node);
   for (const node of nodes) await cluster.untilReady(node);
-  say("  stopped and started as a whole, all with new addresses");
+  print("  stopped and started as a whole, all with new addresses");
   await (await application()).stop(false);
 }
 
@@ -139,8 +139,8 @@ class Certificates {
 }
 
 async function kubernetes(lan: Lan, certificates: Certificates): Promise<void> {
-  say("ops/kubernetes");
-  if (!hasKubernetes) return say("  skipped: needs Helm and KUBERNETES_BIN");
+  print("ops/kubernetes");
+  if (!hasKubernetes) return print("  skipped: needs Helm and KUBERNETES_BIN");
   await using plane = await ControlPlane.start();
   const release = new Release(plane, "holdfast");
   await using kubelet = new Kubelet(lan, release, [`--lease-ms=${leaseMs}`]);
@@ -164,23 +164,23 @@ async function kubernetes(lan: Lan, certificates: Certificates): Promise<void> {
   await update({
     release,
     kubelet,
-    say,
+    print,
     application: () => Application.start(lan, endpoints, admin),
   });
 }
 
 async function helm(lan: Lan): Promise<void> {
-  say("ops/helm");
-  if (!hasKubernetes) return say("  skipped: needs Helm and KUBERNETES_BIN");
+  print("ops/helm");
+  if (!hasKubernetes) return print("  skipped: needs Helm and KUBERNETES_BIN");
   await using plane = await ControlPlane.start();
   const release = new Release(plane, "data");
   await using kubelet = new Kubelet(lan, release, [`--lease-ms=${leaseMs}`]);
   await release.upgrade("--set=memoryMb=128,policy.namespaces.orders.max_bytes=16mb");
   await kubelet.exec(["cachectl", "namespace", "get", "orders"]);
-  say("  installed, with its policy");
+  print("  installed, with its policy");
   const admin = kubelet.folderOfSecret("cache-admin");
   const application = () => Application.start(lan, ["cache.data.svc:7401"], admin);
-  await scale({ release, kubelet, application, say });
+  await scale({ release, kubelet, application, print });
 }
 
 /** Nodes that each run as a single command on their own machine. */
@@ -210,7 +210,7 @@ class Hosts implements Cluster {
   }
 
   async untilReady(node: number): Promise<void> {
-    const { machine, program } = this.#at(node);
+    const { machine, program } = this.#instanceOf(node);
     await untilUnblocked(`${this.#nameOf(node)} is not ready`, async () => {
       if (program.hasExited) throw new Error(program.output);
       const check = new Program(machine, ["node", "/opt/holdfast/ready.mjs", "copies", "10"]);
@@ -222,16 +222,16 @@ class Hosts implements Cluster {
   }
 
   async stop(node: number): Promise<void> {
-    const { machine, program } = this.#at(node);
+    const { machine, program } = this.#instanceOf(node);
     await program.stop(stopMsMax);
     machine.stop();
   }
 
   addressOf(node: number): string {
-    return this.#at(node).machine.address;
+    return this.#instanceOf(node).machine.address;
   }
 
-  #at(node: number): { machine: Machine; program: Program } {
+  #instanceOf(node: number): { machine: Machine; program: Program } {
     const running = this.#running.get(node);
     if (running === undefined) throw new Error(`${this.#nameOf(node)} does not run`);
     return running;
@@ -239,8 +239,8 @@ class Hosts implements Cluster {
 }
 
 async function compose(lan: Lan): Promise<void> {
-  say("ops/docker/compose.yaml");
-  const text = readFileSync(join(home, "ops/docker/compose.yaml"), "utf8");
+  print("ops/docker/compose.yaml");
+  const text = readFileSync(join(repoRoot, "ops/docker/compose.yaml"), "utf8");
   const { services } = parse(text, { merge: true });
   const names = Object.keys(services);
   const hosts = new Hosts(
@@ -271,14 +271,14 @@ async function useFromHost(address: string): Promise<void> {
     if ((await redis.get(key)) !== key) throw new Error(`the host cannot read ${key}`);
   }
   redis.disconnect();
-  say("  the SDK and a Redis client work from the host");
+  print("  the SDK and a Redis client work from the host");
 }
 
 async function systemd(lan: Lan, certificates: Certificates): Promise<void> {
-  say("ops/systemd");
-  const unit = readFileSync(join(home, "ops/systemd/holdfast.service"), "utf8");
+  print("ops/systemd");
+  const unit = readFileSync(join(repoRoot, "ops/systemd/holdfast.service"), "utf8");
   const args = /^ExecStart=(.*)$/m.exec(unit)?.[1]?.split(" ") ?? [];
-  const example = readFileSync(join(home, "ops/systemd/node.json"), "utf8");
+  const example = readFileSync(join(repoRoot, "ops/systemd/node.json"), "utf8");
   const { voters } = JSON.parse(example) as { voters: { id: string; address: string }[] };
   const hostOf = (node: number) => voters[node]?.address.replace(/:\d+$/, "") ?? "";
   const pairs = await Promise.all(
@@ -313,12 +313,12 @@ async function systemd(lan: Lan, certificates: Certificates): Promise<void> {
 }
 
 if (process.getuid?.() !== 0) {
-  say("only root can make machines: sudo npm run check:deployment");
+  print("only root can make machines: sudo npm run check:deployment");
   process.exit(1);
 }
 const parts = { kubernetes, helm, compose, systemd };
 for (const [name, part] of Object.entries(parts)) {
-  if (only.length > 0 && !only.includes(name)) continue;
+  if (selected.length > 0 && !selected.includes(name)) continue;
   const lan = new Lan(part === systemd ? "bridge" : "loopback");
   await part(lan, await Certificates.make(lan));
   lan.stop();

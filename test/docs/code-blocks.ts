@@ -37,7 +37,7 @@ const runtime = `
  * Joins snippets into one module. Each runs in a scope nested in the previous one, so it can use or
  * redeclare earlier names. A line `expression; // => value` becomes an assertion.
  */
-export function programOf(snippets: readonly string[]): string {
+export function buildProgram(snippets: readonly string[]): string {
   const body = snippets
     .join("\n{\n")
     .replace(/^ *import (\w+) from (".*?");/gm, "const $1 = (await load($2)).default;")

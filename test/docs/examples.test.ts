@@ -6,13 +6,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
-import { build, type CapturedProcess, endOf, launch, programs } from "../built-programs.js";
+import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { eventually, until } from "../eventually.js";
-import { home } from "../house/scratch.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "../origin/own-postgres.js";
+import { repoRoot } from "../house/scratch.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "../origin/own-postgres.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 
-const example = (path: string): string => join(home, "docs/examples", path);
+const example = (path: string): string => join(repoRoot, "docs/examples", path);
 
 let node: OneNode;
 let folder: string;
@@ -40,10 +40,11 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: examples with a database; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing)
+  process.stderr.write(`skipped: examples with a database; ${noPostgresMessage}\n`);
 
-describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
+describe.skipIf(isPostgresMissing)("Fastify in front of PostgreSQL", () => {
   it("reflects external database writes through the origin worker", async () => {
     await using postgres = await TestPostgres.start();
     await postgres.sql(readFileSync(example("fastify/schema.sql"), "utf8"));
@@ -52,7 +53,7 @@ describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
     const server = start("fastify/server.mjs");
     const worker = start("worker/invalidate.mjs");
     const hasStarted = (one: CapturedProcess): boolean =>
-      one.isOver() || `${one.output()}${one.errors()}` !== "";
+      one.hasExited() || `${one.output()}${one.errors()}` !== "";
     await until("both have started", () => hasStarted(server) && hasStarted(worker));
     expect([server.errors(), worker.errors()]).toEqual(["", ""]);
     expect(worker.output()).toBe("following the database\n");
@@ -67,11 +68,11 @@ describe.skipIf(isMissing)("Fastify in front of PostgreSQL", () => {
     await eventually(async () => expect(await read()).toMatchObject({ name: "Barbara" }));
     expect((await fetch(new URL("/users/7", address))).status).toBe(404);
     for (const { child } of [server, worker]) child.kill("SIGTERM");
-    expect(await Promise.all([endOf(server), endOf(worker)])).toEqual([0, 0]);
+    expect(await Promise.all([exitStatusOf(server), exitStatusOf(worker)])).toEqual([0, 0]);
   });
 });
 
-describe.skipIf(isMissing)("Drizzle queries", () => {
+describe.skipIf(isPostgresMissing)("Drizzle queries", () => {
   it("are cached and reflect external database writes", async () => {
     await using postgres = await TestPostgres.start();
     await postgres.sql(readFileSync(example("queries/schema.sql"), "utf8"));
@@ -81,7 +82,7 @@ describe.skipIf(isMissing)("Drizzle queries", () => {
     const worker = launch(programs.node, ["origin", "--config", example("queries/origin.yaml")]);
     const server = start("queries/server.mjs");
     running.push(worker);
-    await until("the server listens", () => server.isOver() || server.output() !== "");
+    await until("the server listens", () => server.hasExited() || server.output() !== "");
     const read = async (path: string) => {
       return (await fetch(new URL(path, server.output().trim()))).json();
     };
@@ -97,7 +98,7 @@ describe.skipIf(isMissing)("Drizzle queries", () => {
     expect(await read("/teams")).toMatchObject([{ users: [{ id: 1 }, { id: 3 }] }, { id: 2 }]);
     expect(await read("/users/7")).toEqual({ error: "there is no user 7" });
     for (const { child } of [server, worker]) child.kill("SIGTERM");
-    expect(await Promise.all([endOf(server), endOf(worker)])).toEqual([0, 0]);
+    expect(await Promise.all([exitStatusOf(server), exitStatusOf(worker)])).toEqual([0, 0]);
   });
 });
 
@@ -143,7 +144,7 @@ if (!hasPython) {
 }
 
 it.skipIf(!hasPython)("Python writes, reads and invalidates with the proto alone", async () => {
-  const flags = ["-I", join(home, "proto"), `--python_out=${folder}`];
+  const flags = ["-I", join(repoRoot, "proto"), `--python_out=${folder}`];
   execFileSync("protoc", [...flags, "cache/v1/cache.proto"]);
   const env = { ...process.env, PYTHONPATH: folder, PYTHONDONTWRITEBYTECODE: "1" };
   const args = [example("python/client.py"), "greeting", "hello"];
@@ -170,7 +171,7 @@ it.skipIf(!hasGo)("Go writes, reads and invalidates with generated stubs", async
   mkdirSync(sources);
   const protos = ["cache", "admin", "origin"].map((name) => `cache/v1/${name}.proto`);
   const outputs = [`--go_out=${sources}`, `--go-grpc_out=${sources}`];
-  await run("protoc", ["-I", join(home, "proto"), ...outputs, ...protos]);
+  await run("protoc", ["-I", join(repoRoot, "proto"), ...outputs, ...protos]);
   const paths = { GOPATH: `${folder}:${goLibraries}`, GOCACHE: join(folder, "go-cache") };
   const env = { ...process.env, ...paths, GO111MODULE: "off" };
   const args = [example("go/main.go"), "-endpoint", node.address, "greeting", "hello"];

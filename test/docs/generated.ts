@@ -20,10 +20,10 @@ export function expectSection(page: string, name: string, text: string): void {
   expect(content.slice(from, to), hint).toBe(text);
 }
 
-export function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
+export function table(headers: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string =>
     `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |\n`;
-  return `${line(heads)}|${"---|".repeat(heads.length)}\n${rows.map(line).join("")}`;
+  return `${line(headers)}|${"---|".repeat(headers.length)}\n${rows.map(line).join("")}`;
 }
 
 export function code(text: string | number | boolean): string {

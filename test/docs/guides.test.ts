@@ -9,11 +9,11 @@ import { promisify } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { programs } from "../built-programs.js";
 import { eventually, until } from "../eventually.js";
-import { home } from "../house/scratch.js";
-import { postgresPrograms, TestPostgres } from "../origin/own-postgres.js";
+import { repoRoot } from "../house/scratch.js";
+import { postgresBinDir, TestPostgres } from "../origin/own-postgres.js";
 import { sharedCluster } from "../support/real-cluster.js";
 import { hasRedis7, RedisProcess } from "../support/redis-server.js";
-import { codeBlocks, programOf, type ShellCommand, shellCommands } from "./code-blocks.js";
+import { buildProgram, codeBlocks, type ShellCommand, shellCommands } from "./code-blocks.js";
 
 const database = `const db = {
   user: async () => ({ name: "Ada", org: 7 }),
@@ -23,7 +23,7 @@ const pool = `import pg from "pg";
   const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL, allowExitOnIdle: true });`;
 
 /** What each page assumes that the reader's application already has. */
-const applications: Readonly<Record<string, string>> = {
+const preambles: Readonly<Record<string, string>> = {
   README: database,
   "stampede-protection": database,
   "cdn-purge": `import { ServerResponse } from "node:http";
@@ -45,13 +45,14 @@ const applications: Readonly<Record<string, string>> = {
 const longRunning = new Set(["client", "frameworks", "query-caching"]);
 
 /** The migration comes first, because it needs an empty default namespace. */
-const guides = new Set(["migrate-from-redis.md", ...readdirSync(join(home, "docs/guides"))]);
+const guides = new Set(["migrate-from-redis.md", ...readdirSync(join(repoRoot, "docs/guides"))]);
 const pages = [...[...guides].map((name) => `docs/guides/${name}`), "README.md"];
 
-const isMissing = postgresPrograms() === undefined || !hasRedis7();
-if (isMissing) process.stderr.write("skipped: the guides' examples need PostgreSQL and Redis 7\n");
+const lacksServers = postgresBinDir() === undefined || !hasRedis7();
+if (lacksServers)
+  process.stderr.write("skipped: the guides' examples need PostgreSQL and Redis 7\n");
 
-describe.skipIf(isMissing)("the examples", () => {
+describe.skipIf(lacksServers)("the examples", () => {
   const cluster = sharedCluster({ flags: ["--lease-ms", "5000"] });
   const run = promisify(execFile);
   const children: ChildProcess[] = [];
@@ -107,7 +108,7 @@ describe.skipIf(isMissing)("the examples", () => {
       .replace("npx cachectl", `"${process.execPath}" "${programs.cachectl}" --timeout 60s`)
       .replace("npx holdfast", `"${process.execPath}" "${programs.node}"`)
       .replace(/^redis-cli/, "redis-cli --no-raw")
-      .replace(/^psql/, `"${postgresPrograms()}/psql"`);
+      .replace(/^psql/, `"${postgresBinDir()}/psql"`);
     const args = ["-c", `exec ${command.replace(/&$/, "")} 2>&1`];
     const options = { env, cwd: redis.folder };
     if (!line.endsWith("&")) {
@@ -133,7 +134,7 @@ describe.skipIf(isMissing)("the examples", () => {
 
   it.for(pages)("of %s work", async (page, { skip }) => {
     const name = basename(page, ".md");
-    const blocks = codeBlocks(withTestPorts(readFileSync(join(home, page), "utf8")));
+    const blocks = codeBlocks(withTestPorts(readFileSync(join(repoRoot, page), "utf8")));
     const snippets = blocks.filter(({ language }) => language === "ts" || language === "js");
     expect(blocks).not.toEqual([]);
     if (blocks.some(({ code }) => code.includes("$ grpcurl "))) {
@@ -160,10 +161,10 @@ describe.skipIf(isMissing)("the examples", () => {
       } else if (language === "console") {
         for (const command of shellCommands(code)) await runCommand(command, env);
       } else if (block === snippets.at(-1)) {
-        const program = programOf([applications[name] ?? "", ...snippets.map((one) => one.code)]);
+        const program = buildProgram([preambles[name] ?? "", ...snippets.map((one) => one.code)]);
         const exit = longRunning.has(name) ? "process.exit(0);" : "";
         const args = ["--input-type=module", "-e", program + exit];
-        const result = run(process.execPath, args, { env, cwd: home });
+        const result = run(process.execPath, args, { env, cwd: repoRoot });
         children.push(result.child);
         await result;
       }

@@ -6,19 +6,19 @@ import { code, expectSection, table } from "./generated.js";
 
 const page = "docs/reference/redis-compatibility.md";
 
-const listed = (names: readonly string[]): string =>
+const formatNames = (names: readonly string[]): string =>
   names.map((name) => code(name.toUpperCase())).join(", ");
 
 it("lists every supported command, by group", () => {
   const groups = [...new Set(allCommands.map(({ group }) => group))];
   const rows = groups.map((group) => {
     const names = allCommands.filter((one) => one.group === group).map(({ name }) => name);
-    return [group, listed(names)];
+    return [group, formatNames(names)];
   });
   expectSection(page, "commands", table(["Group", "Commands"], rows));
 });
 
 it("lists every unsupported command, with an alternative", () => {
-  const rows = unsupported.map(([advice, names]) => [listed(names.split(/\s+/)), advice]);
+  const rows = unsupported.map(([advice, names]) => [formatNames(names.split(/\s+/)), advice]);
   expectSection(page, "unserved", table(["Commands", "Alternative"], rows));
 });

@@ -10,7 +10,7 @@ it("has a scenario for each table cell, and a cell for each scenario", () => {
   const page = readFileSync("docs/operations/multi-region.md", "utf8");
   const [, section = ""] = page.split("## What fails\n");
   const [block = ""] = section.split("\n\n").filter((part) => part.startsWith("|"));
-  const written = block
+  const documented = block
     .split("\n")
     .slice(2)
     .flatMap((row) => {
@@ -23,5 +23,5 @@ it("has a scenario for each table cell, and a cell for each scenario", () => {
       return cell === undefined ? [] : [`${cells.fails} | ${column}: ${cell}`];
     }),
   );
-  expect([...new Set(checked)].sort()).toEqual(written.sort());
+  expect([...new Set(checked)].sort()).toEqual(documented.sort());
 });

@@ -11,10 +11,10 @@ const pair = replicas.slice(0, 2);
 
 it("uses the minimum of this process and every peer with a replica", () => {
   const allowances = new Allowances();
-  expect([allowances.areShort, allowances.of(replicas)]).toEqual([false, 1]);
-  allowances.learn(nodeId("n2"), 0.5);
-  allowances.learn(nodeId("n3"), 0.2);
-  expect([allowances.areShort, allowances.of(pair), allowances.of(replicas)]).toEqual([
+  expect([allowances.isAnyReduced, allowances.of(replicas)]).toEqual([false, 1]);
+  allowances.update(nodeId("n2"), 0.5);
+  allowances.update(nodeId("n3"), 0.2);
+  expect([allowances.isAnyReduced, allowances.of(pair), allowances.of(replicas)]).toEqual([
     true,
     0.5,
     0.2,
@@ -28,9 +28,9 @@ it("uses the minimum of this process and every peer with a replica", () => {
 it("restores full allowances once no node is short of memory", () => {
   const allowances = new Allowances();
   allowances.own = 0.9;
-  allowances.learn(nodeId("n2"), 0.5);
+  allowances.update(nodeId("n2"), 0.5);
   allowances.own = 1;
-  expect(allowances.areShort).toBe(true);
-  allowances.learn(nodeId("n2"), 1);
-  expect([allowances.areShort, allowances.of(replicas)]).toEqual([false, 1]);
+  expect(allowances.isAnyReduced).toBe(true);
+  allowances.update(nodeId("n2"), 1);
+  expect([allowances.isAnyReduced, allowances.of(replicas)]).toEqual([false, 1]);
 });

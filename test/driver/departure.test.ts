@@ -55,7 +55,7 @@ function stoppingNode() {
     next = undefined;
     work?.();
   };
-  depart(options, { until: instant(1000), untilCopied: instant(5000) }, () => {
+  depart(options, { until: instant(1000), untilReplicated: instant(5000) }, () => {
     world.hasExited = true;
   });
   return { world, step };
@@ -71,9 +71,9 @@ it("waits until a remaining primary drops its replica from the in-sync set", () 
 });
 
 it("waits longer with a shard's last replica, while another node can take it", () => {
-  const only = { primary: member("n1"), inSync: [member("n1")] };
+  const soleReplica = { primary: member("n1"), inSync: [member("n1")] };
   const { world, step } = stoppingNode();
-  world.shard = only;
+  world.shard = soleReplica;
   world.now = 1500;
   step();
   expect(world.hasExited).toBe(false);
@@ -118,11 +118,11 @@ it("exits only after its planned return is logged, even if all nodes stop", () =
 });
 
 it("announces no shutdown without a leader or in a single-node cluster", () => {
-  for (const alone of [true, false]) {
+  for (const isSingleNode of [true, false]) {
     const { world, step } = stoppingNode();
     world.shard = { primary: member("n2"), inSync: [member("n2")] };
-    world.states = alone ? { n1: "ACTIVE" } : { n1: "ACTIVE", n2: "DRAINING" };
-    if (!alone) world.leader = undefined;
+    world.states = isSingleNode ? { n1: "ACTIVE" } : { n1: "ACTIVE", n2: "DRAINING" };
+    if (!isSingleNode) world.leader = undefined;
     step();
     expect(world.hasExited).toBe(true);
   }

@@ -9,7 +9,7 @@ import {
 } from "../../src/driver/duplicate-node-id.js";
 import type { CallOutcome } from "../../src/driver/peer-calls.js";
 import { nodeId, type StoreId } from "../../src/model/ids.js";
-import type { Admission, PeerFacts, PeerProcess } from "../../src/ports/peer-transport.js";
+import type { Admission, PeerInfo, PeerProcess } from "../../src/ports/peer-transport.js";
 import { registerOf, threeNodes } from "../control/machine.js";
 
 const [n1, n2] = [nodeId("n1"), nodeId("n2")];
@@ -26,7 +26,7 @@ type Claim = { process: string; address: string; holdsLease: boolean };
 /**
  * Node n1 of a cluster in which the process "first" is registered as n2, at n2:7401 with "disk-n2".
  */
-function nodeOne({ mayLive = true } = {}) {
+function createNode({ mayLive = true } = {}) {
   const cluster = threeNodes();
   const observation = { bootId: "first", address: "n2:7401", storeId: "disk-n2" as StoreId };
   cluster.must(registerOf("n2", observation));
@@ -35,7 +35,7 @@ function nodeOne({ mayLive = true } = {}) {
     "welcome";
   let onAdmission: (by: typeof n1, admission: Admission) => void = () => undefined;
   let respond: ((outcome: CallOutcome<Claim>) => void) | undefined;
-  const reached = new Map<string, PeerFacts>();
+  const connectedPeers = new Map<string, PeerInfo>();
   const [arrivals, reasons]: string[][] = [[], []];
   const transport = {
     onPeerConnect: (host: typeof receive) => {
@@ -44,7 +44,7 @@ function nodeOne({ mayLive = true } = {}) {
     onAdmission: (listener: typeof onAdmission) => {
       onAdmission = listener;
     },
-    factsOf: (node: string) => reached.get(node),
+    peerInfo: (node: string) => connectedPeers.get(node),
   };
   let onCall: (call: { reply: (reply: Uint8Array) => void }) => void = () => undefined;
   const calls = {
@@ -65,7 +65,7 @@ function nodeOne({ mayLive = true } = {}) {
     holdsLease: () => holdsLease,
     isLeaving: () => isLeaving,
     mayLive: () => mayLive,
-    onArrival: (who: string, address: string) => arrivals?.push(`${who} ${address}`),
+    onArrival: (peer: string, address: string) => arrivals?.push(`${peer} ${address}`),
     onFatal: (reason: string) => reasons?.push(reason),
   } as unknown as DuplicateNodeIdsOptions);
   return {
@@ -93,7 +93,7 @@ function nodeOne({ mayLive = true } = {}) {
     },
     /** n1's connection to n2 leads to this process at this address. */
     connectTo: (process: string, address: string) => {
-      reached.set(n2, {
+      connectedPeers.set(n2, {
         versions: { oldest: 1, newest: 2 },
         holdsVersion: false,
         process,
@@ -101,21 +101,21 @@ function nodeOne({ mayLive = true } = {}) {
       });
       onAdmission(n2, "welcome");
     },
-    register: (more: Partial<Register>) =>
+    register: (overrides: Partial<Register>) =>
       duplicateIds.refusal(
-        registerOf("n2", { bootId: "second", storeId: "disk-n2" as StoreId, ...more }),
+        registerOf("n2", { bootId: "second", storeId: "disk-n2" as StoreId, ...overrides }),
       ),
   };
 }
 
 it("accepts a process with an unused id and learns its address", () => {
-  const node = nodeOne();
+  const node = createNode();
   expect(node.admit(second)).toBe("welcome");
   expect(node.arrivals).toEqual(["n2 elsewn2:7401"]);
 });
 
 it("rejects a second process once the first has confirmed its lease", () => {
-  const node = nodeOne();
+  const node = createNode();
   expect(node.admit(second, first)).toBe("later");
   node.replyToProbe({ process: "first", address: "n2:7401", holdsLease: true });
   const refusal = "duplicate node id: n2 is already running at n2:7401";
@@ -124,7 +124,7 @@ it("rejects a second process once the first has confirmed its lease", () => {
 });
 
 it("does not refuse a process because of a live one that may not own the id", () => {
-  const node = nodeOne();
+  const node = createNode();
   for (let i = 0; i < 20; i++) {
     expect(node.admit(second, first)).toBe("later");
     node.advance(300);
@@ -133,7 +133,7 @@ it("does not refuse a process because of a live one that may not own the id", ()
 });
 
 it("releases the id only after the other process has been silent for a lease", () => {
-  const node = nodeOne();
+  const node = createNode();
   expect(node.admit(second, first)).toBe("later");
   node.advance(1000);
   expect(node.admit(second, first)).toBe("later");
@@ -145,7 +145,7 @@ it("releases the id only after the other process has been silent for a lease", (
 });
 
 it("does not consider a process dead without probing it", () => {
-  const node = nodeOne();
+  const node = createNode();
   const alive = { process: "first", address: "n2:7401", holdsLease: false };
   expect(node.admit(second, first)).toBe("later");
   node.replyToProbe(alive);
@@ -159,20 +159,20 @@ it("does not consider a process dead without probing it", () => {
 });
 
 it("claims its id while it has a lease, and yields it on shutdown", () => {
-  const node = nodeOne();
-  const without = node.probeResponse();
+  const node = createNode();
+  const withoutLease = node.probeResponse();
   node.gainLease();
-  expect(node.probeResponse()).not.toEqual(without);
+  expect(node.probeResponse()).not.toEqual(withoutLease);
   node.beginShutdown();
-  expect(node.probeResponse()).toEqual(without);
+  expect(node.probeResponse()).toEqual(withoutLease);
 });
 
 it("accepts the registered process immediately, whichever connected first", () => {
-  expect(nodeOne().admit(first, second)).toBe("welcome");
+  expect(createNode().admit(first, second)).toBe("welcome");
 });
 
 it("exits naming both addresses if another process owns the id, unless it has a lease", () => {
-  const node = nodeOne();
+  const node = createNode();
   node.onAdmission(n2, { refusal: "duplicate node id: n1 is already running at tn2:7401" });
   expect(node.reasons).toEqual([
     "duplicate node id: n1 is already running at tn2:7401; this process (one:1, " +
@@ -184,7 +184,7 @@ it("exits naming both addresses if another process owns the id, unless it has a 
 });
 
 it("stays out of Raft while a peer probes for another process with its id", () => {
-  const node = nodeOne();
+  const node = createNode();
   expect(node.duplicateIds.isSuspected).toBe(false);
   node.onAdmission(n2, "later");
   expect(node.duplicateIds.isSuspected).toBe(true);
@@ -193,16 +193,16 @@ it("stays out of Raft while a peer probes for another process with its id", () =
 });
 
 it("rejects a registration that would replace a possibly live process", () => {
-  const node = nodeOne();
+  const node = createNode();
   expect(node.register({})).toMatchObject({ ok: false, code: "CONFLICT" });
   expect(node.register({ bootId: "first/1" })).toBeUndefined();
   const { incarnation } = node.cluster.member("n2");
   expect(node.register({ sealed: { incarnation, copies: [] } })).toBeUndefined();
-  expect(nodeOne({ mayLive: false }).register({})).toBeUndefined();
+  expect(createNode({ mayLive: false }).register({})).toBeUndefined();
 });
 
 it("skips the lease wait if the new process responds at the old one's address", () => {
-  const node = nodeOne();
+  const node = createNode();
   node.connectTo("first", "n2:7401");
   expect(node.register({})).toMatchObject({ code: "CONFLICT" });
   node.connectTo("second", "n2:7401");
@@ -211,7 +211,7 @@ it("skips the lease wait if the new process responds at the old one's address", 
 });
 
 it("waits if a copied file names the new address but the old process was elsewhere", () => {
-  const node = nodeOne();
+  const node = createNode();
   node.connectTo("first", "by-its-voters:1");
   node.connectTo("second", "n2:7401");
   expect(node.register({})).toMatchObject({ code: "CONFLICT" });

@@ -17,27 +17,28 @@ function idleCluster(nodes: number, leaseMs: number): SimCluster {
     raftConfig: { ...defaultRaftConfig, ...timingForLease(leaseMs) },
   };
   const cluster = new SimCluster({ seed: nodes + leaseMs, knobs, isInsync: () => false });
-  cluster.network.calm = true;
+  cluster.network.faultsDisabled = true;
   cluster.bootAll();
   cluster.runFor(8000 + 3 * leaseMs);
   expect(missingForLiveness(cluster)).toBeUndefined();
   return cluster;
 }
 
-function runningIn(cluster: SimCluster): RunningNode[] {
+function runningNodes(cluster: SimCluster): RunningNode[] {
   return [...cluster.nodes.values()].flatMap(({ running }) => running ?? []);
 }
 
 /**
- * Runs for the given time. Returns the nodes that ever had no leader, or less lease than `leftMs`.
+ * Runs for the given time. Returns the nodes that ever had no leader, or less lease than
+ * `marginMs`.
  */
-function nodesWithShortLease(cluster: SimCluster, forMs: number, leftMs: number): string[] {
+function nodesWithShortLease(cluster: SimCluster, forMs: number, marginMs: number): string[] {
   const short = new Set<string>();
   for (let ms = 0; ms < forMs; ms += 10) {
     cluster.runFor(10);
-    for (const { driver, clock, process } of runningIn(cluster)) {
+    for (const { driver, clock, process } of runningNodes(cluster)) {
       process.run("client", () => {
-        const isLeased = driver.leased(clock.now(), leftMs) !== undefined;
+        const isLeased = driver.leasedShards(clock.now(), marginMs) !== undefined;
         if (!isLeased || driver.leader === undefined) short.add(driver.self);
       });
     }
@@ -53,10 +54,10 @@ describe.each(cases)("$nodes idle nodes with leases of $leaseMs ms", ({ nodes, l
   it("keep half a lease in reserve, survive a lost frame and replace a dead node", () => {
     const cluster = idleCluster(nodes, leaseMs);
     expect(nodesWithShortLease(cluster, 2 * leaseMs, 0.5 * leaseMs)).toEqual([]);
-    for (let passing = 0; passing < 12; passing++) {
+    for (let skipCount = 0; skipCount < 12; skipCount++) {
       // Identifies the dropped messages: all from one node to another at one instant.
       let lost: string | undefined;
-      let left = passing;
+      let left = skipCount;
       cluster.network.intercept = ({ from, to, lane }) => {
         const frame = `${from} ${to} ${Math.round(cluster.scheduler.now)}`;
         if (lane === "control" && left-- === 0) lost = frame;

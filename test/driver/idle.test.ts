@@ -19,7 +19,7 @@ let nodes: readonly RunningNode[];
 beforeAll(() => {
   const knobs = { ...directedKnobs(5), shards };
   cluster = new SimCluster({ seed: 5, knobs, isInsync: () => false });
-  cluster.network.calm = true;
+  cluster.network.faultsDisabled = true;
   cluster.bootAll();
   for (let ms = 0; missingForLiveness(cluster) !== undefined; ms += 100) {
     if (ms > 15_000) throw new Error(`the cluster lacks ${missingForLiveness(cluster)}`);
@@ -130,7 +130,7 @@ describe("an idle cluster", () => {
       const { driver, process, clock } = primary;
       if (round === 0) driver.onTick((now) => ticks.push(now));
       cluster.runFor(500 + 13 * round);
-      const began = clock.peek();
+      const startedAt = clock.peek();
       let isApplied = false;
       process.run("client", () => {
         const call = { deadline: after(clock.now(), 1000), now: clock.now() };
@@ -141,7 +141,7 @@ describe("an idle cluster", () => {
       });
       cluster.runFor(40);
       expect(isApplied).toBe(true);
-      expect(ticks.at(-1)).toBeGreaterThan(began);
+      expect(ticks.at(-1)).toBeGreaterThan(startedAt);
     }
   });
 });

@@ -15,7 +15,7 @@ function echo(lost?: number): { outcome: CallOutcome<boolean> | undefined; queue
   const send = (to: string, _lane: string, message: PeerMessage) =>
     queue.push({ to, ...message }) > 0;
   const ports = {
-    transport: { onLoss: () => undefined, factsOf: () => undefined, send },
+    transport: { onLoss: () => undefined, peerInfo: () => undefined, send },
     clock: { now: () => now },
     identity: { unique: () => "1" },
   };
@@ -24,8 +24,8 @@ function echo(lost?: number): { outcome: CallOutcome<boolean> | undefined; queue
   let outcome: CallOutcome<boolean> | undefined;
   const deadline = after(now, 1000);
   const decode = (response: Uint8Array): boolean => large.equals(response);
-  n1.call({ to: nodeId("n2"), method: "data", payload: large, deadline, decode }, (ended) => {
-    outcome = ended;
+  n1.call({ to: nodeId("n2"), method: "data", payload: large, deadline, decode }, (result) => {
+    outcome = result;
   });
   let queuedMax = 0;
   for (let count = 0; queue.length > 0; count++) {

@@ -9,7 +9,7 @@ import { supportedVersions } from "../../src/model/cluster-version.js";
 import { type NodeId, nodeId } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 
 type Sent = { readonly to: NodeId; readonly message: PeerMessage };
 
@@ -17,7 +17,7 @@ const n1 = nodeId("n1");
 const n2 = nodeId("n2");
 
 /** One process of a node, whose messages stay in `sent` until the test delivers them. */
-function processOf(uniqueId: string, connected = true) {
+function createProcess(uniqueId: string, connected = true) {
   const sent: Sent[] = [];
   const link = { accepts: connected, lose: (_peer: NodeId): void => undefined };
   const resent: string[] = [];
@@ -31,7 +31,7 @@ function processOf(uniqueId: string, connected = true) {
       onLoss: (listener) => {
         link.lose = listener;
       },
-      factsOf: () => ({ versions: supportedVersions, holdsVersion: false }),
+      peerInfo: () => ({ versions: supportedVersions, holdsVersion: false }),
     },
     clock: { now: () => now, wall: () => now },
     identity: { unique: () => uniqueId },
@@ -58,8 +58,8 @@ function processOf(uniqueId: string, connected = true) {
 const idOf = (first: string): string => first.padEnd(32, "0");
 
 /** A node that echoes every request. */
-function echo(uniqueId: string) {
-  const process = processOf(uniqueId);
+function echoServer(uniqueId: string) {
+  const process = createProcess(uniqueId);
   process.calls.serve("data", ({ payload, reply }) => reply(payload));
   return process;
 }
@@ -70,8 +70,8 @@ function payloadOf(sent: Sent | undefined): Uint8Array {
 }
 
 it("responds to a call once", () => {
-  const requester = processOf(idOf("a"));
-  const server = echo(idOf("b"));
+  const requester = createProcess(idOf("a"));
+  const server = echoServer(idOf("b"));
   requester.call("hello");
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   const response = payloadOf(server.sent[0]);
@@ -82,9 +82,9 @@ it("responds to a call once", () => {
 });
 
 it("ignores a response to a previous incarnation's call (I15)", () => {
-  const before = processOf(idOf("a1"));
-  const restarted = processOf(idOf("c7"));
-  const server = echo(idOf("b"));
+  const before = createProcess(idOf("a1"));
+  const restarted = createProcess(idOf("c7"));
+  const server = echoServer(idOf("b"));
   before.call("set A");
   restarted.call("set B");
   server.calls.receiveCall(n1, payloadOf(before.sent[0]));
@@ -95,8 +95,8 @@ it("ignores a response to a previous incarnation's call (I15)", () => {
 });
 
 it("accepts a response only from the called peer", () => {
-  const requester = processOf(idOf("a"));
-  const server = echo(idOf("b"));
+  const requester = createProcess(idOf("a"));
+  const server = echoServer(idOf("b"));
   requester.call("hello");
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   requester.calls.receiveResponse(nodeId("n3"), payloadOf(server.sent[0]));
@@ -104,14 +104,14 @@ it("accepts a response only from the called peer", () => {
 });
 
 it("fails immediately if a call was not sent", () => {
-  const requester = processOf(idOf("a"), false);
+  const requester = createProcess(idOf("a"), false);
   requester.call("hello");
   expect(requester.outcomes).toEqual([{ kind: "unsent" }]);
 });
 
 it("fails and reports a call whose response does not decode", () => {
-  const requester = processOf(idOf("a"));
-  const server = echo(idOf("b"));
+  const requester = createProcess(idOf("a"));
+  const server = echoServer(idOf("b"));
   requester.call("hello", () => {
     throw new DecodeError("no such answer");
   });
@@ -121,16 +121,16 @@ it("fails and reports a call whose response does not decode", () => {
 });
 
 it("passes a late response to its handler once", () => {
-  const requester = processOf(idOf("a"));
-  const server = echo(idOf("b"));
+  const requester = createProcess(idOf("a"));
+  const server = echoServer(idOf("b"));
   const [late, outcomes]: [string[], string[]] = [[], []];
   const request = { to: n2, method: "data", deadline: instant(100), decode: fromUtf8 } as const;
-  const listening = {
+  const withLateHandler = {
     ...request,
     payload: utf8("lease"),
     late: (text: string) => late.push(text),
   };
-  requester.calls.call(listening, ({ kind }) => outcomes.push(kind));
+  requester.calls.call(withLateHandler, ({ kind }) => outcomes.push(kind));
   requester.advanceTo(200);
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   const response = payloadOf(server.sent[0]);
@@ -142,7 +142,7 @@ it("passes a late response to its handler once", () => {
 });
 
 it("reports a lost connection once, and still delivers the response", () => {
-  const [requester, server] = [processOf(idOf("a")), echo(idOf("b"))];
+  const [requester, server] = [createProcess(idOf("a")), echoServer(idOf("b"))];
   requester.call("hello");
   requester.link.lose(nodeId("n3"));
   expect(requester.resent).toEqual([]);
@@ -155,7 +155,7 @@ it("reports a lost connection once, and still delivers the response", () => {
 });
 
 it("reports a response that the server's queue rejected, and no earlier or later one", () => {
-  const [requester, server] = [processOf(idOf("a")), echo(idOf("b"))];
+  const [requester, server] = [createProcess(idOf("a")), echoServer(idOf("b"))];
   for (const text of ["queued", "dropped", "in flight"]) requester.call(text);
   server.calls.receiveCall(n1, payloadOf(requester.sent[0]));
   server.link.accepts = false;
@@ -171,13 +171,13 @@ it("reports a response that the server's queue rejected, and no earlier or later
 });
 
 it("reports a large call whose parts cannot be sent", () => {
-  const requester = processOf(idOf("a"), false);
+  const requester = createProcess(idOf("a"), false);
   requester.call("x".repeat(limits.messageBytesMax));
   expect(requester.resent).toHaveLength(1);
 });
 
 it("promotes at most 400 bytes per finished call, even after a cold burst", () => {
   const args = ["--import", "tsx", "test/driver/promoted-bytes.ts"];
-  const printed = execFileSync(process.execPath, args, { cwd: home, encoding: "utf8" });
+  const printed = execFileSync(process.execPath, args, { cwd: repoRoot, encoding: "utf8" });
   expect(Number.parseInt(printed, 10)).toBeLessThanOrEqual(400);
 });

@@ -13,14 +13,14 @@ const calls = new PeerCalls({
   transport: {
     send: (_to, _lane, { payload }) => ids.push(new Reader(payload).varint()) > 0,
     onLoss: () => undefined,
-    factsOf: () => undefined,
+    peerInfo: () => undefined,
   },
   clock: { now: () => instant(0), wall: () => 0 },
   identity: { unique: () => "1" },
 });
 const payload = new Uint8Array(8);
 
-function callTogether(count: number): void {
+function callConcurrently(count: number): void {
   for (let at = 0; at < count; at++) {
     const request = Array.from({ length: 40 }, (_, part) => ({ part, at }));
     const decode = () => request;
@@ -30,11 +30,11 @@ function callTogether(count: number): void {
     calls.receiveResponse(to, new Writer(8).varint(id).finishPooled());
 }
 
-for (let burst = 0; burst < 3; burst++) callTogether(16_000);
+for (let burst = 0; burst < 3; burst++) callConcurrently(16_000);
 const [rounds, inFlight] = [3000, 32];
 const profiler = new GCProfiler();
 profiler.start();
-for (let round = 0; round < rounds; round++) callTogether(inFlight);
+for (let round = 0; round < rounds; round++) callConcurrently(inFlight);
 const sizes = profiler
   .stop()
   .statistics.flatMap(({ beforeGC, afterGC }) => [beforeGC, afterGC])
@@ -42,5 +42,8 @@ const sizes = profiler
     heapSpaceStatistics.find((one) => one.spaceName === "old_space"),
   )
   .map((space) => space?.spaceUsedSize ?? Number.NaN);
-const grown = sizes.reduce((sum, size, at) => sum + Math.max(0, size - (sizes[at - 1] ?? size)), 0);
-process.stdout.write(`${Math.round(grown / (rounds * inFlight))}\n`);
+const promotedBytes = sizes.reduce(
+  (sum, size, at) => sum + Math.max(0, size - (sizes[at - 1] ?? size)),
+  0,
+);
+process.stdout.write(`${Math.round(promotedBytes / (rounds * inFlight))}\n`);

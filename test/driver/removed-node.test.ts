@@ -10,7 +10,7 @@ import { Contacts } from "../../src/replication/contacts.js";
 it("drops a removed node's ledger and awaits no acknowledgement from it", () => {
   const knobs = { ...directedKnobs(5), shards: 6 };
   const cluster = new SimCluster({ seed: 5, knobs, isInsync: () => false });
-  cluster.network.calm = true;
+  cluster.network.faultsDisabled = true;
   cluster.bootAll();
   cluster.runFor(8000);
   expect(missingForLiveness(cluster)).toBeUndefined();
@@ -28,8 +28,8 @@ it("drops a removed node's ledger and awaits no acknowledgement from it", () => 
   const node = { node: dead.id, incarnation };
   const change = { state: "GONE", resting: false, reason: "it is dead" } as const;
   running.process.run("client", () => {
-    const terms = { requestId: "", basisIndex: 0, deadline: after(running.clock.now(), 2000) };
-    running.admin.change({ kind: "set-node-state", node, ...change }, terms, () => undefined);
+    const options = { requestId: "", basisIndex: 0, deadline: after(running.clock.now(), 2000) };
+    running.admin.change({ kind: "set-node-state", node, ...change }, options, () => undefined);
   });
   cluster.runFor(3000);
   expect(running.driver.state.nodes.get(dead.id)?.state).toBe("GONE");

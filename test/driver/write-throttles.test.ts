@@ -10,7 +10,7 @@ import { setRequest } from "../cache/requests.js";
 const large = (key: string) => setRequest(key, "v".repeat(20_000));
 
 /** A primary whose backup acknowledges nothing, and whose window for large writes is full. */
-function throttled() {
+function throttledPrimary() {
   const throttles = new WriteThrottles();
   const applied: MutationRequest[] = [];
   const backups = { replicated: 0, lag: { isSlow: true, isStalled: false, lagMs: 600 } };
@@ -33,7 +33,7 @@ function throttled() {
 }
 
 it("applies a write after half its timeout, behind the earlier ones of its key only", () => {
-  const { throttles, applied, write } = throttled();
+  const { throttles, applied, write } = throttledPrimary();
   const [other, earlier] = [write(large("a")), write(large("b"))];
   const [shortDeadline, later] = [write(setRequest("b", "1"), 200), write(setRequest("b", "2"))];
   throttles.tick(instant(99));
@@ -45,7 +45,7 @@ it("applies a write after half its timeout, behind the earlier ones of its key o
 });
 
 it("applies the oldest writes when too many wait", () => {
-  const { throttles, applied, write } = throttled();
+  const { throttles, applied, write } = throttledPrimary();
   const oldest = write(large("a"));
   for (let count = 0; count < limits.parkedRequestsMax; count++) write(setRequest("a", ""));
   throttles.settle(instant(1));
@@ -53,7 +53,7 @@ it("applies the oldest writes when too many wait", () => {
 });
 
 it("never throttles the commit of a long operation, whose keys are unlocked", () => {
-  const { applied, write } = throttled();
+  const { applied, write } = throttledPrimary();
   const { key } = write(large("a")) as { key: Uint8Array };
   const commit = write({ kind: "step", key, program: {} } as never);
   expect(applied).toEqual([commit]);

@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { FakeCluster } from "../sdk/fake-cluster.js";
-import { home } from "./scratch.js";
+import { repoRoot } from "./scratch.js";
 
 const packages = ["holdfast", "holdfast-client"];
 const types = ["mjs", "cjs"];
@@ -35,7 +35,7 @@ const importsOf = (name: string, type: string): string => {
 };
 
 /** Uses the client, an adapter and an error. */
-const use = `
+const appSource = `
 async function use(address) {
   const cache = await connect({ endpoints: [address], timeoutMs: 60_000 });
   const items = cache.namespace("default", { codec: json() });
@@ -47,13 +47,13 @@ async function use(address) {
 }`;
 
 beforeAll(async () => {
-  mkdirSync(join(home, ".test-results"), { recursive: true });
-  folder = mkdtempSync(join(home, ".test-results/bundlers-"));
+  mkdirSync(join(repoRoot, ".test-results"), { recursive: true });
+  folder = mkdtempSync(join(repoRoot, ".test-results/bundlers-"));
   cluster = await FakeCluster.start({ nodes: 1 });
-  await run(["npm", "run", "--silent", "prepare"], home);
-  const packed = ["--silent", "--ignore-scripts", "--pack-destination", folder];
-  await run(["npm", "pack", ...packed], home);
-  await run(["npm", "run", "--silent", "pack:client", "--", ...packed], home);
+  await run(["npm", "run", "--silent", "prepare"], repoRoot);
+  const packFlags = ["--silent", "--ignore-scripts", "--pack-destination", folder];
+  await run(["npm", "pack", ...packFlags], repoRoot);
+  await run(["npm", "run", "--silent", "pack:client", "--", ...packFlags], repoRoot);
   for (const archive of readdirSync(folder).filter((name) => name.endsWith(".tgz"))) {
     const installed = join(folder, "node_modules", archive.replace(/-[\d.]+\.tgz$/, ""));
     mkdirSync(installed, { recursive: true });
@@ -71,10 +71,10 @@ it.each(["esbuild", "webpack", "rollup"])("works in bundles of %s", async (tool)
   const entries = apps.map(([name, type]) => {
     const entry = join(folder, `${name}.${type}`);
     const main = "use(process.argv[2]).then(console.log);";
-    writeFileSync(entry, `${importsOf(name, type)}\n${use}\n${main}\n`);
+    writeFileSync(entry, `${importsOf(name, type)}\n${appSource}\n${main}\n`);
     return entry;
   });
-  await run([process.execPath, join(home, "test/house/bundlers/bundle.mjs"), tool, ...entries]);
+  await run([process.execPath, join(repoRoot, "test/house/bundlers/bundle.mjs"), tool, ...entries]);
   const output: Record<string, string> = {};
   for (const [name, type] of apps) {
     const bundle = `${name}.${tool}.${type}`;
@@ -85,17 +85,22 @@ it.each(["esbuild", "webpack", "rollup"])("works in bundles of %s", async (tool)
 });
 
 it("works in routes bundled by Next.js", async () => {
-  const config = { turbopack: { root: home }, experimental: { cpus: 1 } };
+  const config = { turbopack: { root: repoRoot }, experimental: { cpus: 1 } };
   writeFileSync(join(folder, "next.config.mjs"), `export default ${JSON.stringify(config)};`);
   for (const [name, type] of apps) {
     const route = join(folder, "app", `${name}-${type}`);
     mkdirSync(route, { recursive: true });
     const used = `await use("${cluster.endpoints}")`;
     const answer = `export const GET = async () => new Response(${used});`;
-    const lines = [importsOf(name, type), use, 'export const dynamic = "force-dynamic";', answer];
+    const lines = [
+      importsOf(name, type),
+      appSource,
+      'export const dynamic = "force-dynamic";',
+      answer,
+    ];
     writeFileSync(join(route, "route.js"), lines.join("\n"));
   }
-  const next = join(home, "node_modules/next/dist/bin/next");
+  const next = join(repoRoot, "node_modules/next/dist/bin/next");
   await run([process.execPath, next, "build"]);
   const args = [next, "start", "--port", "0", "--hostname", "127.0.0.1"];
   const server = spawn(process.execPath, args, {

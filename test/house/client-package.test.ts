@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { home } from "./scratch.js";
+import { repoRoot } from "./scratch.js";
 
 let folder = "";
 let installed = "";
@@ -18,7 +18,7 @@ function run(command: string, args: readonly string[], cwd: string): string {
 
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), "holdfast-package-"));
-  run("npm", ["run", "--silent", "pack:client", "--", "--pack-destination", folder], home);
+  run("npm", ["run", "--silent", "pack:client", "--", "--pack-destination", folder], repoRoot);
   const [archive = ""] = readdirSync(folder);
   installed = join(folder, "node_modules/holdfast-client");
   mkdirSync(installed, { recursive: true });
@@ -36,7 +36,7 @@ it("needs no other package", () => {
 it("recognizes errors from a second copy of the client", () => {
   const program = `
     import { createRequire } from "node:module";
-    import { CacheError, connect } from "${home}/dist/src/sdk/index.js";
+    import { CacheError, connect } from "${repoRoot}/dist/src/sdk/index.js";
     const other = createRequire(import.meta.url)("holdfast-client");
     const endpoints = ["nowhere"];
     const errors = [await connect({ endpoints }).catch((error) => error)];
@@ -58,8 +58,8 @@ it("has types for compilers that do not support package exports", () => {
   writeFileSync(join(folder, "typed.ts"), [...lines, ...uses].join("\n"));
   const flags = "--noEmit --strict --skipLibCheck --target es2022 --module commonjs --types node";
   const old = `${flags} --moduleResolution node10 --ignoreDeprecations 6.0 --typeRoots`;
-  const tsc = join(home, "node_modules/typescript/bin/tsc");
-  const args = [tsc, ...old.split(" "), join(home, "node_modules/@types"), "typed.ts"];
+  const tsc = join(repoRoot, "node_modules/typescript/bin/tsc");
+  const args = [tsc, ...old.split(" "), join(repoRoot, "node_modules/@types"), "typed.ts"];
   expect(run(process.execPath, args, folder)).toBe("");
 });
 

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { home } from "./scratch.js";
+import { repoRoot } from "./scratch.js";
 
 type Locked = { hasInstallScript?: boolean; resolved?: string };
 
@@ -14,7 +14,7 @@ const permittedScripts: Record<string, string> = {
   protobufjs: "node scripts/postinstall",
 };
 
-const readJson = (path: string) => JSON.parse(readFileSync(join(home, path), "utf8"));
+const readJson = (path: string) => JSON.parse(readFileSync(join(repoRoot, path), "utf8"));
 const locked = Object.entries<Locked>(readJson("package-lock.json").packages).filter(
   ([path]) => path !== "",
 );

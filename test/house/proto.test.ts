@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import protobuf from "protobufjs";
 import { expect, it } from "vitest";
 import { Reader, Writer } from "../../src/gen/runtime.js";
-import { home, makeScratch, type Scratch } from "./scratch.js";
+import { makeScratch, repoRoot, type Scratch } from "./scratch.js";
 
 const counter = `syntax = "proto3";
 package demo.v1;
@@ -30,7 +30,7 @@ interface Method {
 }
 
 function generate(tree: Scratch, ...flags: string[]): ReturnType<Scratch["node"]> {
-  return tree.node(join(home, "scripts/proto.mjs"), "--root", tree.root, ...flags);
+  return tree.node(join(repoRoot, "scripts/proto.mjs"), "--root", tree.root, ...flags);
 }
 
 it("fails the check if generated code is missing or modified", async () => {
@@ -40,7 +40,7 @@ it("fails the check if generated code is missing or modified", async () => {
   expect(generate(tree)).toMatchObject({ status: 0 });
   expect(generate(tree, "--check")).toMatchObject({ status: 0, stderr: "" });
 
-  cpSync(join(home, "src/gen/runtime.js"), join(tree.root, "src/gen/runtime.js"));
+  cpSync(join(repoRoot, "src/gen/runtime.js"), join(tree.root, "src/gen/runtime.js"));
   const services = pathToFileURL(join(tree.root, "src/gen/services.js")).href;
   const { countingDefinition }: { countingDefinition: { count: Method } } = await import(services);
   const { count } = countingDefinition;

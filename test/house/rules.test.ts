@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { home, makeScratch, program, type Scratch } from "./scratch.js";
+import { makeScratch, program, repoRoot, type Scratch } from "./scratch.js";
 import * as rules from "./tidy-rules.js";
 
 let scratch: Scratch;
@@ -54,7 +54,7 @@ describe("the purity project", () => {
   });
 
   it("covers every folder that the rules call pure", () => {
-    const text = readFileSync(join(home, "tsconfig.core.json"), "utf8");
+    const text = readFileSync(join(repoRoot, "tsconfig.core.json"), "utf8");
     const { config } = ts.parseConfigFileTextToJson("tsconfig.core.json", text);
     const { cores, drivers } = rules.layers;
     const pure = ["base", ...cores, ...drivers].map((folder) => `src/${folder}`);
@@ -112,7 +112,7 @@ describe("the layer rules", () => {
   it("find exactly the upward and sideways imports", () => {
     using tree = makeScratch();
     tree.write({ ...valid, ...Object.fromEntries(Object.values(broken)) });
-    const run = tree.node(join(home, "scripts/layers.mjs"), "--root", tree.root);
+    const run = tree.node(join(repoRoot, "scripts/layers.mjs"), "--root", tree.root);
     expect(run.status).toBe(1);
     const arrows = run.stderr.split("\n").filter((line) => line.includes(" → "));
     const rulesFound = new Set(run.stderr.match(/^ {4}[\w-]+(?=:)/gm)?.map((line) => line.trim()));

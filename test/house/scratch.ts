@@ -7,7 +7,7 @@ import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** The checkout that the tests run in. */
-export const home = resolve(dirname(fileURLToPath(import.meta.url)), "../..");
+export const repoRoot = resolve(dirname(fileURLToPath(import.meta.url)), "../..");
 
 const buildFiles = [
   ".dependency-cruiser.mjs",
@@ -34,9 +34,9 @@ export interface Scratch extends Disposable {
 export function makeScratch(): Scratch {
   const root = mkdtempSync(join(tmpdir(), "holdfast-house-"));
   for (const name of buildFiles) {
-    cpSync(join(home, name), join(root, name), { recursive: true });
+    cpSync(join(repoRoot, name), join(root, name), { recursive: true });
   }
-  symlinkSync(join(home, "node_modules"), join(root, "node_modules"), "dir");
+  symlinkSync(join(repoRoot, "node_modules"), join(root, "node_modules"), "dir");
   return {
     root,
     write(files) {
@@ -52,5 +52,5 @@ export function makeScratch(): Scratch {
 
 /** Path of a package's program inside node_modules, to be run with node. */
 export function program(path: string): string {
-  return join(home, "node_modules", path);
+  return join(repoRoot, "node_modules", path);
 }

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { home, makeScratch } from "./scratch.js";
+import { makeScratch, repoRoot } from "./scratch.js";
 
 type Files = Readonly<Record<string, readonly string[]>>;
 
@@ -48,7 +48,7 @@ it("accepts skips and jobs without tests in a partial run, but no missing result
 });
 
 it("has every job of .ci/run in the workflow", () => {
-  const read = (path: string) => readFileSync(join(home, path), "utf8");
+  const read = (path: string) => readFileSync(join(repoRoot, path), "utf8");
   const jobs = /^all_jobs=\((.+)\)$/m.exec(read(".ci/run"))?.[1]?.split(" ");
   expect(read(".github/workflows/ci.yml")).toContain(`job: [${jobs?.join(", ")}]`);
 });

@@ -57,7 +57,7 @@ const lineLengthMax = 100;
 /** `// tidy: flat table, one row per command` above a function or anywhere in a table's file. */
 const exemption = /tidy: (?:flat table|hot loop), \S/;
 
-function isBelow(file: RepoFile, folders: readonly string[]): boolean {
+function isInFolders(file: RepoFile, folders: readonly string[]): boolean {
   return folders.some((folder) => file.path.startsWith(`src/${folder}/`));
 }
 
@@ -129,7 +129,7 @@ export const fileName: Rule = (file) => {
 export const knownFolder: Rule = (file) => {
   const folders = Object.values(layers).flat();
   const loose = file.path === "src/core-globals.d.ts";
-  if (!file.path.startsWith("src/") || loose || isBelow(file, folders)) return [];
+  if (!file.path.startsWith("src/") || loose || isInFolders(file, folders)) return [];
   return [{ rule: "known-folder", at: file.path, message: "not a folder of the architecture" }];
 };
 
@@ -154,10 +154,10 @@ export const functionLength: Rule = (file) =>
     const lines = lineOf(source, node.end) - lineOf(source, node.getStart()) + 1;
     if (lines <= functionLinesMax) return undefined;
     const statement = ts.findAncestor(node, (outer) => ts.isStatement(outer)) ?? node;
-    const before = [node, statement].some((outer) =>
+    const isExempt = [node, statement].some((outer) =>
       exemption.test(source.text.slice(outer.pos, outer.getStart())),
     );
-    return before ? undefined : `${lines} lines, at most ${functionLinesMax}`;
+    return isExempt ? undefined : `${lines} lines, at most ${functionLinesMax}`;
   });
 
 /** Whether an identifier is used as a value, rather than as a type or a declared name. */
@@ -169,7 +169,7 @@ function isValueUse(node: ts.Identifier): boolean {
 
 /** Code below driver/ is synchronous. */
 export const noPromise: Rule = (file) => {
-  if (!isBelow(file, promiseFree)) return [];
+  if (!isInFolders(file, promiseFree)) return [];
   return findNodes(file, "no-promise", (node) => {
     if (node.kind === ts.SyntaxKind.AsyncKeyword) return "async below driver/";
     if (ts.isAwaitExpression(node)) return "await below driver/";
@@ -185,7 +185,7 @@ const nondeterministic = new Set(["Date", "Intl", "WeakRef", "FinalizationRegist
 
 /** Nothing here may depend on the clock, randomness, garbage collection or the locale. */
 export const deterministicOnly: Rule = (file) => {
-  if (!isBelow(file, deterministic)) return [];
+  if (!isInFolders(file, deterministic)) return [];
   return findNodes(file, "deterministic", (node, source) => {
     if (ts.isPropertyAccessExpression(node)) {
       const called = node.getText(source);
@@ -252,7 +252,7 @@ export const noOwnTimeLimit: Rule = (file) =>
 
 /** Ports are types, so that no core can depend on an implementation by accident. */
 export const portsAreTypes: Rule = (file) => {
-  if (!isBelow(file, ["ports"])) return [];
+  if (!isInFolders(file, ["ports"])) return [];
   const source = parse(file);
   const isType = (statement: ts.Statement): boolean =>
     ts.isInterfaceDeclaration(statement) ||
@@ -270,7 +270,7 @@ export const portsAreTypes: Rule = (file) => {
 };
 
 /** Machine-specific paths, merge conflict markers and package registry hosts. */
-const foreign: readonly (readonly [RegExp, string])[] = [
+const forbiddenPatterns: readonly (readonly [RegExp, string])[] = [
   [/(?<![\w.$}~-])\/(?:home|root|Users|work|workspace)\/\w/, "a path of one machine"],
   [/^(?:<{7}|>{7}) /m, "a leftover of a merge"],
   [/"resolved"\s*:|_auth[T]oken|\bregistry\.[a-z]+\.[a-z]+/, "where packages were fetched from"],
@@ -278,7 +278,7 @@ const foreign: readonly (readonly [RegExp, string])[] = [
 
 /** No text file may contain machine-specific strings or conflict markers. */
 export const noForeignWords: Rule = (file) =>
-  foreign.flatMap(([pattern, message]) => {
+  forbiddenPatterns.flatMap(([pattern, message]) => {
     const match = pattern.exec(file.text);
     if (match === null) return [];
     const line = file.text.slice(0, match.index).split("\n").length;

@@ -10,12 +10,12 @@ import { sourceAddressOf } from "../../src/importer/source-address.js";
 import { hasRedis7, RedisProcess } from "../support/redis-server.js";
 import { contentsOf } from "./sample-keys.js";
 
-function relayTo(old: RedisServer, copier: Copier): Relay {
+function relayTo(sourceServer: RedisServer, copier: Copier): Relay {
   const relay = new Relay({
-    old,
+    sourceServer,
     onWritten: () => copier.requestFullPass(),
     beginWrite: (write) => copier.beginWrite(write),
-    caughtUp: () => copier.caughtUp(),
+    catchUp: () => copier.catchUp(),
     ttls: () => ({ ttlDefaultMs: 0, ttlNegativeMs: 0 }),
   });
   relay.open("old");

@@ -8,11 +8,11 @@ import type { CacheClient } from "../../src/sdk/cache-client.js";
 it.each([
   [3, "25"],
   [4, "100"],
-])("gives a database at cluster version %i a max_bytes_pct of %s", async (version, part) => {
+])("gives a database at cluster version %i a max_bytes_pct of %s", async (version, percent) => {
   const createNamespace = vi.fn(async () => undefined);
   const admin = { status: async () => ({ version }), namespaces: async () => [], createNamespace };
   await createDatabase({ admin } as unknown as CacheClient, 2, "none");
   expect(createNamespace.mock.calls).toEqual([
-    ["db2", expect.objectContaining({ redis_db: "2", max_bytes_pct: part })],
+    ["db2", expect.objectContaining({ redis_db: "2", max_bytes_pct: percent })],
   ]);
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { supportedVersions } from "../../src/model/cluster-version.js";
-import { homeSlotOf } from "../../src/model/one-slot.js";
+import { namespaceSlotOf } from "../../src/model/one-slot.js";
 import { connect } from "../../src/sdk/index.js";
 import { ShardExports } from "../../src/service/admin/shard-exports.js";
 import { cachectl } from "../cli/run-cachectl.js";
@@ -16,8 +16,8 @@ import { contentsOf, writeSamples } from "./sample-keys.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-export-"));
 const file = join(folder, "dump.rdb");
-const debug = ["--enable-debug-command", "yes"];
-const loading = [...debug, "--dir", folder, "--sanitize-dump-payload", "yes"];
+const debugFlags = ["--enable-debug-command", "yes"];
+const loadFlags = [...debugFlags, "--dir", folder, "--sanitize-dump-payload", "yes"];
 const servers = redisPrograms().filter(({ major }) => major >= 8);
 let node: RedisNode;
 
@@ -39,7 +39,10 @@ afterAll(async () => {
 });
 
 it.each(servers)("returns every type and random data to $name unchanged", async ({ program }) => {
-  await using source = await RedisProcess.start({ program, flags: [...debug, "--save", "9999 1"] });
+  await using source = await RedisProcess.start({
+    program,
+    flags: [...debugFlags, "--save", "9999 1"],
+  });
   const before = source.client({ protocol: 2 });
   await writeSamples(before);
   await before.pfadd("sketch", "a", "b");
@@ -52,7 +55,7 @@ it.each(servers)("returns every type and random data to $name unchanged", async 
   expect(await run("import", source.url)).toContain("these namespaces are not durable");
   await run("export", "rdb", file);
   expect(readFileSync(file).toString("latin1", 0, 9)).toBe("REDIS0011");
-  await using target = await RedisProcess.start({ program, flags: loading });
+  await using target = await RedisProcess.start({ program, flags: loadFlags });
   const after = target.client({ protocol: 2 });
   const expected = await contentsOf(before);
   expect(await contentsOf(after)).toEqual(expected);
@@ -73,7 +76,7 @@ it.each(servers)("writes field TTLs in the dialect of $name", async ({ program, 
   await client.call("HPEXPIREAT", "", at + 7, "FIELDS", 1, "second");
   const dialect = name.split(" ")[0] ?? "";
   expect(await run("export", "rdb", file, "--dialect", dialect)).toContain(`needs ${dialect}`);
-  await using target = await RedisProcess.start({ program, flags: loading });
+  await using target = await RedisProcess.start({ program, flags: loadFlags });
   const times = target.client().call("HPEXPIRETIME", "", "FIELDS", 3, "lasts", "first", "second");
   expect(await times).toEqual([-1, at, at + 7]);
 });
@@ -114,7 +117,7 @@ it("exports a consistent snapshot of a shard while transactions change it", asyn
   const all = Array.from({ length: count }, (_, at) => `${at}`.padEnd(1500));
   for (let at = 0; at < count; at += 500) await jobs.rpush("waiting", ...all.slice(at, at + 500));
   let isExporting = true;
-  const working = (async () => {
+  const writer = (async () => {
     for (let at = 0; isExporting && at < count; at++) {
       await jobs.multi().lmove("waiting", "done", "LEFT", "RIGHT").set(`result:${at}`, 1).exec();
     }
@@ -122,7 +125,7 @@ it("exports a consistent snapshot of a shard while transactions change it", asyn
   await run("export", "rdb", file, "-n", "jobs").finally(() => {
     isExporting = false;
   });
-  await working;
+  await writer;
   await jobs.flushdb();
   await run("import", file);
   const done = await jobs.lrange("done", 0, -1);
@@ -142,7 +145,7 @@ it("exports only the requested namespaces", async () => {
   );
   await node.client({ db: 4 }).multi().set("key", "confidential").get("key").exec();
   const driver = node.running.node;
-  const slot = homeSlotOf(driver.state.namespaces.get("private")?.id ?? expect.unreachable());
+  const slot = namespaceSlotOf(driver.state.namespaces.get("private")?.id ?? expect.unreachable());
   const bytesOf = (name: string): string => {
     const request = { slot, session: "", part: 0, clusterVersion: supportedVersions.newest };
     const { frames } = new ShardExports(driver).next({ ...request, namespaces: [name] });

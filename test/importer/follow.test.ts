@@ -1,8 +1,8 @@
 // `cachectl import --follow` between a real Redis and a real node, while clients use both.
 import { Cluster, type Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { clusterSide } from "../../src/importer/cluster-side.js";
-import { clusterOf, Importer, importsOf } from "../../src/importer/index.js";
+import { clusterAsRedis } from "../../src/importer/cluster-side.js";
+import { clusterOf, Importer, listImports } from "../../src/importer/index.js";
 import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { cachectl } from "../cli/run-cachectl.js";
@@ -15,7 +15,7 @@ import { contentsOf, writeSamples } from "./sample-keys.js";
 describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", () => {
   let listener: RedisNode;
   let cache: CacheClient;
-  let ours: Redis;
+  let holdfast: Redis;
   const run = (...args: string[]) =>
     cachectl(["import", ...args, "--endpoints", listener.endpoint]);
   const cluster = () => clusterOf(cache);
@@ -23,18 +23,18 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   /** On a busy machine a phase change may be refused, since requests cannot wait for it. */
   const runPhase = (...args: string[]) =>
     eventually(async () => expect(await run(...args)).toMatchObject({ code: 0 }));
-  const status = async () => (await importsOf(cache, "default"))[0]?.status;
+  const status = async () => (await listImports(cache, "default"))[0]?.status;
   const untilCopied = () =>
     eventually(async () => expect(await status()).toMatchObject({ isComplete: true, pending: 0 }));
 
   beforeAll(async () => {
     listener = await startRedisNode();
     cache = await connect({ endpoints: [listener.endpoint] });
-    ours = listener.client({ protocol: 2 });
+    holdfast = listener.client({ protocol: 2 });
   });
   afterEach(async () => {
     await run("finish", "--force");
-    await ours.flushall();
+    await holdfast.flushall();
     for (const { name } of await cache.admin.namespaces()) {
       if (name.startsWith("db")) await cache.admin.deleteNamespace(name);
     }
@@ -45,41 +45,41 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   });
 
   it("makes each side's writes immediately visible to the other, and loses none", async () => {
-    await using old = await RedisProcess.start();
-    const theirs = old.client({ protocol: 2 });
-    await writeSamples(theirs);
-    await old.client({ db: 5 }).set("k", "five");
-    await using _importer = await follow(old.url);
+    await using source = await RedisProcess.start();
+    const redis = source.client({ protocol: 2 });
+    await writeSamples(redis);
+    await source.client({ db: 5 }).set("k", "five");
+    await using _importer = await follow(source.url);
     await untilCopied();
-    expect(await contentsOf(ours)).toEqual(await contentsOf(theirs));
+    expect(await contentsOf(holdfast)).toEqual(await contentsOf(redis));
     for (let round = 0; round < 20; round++) {
-      const [writer, reader] = round % 2 === 0 ? [theirs, ours] : [ours, theirs];
+      const [writer, reader] = round % 2 === 0 ? [redis, holdfast] : [holdfast, redis];
       await writer.set("k", round);
       expect(await reader.get("k")).toBe(`${round}`);
       await writer.del("k");
       expect(await reader.exists("k")).toBe(0);
       expect(await writer.incr("count")).toBe(round + 1);
     }
-    await ours.eval("redis.call('HSET', KEYS[1] .. ':unnamed', 'a', 1)", 1, "{job}");
+    await holdfast.eval("redis.call('HSET', KEYS[1] .. ':unnamed', 'a', 1)", 1, "{job}");
     expect(await listener.client({ protocol: 3 }).hgetall("{job}:unnamed")).toEqual({ a: "1" });
-    expect(await ours.scan(0, "COUNT", 1000, "TYPE", "zset")).toEqual([
+    expect(await holdfast.scan(0, "COUNT", 1000, "TYPE", "zset")).toEqual([
       "0",
       expect.toSatisfy((keys: string[]) => keys.sort().join() === "zset:large,zset:small"),
     ]);
-    await theirs.del("list:small");
+    await redis.del("list:small");
     await eventually(async () => expect((await status())?.compared).toBeGreaterThan(10));
     expect(await status()).toMatchObject({ different: 0, skipped: 0 });
-    const before = await contentsOf(theirs);
+    const before = await contentsOf(redis);
     await runPhase("switch", "--force");
-    await old[Symbol.asyncDispose]();
-    expect(await contentsOf(ours)).toEqual(before);
+    await source[Symbol.asyncDispose]();
+    expect(await contentsOf(holdfast)).toEqual(before);
     expect(await listener.client({ db: 5 }).get("k")).toBe("five");
     expect((await run("status")).out).toMatch(/is no longer read since 20\d\d-/);
   });
 
   it("loses no increment and serves no stale value during cutover and rollback", async () => {
-    await using old = await RedisProcess.start();
-    await using _importer = await follow(old.url);
+    await using source = await RedisProcess.start();
+    await using _importer = await follow(source.url);
     await untilCopied();
     const state = { isOver: false, counted: 0, unknown: 0 };
     const load = [0, 1, 2].map(async () => {
@@ -88,48 +88,50 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
         const count = await client.incr("count").catch(() => void state.unknown++);
         if (count === undefined) continue;
         state.counted++;
-        expect(Number(await ours.get("count").catch(() => count))).toBeGreaterThanOrEqual(count);
+        expect(Number(await holdfast.get("count").catch(() => count))).toBeGreaterThanOrEqual(
+          count,
+        );
       }
     });
     const waiting = listener.client().blpop("jobs", 0);
     for (const args of [["switch"], ["back"], ["switch"], ["back"]]) await runPhase(...args);
     state.isOver = true;
     await Promise.all(load);
-    const theirs = old.client();
-    const count = Number(await theirs.get("count"));
+    const redis = source.client();
+    const count = Number(await redis.get("count"));
     expect(count).toBeGreaterThanOrEqual(Math.max(1, state.counted));
     expect(count).toBeLessThanOrEqual(state.counted + state.unknown);
-    await theirs.rpush("jobs", "only once");
-    expect([await waiting, await theirs.llen("jobs")]).toEqual([["jobs", "only once"], 0]);
+    await redis.rpush("jobs", "only once");
+    expect([await waiting, await redis.llen("jobs")]).toEqual([["jobs", "only once"], 0]);
   });
 
   it("rolls back every type, including deletes that no importer received", async () => {
-    await using old = await RedisProcess.start();
-    const theirs = old.client({ protocol: 2 });
-    await theirs.multi().set("deleted", 1).setrange("huge", 9_000_000, "x").exec();
-    const first = await follow(old.url);
+    await using source = await RedisProcess.start();
+    const redis = source.client({ protocol: 2 });
+    await redis.multi().set("deleted", 1).setrange("huge", 9_000_000, "x").exec();
+    const first = await follow(source.url);
     await runPhase("switch", "--force");
     await first.close();
-    await ours.del("deleted");
-    await writeSamples(ours);
+    await holdfast.del("deleted");
+    await writeSamples(holdfast);
     expect((await run("status")).out).toContain(
       "no importer is running, so the source server is falling behind",
     );
     await using other = await RedisProcess.start();
     await expect(follow(other.url)).rejects.toThrow(/is being imported from/);
-    await using _second = await follow(old.url);
-    await ours.pexpire("list:small", 3_600_000);
-    const expected = await contentsOf(ours);
+    await using _second = await follow(source.url);
+    await holdfast.pexpire("list:small", 3_600_000);
+    const expected = await contentsOf(holdfast);
     await runPhase("back");
-    expect(await theirs.del("huge")).toBe(1);
-    expect(await contentsOf(theirs)).toEqual(expected);
+    expect(await redis.del("huge")).toBe(1);
+    expect(await contentsOf(redis)).toEqual(expected);
   });
 
   it("serves SDK loads once, and discards a load superseded by a delete", async () => {
-    await using old = await RedisProcess.start();
-    const theirs = old.client();
-    await theirs.set("warm", "from Redis", "EX", 100);
-    await using _importer = await follow(old.url);
+    await using source = await RedisProcess.start();
+    const redis = source.client();
+    await redis.set("warm", "from Redis", "EX", 100);
+    await using _importer = await follow(source.url);
     await untilCopied();
     await using second = await connect({ endpoints: [listener.endpoint] });
     const items = cache.namespace("default", { codec: text });
@@ -140,16 +142,16 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     expect((await items.set("warm", "changed", { ifVersion })).stored).toBe(true);
     expect((await items.set("warm", "late", { ifVersion })).stored).toBe(false);
     expect((await items.set("warm", "late", { ifAbsent: true })).stored).toBe(false);
-    expect([(await items.increment("n", 2)).value, await theirs.incr("n")]).toEqual([2, 3]);
+    expect([(await items.increment("n", 2)).value, await redis.incr("n")]).toEqual([2, 3]);
     let loads = 0;
     const load = async () => `load ${++loads}`;
     const values = await Promise.all([items, others].map((one) => one.getOrLoad("cold", load)));
-    expect([values, await theirs.get("cold")]).toEqual([["load 1", "load 1"], "load 1"]);
-    await items.getOrLoad("raced", () => ours.del("raced").then(() => "outdated"));
-    expect(await theirs.get("raced")).toBeNull();
+    expect([values, await redis.get("cold")]).toEqual([["load 1", "load 1"], "load 1"]);
+    await items.getOrLoad("raced", () => holdfast.del("raced").then(() => "outdated"));
+    expect(await redis.get("raced")).toBeNull();
     await items.invalidateKeys(["cold"]);
     await items.touch("n", { ttl: "1h" });
-    expect([await theirs.get("cold"), await theirs.ttl("n")]).toEqual([
+    expect([await redis.get("cold"), await redis.ttl("n")]).toEqual([
       null,
       expect.closeTo(3600, -3),
     ]);
@@ -164,10 +166,10 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   it.each([2, 3] as const)(
     "relays the replies and messages of scripts in RESP%i",
     async (protocol) => {
-      await using old = await RedisProcess.start();
-      await using _importer = await follow(old.url);
+      await using source = await RedisProcess.start();
+      await using _importer = await follow(source.url);
       await untilCopied();
-      const [moved, direct] = [listener.client({ protocol }), old.client({ protocol })];
+      const [relayed, direct] = [listener.client({ protocol }), source.client({ protocol })];
       for (const script of [
         "-- nothing",
         "return false",
@@ -182,110 +184,110 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
         "#!lua flags=no-writes\nreturn redis.pcall('SET', KEYS[1], 1)",
       ]) {
         const reply = (client: Redis) => client.eval(script, 1, "k", "a").catch(String);
-        expect(await reply(moved), script).toEqual(await reply(direct));
+        expect(await reply(relayed), script).toEqual(await reply(direct));
       }
       const messages: string[] = [];
       const subscriber = listener.client().on("message", (_channel, one) => messages.push(one));
       await subscriber.subscribe("released");
       const publish = "redis.call('publish', 'released', tonumber(ARGV[1]) or ARGV[1])";
       const expected = ["1700000000000001", "long".repeat(1000)] as const;
-      await moved.eval(publish, 0, expected[0]);
-      await moved.multi().set("k", 1).eval(publish, 1, "k", expected[1]).exec();
+      await relayed.eval(publish, 0, expected[0]);
+      await relayed.multi().set("k", 1).eval(publish, 1, "k", expected[1]).exec();
       await eventually(() => expect(messages).toEqual(expected));
     },
   );
 
   it("refills a restarted source, applies flushes to it, and does not roll back to a full one", async () => {
-    await using old = await RedisProcess.start();
-    await using _importer = await follow(old.url);
+    await using source = await RedisProcess.start();
+    await using _importer = await follow(source.url);
     await runPhase("switch");
-    const theirs = old.client();
-    for (const flush of [() => ours.flushdb(), () => cache.admin.flushNamespace("default")]) {
-      await ours.set("flushed", 1);
-      await eventually(async () => expect(await theirs.get("flushed")).toBe("1"));
+    const redis = source.client();
+    for (const flush of [() => holdfast.flushdb(), () => cache.admin.flushNamespace("default")]) {
+      await holdfast.set("flushed", 1);
+      await eventually(async () => expect(await redis.get("flushed")).toBe("1"));
       await flush();
-      await eventually(async () => expect(await theirs.keys("*")).toEqual([]));
+      await eventually(async () => expect(await redis.keys("*")).toEqual([]));
     }
-    await eventually(async () => expect(await ours.get("flushed")).toBeNull());
-    await ours.set("kept", 1);
-    await eventually(async () => expect(await theirs.get("kept")).toBe("1"));
-    process.kill(old.pid, "SIGKILL");
-    await old.restart();
-    await eventually(async () => expect(await theirs.get("kept")).toBe("1"));
-    await theirs.config("SET", "maxmemory", 1);
+    await eventually(async () => expect(await holdfast.get("flushed")).toBeNull());
+    await holdfast.set("kept", 1);
+    await eventually(async () => expect(await redis.get("kept")).toBe("1"));
+    process.kill(source.pid, "SIGKILL");
+    await source.restart();
+    await eventually(async () => expect(await redis.get("kept")).toBe("1"));
+    await redis.config("SET", "maxmemory", 1);
     await eventually(async () => expect((await run("back")).err).toMatch(/"kept": OOM/));
-    await theirs.config("SET", "maxmemory", 0);
+    await redis.config("SET", "maxmemory", 0);
     await runPhase("back");
-    expect(await theirs.get("kept")).toBe("1");
+    expect(await redis.get("kept")).toBe("1");
   });
 
   it("includes databases that either side first uses during the migration", async () => {
-    await using old = await RedisProcess.start();
-    await using _importer = await follow(old.url);
-    await eventually(() => ours.set("k", 0));
+    await using source = await RedisProcess.start();
+    await using _importer = await follow(source.url);
+    await eventually(() => holdfast.set("k", 0));
     expect(await eventually(() => listener.client({ db: 1 }).setnx("lock", "moved"))).toBe(1);
-    expect(await old.client({ db: 1 }).setnx("lock", "direct")).toBe(0);
-    await old.client({ db: 2 }).set("k", 2);
+    expect(await source.client({ db: 1 }).setnx("lock", "direct")).toBe(0);
+    await source.client({ db: 2 }).set("k", 2);
     await runPhase("switch", "--force");
     expect(await listener.client({ db: 2 }).get("k")).toBe("2");
     await listener.client({ db: 3 }).set("k", 3);
     await runPhase("back");
-    expect(await old.client({ db: 3 }).get("k")).toBe("3");
+    expect(await source.client({ db: 3 }).get("k")).toBe("3");
   });
 
   it("delivers the source's keyspace events, and none for copying", async () => {
-    await using old = await RedisProcess.start({ flags: ["--notify-keyspace-events", "KA"] });
-    await old.client().hset("session", "user", "ada");
-    await ours.config("SET", "notify-keyspace-events", "KA");
+    await using source = await RedisProcess.start({ flags: ["--notify-keyspace-events", "KA"] });
+    await source.client().hset("session", "user", "ada");
+    await holdfast.config("SET", "notify-keyspace-events", "KA");
     const events: string[] = [];
     const subscriber = listener.client().on("message", (_channel, event) => events.push(event));
     await subscriber.subscribe("__keyspace@0__:session");
-    await using _importer = await follow(old.url);
+    await using _importer = await follow(source.url);
     await untilCopied();
-    await ours.hincrby("session", "visits", 1);
-    await ours.expire("session", 3600);
+    await holdfast.hincrby("session", "visits", 1);
+    await holdfast.expire("session", 3600);
     await eventually(() => expect(events).toContain("expire"));
     await runPhase("switch", "--force");
-    await ours.del("session");
+    await holdfast.del("session");
     await eventually(() => expect(events).toEqual(["hincrby", "expire", "del"]));
-    await ours.config("SET", "notify-keyspace-events", "");
+    await holdfast.config("SET", "notify-keyspace-events", "");
   });
 
   it("aborts a transaction whose watched key was changed on the old server", async () => {
-    await using old = await RedisProcess.start();
-    await using _importer = await follow(old.url);
+    await using source = await RedisProcess.start();
+    await using _importer = await follow(source.url);
     await untilCopied();
-    await ours.watch("stock");
-    await old.client().set("stock", 1);
-    expect(await ours.multi().set("stock", 2).exec()).toBeNull();
-    await ours.watch("stock");
-    expect(await ours.multi().incr("stock").exec()).toEqual([[null, 2]]);
+    await holdfast.watch("stock");
+    await source.client().set("stock", 1);
+    expect(await holdfast.multi().set("stock", 2).exec()).toBeNull();
+    await holdfast.watch("stock");
+    expect(await holdfast.multi().incr("stock").exec()).toEqual([[null, 2]]);
   });
 
   it("refuses a cutover that would lose clients or keys, and a namespace in use", async () => {
-    await using old = await RedisProcess.start();
-    await ours.set("precious", 1);
-    await expect(follow(old.url)).rejects.toThrow(/is not empty/);
-    await ours.del("precious");
-    await using _importer = await follow(`${old.url}/0`);
-    await old
+    await using source = await RedisProcess.start();
+    await holdfast.set("precious", 1);
+    await expect(follow(source.url)).rejects.toThrow(/is not empty/);
+    await holdfast.del("precious");
+    await using _importer = await follow(`${source.url}/0`);
+    await source
       .client({ connectionName: "sentinel-0a1b2c3d-pubsub" })
       .subscribe("__sentinel__:hello");
     // Another application, whose database is not migrated.
-    old
+    source
       .client({ db: 7 })
       .blpop("jobs", 0)
       .catch(() => undefined);
-    const theirs = old.client();
-    await theirs.setrange("huge", 9_000_000, "x");
-    theirs.blpop("jobs", 0).catch(() => undefined);
-    const refusal = (cause: RegExp) =>
+    const redis = source.client();
+    await redis.setrange("huge", 9_000_000, "x");
+    redis.blpop("jobs", 0).catch(() => undefined);
+    const expectRefusal = (cause: RegExp) =>
       eventually(async () => expect((await run("switch")).err).toMatch(cause));
-    await refusal(/using the source server directly: 127.0.0.1:\d+ \(blpop\)/);
-    theirs.disconnect();
-    await refusal(/1 keys cannot be copied, for example "huge"/);
+    await expectRefusal(/using the source server directly: 127.0.0.1:\d+ \(blpop\)/);
+    redis.disconnect();
+    await expectRefusal(/1 keys cannot be copied, for example "huge"/);
     expect((await run("finish")).err).toContain("run cachectl import switch first");
-    await ours.del("huge");
+    await holdfast.del("huge");
     for (const [script, cause] of [
       ["return redis.call('INCR', KEYS[1] .. ':count')", /calls INCR on a key in another slot/],
       [
@@ -293,17 +295,17 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
         /calls MOVE.*cachectl delete -n imports script:default/,
       ],
     ] as const) {
-      await ours.eval(script, 1, "index");
-      await refusal(cause);
+      await holdfast.eval(script, 1, "index");
+      await expectRefusal(cause);
     }
     await cachectl(["delete", "-n", "imports", "script:default", "--endpoints", listener.endpoint]);
     await runPhase("switch");
     await cache.admin.createNamespace("small", { max_bytes: "64kb" });
-    const filler = old.client({ db: 1 });
+    const filler = source.client({ db: 1 });
     await filler.eval("for i = 1, 500 do redis.call('SET', i, string.rep('x', 500)) end", 0);
     filler.disconnect();
     await using _small = await Importer.start(
-      { url: `${old.url}/1`, namespace: "small" },
+      { url: `${source.url}/1`, namespace: "small" },
       cluster(),
     );
     await eventually(async () => {
@@ -312,44 +314,44 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   });
 
   it("copies what changed while its connections were broken, and follows a flush", async () => {
-    await using old = await RedisProcess.start();
-    const theirs = old.client();
-    await theirs.mset("flushed", 1, "kept", 1);
-    await using _importer = await follow(old.url);
+    await using source = await RedisProcess.start();
+    const redis = source.client();
+    await redis.mset("flushed", 1, "kept", 1);
+    await using _importer = await follow(source.url);
     await untilCopied();
-    await ours.flushdb();
-    await theirs.mset("deleted", 1, "changed", 1);
+    await holdfast.flushdb();
+    await redis.mset("deleted", 1, "changed", 1);
     await untilCopied();
-    await theirs
+    await redis
       .pipeline()
       .call("CLIENT", "KILL", "TYPE", "normal")
       .del("deleted")
       .set("changed", 2)
       .exec();
-    expect(await ours.get("changed")).toBe("2");
+    expect(await holdfast.get("changed")).toBe("2");
     await runPhase("switch", "--force");
-    expect([await ours.keys("*"), await ours.get("changed")]).toEqual([["changed"], "2"]);
+    expect([await holdfast.keys("*"), await holdfast.get("changed")]).toEqual([["changed"], "2"]);
   });
 
   it("follows a server with disabled admin commands, from an origin worker", async () => {
-    const hidden = ["CLIENT", "CONFIG", "PSYNC", "SYNC", "CLUSTER", "ROLE", "DUMP"];
-    await using old = await RedisProcess.start({
-      flags: hidden.flatMap((one) => ["--rename-command", one, ""]),
+    const disabled = ["CLIENT", "CONFIG", "PSYNC", "SYNC", "CLUSTER", "ROLE", "DUMP"];
+    await using source = await RedisProcess.start({
+      flags: disabled.flatMap((one) => ["--rename-command", one, ""]),
     });
     await cache.admin.setNamespace("default", { import: "none" });
-    const options = { cache: listener.endpoint, import: old.url };
+    const options = { cache: listener.endpoint, import: source.url };
     const first = await OriginWorker.start(options);
     await untilCopied();
     expect(first.status().imports).toMatchObject([{ deafness: expect.any(String) }]);
     await using _second = await OriginWorker.start(options);
     await first.close();
-    await eventually(() => ours.set("passed on", 1));
+    await eventually(() => holdfast.set("passed on", 1));
     await untilCopied();
-    await old.client().set("unheard", 1);
+    await source.client().set("unheard", 1);
     await runPhase("switch");
-    expect(await ours.mget("unheard", "passed on")).toEqual(["1", "1"]);
+    expect(await holdfast.mget("unheard", "passed on")).toEqual(["1", "1"]);
     await runPhase("finish");
-    await using restarted = await Importer.start({ url: old.url }, cluster());
+    await using restarted = await Importer.start({ url: source.url }, cluster());
     await restarted.ended;
     expect((await cache.admin.namespace("default")).config.import).toBe("finished");
   });
@@ -359,14 +361,14 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
       import: "following",
     });
     const [earlier, later] = [1, 2].map((term) =>
-      clusterSide(cluster(), { namespace: "default", configVersion, term }),
+      clusterAsRedis(cluster(), { namespace: "default", configVersion, term }),
     );
     await earlier?.callAll("SET", "k", 1);
     await later?.callAll("SET", "k", 2);
     await expect(earlier?.callAll("SET", "k", 3)).rejects.toThrow(/another importer/);
     await cache.admin.setNamespace("default", { import: "switched" });
     await expect(later?.callAll("SET", "k", 4)).rejects.toThrow(/is not being copied/);
-    expect(await ours.get("k")).toBe("2");
+    expect(await holdfast.get("k")).toBe("2");
     for (const side of [earlier, later]) side?.close();
   });
 
@@ -385,22 +387,22 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     for (const node of [a, b]) {
       await eventually(async () => expect(await node.cluster("INFO")).toContain("state:ok"), 100);
     }
-    const theirs = new Cluster([{ host: "127.0.0.1", port: left.port }]);
+    const redis = new Cluster([{ host: "127.0.0.1", port: left.port }]);
     const keys = Array.from({ length: 300 }, (_, at) => `key:${at}`);
-    await Promise.all([...keys, "b"].map((key) => theirs.set(key, key)));
-    theirs.disconnect();
+    await Promise.all([...keys, "b"].map((key) => redis.set(key, key)));
+    redis.disconnect();
     await using _importer = await follow(left.url);
     await untilCopied();
     const [from, to, slot] = [await a.cluster("MYID"), await b.cluster("MYID"), 3300];
     await b.call("CLUSTER", "SETSLOT", slot, "IMPORTING", from);
     await a.call("CLUSTER", "SETSLOT", slot, "MIGRATING", to);
     await a.call("MIGRATE", "127.0.0.1", right.port, "b", 0, 60_000);
-    expect([await ours.append("b", "!"), (await ours.keys("*")).length]).toEqual([2, 301]);
+    expect([await holdfast.append("b", "!"), (await holdfast.keys("*")).length]).toEqual([2, 301]);
     for (const node of [b, a]) await node.call("CLUSTER", "SETSLOT", slot, "NODE", to);
-    expect(await ours.append("b", "?")).toBe(3);
+    expect(await holdfast.append("b", "?")).toBe(3);
     await runPhase("switch", "--force");
-    expect(await ours.mget(...keys, "b")).toEqual([...keys, "b!?"]);
-    await ours.set("b", "back");
+    expect(await holdfast.mget(...keys, "b")).toEqual([...keys, "b!?"]);
+    await holdfast.set("b", "back");
     await runPhase("back");
     expect(await b.get("b")).toBe("back");
   });

@@ -51,19 +51,19 @@ it.skipIf(!hasRedis7()).each(seeds)(
     const writes = new RandomWrites(random.fork());
     const programs = redisPrograms();
     const program = programs[seed % programs.length]?.program;
-    await using old = await RedisProcess.start({ program, flags: ["--user", ...acl] });
+    await using source = await RedisProcess.start({ program, flags: ["--user", ...acl] });
     await using reference = await RedisProcess.start({ program });
     await using node = await startRedisNode();
     await using cache = await connect({ endpoints: [node.endpoint] });
     const expected = [0, 1].map((db) => reference.client({ db, protocol: 2 }));
-    const url = old.url.replace("//", "//mover:PASSWORD@");
+    const url = source.url.replace("//", "//mover:PASSWORD@");
     const follow = () => Importer.start({ url }, clusterOf(cache));
     const run = async (clients: readonly Redis[], db: number, commands: readonly Write[]) => {
       for (const one of commands) {
-        const [reply, wanted] = await Promise.all(
+        const [reply, expectedReply] = await Promise.all(
           [clients, expected].map((side) => replyOf(side[db], one)),
         );
-        expect(reply, one.slice(0, 12).join(" ")).toEqual(wanted);
+        expect(reply, one.slice(0, 12).join(" ")).toEqual(expectedReply);
       }
     };
     const load = (server: Server, count: number, pause?: () => Promise<unknown>) =>
@@ -85,17 +85,17 @@ it.skipIf(!hasRedis7()).each(seeds)(
       );
       await cutover;
     };
-    const restartOld = async (mode: "SAVE" | "NOSAVE") => {
-      const admin = old.client({ retryStrategy: () => null, protocol: 2 });
+    const restartSource = async (mode: "SAVE" | "NOSAVE") => {
+      const admin = source.client({ retryStrategy: () => null, protocol: 2 });
       expect(await admin.call("ACL", "LOG")).toEqual([]);
       await admin.call("SHUTDOWN", mode).catch(() => undefined);
-      await old.restart();
+      await source.restart();
       await withClients(node, (all) =>
         eventually(() => Promise.all(all.map((one) => one.get("k")))),
       );
     };
 
-    await withClients(old, (clients) => run(clients, 0, writes.large()));
+    await withClients(source, (clients) => run(clients, 0, writes.large()));
     let importer = await follow();
     await using _last = { [Symbol.asyncDispose]: () => importer.close() };
     const restartImporter = async (authority: Server) => {
@@ -110,21 +110,21 @@ it.skipIf(!hasRedis7()).each(seeds)(
       }
     };
     await eventually(() => node.client().get("k"));
-    for (let burst = 0; burst < 8; burst++) await load(random.chance(0.5) ? old : node, 20);
+    for (let burst = 0; burst < 8; burst++) await load(random.chance(0.5) ? source : node, 20);
     await inAnyOrder(
-      () => restartImporter(old),
-      () => restartOld("SAVE"),
+      () => restartImporter(source),
+      () => restartSource("SAVE"),
     );
-    await load(old, 60);
+    await load(source, 60);
     await runPhase("switch");
     expect(await contents(node)).toEqual(await contents(reference));
     if (random.chance(0.5)) await withClients(node, (clients) => run(clients, 1, [["FLUSHDB"]]));
     // The source restarts from its snapshot from before the cutover.
     await inAnyOrder(
       () => restartImporter(node),
-      () => restartOld("NOSAVE"),
+      () => restartSource("NOSAVE"),
     );
     await runPhase("back");
-    expect(await contents(old)).toEqual(await contents(reference));
+    expect(await contents(source)).toEqual(await contents(reference));
   },
 );

@@ -11,45 +11,45 @@ const edges = [
   "",
   "1.0",
 ];
-const many = (count: number) => Array.from({ length: count }, (_, at) => `element ${at}`);
+const elements = (count: number) => Array.from({ length: count }, (_, at) => `element ${at}`);
 const everyByte = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
 const lengths = [63, 64, 125, 126, 127, 4095, 4096, 16_377, 16_378, 16_379, 70_000];
 const hourMs = 3_600_000;
 
 export async function writeSamples(redis: Redis): Promise<void> {
-  const all = redis.pipeline();
-  for (const [at, value] of edges.entries()) all.set(`number:${at}`, value);
-  all.set("compressed", "abcabcabd".repeat(5000)).set(everyByte, everyByte);
-  all.set("with {tag} and }{", "braces").set("expires", "soon", "PX", hourMs);
-  all.rpush("list:small", ...edges).rpush("list:large", ...many(5000));
-  all.rpush("list:lengths", ...lengths.map((length) => "x".repeat(length)));
-  all.sadd("set:numbers", ...numbers).sadd("set:small", "a", 1, everyByte);
-  all.sadd("set:wide", 1, "9223372036854775807").sadd("set:large", ...many(5000));
-  all.hset("hash:small", "a", 1, everyByte, "").pexpire("hash:small", hourMs);
-  all.hset("hash:large", ...many(6000)).pexpire("hash:large", hourMs);
-  all.zadd("zset:small", "-inf", "a", 0.1, "b", 3, "c", "1e100", "d", "inf", "e");
-  all.zadd("zset:large", "inf", "top", ...many(3000).flatMap((one, at) => [at / 7, one]));
+  const pipeline = redis.pipeline();
+  for (const [at, value] of edges.entries()) pipeline.set(`number:${at}`, value);
+  pipeline.set("compressed", "abcabcabd".repeat(5000)).set(everyByte, everyByte);
+  pipeline.set("with {tag} and }{", "braces").set("expires", "soon", "PX", hourMs);
+  pipeline.rpush("list:small", ...edges).rpush("list:large", ...elements(5000));
+  pipeline.rpush("list:lengths", ...lengths.map((length) => "x".repeat(length)));
+  pipeline.sadd("set:numbers", ...numbers).sadd("set:small", "a", 1, everyByte);
+  pipeline.sadd("set:wide", 1, "9223372036854775807").sadd("set:large", ...elements(5000));
+  pipeline.hset("hash:small", "a", 1, everyByte, "").pexpire("hash:small", hourMs);
+  pipeline.hset("hash:large", ...elements(6000)).pexpire("hash:large", hourMs);
+  pipeline.zadd("zset:small", "-inf", "a", 0.1, "b", 3, "c", "1e100", "d", "inf", "e");
+  pipeline.zadd("zset:large", "inf", "top", ...elements(3000).flatMap((one, at) => [at / 7, one]));
   for (let at = 1; at <= 1200; at++) {
-    all.xadd("stream", `${at}-${at % 3}`, at % 50 === 0 ? "other" : "field", at, "more", "x");
+    pipeline.xadd("stream", `${at}-${at % 3}`, at % 50 === 0 ? "other" : "field", at, "more", "x");
   }
-  all.xadd("stream", "18446744073709551615-5", "last", 1).xdel("stream", "2-2", "700-1");
-  all.xgroup("CREATE", "stream", "mailers", 0).xgroup("CREATE", "stream", "late", "$");
-  all.xreadgroup("GROUP", "mailers", "ann", "COUNT", 600, "STREAMS", "stream", ">");
-  all.xreadgroup("GROUP", "mailers", "bob", "COUNT", 2, "STREAMS", "stream", ">");
-  all.xack("stream", "mailers", "1-1").xclaim("stream", "mailers", "bob", 0, "3-0");
-  all.xgroup("CREATE", "stream:empty", "waiting", "$", "MKSTREAM");
-  all.xadd("stream:emptied", "5-5", "a", "b").xdel("stream:emptied", "5-5");
+  pipeline.xadd("stream", "18446744073709551615-5", "last", 1).xdel("stream", "2-2", "700-1");
+  pipeline.xgroup("CREATE", "stream", "mailers", 0).xgroup("CREATE", "stream", "late", "$");
+  pipeline.xreadgroup("GROUP", "mailers", "ann", "COUNT", 600, "STREAMS", "stream", ">");
+  pipeline.xreadgroup("GROUP", "mailers", "bob", "COUNT", 2, "STREAMS", "stream", ">");
+  pipeline.xack("stream", "mailers", "1-1").xclaim("stream", "mailers", "bob", 0, "3-0");
+  pipeline.xgroup("CREATE", "stream:empty", "waiting", "$", "MKSTREAM");
+  pipeline.xadd("stream:emptied", "5-5", "a", "b").xdel("stream:emptied", "5-5");
   for (const [key, length] of [
     ["stream:trimmed", 3],
     ["stream:drained", 0],
   ] as const) {
-    for (let at = 8; at <= 14; at++) all.xadd(key, `${at}-0`, "job", at);
-    all
+    for (let at = 8; at <= 14; at++) pipeline.xadd(key, `${at}-0`, "job", at);
+    pipeline
       .xgroup("CREATE", key, "workers", 0)
       .xreadgroup("GROUP", "workers", "ann", "STREAMS", key, ">");
-    all.xdel(key, "12-0", "14-0").xtrim(key, "MAXLEN", length);
+    pipeline.xdel(key, "12-0", "14-0").xtrim(key, "MAXLEN", length);
   }
-  const failure = (await all.exec())?.find(([error]) => error !== null)?.[0];
+  const failure = (await pipeline.exec())?.find(([error]) => error !== null)?.[0];
   if (failure) throw failure;
 }
 

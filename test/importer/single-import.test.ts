@@ -16,9 +16,9 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
   let listener: RedisNode;
   const args = (...more: string[]) => ["import", ...more, "--endpoints", listener.endpoint];
   const run = (...more: string[]) => cachectl(args(...more));
-  const saved = async (old: RedisProcess): Promise<string> => {
-    await old.client({ protocol: 2 }).save();
-    return join(old.folder, "dump.rdb");
+  const saveRdb = async (server: RedisProcess): Promise<string> => {
+    await server.client({ protocol: 2 }).save();
+    return join(server.folder, "dump.rdb");
   };
   beforeAll(async () => {
     listener = await startRedisNode();
@@ -30,15 +30,15 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     "copies every type from $name, and from its file",
     async ({ program }) => {
       // With this policy, a file records each key's idle time.
-      await using old = await RedisProcess.start({
+      await using server = await RedisProcess.start({
         flags: ["--maxmemory-policy", "allkeys-lru"],
         program,
       });
-      const client = old.client({ protocol: 2 });
+      const client = server.client({ protocol: 2 });
       await writeSamples(client);
-      await old.client({ db: 3, protocol: 2 }).set("elsewhere", "three");
+      await server.client({ db: 3, protocol: 2 }).set("elsewhere", "three");
       const expected = await contentsOf(client);
-      for (const source of [old.url, await saved(old)]) {
+      for (const source of [server.url, await saveRdb(server)]) {
         const { code, json } = await cachectlJson(args(source));
         const copied = Object.keys(expected).length;
         expect(json).toMatchObject([
@@ -56,8 +56,8 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
   it.each(redisPrograms().filter(({ major }) => major >= 8))(
     "reads hash field TTLs from a file of $name",
     async ({ program }) => {
-      await using old = await RedisProcess.start({ program });
-      const client = old.client();
+      await using server = await RedisProcess.start({ program });
+      const client = server.client();
       // A long value forces the hash table encoding.
       for (const [key, value] of [
         ["packed", "short"],
@@ -67,7 +67,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
         await client.call("HEXPIRE", key, 3600, "FIELDS", 1, "hour");
         await client.call("HEXPIRE", key, 86_400, "FIELDS", 1, "day");
       }
-      using file = await RdbFile.open(await saved(old));
+      using file = await RdbFile.open(await saveRdb(server));
       const read = Array.from(file.keys(), ({ parts }) => {
         const [fields = [], ...ttls] = [...parts];
         const hours = ttls.map(([, ms, , , field]) => `${field} ${Math.round(Number(ms) / 36e5)}`);
@@ -99,11 +99,11 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       gzipSync(Buffer.from(`REDIS0012${values.join("")}\xff${"\0".repeat(8)}`, "latin1")),
     );
     expect(await run(file)).toMatchObject({ code: 0 });
-    const ours = listener.client();
-    expect(await ours.hgetall("zipmap")).toEqual({ a: "1", b: long });
+    const holdfast = listener.client();
+    expect(await holdfast.hgetall("zipmap")).toEqual({ a: "1", b: long });
     for (const key of ["table", "packed"]) {
-      expect(await ours.hgetall(key)).toEqual({ a: "1", b: "2" });
-      expect(await ours.call("HTTL", key, "FIELDS", 2, "a", "b")).toEqual([
+      expect(await holdfast.hgetall(key)).toEqual({ a: "1", b: "2" });
+      expect(await holdfast.call("HTTL", key, "FIELDS", 2, "a", "b")).toEqual([
         expect.closeTo(3600, -3),
         -1,
       ]);
@@ -111,13 +111,13 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
   });
 
   it("imports the base file of an AOF only with --allow-incomplete", async () => {
-    await using old = await RedisProcess.start({ flags: ["--appendonly", "yes"] });
-    const theirs = old.client();
-    await theirs.set("in-base", "1");
-    await theirs.bgrewriteaof();
-    const folder = join(old.folder, "appendonlydir");
+    await using server = await RedisProcess.start({ flags: ["--appendonly", "yes"] });
+    const redis = server.client();
+    await redis.set("in-base", "1");
+    await redis.bgrewriteaof();
+    const folder = join(server.folder, "appendonlydir");
     await eventually(() => expect(readdirSync(folder)).not.toContain("appendonly.aof.1.base.rdb"));
-    await theirs.set("later", "2");
+    await redis.set("later", "2");
     const base = readdirSync(folder).find((name) => name.endsWith(".rdb")) ?? "";
     expect(await run(join(folder, base))).toMatchObject({
       code: 1,
@@ -131,27 +131,23 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
   it.each(["+dump", "-dump"])(
     "copies a list in use, and all databases, as a reader with %s",
     async (rule) => {
-      await using old = await RedisProcess.start();
-      const theirs = old.client();
-      await theirs.call(
-        "ACL",
-        ..."SETUSER reader on >word ~* +@read +@connection".split(" "),
-        rule,
-      );
+      await using server = await RedisProcess.start();
+      const redis = server.client();
+      await redis.call("ACL", ..."SETUSER reader on >word ~* +@read +@connection".split(" "), rule);
       const jobs = Array.from({ length: 3000 }, (_, at) => at);
-      await theirs.rpush("jobs", ...jobs);
-      await old.client({ db: 3 }).mset("text", "three", "empty", "");
-      const url = old.url.replace("//", "//reader:word@");
+      await redis.rpush("jobs", ...jobs);
+      await server.client({ db: 3 }).mset("text", "three", "empty", "");
+      const url = server.url.replace("//", "//reader:word@");
       let isDone = false;
       const imported = run(url).finally(() => {
         isDone = true;
       });
-      while (!isDone) await theirs.rpoplpush("jobs", "jobs");
+      while (!isDone) await redis.rpoplpush("jobs", "jobs");
       expect(await imported).toMatchObject({ code: 0 });
       const copy = await listener.client().lrange("jobs", 0, -1);
       expect(copy.map(Number).sort((a, b) => a - b)).toEqual(jobs);
       expect(await listener.client({ db: 3 }).mget("text", "empty")).toEqual(["three", ""]);
-      await theirs.call("ACL", "SETUSER", "reader", "-select");
+      await redis.call("ACL", "SETUSER", "reader", "-select");
       expect(await run(url)).toMatchObject({
         code: 1,
         err: expect.stringContaining("--databases"),
@@ -161,8 +157,10 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
   );
 
   it("fails when the namespace has evicted imported keys", async () => {
-    await using old = await RedisProcess.start();
-    await old.client().eval("for i = 1, 500 do redis.call('SET', i, string.rep('x', 500)) end", 0);
+    await using server = await RedisProcess.start();
+    await server
+      .client()
+      .eval("for i = 1, 500 do redis.call('SET', i, string.rep('x', 500)) end", 0);
     await cachectl([
       "namespace",
       "create",
@@ -171,7 +169,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       "--endpoints",
       listener.endpoint,
     ]);
-    for (const source of [old.url, await saved(old)]) {
+    for (const source of [server.url, await saveRdb(server)]) {
       const { code, out, err } = await run(source, "-n", "small");
       expect([code, out]).toEqual([
         1,
@@ -183,23 +181,29 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
   });
 
   it("keeps existing keys by default and skips expired ones", async () => {
-    await using old = await RedisProcess.start();
-    const [theirs, ours] = [old.client(), listener.client()];
-    await theirs.multi().set("text", "old").rpush("list", "old").set("brief", 1, "PX", 1000).exec();
-    await ours.multi().set("text", "new").rpush("list", "new").exec();
-    const file = await saved(old);
-    await expect.poll(() => theirs.exists("brief"), { timeout: 300_000 }).toBe(0);
+    await using server = await RedisProcess.start();
+    const [redis, holdfast] = [server.client(), listener.client()];
+    await redis.multi().set("text", "old").rpush("list", "old").set("brief", 1, "PX", 1000).exec();
+    await holdfast.multi().set("text", "new").rpush("list", "new").exec();
+    const file = await saveRdb(server);
+    await expect.poll(() => redis.exists("brief"), { timeout: 300_000 }).toBe(0);
     expect((await cachectlJson(args(file))).json).toMatchObject([{ copied: 0, kept: 2 }]);
-    expect([await ours.get("text"), await ours.lrange("list", 0, -1)]).toEqual(["new", ["new"]]);
+    expect([await holdfast.get("text"), await holdfast.lrange("list", 0, -1)]).toEqual([
+      "new",
+      ["new"],
+    ]);
     await run(file, "--replace");
-    expect([await ours.get("text"), await ours.lrange("list", 0, -1)]).toEqual(["old", ["old"]]);
-    expect((await ours.keys("*")).sort()).toEqual(["list", "text"]);
+    expect([await holdfast.get("text"), await holdfast.lrange("list", 0, -1)]).toEqual([
+      "old",
+      ["old"],
+    ]);
+    expect((await holdfast.keys("*")).sort()).toEqual(["list", "text"]);
   });
 
   it("reports keys that it cannot import, and imports the rest", async () => {
-    await using old = await RedisProcess.start();
-    await old.client().multi().setrange("huge", 9_000_000, "x").set("", 1).set("fine", 1).exec();
-    for (const source of [old.url, await saved(old)]) {
+    await using server = await RedisProcess.start();
+    await server.client().multi().setrange("huge", 9_000_000, "x").set("", 1).set("fine", 1).exec();
+    for (const source of [server.url, await saveRdb(server)]) {
       const { code, out } = await run(source, "--replace");
       expect(out).toContain('skipped "huge": the value exceeds 8 MiB');
       expect([code, (await listener.client().keys("*")).sort()]).toEqual([1, ["", "fine"]]);
@@ -208,18 +212,18 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
   });
 
   it("leaves no partial collection when the namespace is full", async () => {
-    await using old = await RedisProcess.start();
+    await using server = await RedisProcess.start();
     const elements = Array.from({ length: 9000 }, (_, at) => `${at}`.padEnd(200));
-    await old.client().rpush("queue", ...elements);
+    await server.client().rpush("queue", ...elements);
     const create = ["namespace", "create", "tight", "max_bytes=1mb", "redis_db=40"];
     await cachectl([...create, "--endpoints", listener.endpoint]);
-    const { code, out } = await run(old.url, "-n", "tight");
+    const { code, out } = await run(server.url, "-n", "tight");
     expect(out).toContain('skipped "queue"');
     expect([code, await listener.client({ db: 40 }).keys("*")]).toEqual([1, []]);
   });
 
   it("skips a module value and continues", async () => {
-    await using old = await RedisProcess.start();
+    await using server = await RedisProcess.start();
     const id = Buffer.from("ReJSON-RLAA", "base64url");
     const value = [
       Buffer.from("\x07\x03doc\x81", "latin1"),
@@ -227,7 +231,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       Buffer.from("\x05\x02{}\x02\x09\0"),
     ];
     const rest = Buffer.from(`\0\x01k\x01v\xff${"\0".repeat(8)}`, "latin1");
-    const file = join(old.folder, "module.rdb");
+    const file = join(server.folder, "module.rdb");
     writeFileSync(file, Buffer.concat([Buffer.from("REDIS0011"), ...value, rest]));
     const { code, out } = await run(file);
     expect(out).toContain('skipped "doc": module type ReJSON-RL is not supported');
@@ -235,8 +239,8 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
   });
 
   it("imports nothing from a corrupt file, and reports the problem", async () => {
-    await using old = await RedisProcess.start();
-    const client = old.client();
+    await using server = await RedisProcess.start();
+    const client = server.client();
     await client.multi().set("a", "first value").hset("h", "a", 1).xadd("s", "1-1", "a", 1).exec();
     await client
       .multi()
@@ -245,8 +249,8 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       .rpush("l", 1)
       .zadd("o", 1, 1)
       .exec();
-    const intact = readFileSync(await saved(old));
-    const file = join(old.folder, "damaged.rdb");
+    const intact = readFileSync(await saveRdb(server));
+    const file = join(server.folder, "damaged.rdb");
     const changed = Buffer.from(intact.toString("latin1").replace("first", "worst"), "latin1");
     for (const [bytes, cause] of [
       [intact.subarray(0, -20), "unexpected end of file"],
@@ -261,7 +265,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       writeFileSync(file, bytes);
       expect(await run(file)).toMatchObject({ code: 1, err: expect.stringContaining(cause) });
     }
-    expect((await run(join(old.folder, "absent.rdb"))).err).toContain("no such file");
+    expect((await run(join(server.folder, "absent.rdb"))).err).toContain("no such file");
     expect(await listener.client().dbsize()).toBe(0);
     for (let at = 0; at < intact.length; at++) {
       writeFileSync(file, intact.with(at, (intact[at] ?? 0) ^ 0xc5));
@@ -278,20 +282,20 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     const port = await freePort();
     const tls = ["--tls-port", `${port}`, "--tls-cert-file", cert, "--tls-key-file", key];
     const flags = [...tls, "--tls-ca-cert-file", cert, "--requirepass", "other"];
-    await using old = await RedisProcess.start({ flags });
-    const client = old.client({ password: "other" });
+    await using server = await RedisProcess.start({ flags });
+    const client = server.client({ password: "other" });
     await client.call("ACL", ..."SETUSER mover on >s3/cr#t ~* +@all -@dangerous".split(" "));
     await client.set("k", "v");
     const url = (secret: string) => `rediss://mover${secret}@127.0.0.1:${port}`;
     const identity = ["--ca", cert, "--cert", cert, "--key", key];
-    for (const [given, cause] of [
-      [[old.url], "NOAUTH"],
+    for (const [cliArgs, cause] of [
+      [[server.url], "NOAUTH"],
       [[url(":s3-wrong"), ...identity], "WRONGPASS"],
       [[url(":s3/cr#t"), ...identity], "%23"],
       [[url(":s3-any")], "self-signed certificate"],
       [[url(":s3-any").replace("rediss", "redis")], "use rediss://"],
     ] as const) {
-      const { code, err } = await run(...given);
+      const { code, err } = await run(...cliArgs);
       expect([code, err]).toEqual([1, expect.stringContaining(cause)]);
       expect(err).not.toContain("s3");
     }

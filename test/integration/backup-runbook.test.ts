@@ -12,11 +12,11 @@ import { type CapturedProcess, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { codeBlocks, shellCommands } from "../docs/code-blocks.js";
 import { eventually } from "../eventually.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { freePort } from "../support/port-block.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-runbook-"));
-const saved = join(folder, "saved.rdb");
+const rdbFile = join(folder, "saved.rdb");
 let address: string;
 let node: CapturedProcess | undefined;
 
@@ -29,8 +29,8 @@ async function run(...args: string[]): Promise<string> {
 }
 const expectOutput = (pattern: RegExp, ...args: string[]) =>
   eventually(async () => expect(await run(...args)).toMatch(pattern), 200);
-const exported = (data: string, ...more: string[]) =>
-  attempt("export", "rdb", saved, "--from-data", join(folder, data), ...more);
+const exportFrom = (data: string, ...more: string[]) =>
+  attempt("export", "rdb", rdbFile, "--from-data", join(folder, data), ...more);
 
 async function stop(signal: NodeJS.Signals): Promise<void> {
   if (node?.child.kill(signal)) await once(node.child, "exit");
@@ -56,7 +56,7 @@ afterAll(async () => {
 });
 
 it("backs up and restores a cluster as documented", async () => {
-  const page = readFileSync(join(home, "docs/operations/backup-and-recovery.md"), "utf8");
+  const page = readFileSync(join(repoRoot, "docs/operations/backup-and-recovery.md"), "utf8");
   for (const { line, output } of codeBlocks(page).flatMap(({ code }) => shellCommands(code))) {
     const [program, ...argv] = line.replace(" …", "").split(" ");
     if (program === "holdfast") {
@@ -75,12 +75,12 @@ it("backs up and restores a cluster as documented", async () => {
 
 it("exports the journal of a crashed node, and the checkpoint of a stopped one", async () => {
   // The bundled program, which has to load LevelDB for this.
-  const args = [programs.cachectl, "export", "rdb", saved, "--from-data", join(folder, "first")];
+  const args = [programs.cachectl, "export", "rdb", rdbFile, "--from-data", join(folder, "first")];
   const { stdout } = await promisify(execFile)(process.execPath, args);
   expect(stdout).toMatch(/default +0\n1 +sessions +1\n/);
-  expect((await exported("restored")).err).toContain("stop the node");
+  expect((await exportFrom("restored")).err).toContain("stop the node");
   await stop("SIGTERM");
-  expect((await exported("restored")).out).toMatch(/default +1\n1 +sessions +1\n/);
+  expect((await exportFrom("restored")).out).toMatch(/default +1\n1 +sessions +1\n/);
 });
 
 it("keeps the durable data of a surviving directory", async () => {
@@ -98,14 +98,14 @@ it("sets a removed node's journal aside, and exports what is intact in it", asyn
   await expectOutput(/--from-data \S+set-aside.*rm -r/s, "status");
   await expectOutput(/^healthy/, "health");
   const setAside = join("third/set-aside", readdirSync(join(folder, "third/set-aside"))[0] ?? "");
-  expect((await exported(setAside)).out).toMatch(/sessions +2\n/);
+  expect((await exportFrom(setAside)).out).toMatch(/sessions +2\n/);
   for (const name of readdirSync(join(folder, setAside))) {
     const path = join(folder, setAside, name);
     writeFileSync(path, readFileSync(path, "latin1").replace("to be", "it is"), "latin1");
   }
-  expect((await exported(setAside)).err).toMatch(/journal is corrupt at byte \d+/);
-  expect((await exported(setAside, "--allow-incomplete")).out).toMatch(/sessions +1\n/);
-  await run("import", saved);
+  expect((await exportFrom(setAside)).err).toMatch(/journal is corrupt at byte \d+/);
+  expect((await exportFrom(setAside, "--allow-incomplete")).out).toMatch(/sessions +1\n/);
+  await run("import", rdbFile);
   expect(await run("get", "-n", "sessions", "user")).toContain("Ada");
   rmSync(join(folder, setAside), { recursive: true });
   await eventually(async () => expect(await run("status")).not.toContain("set aside"), 200);

@@ -19,14 +19,14 @@ const ids = ["n1", "n2", "n3"];
 
 let cluster: RealCluster;
 let pids: number[];
-let wires: readonly RawClient[];
+let clients: readonly RawClient[];
 beforeAll(async () => {
   cluster = await RealCluster.start({ flags: ["--memory", "512mb"] });
   pids = ids.map((id) => cluster.pidOf(id));
-  wires = ids.map((id) => new RawClient(cluster.addressOf(id)));
+  clients = ids.map((id) => new RawClient(cluster.addressOf(id)));
 });
 afterAll(async () => {
-  for (const wire of wires) wire[Symbol.dispose]();
+  for (const raw of clients) raw[Symbol.dispose]();
   await cluster[Symbol.asyncDispose]();
 });
 
@@ -34,17 +34,17 @@ afterAll(async () => {
 async function expectHealthy(): Promise<void> {
   const { nodes } = await cluster.untilHealthy();
   expect(nodes.map(({ pid }) => pid)).toEqual(pids);
-  for (const [at, wire] of wires.entries()) {
+  for (const [at, raw] of clients.entries()) {
     const item = { namespace: "default", key: Buffer.from(`unharmed-${at}`) };
-    await wire.call(set, { ...item, value: Buffer.from("yes") });
-    const { value } = await wire.call(get, item);
+    await raw.call(set, { ...item, value: Buffer.from("yes") });
+    const { value } = await raw.call(get, item);
     expect(Buffer.from(value).toString()).toBe("yes");
   }
 }
 
 function expectRefusal(refusal: Refusal, code: string, grpc: status): void {
-  const { status: actualStatus, code: named, outcome, message } = refusal;
-  expect({ status: actualStatus, code: named, outcome }, message).toEqual({
+  const { status: actualStatus, code: actualCode, outcome, message } = refusal;
+  expect({ status: actualStatus, code: actualCode, outcome }, message).toEqual({
     status: grpc,
     code,
     outcome: REFUSED,
@@ -57,25 +57,45 @@ const long = Buffer.alloc(64 * 1024 + 1, 0x6b);
 const large = Buffer.alloc(8 * 1024 * 1024 + 1);
 
 describe("a bad data request at any node", () => {
-  type Send = (wire: RawClient) => Promise<Refusal>;
+  type Send = (raw: RawClient) => Promise<Refusal>;
   const cases: [name: string, send: Send, code: string, grpc: status][] = [
-    ["empty key", (to) => to.refused(get, { ...item, key: Buffer.alloc(0) }), "KEY_TOO_LARGE", 3],
-    ["oversized key", (to) => to.refused(set, { ...item, key: long }), "KEY_TOO_LARGE", 3],
-    ["oversized value", (to) => to.refused(set, { ...item, value: large }), "ITEM_TOO_LARGE", 3],
-    ["namespace", (to) => to.refused(get, { ...item, namespace: "no" }), "UNKNOWN_NAMESPACE", 5],
-    ["negative ttl", (to) => to.refused(set, { ...item, ttlMs: -1 }), "INVALID_ARGUMENT", 3],
-    ["negative ttl", (to) => to.refused(touch, { ...item, ttlMs: -9 }), "INVALID_ARGUMENT", 3],
-    ["endless ttl", (to) => to.refused(set, { ...item, ttlMs: 2 ** 52 }), "INVALID_ARGUMENT", 3],
     [
-      "long tag",
-      (to) => to.refused(set, { ...item, tags: ["t".repeat(257)] }),
+      "empty key",
+      (to) => to.expectError(get, { ...item, key: Buffer.alloc(0) }),
+      "KEY_TOO_LARGE",
+      3,
+    ],
+    ["oversized key", (to) => to.expectError(set, { ...item, key: long }), "KEY_TOO_LARGE", 3],
+    [
+      "oversized value",
+      (to) => to.expectError(set, { ...item, value: large }),
+      "ITEM_TOO_LARGE",
+      3,
+    ],
+    [
+      "namespace",
+      (to) => to.expectError(get, { ...item, namespace: "no" }),
+      "UNKNOWN_NAMESPACE",
+      5,
+    ],
+    ["negative ttl", (to) => to.expectError(set, { ...item, ttlMs: -1 }), "INVALID_ARGUMENT", 3],
+    ["negative ttl", (to) => to.expectError(touch, { ...item, ttlMs: -9 }), "INVALID_ARGUMENT", 3],
+    [
+      "endless ttl",
+      (to) => to.expectError(set, { ...item, ttlMs: 2 ** 52 }),
       "INVALID_ARGUMENT",
       3,
     ],
-    ["empty batch", (to) => to.refused(batch, { items: [] }), "INVALID_ARGUMENT", 3],
+    [
+      "long tag",
+      (to) => to.expectError(set, { ...item, tags: ["t".repeat(257)] }),
+      "INVALID_ARGUMENT",
+      3,
+    ],
+    ["empty batch", (to) => to.expectError(batch, { items: [] }), "INVALID_ARGUMENT", 3],
   ];
   it.each(cases)("is refused: %s", async (_name, send, code, grpc) => {
-    for (const wire of wires) expectRefusal(await send(wire), code, grpc);
+    for (const raw of clients) expectRefusal(await send(raw), code, grpc);
   });
 
   it("is checked against the namespace's limits on the owner, via any node", async () => {
@@ -84,10 +104,10 @@ describe("a bad data request at any node", () => {
     const { index } = await client.createNamespace("small", config);
     await client.waitEffective("small", index, { timeoutMs: 20_000 });
     const request = { namespace: "small", key, value: Buffer.alloc(2000) };
-    for (const wire of wires) {
-      expectRefusal(await wire.refused(set, request), "ITEM_TOO_LARGE", status.INVALID_ARGUMENT);
-      await wire.call(set, { namespace: "small", key, value: Buffer.from("word") });
-      const { code } = await wire.refused(increment, { namespace: "small", key });
+    for (const raw of clients) {
+      expectRefusal(await raw.expectError(set, request), "ITEM_TOO_LARGE", status.INVALID_ARGUMENT);
+      await raw.call(set, { namespace: "small", key, value: Buffer.from("word") });
+      const { code } = await raw.expectError(increment, { namespace: "small", key });
       expect(code).toBe("NOT_AN_INTEGER");
     }
   });
@@ -100,8 +120,8 @@ describe("a bad data request at any node", () => {
       { ...good, namespace: "no" },
     ];
     const items = [...bad.map((one) => ({ set: one })), { set: good }];
-    for (const wire of wires) {
-      const { results } = await wire.call(batch, { items });
+    for (const raw of clients) {
+      const { results } = await raw.call(batch, { items });
       expect(results.map(({ error, set: done }) => error?.code ?? done?.status)).toEqual([
         "KEY_TOO_LARGE",
         "INVALID_ARGUMENT",
@@ -114,22 +134,22 @@ describe("a bad data request at any node", () => {
 
 describe("a budget beyond the nodes' memory", () => {
   it("is refused on create, on update and in total, without changing anything", async () => {
-    for (const wire of wires) {
+    for (const raw of clients) {
       const huge = { name: "huge", config: { max_bytes: "100gb" } };
-      const refusal = await wire.refused(admin.createNamespace, huge);
+      const refusal = await raw.expectError(admin.createNamespace, huge);
       expectRefusal(refusal, "BUDGET_EXCEEDED", status.FAILED_PRECONDITION);
       expect(refusal.message).toMatch(/\d/);
     }
-    const [wire] = wires;
-    await wire?.call(admin.createNamespace, { name: "fits", config: { max_bytes: "128mb" } });
-    const raised = { name: "fits", config: { max_bytes: "2gb" } };
-    const refusal = await wire?.refused(admin.setNamespace, raised);
+    const [raw] = clients;
+    await raw?.call(admin.createNamespace, { name: "fits", config: { max_bytes: "128mb" } });
+    const increase = { name: "fits", config: { max_bytes: "2gb" } };
+    const refusal = await raw?.expectError(admin.setNamespace, increase);
     expect(refusal?.code).toBe("BUDGET_EXCEEDED");
     const codes: string[] = [];
     for (let number = 0; number < 10; number++) {
       const one = { name: `sum-${number}`, config: { max_bytes: "128mb" } };
-      const ended = await wire?.attempt(admin.createNamespace, one);
-      codes.push(ended?.ok === false ? ended.refusal.code : "created");
+      const result = await raw?.tryCall(admin.createNamespace, one);
+      codes.push(result?.ok === false ? result.refusal.code : "created");
     }
     expect(new Set(codes)).toEqual(new Set(["created", "BUDGET_EXCEEDED"]));
     expect(codes.indexOf("BUDGET_EXCEEDED")).toBeGreaterThan(codes.lastIndexOf("created"));
@@ -156,7 +176,7 @@ function send(address: string, bytes: Buffer): Promise<void> {
   });
 }
 
-function noise(length: number): Buffer {
+function randomBytes(length: number): Buffer {
   let state = 12_345;
   const bytes = Array.from({ length }, () => {
     state = (state * 1_103_515_245 + 12_345) % 2 ** 31;
@@ -177,15 +197,18 @@ describe("malformed bytes", () => {
         [0x0b, 0x0c],
       ]) {
         const method = rawMethod(`/cache.v1.${name}`);
-        const refusal = await wires[1]?.attempt(method, Buffer.from(bytes));
+        const refusal = await clients[1]?.tryCall(method, Buffer.from(bytes));
         if (refusal === undefined || refusal.ok) continue;
         expect(refusal.refusal, name).toMatchObject({ code: "INVALID_ARGUMENT", status: 3 });
       }
     }
-    const unknown = await wires[0]?.refused(rawMethod("/cache.v1.CacheService/Nothing"), key);
+    const unknown = await clients[0]?.expectError(rawMethod("/cache.v1.CacheService/Nothing"), key);
     expect(unknown?.status).toBe(status.UNIMPLEMENTED);
     // Larger than any message of the API.
-    const oversized = await wires[0]?.refused(set, { ...item, value: Buffer.alloc(17 << 20) });
+    const oversized = await clients[0]?.expectError(set, {
+      ...item,
+      value: Buffer.alloc(17 << 20),
+    });
     expect(oversized).toMatchObject({ code: "ITEM_TOO_LARGE", status: status.INVALID_ARGUMENT });
   });
 
@@ -195,9 +218,9 @@ describe("malformed bytes", () => {
       Buffer.from("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
       Buffer.from("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", "latin1"),
       Buffer.from("GET /metrics HTTP/1.1\r\nContent-Length: -1\r\n\r\n"),
-      noise(64),
-      noise(100_000),
-      Buffer.concat([preface, noise(5000)]),
+      randomBytes(64),
+      randomBytes(100_000),
+      Buffer.concat([preface, randomBytes(5000)]),
       Buffer.concat([preface, Buffer.from([0xff, 0xff, 0xff, 0x00, 0x00, 0, 0, 0, 1])]),
     ];
     const addresses = ids.flatMap((id) => [cluster.addressOf(id), cluster.httpOf(id)]);
@@ -209,8 +232,8 @@ describe("malformed bytes", () => {
 
   it("are harmless on the peer stream, whatever sender they claim", async () => {
     const method = rawMethod(peerServiceDefinition.exchange.path);
-    for (const bytes of [noise(40), Buffer.alloc(0), Buffer.from([0x12, 0x00])]) {
-      const refusal = await wires[2]?.attempt(method, bytes, 1000);
+    for (const bytes of [randomBytes(40), Buffer.alloc(0), Buffer.from([0x12, 0x00])]) {
+      const refusal = await clients[2]?.tryCall(method, bytes, 1000);
       expect(refusal?.ok).toBe(false);
     }
   });

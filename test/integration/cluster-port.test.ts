@@ -64,17 +64,20 @@ async function topology(port: number) {
   return { slots: owners(slots), shards: owners(shards), nodes: owners(nodes), failed };
 }
 
-async function observe({ ports: [first = 0] }: Subject, failed: readonly number[]): Promise<void> {
+async function verifyTopology(
+  { ports: [first = 0] }: Subject,
+  failed: readonly number[],
+): Promise<void> {
   const view = await topology(first);
   expect(view).toEqual({ slots: view.slots, shards: view.slots, nodes: view.slots, failed });
   for (const port of new Set(view.slots)) {
     using client = open(port);
-    const own = keys.filter((_, at) => view.slots[at] === port);
+    const owned = keys.filter((_, at) => view.slots[at] === port);
     const replies = keys.map((key, at) =>
-      own.includes(key) ? key : `-MOVED ${slotOfText(key)} 127.0.0.1:${view.slots[at]}`,
+      owned.includes(key) ? key : `-MOVED ${slotOfText(key)} 127.0.0.1:${view.slots[at]}`,
     );
     expect(await client.pipeline(keys.map((key) => ["GET", key]))).toEqual(replies);
-    expect(listOf(await client.call("KEYS", "*")).sort()).toEqual(own);
+    expect(listOf(await client.call("KEYS", "*")).sort()).toEqual(owned);
     const foreign = view.slots.findIndex((owner) => owner !== port);
     const requests = [["MULTI"], ["GET", keys[foreign] ?? ""], ["EXEC"], ["WAITAOF", 0, 0, 0]];
     const aborted = "-EXECABORT Transaction discarded because of previous errors.";
@@ -99,13 +102,13 @@ async function scenario(subject: Subject): Promise<void> {
     }
     expect(await call(victim, "INFO", "replication")).toContain("connected_slaves:1");
   });
-  await eventually(() => observe(subject, []), 250);
+  await eventually(() => verifyTopology(subject, []), 250);
   await subject.move();
-  await eventually(() => observe(subject, []), 250);
+  await eventually(() => verifyTopology(subject, []), 250);
   subject.kill();
-  await eventually(() => observe(subject, [victim]), 250);
+  await eventually(() => verifyTopology(subject, [victim]), 250);
   await subject.restart();
-  await eventually(() => observe(subject, []), 250);
+  await eventually(() => verifyTopology(subject, []), 250);
 }
 
 it.skipIf(redis8 === undefined)("Redis Cluster reports what it serves", async () => {
@@ -151,9 +154,9 @@ it("the cluster port reports what it serves, and fails scans after a slot move",
   const move = async () => {
     using idle = open(first);
     await idle.call("PING");
-    const own = (await admin.shards()).find(({ record }) => record.primary?.node === "n1");
+    const owned = (await admin.shards()).find(({ record }) => record.primary?.node === "n1");
     const before = (await topology(first)).slots;
-    await admin.failover({ shard: own?.record.id ?? 0 });
+    await admin.failover({ shard: owned?.record.id ?? 0 });
     await eventually(async () => expect((await topology(first)).slots).not.toEqual(before));
     expect(await idle.call("SCAN", 0)).toMatch(/^-CLUSTERDOWN .* slots have changed/);
     await eventually(() => expect(idle.isClosed).toBe(true));

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { adminServiceDefinition } from "../../src/gen/services.js";
 import { text } from "../../src/sdk/index.js";
-import { type CapturedProcess, endOf } from "../built-programs.js";
+import { type CapturedProcess, exitStatusOf } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { sharedCluster } from "../support/real-cluster.js";
 import { RawClient } from "./wire-call.js";
@@ -45,9 +45,9 @@ async function expectRefusesToStart(log: Buffer): Promise<void> {
   // Check twice: LevelDB repairs a store on opening, so the node must not have opened it.
   for (const _time of ["first", "second"]) {
     const refused = cluster().restart(victim);
-    const end = await endOf(refused);
+    const exitStatus = await exitStatusOf(refused);
     expectOneLine(refused);
-    expect(end).toBe(1);
+    expect(exitStatus).toBe(1);
   }
   rmSync(storeOf(victim), { recursive: true });
   renameSync(saved, storeOf(victim));
@@ -72,16 +72,16 @@ describe("a damaged log", () => {
   });
 
   it("that is truncated stops the node from starting, but not the cluster", async () => {
-    for (const share of [0, 0.5, 0.95]) {
-      await expectRefusesToStart(intact.subarray(0, Math.floor(intact.length * share)));
+    for (const fraction of [0, 0.5, 0.95]) {
+      await expectRefusesToStart(intact.subarray(0, Math.floor(intact.length * fraction)));
     }
     await expectOthersServe();
   });
 
   it("with a flipped bit stops the node from starting, but not the cluster", async () => {
-    for (const share of [0.02, 0.5, 0.98]) {
+    for (const fraction of [0.02, 0.5, 0.98]) {
       const bytes = Buffer.from(intact);
-      const at = Math.floor(bytes.length * share);
+      const at = Math.floor(bytes.length * fraction);
       bytes[at] = (bytes[at] ?? 0) ^ 0x10;
       await expectRefusesToStart(bytes);
     }
@@ -105,13 +105,13 @@ describe("a damaged log", () => {
       if (name === "config.json" || name.startsWith("node.")) continue;
       renameSync(join(folder, name), join(cluster().data, `damaged-${name}`));
     }
-    const again = cluster().restart(victim);
-    await eventually(() => expect(again.output()).toContain("listening"));
+    const restarted = cluster().restart(victim);
+    await eventually(() => expect(restarted.output()).toContain("listening"));
     await expectOthersServe();
     const { leader, nodes } = await cluster().untilHealthy();
     expect(nodes.find(({ id }) => id === victim)?.raftRole).toBe("learner");
-    using wire = new RawClient(cluster().addressOf(leader ?? ""));
-    const { peers, voters } = await wire.call(adminServiceDefinition.raftStatus, {});
+    using raw = new RawClient(cluster().addressOf(leader ?? ""));
+    const { peers, voters } = await raw.call(adminServiceDefinition.raftStatus, {});
     expect(voters).toEqual(["n1", "n2", "n3"]);
     const stores = peers.map(({ node, storeMatches }) => [node, storeMatches]);
     const other = ["n1", "n3"].find((id) => id !== leader) ?? "";
@@ -129,13 +129,13 @@ describe("a damaged log", () => {
     cluster().signal(other, "SIGKILL");
     const rest = [leader ?? "", victim].map((id) => new RawClient(cluster().addressOf(id)));
     await eventually(async () => {
-      for (const wire of rest) {
-        const status = await wire.call(adminServiceDefinition.getStatus, {});
+      for (const raw of rest) {
+        const status = await raw.call(adminServiceDefinition.getStatus, {});
         expect(status.leader ?? "").toBe("");
         expect(status.shards?.serving).toBe(0);
       }
     });
-    for (const wire of rest) wire[Symbol.dispose]();
+    for (const raw of rest) raw[Symbol.dispose]();
     cluster().restart(other);
     await cluster().untilHealthy();
     await expectOthersServe();
@@ -146,8 +146,8 @@ describe("a damaged log", () => {
     await eventually(async () => {
       const { leader, nodes } = await cluster().untilHealthy();
       expect(nodes.find(({ id }) => id === victim)?.raftRole).not.toBe("learner");
-      using wire = new RawClient(cluster().addressOf(leader ?? ""));
-      const { peers, voters } = await wire.call(adminServiceDefinition.raftStatus, {});
+      using raw = new RawClient(cluster().addressOf(leader ?? ""));
+      const { peers, voters } = await raw.call(adminServiceDefinition.raftStatus, {});
       expect(voters.toSorted()).toEqual(["n1", "n2", "n3"]);
       expect(peers.map(({ storeMatches }) => storeMatches)).toEqual([true, true]);
     }, 100);

@@ -33,15 +33,15 @@ afterAll(async () => {
 type Victim = { readonly id: string; readonly leader: boolean; readonly led: readonly number[] };
 
 /** Picks a node based on the cluster's current state. */
-async function pick(who: "most-primaries" | "leader" | "follower"): Promise<Victim> {
+async function pickVictim(target: "most-primaries" | "leader" | "follower"): Promise<Victim> {
   const { admin } = cluster.client;
   const status = await cluster.untilHealthy();
   const nodes = [...status.nodes].sort((a, b) => b.primaries - a.primaries);
   const node = nodes.find(({ id }) => {
-    if (who === "most-primaries") return true;
-    return (who === "leader") === (id === status.leader);
+    if (target === "most-primaries") return true;
+    return (target === "leader") === (id === status.leader);
   });
-  if (node === undefined) throw new Error(`no ${who}`);
+  if (node === undefined) throw new Error(`no ${target}`);
   const shards = await admin.shards();
   const primaryShards = shards.filter(({ record }) => record.primary?.node === node.id);
   return {
@@ -65,8 +65,8 @@ async function giveShards(node: string, wanted: number): Promise<void> {
   }
   await eventually(async () => {
     const { nodes } = await admin.status();
-    const given = nodes.find(({ id }) => id === node)?.primaries;
-    expect(given).toBeGreaterThanOrEqual(Math.min(wanted, primaryShards + ready.length));
+    const actual = nodes.find(({ id }) => id === node)?.primaries;
+    expect(actual).toBeGreaterThanOrEqual(Math.min(wanted, primaryShards + ready.length));
   });
 }
 
@@ -118,21 +118,21 @@ const ledgers: LedgerLoad[] = [];
 
 async function killUnderLoad(kind: "most-primaries" | "leader"): Promise<void> {
   const { appliedIndex } = await cluster.untilHealthy();
-  const victim = await pick(kind);
+  const victim = await pickVictim(kind);
   const items = cluster.client.namespace("ledger", { codec: text });
   const load = new LedgerLoad({ items, prefix: kind, keys });
   ledgers.push(load);
   const running = load.run();
-  const reached = eventually(() => expect(load.share).toBeGreaterThan(0.3));
-  await Promise.race([reached, running]);
-  expect(load.share).toBeLessThan(1);
+  const progressed = eventually(() => expect(load.progress).toBeGreaterThan(0.3));
+  await Promise.race([progressed, running]);
+  expect(load.progress).toBeLessThan(1);
   cluster.signal(victim.id, "SIGKILL");
   await running;
   const { errors, longestErrorMs } = load.outcomes;
   const { acknowledged, deleted } = load;
-  const who = `${victim.id}${victim.leader ? ", the leader," : ""}`;
+  const target = `${victim.id}${victim.leader ? ", the leader," : ""}`;
   console.info(
-    `${who} killed with ${victim.led.length} primaries: ${acknowledged} acknowledged, ` +
+    `${target} killed with ${victim.led.length} primaries: ${acknowledged} acknowledged, ` +
       `${deleted} deletes, ${errors} errors, retries: ${load.retries}; ` +
       `longest ${Math.round(longestErrorMs)} ms`,
   );
@@ -140,10 +140,10 @@ async function killUnderLoad(kind: "most-primaries" | "leader"): Promise<void> {
   expect(longestErrorMs).toBeGreaterThan(0);
   await untilServing(victim);
   await expectExplained(victim, appliedIndex);
-  for (const one of ledgers) expect(await one.findings()).toEqual([]);
+  for (const one of ledgers) expect(await one.verify()).toEqual([]);
   cluster.restart(victim.id);
   await cluster.untilHealthy();
-  for (const one of ledgers) expect(await one.findings()).toEqual([]);
+  for (const one of ledgers) expect(await one.verify()).toEqual([]);
 }
 
 describe("kill -9 during an in-sync load", () => {
@@ -167,8 +167,8 @@ function writeTrace(): string {
 describe("kill -9 during a replay", () => {
   it("continues the trace, and no request fails permanently", async () => {
     const file = writeTrace();
-    await giveShards((await pick("follower")).id, 4);
-    const victim = await pick("follower");
+    await giveShards((await pickVictim("follower")).id, 4);
+    const victim = await pickVictim("follower");
     expect(victim.led.length).toBeGreaterThanOrEqual(4);
     const { appliedIndex } = await cluster.client.admin.status();
     const args = ["replay", file, "--namespace", "replayed", "--create", "--eviction", "lru"];
@@ -178,8 +178,8 @@ describe("kill -9 during a replay", () => {
     const replay = cachectlJson([...cluster.ctl, ...timeouts, ...args, ...more]);
     await eventually(async () => {
       const metrics = await (await fetch(`http://${cluster.httpOf(victim.id)}/metrics`)).text();
-      const held = /holdfast_namespace_items\{namespace="replayed"\} (\d+)/.exec(metrics);
-      expect(Number(held?.[1] ?? 0)).toBeGreaterThan(200);
+      const itemGauge = /holdfast_namespace_items\{namespace="replayed"\} (\d+)/.exec(metrics);
+      expect(Number(itemGauge?.[1] ?? 0)).toBeGreaterThan(200);
     });
     cluster.signal(victim.id, "SIGKILL");
     const { code, json, err } = await replay;
@@ -194,6 +194,6 @@ describe("kill -9 during a replay", () => {
     await expectExplained(victim, appliedIndex);
     cluster.restart(victim.id);
     await cluster.untilHealthy();
-    for (const one of ledgers) expect(await one.findings()).toEqual([]);
+    for (const one of ledgers) expect(await one.verify()).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@
 // increase, and the caches start empty and report it.
 import { afterEach, describe, expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
-import { endOf } from "../built-programs.js";
+import { exitStatusOf } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
 
@@ -45,8 +45,8 @@ function expectIntact(before: DurableState, after: DurableState): void {
 
 /** All replicas lost their items. The loss is reported per shard, and is never partial. */
 async function expectEmptyAndReported(before: DurableState, after: DurableState): Promise<void> {
-  const fresh = after.losses.slice(before.losses.length);
-  const reported = new Set(fresh.filter((loss) => !loss.clean).map((loss) => loss.shard));
+  const newLosses = after.losses.slice(before.losses.length);
+  const reported = new Set(newLosses.filter((loss) => !loss.clean).map((loss) => loss.shard));
   expect(before.records.filter(({ id }) => !reported.has(id))).toEqual([]);
   expect(after.history.some((row) => row.kind === "cold-start")).toBe(true);
   const items = cluster.client.namespace("users", { codec: text });
@@ -56,7 +56,7 @@ async function expectEmptyAndReported(before: DurableState, after: DurableState)
 }
 
 /** Starts a cluster with varied namespace settings, some items and unequal epochs. */
-async function begin(): Promise<void> {
+async function setUpCluster(): Promise<void> {
   cluster = await RealCluster.start();
   const { admin } = cluster.client;
   const config = { eviction: "lfu", max_bytes: "8mb", write_concern: "insync", ttl_default: "10m" };
@@ -75,10 +75,10 @@ async function begin(): Promise<void> {
 
 describe("a stop of the whole cluster", () => {
   it("keeps every item with its time to live, and loses nothing", async () => {
-    await begin();
+    await setUpCluster();
     const before = await durableState();
     cluster.starter.child.kill("SIGINT");
-    expect(await endOf(cluster.starter)).toBe(0);
+    expect(await exitStatusOf(cluster.starter)).toBe(0);
     await cluster.startAgain();
     const after = await durableState();
     expectIntact(before, after);
@@ -94,7 +94,7 @@ describe("a stop of the whole cluster", () => {
 
 describe("kill -9 of all nodes", () => {
   it("leaves namespaces, policies, shard map and epochs intact, twice", async () => {
-    await begin();
+    await setUpCluster();
     let before = await durableState();
     for (const node of ["n1", "n2", "n3"]) cluster.signal(node, "SIGKILL");
     await eventually(() => expect(cluster.starter.output()).toMatch(/(?:has ended[\s\S]*){3}/));
@@ -112,7 +112,7 @@ describe("kill -9 of all nodes", () => {
     before = after;
     for (const node of ["n1", "n2", "n3"]) cluster.signal(node, "SIGKILL");
     cluster.starter.child.kill("SIGTERM");
-    expect(await endOf(cluster.starter)).toBe(0);
+    expect(await exitStatusOf(cluster.starter)).toBe(0);
     await cluster.startAgain();
     after = await durableState();
     expectIntact(before, after);

@@ -16,7 +16,7 @@ import {
 } from "@grpc/grpc-js";
 import { loadFileDescriptorSetFromBuffer, loadSync, type Options } from "@grpc/proto-loader";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { RealCluster } from "../support/real-cluster.js";
 
 type Message = Record<string, unknown>;
@@ -27,15 +27,15 @@ const modules = createRequire(import.meta.url);
 const ids = ["n1", "n2", "n3"];
 const callMs = 5000;
 /** Decode like other languages' stubs, with original field names and enums as strings. */
-const asWritten: Options = { keepCase: true, enums: String, longs: Number, defaults: true };
+const loaderOptions: Options = { keepCase: true, enums: String, longs: Number, defaults: true };
 
 let cluster: RealCluster;
-const open: Stub[] = [];
+const openStubs: Stub[] = [];
 beforeAll(async () => {
   cluster = await RealCluster.start();
 });
 afterAll(async () => {
-  for (const stub of open) stub.close();
+  for (const stub of openStubs) stub.close();
   await cluster[Symbol.asyncDispose]();
 });
 
@@ -44,12 +44,12 @@ function stubOf(loaded: GrpcObject, path: string, address: string): Stub {
   for (const name of path.split(".")) part = (part as GrpcObject)[name];
   const Service = part as ServiceClientConstructor;
   const stub = new Service(address, credentials.createInsecure()) as unknown as Stub;
-  open.push(stub);
+  openStubs.push(stub);
   return stub;
 }
 
 function fromProto(path: string, address: string): Stub {
-  const options = { ...asWritten, oneofs: true, includeDirs: [join(home, "proto")] };
+  const options = { ...loaderOptions, oneofs: true, includeDirs: [join(repoRoot, "proto")] };
   return stubOf(loadPackageDefinition(loadSync("cache/v1/cache.proto", options)), path, address);
 }
 
@@ -88,9 +88,9 @@ describe("a stub made from the .proto files alone", () => {
       const hit = await call(stub, "Get", { ...item, read_mode: "LINEARIZABLE" });
       expect(hit).toMatchObject({ status: "HIT", value, version: stored["version"] });
       expect(hit["ttl_ms"]).toBeGreaterThan(30_000);
-      const counted = { ...item, delta: 4, client_id: identity.client_id, request_seq: 2 };
-      expect(await call(stub, "Increment", counted)).toMatchObject({ value: 5 });
-      expect(await call(stub, "Increment", counted)).toMatchObject({ value: 5 });
+      const increment = { ...item, delta: 4, client_id: identity.client_id, request_seq: 2 };
+      expect(await call(stub, "Increment", increment)).toMatchObject({ value: 5 });
+      expect(await call(stub, "Increment", increment)).toMatchObject({ value: 5 });
       const touched = await call(stub, "Touch", { ...item, no_ttl: true });
       expect(touched).toMatchObject({ status: "TOUCHED" });
       expect((await call(stub, "Get", item))["ttl_ms"]).toBeUndefined();
@@ -136,7 +136,7 @@ describe("a stub made from the .proto files alone", () => {
 function descriptorsOf(address: string, symbol: string): Promise<Buffer[]> {
   const proto = modules.resolve("@grpc/reflection/package.json");
   const file = join(dirname(proto), "build/proto/grpc/reflection/v1/reflection.proto");
-  const loaded = loadPackageDefinition(loadSync(file, { ...asWritten, oneofs: true }));
+  const loaded = loadPackageDefinition(loadSync(file, { ...loaderOptions, oneofs: true }));
   const stub = stubOf(loaded, "grpc.reflection.v1.ServerReflection", address);
   type OpenStream = () => ClientDuplexStream<Message, Message>;
   const stream = (stub["ServerReflectionInfo"] as OpenStream).call(stub);
@@ -170,7 +170,7 @@ describe("a client without the .proto files", () => {
   it.each(ids)("learns the API from %s by reflection, and uses it", async (id) => {
     const address = cluster.addressOf(id);
     const files = await descriptorsOf(address, "cache.v1.CacheService");
-    const loaded = loadFileDescriptorSetFromBuffer(descriptorSet(files), asWritten);
+    const loaded = loadFileDescriptorSetFromBuffer(descriptorSet(files), loaderOptions);
     const stub = stubOf(loadPackageDefinition(loaded), "cache.v1.CacheService", address);
     const item = { namespace: "default", key: Buffer.from(`reflected-${id}`) };
     const stored = await call(stub, "Set", { ...item, value: Buffer.from("seen") });
@@ -195,7 +195,7 @@ describe("a client without the .proto files", () => {
   it.each(ids)("gets a passing health check from %s", async (id) => {
     const proto = modules.resolve("grpc-health-check/package.json");
     const file = join(dirname(proto), "proto/health/v1/health.proto");
-    const loaded = loadPackageDefinition(loadSync(file, asWritten));
+    const loaded = loadPackageDefinition(loadSync(file, loaderOptions));
     const stub = stubOf(loaded, "grpc.health.v1.Health", cluster.addressOf(id));
     for (const service of ["", "cache.v1.CacheService", "cache.v1.AdminService"]) {
       expect(await call(stub, "Check", { service })).toMatchObject({ status: "SERVING" });

@@ -2,7 +2,7 @@
 // the restart command, which heals the cluster.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
-import { endOf } from "../built-programs.js";
+import { exitStatusOf } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
 import { LedgerLoad } from "./ledger-load.js";
@@ -33,21 +33,21 @@ async function terminateUnderLoad(node: string): Promise<void> {
   const items = cluster.client.namespace("ledger", { codec: text });
   const load = new LedgerLoad({ items, prefix: `until-${node}-leaves`, keys });
   const running = load.run();
-  const reached = eventually(() => expect(load.share).toBeGreaterThan(0.2));
-  await Promise.race([reached, running]);
-  expect(load.share).toBeLessThan(1);
+  const progressed = eventually(() => expect(load.progress).toBeGreaterThan(0.2));
+  await Promise.race([progressed, running]);
+  expect(load.progress).toBeLessThan(1);
   const startedAt = performance.now();
   cluster.signal(node, "SIGTERM");
   await eventually(() => expect(cluster.starter.output()).toContain(`${node} has ended`));
-  const leftAfter = performance.now() - startedAt;
+  const shutdownMs = performance.now() - startedAt;
   await running;
   const { errors, longestErrorMs } = load.outcomes;
   console.info(
-    `${node} left in ${Math.round(leftAfter)} ms: ${load.acknowledged} acknowledged, ` +
+    `${node} left in ${Math.round(shutdownMs)} ms: ${load.acknowledged} acknowledged, ` +
       `${errors} errors, retries: ${load.retries}, longest ${Math.round(longestErrorMs)} ms`,
   );
   expect(errors).toBe(0);
-  expect(await load.findings()).toEqual([]);
+  expect(await load.verify()).toEqual([]);
   const { admin } = cluster.client;
   const rows = (await admin.history()).filter((row) => row.index > before.appliedIndex);
   expect(rows.filter((row) => row.kind === "failover")).toEqual([]);
@@ -59,10 +59,10 @@ async function terminateUnderLoad(node: string): Promise<void> {
   expect(losses.filter((loss) => !loss.clean)).toEqual([]);
 
   expect(printedCommand(node)).toEqual(["npx", "holdfast", "--config", cluster.configOf(node)]);
-  const again = cluster.restart(node);
+  const restarted = cluster.restart(node);
   await cluster.untilHealthy();
-  expect(again.output()).toContain(`${node}: listening on ${cluster.addressOf(node)}`);
-  expect(await load.findings()).toEqual([]);
+  expect(restarted.output()).toContain(`${node}: listening on ${cluster.addressOf(node)}`);
+  expect(await load.verify()).toEqual([]);
 }
 
 describe("SIGTERM under load", () => {
@@ -78,6 +78,6 @@ describe("SIGTERM under load", () => {
 
   it("of the launcher's process group stops every node", async () => {
     process.kill(-(cluster.starter.child.pid ?? 0), "SIGINT");
-    expect(await endOf(cluster.starter)).toBe(0);
+    expect(await exitStatusOf(cluster.starter)).toBe(0);
   });
 });

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { endOf } from "../built-programs.js";
+import { exitStatusOf } from "../built-programs.js";
 import { cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
@@ -85,7 +85,7 @@ describe("the launcher", () => {
     });
     expect(cluster.starter.child.exitCode).toBeNull();
     cluster.starter.child.kill("SIGTERM");
-    expect(await endOf(cluster.starter)).toBe(0);
+    expect(await exitStatusOf(cluster.starter)).toBe(0);
   });
 
   it("exits on its own SIGTERM even if a node is paused", async () => {
@@ -93,7 +93,7 @@ describe("the launcher", () => {
     const pids = ["n1", "n2", "n3"].map((id) => cluster.pidOf(id));
     cluster.signal("n2", "SIGSTOP");
     cluster.starter.child.kill("SIGTERM");
-    expect(await endOf(cluster.starter)).toBe(0);
+    expect(await exitStatusOf(cluster.starter)).toBe(0);
     for (const pid of pids) expect(() => process.kill(pid, 0)).toThrow(/ESRCH/);
   });
 });

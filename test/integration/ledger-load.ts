@@ -57,7 +57,7 @@ export class LedgerLoad {
   }
 
   /** The fraction of keys started so far, from 0 to 1. */
-  get share(): number {
+  get progress(): number {
     return this.#ledger.size / this.#keys;
   }
 
@@ -71,19 +71,19 @@ export class LedgerLoad {
   }
 
   /** Reads every key, and returns a line for each that differs from its acknowledged state. */
-  async findings(): Promise<string[]> {
-    const findings: string[] = [];
+  async verify(): Promise<string[]> {
+    const mismatches: string[] = [];
     const entries = this.#ledger.entries();
     const verify = async (): Promise<void> => {
       for (const [key, entry] of entries) {
         const { acknowledged, possible } = entry;
         const content = await this.#items.get(key, { timeoutMs: 20_000 });
         if (content === acknowledged || possible.has(content)) continue;
-        findings.push(`${key} holds ${content}, acknowledged was ${acknowledged}`);
+        mismatches.push(`${key} holds ${content}, acknowledged was ${acknowledged}`);
       }
     };
     await Promise.all(Array.from({ length: concurrency }, verify));
-    return findings;
+    return mismatches;
   }
 
   /** Sets one key. Every third is then overwritten, and every fifth deleted. */
@@ -107,12 +107,12 @@ export class LedgerLoad {
     }
   }
 
-  async #write(key: string, content: Content, given: CallOptions): Promise<void> {
+  async #write(key: string, content: Content, base: CallOptions): Promise<void> {
     const onRetry = (error: CacheError): void => {
       this.#retries.set(error.code, (this.#retries.get(error.code) ?? 0) + 1);
-      given.onRetry?.(error);
+      base.onRetry?.(error);
     };
-    const options = { ...given, onRetry };
+    const options = { ...base, onRetry };
     if (content === undefined) {
       await this.#items.delete(key, options);
       return;

@@ -8,7 +8,12 @@ import { connect } from "../../src/sdk/index.js";
 import { sharedCluster } from "../support/real-cluster.js";
 
 const cluster = sharedCluster();
-const forLocks = { eviction: "none", write_concern: "insync", min_in_sync: "2", max_bytes: "16mb" };
+const lockConfig = {
+  eviction: "none",
+  write_concern: "insync",
+  min_in_sync: "2",
+  max_bytes: "16mb",
+};
 
 it("runs the guide's Redis example, keeps its lock through FLUSHALL, and reuses its name", async () => {
   const guide = readFileSync(new URL("../../docs/guides/locks.md", import.meta.url), "utf8");
@@ -33,7 +38,7 @@ it("runs the guide's Redis example, keeps its lock through FLUSHALL, and reuses 
 
 it("keeps locks through a primary crash and fences late writes", async () => {
   const { client, endpoints } = cluster();
-  const { index } = await client.admin.createNamespace("locks", forLocks);
+  const { index } = await client.admin.createNamespace("locks", lockConfig);
   await client.admin.waitEffective("locks", index, { timeoutMs: 20_000 });
   const others = await Promise.all([1, 2].map(() => connect({ endpoints, shared: false })));
   const clients = [client, ...others];
@@ -56,12 +61,12 @@ it("keeps locks through a primary crash and fences late writes", async () => {
       });
     }
   };
-  const working = Promise.all([0, 1, 2, 3, 4].map(work));
+  const workers = Promise.all([0, 1, 2, 3, 4].map(work));
   while (row.writes < 10) await delay(5);
   const { map } = client;
   const victim = map.shards[map.slotTable[slotOfText("job")] ?? -1]?.primary?.node ?? "";
   cluster().signal(victim, "SIGKILL");
-  await working;
+  await workers;
   expect(maxHolders).toBe(1);
   expect(row.writes).toBe(40);
   expect(new Set(fences).size).toBe(40);

@@ -5,7 +5,7 @@ import { cache } from "../../src/gen/messages.js";
 import { adminServiceDefinition as admin, cacheServiceDefinition } from "../../src/gen/services.js";
 import { slotOf } from "../../src/model/slot.js";
 import { text } from "../../src/sdk/index.js";
-import { endOf } from "../built-programs.js";
+import { exitStatusOf } from "../built-programs.js";
 import { cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
@@ -39,24 +39,24 @@ const keys = keyPerShard();
 const item = (key: Buffer) => ({ namespace: "default", key });
 
 /** Sends one node a read and a write for every shard, concurrently. */
-function probeAllShards(wire: RawClient): Promise<CallResult<unknown>[]> {
+function probeAllShards(raw: RawClient): Promise<CallResult<unknown>[]> {
   const value = Buffer.from("late");
   return Promise.all(
     keys.flatMap((key): Promise<CallResult<unknown>>[] => [
-      wire.attempt(set, { ...item(key), value }, deadlineMs),
-      wire.attempt(increment, { ...item(Buffer.from(`${key}-n`)) }, deadlineMs),
-      wire.attempt(get, item(key), deadlineMs),
+      raw.tryCall(set, { ...item(key), value }, deadlineMs),
+      raw.tryCall(increment, { ...item(Buffer.from(`${key}-n`)) }, deadlineMs),
+      raw.tryCall(get, item(key), deadlineMs),
     ]),
   );
 }
 
 /** Once its lease expires, the survivor promptly rejects everything with a specific error. */
 async function expectRefusals(survivor: string, label: string): Promise<void> {
-  using wire = new RawClient(cluster.addressOf(survivor));
-  const first = await probeAllShards(wire);
+  using raw = new RawClient(cluster.addressOf(survivor));
+  const first = await probeAllShards(raw);
   // On a slow machine leases are longer, and may outlast some rounds.
   const second = await eventually(async () => {
-    const round = await probeAllShards(wire);
+    const round = await probeAllShards(raw);
     expect(round.filter(({ ok }) => ok)).toEqual([]);
     return round;
   });
@@ -90,8 +90,8 @@ async function expectStatus(survivor: string): Promise<void> {
 }
 
 async function expectAdminRefusal(survivor: string): Promise<void> {
-  using wire = new RawClient(cluster.addressOf(survivor));
-  const refusal = await wire.refused(admin.createNamespace, { name: "never" }, 2000);
+  using raw = new RawClient(cluster.addressOf(survivor));
+  const refusal = await raw.expectError(admin.createNamespace, { name: "never" }, 2000);
   expect(["NO_LEADER", "INDETERMINATE"]).toContain(refusal.code);
 }
 
@@ -113,7 +113,7 @@ async function expectTwoServe(): Promise<void> {
 }
 
 /** Starts a cluster with an item in every shard. Returns the survivor and the two others. */
-async function begin(): Promise<{ survivor: string; others: [string, string] }> {
+async function setUpCluster(): Promise<{ survivor: string; others: [string, string] }> {
   cluster = await RealCluster.start();
   const items = cluster.client.namespace("default", { codec: text });
   await Promise.all(keys.map((key) => items.set(key, "early", { timeoutMs: 15_000 })));
@@ -125,7 +125,7 @@ async function begin(): Promise<{ survivor: string; others: [string, string] }> 
 
 describe("one of three nodes", () => {
   it("refuses writes while the others are paused, and recovers when they resume", async () => {
-    const { survivor, others } = await begin();
+    const { survivor, others } = await setUpCluster();
     for (const other of others) cluster.signal(other, "SIGSTOP");
     await expectRefusals(survivor, "two stopped");
     await expectAdminRefusal(survivor);
@@ -140,7 +140,7 @@ describe("one of three nodes", () => {
   });
 
   it("refuses writes while the others are dead, and recovers when they restart", async () => {
-    const { survivor, others } = await begin();
+    const { survivor, others } = await setUpCluster();
     for (const other of others) cluster.signal(other, "SIGKILL");
     await expectRefusals(survivor, "two killed");
     await expectAdminRefusal(survivor);
@@ -152,6 +152,6 @@ describe("one of three nodes", () => {
     const last = cluster.restart(first);
     await cluster.untilHealthy();
     last.child.kill("SIGTERM");
-    expect(await endOf(last)).toBe(0);
+    expect(await exitStatusOf(last)).toBe(0);
   });
 });

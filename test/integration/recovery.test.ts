@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { text } from "../../src/sdk/index.js";
-import { endOf } from "../built-programs.js";
+import { exitStatusOf } from "../built-programs.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
@@ -50,11 +50,11 @@ describe("raft recover", () => {
     );
     expect(after.nodes.find(({ id }) => id === "n2")?.state).toBe("GONE");
 
-    expect(await endOf(oldVoter)).toBe(1);
+    expect(await exitStatusOf(oldVoter)).toBe(1);
     expect(oldVoter.errors()).toContain(`was replaced by cluster ${after.clusterId}`);
     // A node that has been given primaries cannot be removed below without a drain.
     await eventually(() => admin.setCluster({ auto_balance: "off" }));
-    const again = cluster.join("n2", "n1");
+    const rejoined = cluster.join("n2", "n1");
     await eventually(async () => {
       const { nodes } = await admin.status();
       expect(nodes.find(({ id }) => id === "n2")?.state).toBe("ACTIVE");
@@ -64,8 +64,8 @@ describe("raft recover", () => {
     // A node that is removed exits by itself, too.
     await admin.setNamespace("default", { max_bytes: "8mb" });
     await eventually(() => admin.setNodeState({ node: "n2", state: "GONE" }));
-    expect(await endOf(again)).toBe(1);
+    expect(await exitStatusOf(rejoined)).toBe(1);
     // The node learns this from the log, or from the response to a repeated registration.
-    expect(again.errors()).toMatch(/n2: (?:it|n2) was removed/);
+    expect(rejoined.errors()).toMatch(/n2: (?:it|n2) was removed/);
   });
 });

@@ -5,14 +5,14 @@ import { Cluster, Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
-import { type CapturedProcess, endOf } from "../built-programs.js";
+import { type CapturedProcess, exitStatusOf } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
 
 let cluster: RealCluster;
 let client: Cluster;
 
-const startUp = (): Cluster => {
+const connectClient = (): Cluster => {
   const listeners = ["n1", "n2", "n3"].map((node) => ({
     host: "127.0.0.1",
     port: cluster.redisPort(node, "cluster"),
@@ -26,7 +26,7 @@ beforeAll(async () => {
   const { admin } = cluster.client;
   const { index } = await admin.setNamespace("default", { write_concern: "insync" });
   await admin.waitEffective("default", index, { timeoutMs: 20_000 });
-  client = startUp();
+  client = connectClient();
 });
 afterAll(async () => {
   client.disconnect();
@@ -43,13 +43,13 @@ it("serves blocked clients in order after a failover and a handover", async () =
     return home?.primary?.node === "n2";
   };
   const key = Array.from({ length: 1000 }, (_, at) => `queue:${at}`).find(isAtN2) ?? "";
-  const [pusher, gone] = [proxyOf("n1"), proxyOf("n3")];
+  const [pusher, disconnecting] = [proxyOf("n1"), proxyOf("n3")];
   const consumers = ["n3", "n1", "n3"].map(proxyOf);
-  const taken: Promise<unknown>[] = [];
-  for (const consumer of [gone, ...consumers]) {
+  const pops: Promise<unknown>[] = [];
+  for (const consumer of [disconnecting, ...consumers]) {
     const other = consumer.duplicate();
     const before = /blocked_clients:(\d+)/.exec(await other.info("clients"))?.[1];
-    taken.push(consumer.blpop(key, 0).catch((error: Error) => error.message));
+    pops.push(consumer.blpop(key, 0).catch((error: Error) => error.message));
     await eventually(async () => {
       expect(await other.info("clients")).toContain(`blocked_clients:${Number(before) + 1}\r`);
     });
@@ -58,18 +58,18 @@ it("serves blocked clients in order after a failover and a handover", async () =
     other.disconnect();
   }
   cluster.signal("n2", "SIGKILL");
-  gone.disconnect();
+  disconnecting.disconnect();
   await eventually(() => pusher.llen(key));
   cluster.restart("n2");
   await cluster.untilHealthy();
   await pusher.rpush(key, "a", "b", "c", "d");
-  expect(await Promise.all(taken.slice(1))).toEqual(["a", "b", "c"].map((one) => [key, one]));
+  expect(await Promise.all(pops.slice(1))).toEqual(["a", "b", "c"].map((one) => [key, one]));
   expect(await pusher.lrange(key, 0, -1)).toEqual(["d"]);
   for (const one of [pusher, ...consumers]) one.disconnect();
 });
 
 /** Each step increments both keys, so a partial step would show. The client may retry it. */
-async function count(index: number): Promise<void> {
+async function incrementBoth(index: number): Promise<void> {
   const keys = [`{${index}}:a`, `{${index}}:b`] as const;
   const replies = await client.multi().incr(keys[0]).incr(keys[1]).exec();
   for (const [error] of replies ?? []) if (error) throw error;
@@ -80,7 +80,7 @@ it("preserves acknowledged writes and atomicity when a node dies", async () => {
   let isDone = false;
   const work = async (first: number): Promise<void> => {
     for (let at = first; !isDone; at = (at + 8) % 64) {
-      await count(at).then(
+      await incrementBoth(at).then(
         () => acked.set(at, (acked.get(at) ?? 0) + 1),
         () => undefined,
       );
@@ -139,7 +139,7 @@ it("proxies the keys of another node that dies or restarts", async () => {
       const slots = JSON.stringify(await view.cluster("SLOTS"));
       expect(slots).not.toContain(`${cluster.redisPort("n2", "cluster")}`);
     });
-    if (program !== undefined) await endOf(program);
+    if (program !== undefined) await exitStatusOf(program);
     program = cluster.restart("n2");
     await cluster.untilHealthy();
   }
@@ -155,10 +155,10 @@ it("proxies the keys of another node that dies or restarts", async () => {
 it("reports other nodes' subscriptions on any node's proxy port", async () => {
   const [one, other] = ["n1", "n2"].map((node) => new Redis(cluster.redisPort(node, "proxy")));
   if (one === undefined || other === undefined) throw new Error("no clients");
-  const [follower, matcher] = [one.duplicate(), other.duplicate()];
-  await follower.subscribe("news");
-  await follower.ssubscribe("part");
-  await matcher.psubscribe("ne*");
+  const [subscriber, patternSubscriber] = [one.duplicate(), other.duplicate()];
+  await subscriber.subscribe("news");
+  await subscriber.ssubscribe("part");
+  await patternSubscriber.psubscribe("ne*");
   for (const client of [one, other]) {
     await eventually(async () => {
       expect(await client.pubsub("NUMSUB", "news", "none")).toEqual(["news", 1, "none", 0]);
@@ -172,7 +172,7 @@ it("reports other nodes' subscriptions on any node's proxy port", async () => {
     expect(lines.filter((line) => / sub=1 | psub=1 /.test(line))).toHaveLength(2);
     expect(new Set(lines.map((line) => line.split(" ")[0])).size).toBe(lines.length);
   }
-  for (const client of [one, other, follower, matcher]) client.disconnect();
+  for (const client of [one, other, subscriber, patternSubscriber]) client.disconnect();
 });
 
 it("finds all keys again after a restart of the whole cluster", async () => {
@@ -180,6 +180,6 @@ it("finds all keys again after a restart of the whole cluster", async () => {
   client.disconnect();
   await cluster.end();
   await cluster.startAgain();
-  client = startUp();
+  client = connectClient();
   for (let at = 0; at < 200; at++) expect(await client.get(`kept:${at}`)).toBe(`${at}`);
 });

@@ -36,17 +36,17 @@ const writes = [
 ];
 
 let cluster: RealCluster;
-let near: Redis;
+let localClient: Redis;
 
 beforeAll(async () => {
   const flags = ["--regions", "eu:2,us:2", "--shards", "8"];
   cluster = await RealCluster.start({ nodes: 4, flags });
   const config = { read_mode: "bounded", max_staleness_ms: "60000" };
   await cluster.client.admin.setNamespace("default", config);
-  near = new Redis(cluster.redisPort("n3", "proxy"), "127.0.0.1");
+  localClient = new Redis(cluster.redisPort("n3", "proxy"), "127.0.0.1");
 });
 afterAll(async () => {
-  near?.disconnect();
+  localClient?.disconnect();
   await cluster?.[Symbol.asyncDispose]();
 });
 
@@ -54,9 +54,9 @@ const send = async (client: Redis, tag: string, [name = "", ...args]: readonly s
   client.call(name, ...args.map((arg) => (/^[THSLZPX]$/.test(arg) ? `${tag}${arg}` : arg)));
 
 it("has an example of every read-only data command", () => {
-  const named = new Set(reads.map(([name = ""]) => name.toLowerCase()));
-  const reading = allItemCommands.filter(({ writes }) => writes !== true);
-  expect(reading.map(({ name }) => name).filter((name) => !named.has(name))).toEqual([]);
+  const covered = new Set(reads.map(([name = ""]) => name.toLowerCase()));
+  const readOnly = allItemCommands.filter(({ writes }) => writes !== true);
+  expect(readOnly.map(({ name }) => name).filter((name) => !covered.has(name))).toEqual([]);
 });
 
 it("serves reads, but no transaction, locally while the home region is paused", async () => {
@@ -70,7 +70,7 @@ it("serves reads, but no transaction, locally while the home region is paused", 
   const readAll = async () => {
     const responses = new Map<string, unknown>();
     for (const tag of tags) {
-      for (const read of reads) responses.set(`${tag} ${read}`, await send(near, tag, read));
+      for (const read of reads) responses.set(`${tag} ${read}`, await send(localClient, tag, read));
     }
     return responses;
   };
@@ -80,8 +80,8 @@ it("serves reads, but no transaction, locally while the home region is paused", 
     for (const node of home) cluster.signal(node, "SIGSTOP");
     try {
       expect(await readAll()).toEqual(expected);
-      expect(await near.keys("*")).toHaveLength(7 * tags.length);
-      await expect(near.multi().get("{a}T").exec()).rejects.toThrow("CLUSTERDOWN");
+      expect(await localClient.keys("*")).toHaveLength(7 * tags.length);
+      await expect(localClient.multi().get("{a}T").exec()).rejects.toThrow("CLUSTERDOWN");
     } finally {
       for (const node of home) cluster.signal(node, "SIGCONT");
     }

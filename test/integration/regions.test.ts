@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { cache } from "../../src/gen/messages.js";
 import { cacheServiceDefinition } from "../../src/gen/services.js";
 import { type CacheClient, connect, type NamespaceClient, text } from "../../src/sdk/index.js";
-import { clientOf, queryNode } from "../../src/server/node/query-node.js";
+import { createNodeClient, queryNode } from "../../src/server/node/query-node.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { RealCluster } from "../support/real-cluster.js";
@@ -18,7 +18,7 @@ const remoteRegions: readonly Region[] = ["us", "ap"];
 const keys = Array.from({ length: 300 }, (_, at) => `page-${at}`);
 const valueBytes = 8192;
 const { Status } = cache.v1.GetResponse;
-const asLoader = {
+const loaderRequest = {
   namespace: "bans",
   readMode: cache.v1.ReadMode.ANY,
   loader: cache.v1.GetRequest.Loader.TAKES_STALE,
@@ -101,12 +101,12 @@ async function bytesFromHome(): Promise<number> {
  * @param missing a dead node, which cannot acknowledge the invalidation
  */
 async function deleteAll(missing?: string): Promise<void> {
-  const deleted = () => pagesIn("us").invalidateKeys(keys, { wait: "all", timeoutMs: 10_000 });
-  if (missing === undefined) await deleted();
+  const invalidate = () => pagesIn("us").invalidateKeys(keys, { wait: "all", timeoutMs: 10_000 });
+  if (missing === undefined) await invalidate();
   // On a slow machine other nodes may be late too. They are then listed, and may have old values.
   else {
     await eventually(async () => {
-      const error: unknown = await deleted().catch((reason) => reason);
+      const error: unknown = await invalidate().catch((reason) => reason);
       expect(new Set(String(error).match(/\bn\d/g)), String(error)).toEqual(new Set([missing]));
     });
   }
@@ -141,9 +141,9 @@ it("serves negative entries and stale values to getOrLoad locally", async () => 
   const [home, remote] = clients.map((client) => client.namespace("bans", { codec: text }));
   await eventually(() => home?.getOrLoad("absent", () => undefined));
   await home?.set("stale", "old", { ttl: "1ms" });
-  const node = clientOf(cluster.endpoints[2] ?? "", undefined);
+  const node = createNodeClient(cluster.endpoints[2] ?? "", undefined);
   const send = (key: string) =>
-    queryNode(node, cacheServiceDefinition.get, { ...asLoader, key: Buffer.from(key) }, 5000);
+    queryNode(node, cacheServiceDefinition.get, { ...loaderRequest, key: Buffer.from(key) }, 5000);
   const local = { servedBy: { node: "n3" } };
   await eventually(async () => {
     expect(await send("absent")).toMatchObject({ ...local, status: Status.NEGATIVE });

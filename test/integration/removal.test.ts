@@ -7,7 +7,7 @@ import { sharedCluster } from "../support/real-cluster.js";
 
 const cluster = sharedCluster({ flags: ["--shards", "16"] });
 /** The polling interval. Each poll adds work for a node that is moving shards. */
-const requestMs = 100;
+const pollMs = 100;
 
 it("stays available when two of three voters are removed in quick succession", async () => {
   const { admin } = cluster().client;
@@ -18,19 +18,19 @@ it("stays available when two of three voters are removed in quick succession", a
   await eventually(async () => {
     const ids = (await admin.nodes()).map(({ id }) => id);
     expect(ids).toEqual(expect.arrayContaining([...joined]));
-  }, requestMs);
+  }, pollMs);
   for (const node of ["n1", "n2"]) {
     const { id } = await admin.setNodeState({ node, state: "DRAINING" });
     await eventually(async () => {
       const [drain] = await admin.operations({ ids: [id] });
       expect(drain?.phase).toBe("done");
-    }, requestMs);
+    }, pollMs);
     await admin.setNodeState({ node, state: "GONE" });
   }
   await eventually(async () => {
     const { voters } = await admin.raftStatus(cluster().addressOf("n3"));
     expect([...voters].sort()).toEqual(["n3", "n4", "n5"]);
-  }, requestMs);
+  }, pollMs);
   expect(await items.get("kept")).toBe("here");
   await items.set("kept", "still", { writeConcern: "insync" });
   expect(await items.get("kept")).toBe("still");

@@ -17,13 +17,13 @@ const ids = ["n1", "n2", "n3"];
 const keys = Array.from({ length: 60 }, (_, number) => `anywhere-${number}`);
 
 let cluster: RealCluster;
-let wires: readonly RawClient[];
+let clients: readonly RawClient[];
 beforeAll(async () => {
   cluster = await RealCluster.start();
-  wires = ids.map((id) => new RawClient(cluster.addressOf(id)));
+  clients = ids.map((id) => new RawClient(cluster.addressOf(id)));
 });
 afterAll(async () => {
-  for (const wire of wires) wire[Symbol.dispose]();
+  for (const raw of clients) raw[Symbol.dispose]();
   await cluster[Symbol.asyncDispose]();
 });
 
@@ -31,13 +31,13 @@ const item = (name: string) => ({ namespace: "default", key: Buffer.from(name) }
 
 /** Rotates the nodes, so that a key is written, read and deleted through different ones. */
 function rotate(number: number): [RawClient, RawClient, RawClient] {
-  const [a, b, c] = [0, 1, 2].map((step) => wires[(number + step) % wires.length]);
+  const [a, b, c] = [0, 1, 2].map((step) => clients[(number + step) % clients.length]);
   if (a === undefined || b === undefined || c === undefined) throw new Error("no nodes");
   return [a, b, c];
 }
 
 /** The lines in a node's log that contain this trace id. */
-function tracedBy(node: string, trace: string): readonly object[] {
+function traceLinesOf(node: string, trace: string): readonly object[] {
   const log = readFileSync(join(cluster.data, node, "node.log"), "utf8").split("\n");
   return log.filter((line) => line.includes(trace)).map((line) => JSON.parse(line));
 }
@@ -48,8 +48,8 @@ describe("any node", () => {
     const headers = new Metadata();
     headers.set("traceparent", `00-${trace}-b7ad6b7169203331-01`);
     const request = { ...item("a"), namespace: "nowhere" };
-    for (const wire of wires) {
-      const refusal = await wire.refused(get, request, undefined, headers);
+    for (const raw of clients) {
+      const refusal = await raw.expectError(get, request, undefined, headers);
       expect(refusal.code).toBe("UNKNOWN_NAMESPACE");
     }
     const owner = cluster.client.map.shards.find(({ slots }) => {
@@ -60,7 +60,7 @@ describe("any node", () => {
     await eventually(() => {
       for (const id of ids) {
         const forwarded = id === owner ? [true, true] : [];
-        const lines = tracedBy(id, trace);
+        const lines = traceLinesOf(id, trace);
         expect(lines).toHaveLength(1 + forwarded.length);
         for (const one of lines) expect(one).toMatchObject(line);
         expect(lines.flatMap((one) => ("isForwarded" in one ? one.isForwarded : []))).toEqual(
@@ -84,8 +84,8 @@ describe("any node", () => {
       const shard = map.shards[hit.fence?.shard ?? -1];
       expect(hit.servedBy?.node).toBe(shard?.primary?.node);
       expect(await remover.call(remove, item(name))).toMatchObject({ existed: true });
-      for (const wire of wires) {
-        const missed = await wire.call(get, item(name));
+      for (const raw of clients) {
+        const missed = await raw.call(get, item(name));
         expect(missed.loadStamp).toBeGreaterThan(stored.version);
         expect(Buffer.from(missed.value)).toHaveLength(0);
       }

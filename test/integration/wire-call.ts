@@ -28,7 +28,7 @@ type Method<Request, Reply> = {
 };
 
 /** The default call timeout, deliberately generous. */
-const defaultMs = 60_000;
+const defaultTimeoutMs = 60_000;
 
 /** A direct connection to one node. */
 export class RawClient implements Disposable {
@@ -41,10 +41,10 @@ export class RawClient implements Disposable {
   }
 
   /** Calls a method; never rejects. */
-  attempt<Request, Reply>(
+  tryCall<Request, Reply>(
     method: Method<Request, Reply>,
     request: Request,
-    deadlineMs = defaultMs,
+    deadlineMs = defaultTimeoutMs,
     headers = new Metadata(),
   ): Promise<CallResult<Reply>> {
     const startedAt = performance.now();
@@ -69,22 +69,22 @@ export class RawClient implements Disposable {
   async call<Request, Reply>(
     method: Method<Request, Reply>,
     request: Request,
-    deadlineMs = defaultMs,
+    deadlineMs = defaultTimeoutMs,
   ): Promise<Reply> {
-    const result = await this.attempt(method, request, deadlineMs);
+    const result = await this.tryCall(method, request, deadlineMs);
     if (result.ok) return result.reply;
     const { code, message, status } = result.refusal;
     throw new Error(`${method.path}: ${status} ${code} ${message}`);
   }
 
   /** Calls a method that must be refused. @throws {Error} when it succeeded */
-  async refused<Request, Reply>(
+  async expectError<Request, Reply>(
     method: Method<Request, Reply>,
     request: Request,
-    deadlineMs = defaultMs,
+    deadlineMs = defaultTimeoutMs,
     headers = new Metadata(),
   ): Promise<Refusal> {
-    const result = await this.attempt(method, request, deadlineMs, headers);
+    const result = await this.tryCall(method, request, deadlineMs, headers);
     if (!result.ok) return result.refusal;
     throw new Error(`${method.path} succeeded: ${JSON.stringify(result.reply)}`);
   }

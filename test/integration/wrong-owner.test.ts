@@ -7,7 +7,7 @@ import { SimCluster } from "../../jepsen-like/world/sim/sim-cluster.js";
 import type { RunningNode, SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { after } from "../../src/base/time.js";
-import type { Executed } from "../../src/driver/shard/shard-call.js";
+import type { ShardResult } from "../../src/driver/shard/shard-call.js";
 import type { DataRequest } from "../../src/model/data-request.js";
 import { epoch, type NodeId, type ShardId } from "../../src/model/ids.js";
 import { settingsForLease } from "../../src/model/settings.js";
@@ -19,9 +19,9 @@ const bootMsMax = 15_000;
 let cluster: SimCluster;
 
 /** Runs the simulation until a condition holds. */
-function until(what: string, limitMs: number, holds: () => boolean): void {
+function until(what: string, limitMs: number, condition: () => boolean): void {
   const deadline = cluster.now + limitMs;
-  while (!holds()) {
+  while (!condition()) {
     if (cluster.now >= deadline) throw new Error(`after ${limitMs} ms still not: ${what}`);
     cluster.runFor(5);
   }
@@ -33,7 +33,7 @@ function runningOf(node: SimNode | undefined): RunningNode {
 }
 
 /** `behind` has a stale map with `from` as primary. The actual primary is `to`, the leader. */
-type Disagreement = {
+type StaleMapSetup = {
   readonly shard: ShardId;
   readonly key: Uint8Array;
   readonly from: NodeId;
@@ -50,7 +50,7 @@ function keyIn({ slots }: Shard): Uint8Array {
 }
 
 /** Hands a shard over to the leader while the third node receives nothing from the leader. */
-function disagree(): Disagreement {
+function makeMapStale(): StaleMapSetup {
   const leader = cluster.leader();
   if (leader === undefined) throw new Error("no leader");
   const to = leader.id;
@@ -80,7 +80,7 @@ function disagree(): Disagreement {
 
 const stateOf = (id: NodeId) => runningOf(cluster.nodes.get(id)).driver.state;
 
-type TimedResult = { readonly executed: Executed; readonly elapsedMs: number };
+type TimedResult = { readonly executed: ShardResult; readonly elapsedMs: number };
 
 /** Sends a request directly to a node, with or without a routing epoch. */
 function send(
@@ -160,7 +160,7 @@ beforeEach(() => {
 
 describe("a node with a stale map", () => {
   it("forwards once, and passes on WRONG_OWNER with the new owner's record", () => {
-    const { key, shard, from, to, behind } = disagree();
+    const { key, shard, from, to, behind } = makeMapStale();
     const response = responseOf(send(behind, getOf(key), { mayForward: true, epoch: 0 }));
     expect(stateOf(behind).shards[shard]?.primary?.node, "still behind").toBe(from);
     const error = errorIn(response);
@@ -180,7 +180,7 @@ describe("a node with a stale map", () => {
   });
 
   it("answers from the new owner when its map catches up in time, and applies a write once", () => {
-    const { key, to, behind } = disagree();
+    const { key, to, behind } = makeMapStale();
     const pending = send(behind, incrementOf(key), { mayForward: true, epoch: 0 });
     cluster.runFor(300);
     expect(pending()).toBeUndefined();
@@ -193,7 +193,7 @@ describe("a node with a stale map", () => {
 
 describe("a node that receives a forwarded request", () => {
   it("refuses a second hop at once, reads and writes alike", () => {
-    const { key, shard, from, to } = disagree();
+    const { key, shard, from, to } = makeMapStale();
     for (const request of [getOf(key), incrementOf(key)]) {
       const response = responseOf(send(from, request, { mayForward: false, epoch: 0 }));
       const error = errorIn(response);
@@ -204,7 +204,7 @@ describe("a node that receives a forwarded request", () => {
   });
 
   it("returns STALE_EPOCH and the new primary to a client with an old epoch", () => {
-    const { key, shard, from, to, behind } = disagree();
+    const { key, shard, from, to, behind } = makeMapStale();
     const old = stateOf(behind).shards[shard]?.epoch ?? 0;
     const response = responseOf(send(from, getOf(key), { mayForward: true, epoch: old }));
     const error = errorIn(response);

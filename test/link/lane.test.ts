@@ -4,14 +4,14 @@ import { instant } from "../../src/base/time.js";
 import { Lane } from "../../src/changes/link/lane.js";
 import type { Batch } from "../../src/changes/link/name-set.js";
 
-const [keys, keyBytes, roundTripMs, timeoutMs] = [30_000, 200, 280, 5000];
+const [keyCount, keyBytes, roundTripMs, timeoutMs] = [30_000, 200, 280, 5000];
 
 it.each([
   [100_000_000, 10_000],
   [200_000, 900],
 ])("at %i bytes a second, delivers %i keys a second without a timeout", (bandwidth, minRate) => {
   const lane = new Lane({ replicas: 0, isSelf: false });
-  const names = Array.from({ length: keys }, (_, at) => `${at}`.padEnd(keyBytes, "x"));
+  const names = Array.from({ length: keyCount }, (_, at) => `${at}`.padEnd(keyBytes, "x"));
   lane.add({ namespace: "pages", kind: "keys", soft: false, names }, instant(0));
   const responses: { readonly at: number; readonly batch: Batch }[] = [];
   let [now, busyUntil] = [0, 0];
@@ -24,7 +24,7 @@ it.each([
       expect(busyUntil + roundTripMs - now).toBeLessThan(timeoutMs / 2);
     }
     const due = responses.splice(0, responses.findLastIndex(({ at }) => at <= now) + 1);
-    for (const { batch } of due) lane.sent(batch, true, instant(now));
+    for (const { batch } of due) lane.onSent(batch, true, instant(now));
   }
-  expect((1000 * keys) / now).toBeGreaterThan(minRate);
+  expect((1000 * keyCount) / now).toBeGreaterThan(minRate);
 });

@@ -13,8 +13,8 @@ import { startSecureNode } from "../security/secure-node.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 import { freePort } from "../support/port-block.js";
 
-const quiet = { onInfo: () => undefined, onWarning: () => undefined };
-const linked = { link: "deletes", ttl_max: "1h", max_bytes: "4mb" };
+const noopLogger = { onInfo: () => undefined, onWarning: () => undefined };
+const linkConfig = { link: "deletes", ttl_max: "1h", max_bytes: "4mb" };
 const hourMs = 3_600_000;
 
 let node: OneNode;
@@ -28,7 +28,7 @@ beforeAll(async () => {
   const port = await freePort();
   node = await startOneNode({ flags: { "redis-proxy": `127.0.0.1:${port}` } });
   cache = await connect({ endpoints: [node.address], timeoutMs: 20_000 });
-  await cache.admin.createNamespace("pages", { ...linked, redis_db: 1, eviction: "lru" });
+  await cache.admin.createNamespace("pages", { ...linkConfig, redis_db: 1, eviction: "lru" });
   await cache.admin.createNamespace("carts", {
     eviction: "volatile-lru",
     max_bytes: "16mb",
@@ -136,7 +136,7 @@ it("limits every kind of renewal until a silent incoming link is removed", async
 it("registers again in a rebuilt cluster, and replaces its link in the target", async () => {
   const flags = { listen: `127.0.0.1:${await freePort()}` };
   const pages = cache.namespace("pages", { codec: text });
-  const isLinked = async ({ running: { node: source } }: OneNode) => {
+  const expectLinked = async ({ running: { node: source } }: OneNode) => {
     const { clusterId, settings } = source.state;
     expect(settings.links).toBe("us");
     const caughtUpMs = { pages: expect.any(Number) };
@@ -145,12 +145,12 @@ it("registers again in a rebuilt cluster, and replaces its link in the target", 
   await pages.set("k", "old");
   const lost = await startOneNode({ flags });
   const options = { cache: flags.listen, targets: { us: { cache: node.address } } };
-  await using _worker = await LinkWorker.start(options, quiet);
-  await eventually(() => isLinked(lost));
+  await using _worker = await LinkWorker.start(options, noopLogger);
+  await eventually(() => expectLinked(lost));
   expect(await pages.get("k")).toBe("old");
   await lost[Symbol.asyncDispose]();
   await using rebuilt = await startOneNode({ flags });
-  await eventually(() => isLinked(rebuilt));
+  await eventually(() => expectLinked(rebuilt));
   expect(await pages.get("k")).toBeUndefined();
 });
 
@@ -158,7 +158,7 @@ it("delivers with a rotated token or certificate after the old one is revoked", 
   await using secure = await startSecureNode();
   const { authority } = secure;
   const { admin } = secure.admin;
-  await admin.createNamespace("pages", linked);
+  await admin.createNamespace("pages", linkConfig);
   await admin.users.create("eu", [{ role: "writer", namespaces: "pages" }]);
   const file = join(authority.folder, "eu.token");
   const issue = async () => {
@@ -170,7 +170,7 @@ it("delivers with a rotated token or certificate after the old one is revoked", 
     token: { ...target, token_file: file },
     certificate: { ...target, tls: { ...target.tls, ...(await issue()) } },
   };
-  await using _worker = await LinkWorker.start({ cache: node.address, targets }, quiet);
+  await using _worker = await LinkWorker.start({ cache: node.address, targets }, noopLogger);
   const deliver = () => cache.namespace("pages").invalidateKeys(["k"], { wait: "all" });
   await deliver();
   await admin.users.revoke("eu", { tokens: "all", certificates: true });

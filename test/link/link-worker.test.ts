@@ -14,7 +14,7 @@ import { type OneNode, startOneNode } from "../server/one-node.js";
 import { freePort } from "../support/port-block.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-link-"));
-const quiet = { onInfo: () => undefined, onWarning: () => undefined };
+const noopLogger = { onInfo: () => undefined, onWarning: () => undefined };
 const modes = ["deletes", "writes", "one-slot", "net-deletes"] as const;
 type Mode = (typeof modes)[number];
 
@@ -37,7 +37,7 @@ async function untilIdle(one: LinkWorker): Promise<void> {
 /** Restarts the worker, which also reloads the target's namespaces. */
 async function restartWorker(): Promise<void> {
   await worker.close();
-  worker = await LinkWorker.start(options, quiet);
+  worker = await LinkWorker.start(options, noopLogger);
 }
 
 beforeAll(async () => {
@@ -58,7 +58,7 @@ beforeAll(async () => {
   }
   const targets = { us: { cache: target.address } };
   options = { cache: source.address, state: join(folder, "eu.json"), targets };
-  worker = await LinkWorker.start(options, quiet);
+  worker = await LinkWorker.start(options, noopLogger);
   await untilIdle(worker);
 });
 
@@ -132,7 +132,7 @@ const local: Record<string, Action> = {
 
 describe.each(modes)("a namespace with link %s", (name) => {
   /** The actions that remove the target's value, although the source has none. */
-  async function forwarded(actions: Record<string, Action>): Promise<string[]> {
+  async function forwardedActions(actions: Record<string, Action>): Promise<string[]> {
     const [items, remote] = [itemsOf(eu, name), itemsOf(us, name)];
     const redis = new Redis({ port: redisPort, host: "127.0.0.1", db: modes.indexOf(name) + 1 });
     const seen: string[] = [];
@@ -149,16 +149,18 @@ describe.each(modes)("a namespace with link %s", (name) => {
   }
 
   it("forwards every kind of delete", async () => {
-    expect(await forwarded(deletes)).toEqual(Object.keys(deletes));
+    expect(await forwardedActions(deletes)).toEqual(Object.keys(deletes));
   });
 
   it("forwards the delete of a recreated key, except with link=net-deletes", async () => {
-    expect(await forwarded(refills)).toEqual(name === "net-deletes" ? [] : Object.keys(refills));
+    expect(await forwardedActions(refills)).toEqual(
+      name === "net-deletes" ? [] : Object.keys(refills),
+    );
   });
 
   it("forwards writes only with link=writes, and never loads", async () => {
     const expected = name === "writes" ? Object.keys(writes) : [];
-    expect(await forwarded({ ...writes, ...local })).toEqual(expected);
+    expect(await forwardedActions({ ...writes, ...local })).toEqual(expected);
   });
 });
 
@@ -181,7 +183,7 @@ it("fails a wait for all while the worker is down, and resumes without a flush",
   await items.invalidateKeys(["changed"], { wait: "region" });
   const waiting = items.invalidateKeys(["changed"], { wait: "all", timeoutMs: 500 });
   await expect(waiting).rejects.toMatchObject({ outcome: "indeterminate" });
-  worker = await LinkWorker.start(options, quiet);
+  worker = await LinkWorker.start(options, noopLogger);
   await items.invalidateTags(["unused"], { wait: "all" });
   expect([await remote.get("changed"), await remote.get("unchanged")]).toEqual([undefined, "old"]);
   await eventually(async () => {
@@ -238,15 +240,15 @@ it("needs the role writer in a secured source", async () => {
   await using secure = await startSecureNode();
   const { admin } = secure.admin;
   await eventually(() => admin.setNamespace("default", { link: "deletes", ttl_max: "1h" }));
-  const start = async (role: "reader" | "writer", onWarning = quiet.onWarning) => {
+  const start = async (role: "reader" | "writer", onWarning = noopLogger.onWarning) => {
     const name = `${role}-${(await admin.users.list()).length}`;
     await admin.users.create(name, [{ role, namespaces: "*" }]);
     const tls = {
       ca: secure.authority.ca,
       ...(await secure.authority.issue({ kind: "user", name })),
     };
-    const own = { cache: secure.node.address, tls, state: join(folder, "secure.json") };
-    return LinkWorker.start({ ...options, ...own }, { ...quiet, onWarning });
+    const overrides = { cache: secure.node.address, tls, state: join(folder, "secure.json") };
+    return LinkWorker.start({ ...options, ...overrides }, { ...noopLogger, onWarning });
   };
   await expect(start("reader")).rejects.toThrow("role writer on *");
   await (await start("writer")).close();

@@ -10,7 +10,7 @@ export type LinkedPair = AsyncDisposable & {
   readonly eu: CacheClient;
   readonly us: CacheClient;
   /** Resolves once each cluster has the other's invalidations. */
-  delivered(): Promise<unknown>;
+  awaitDelivery(): Promise<unknown>;
   stopLinks(): Promise<unknown>;
 };
 
@@ -40,12 +40,12 @@ export async function startLinkedPair(namespaces: Namespaces): Promise<LinkedPai
   const [linked = ""] = Object.keys(namespaces);
   const barrier = (cache: CacheClient) =>
     cache.namespace(linked).invalidateTags(["unused"], { wait: "all" });
-  const delivered = () => Promise.all([eu, us].map(barrier));
-  await delivered();
+  const awaitDelivery = () => Promise.all([eu, us].map(barrier));
+  await awaitDelivery();
   return {
     eu,
     us,
-    delivered,
+    awaitDelivery,
     stopLinks: () => Promise.all(workers.splice(0).map((worker) => worker.close())),
     async [Symbol.asyncDispose]() {
       await Promise.all([...workers, eu, us].map((each) => each.close()));

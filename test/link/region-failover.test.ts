@@ -20,12 +20,16 @@ const itemsOf = (cache: Pick<Cache, "namespace">, name = "pages") =>
   cache.namespace(name, { codec: text });
 
 /** A client in `eu`, which reaches its cluster through a proxy. */
-async function application(kind: "open" | "cut", more: ConnectOptions = {}) {
+async function application(kind: "open" | "cut", overrides: ConnectOptions = {}) {
   const port = await freePort();
   const proxy = await LinkProxy.listen(port, Number(pair.eu.endpoints[0]?.split(":")[1]));
   proxy.setShape({ kind });
   const own = { endpoints: [`127.0.0.1:${port}`], endpointsOnly: true, timeoutMs: 30_000 };
-  const cache = await connect({ ...own, fallback: [{ endpoints: pair.us.endpoints }], ...more });
+  const cache = await connect({
+    ...own,
+    fallback: [{ endpoints: pair.us.endpoints }],
+    ...overrides,
+  });
   onTestFinished(() => cache.close().then(() => proxy.close()));
   return { cache, proxy };
 }
@@ -78,34 +82,39 @@ it("fails over linked namespaces and in-flight calls, and fails back without sta
 });
 
 it("starts in the fallback, and shares Next.js entries with that region's instances", async () => {
-  const counted: string[] = [];
+  const counters: string[] = [];
   const meter = {
     createHistogram: () => ({ record: () => undefined }),
-    createCounter: (name: string) => ({ add: () => void counted.push(name) }),
+    createCounter: (name: string) => ({ add: () => void counters.push(name) }),
   };
   const telemetry = { trace: api.trace, context: api.context, metrics: { getMeter: () => meter } };
   const { cache } = await application("cut", { telemetry });
-  expect(counted).toEqual(["holdfast.client.failovers"]);
+  expect(counters).toEqual(["holdfast.client.failovers"]);
   expect(cache.activeCluster).toBe(1);
-  const guest = createUseCacheHandler(cache, { namespace: "pages" });
-  const native = createUseCacheHandler(pair.us, { namespace: "pages" });
+  const failedOver = createUseCacheHandler(cache, { namespace: "pages" });
+  const inFallback = createUseCacheHandler(pair.us, { namespace: "pages" });
   await eventually(async () => {
-    await guest.get("key", []);
+    await failedOver.get("key", []);
     const times = { timestamp: Date.now(), stale: 1, revalidate: 900, expire: 900 };
-    await guest.set("key", Promise.resolve({ value: new Blob([]).stream(), tags: [], ...times }));
-    for (const one of [guest, native]) expect(await one.get("key", ["path"])).toBeDefined();
+    await failedOver.set(
+      "key",
+      Promise.resolve({ value: new Blob([]).stream(), tags: [], ...times }),
+    );
+    for (const one of [failedOver, inFallback])
+      expect(await one.get("key", ["path"])).toBeDefined();
   });
-  await native.updateTags(["path"]);
-  for (const one of [guest, native]) expect(await one.get("key", ["path"])).toBeUndefined();
+  await inFallback.updateTags(["path"]);
+  for (const one of [failedOver, inFallback])
+    expect(await one.get("key", ["path"])).toBeUndefined();
 });
 
 it("replays a flush, an update of an absent key and a replaced Next.js entry", async () => {
   await pair.stopLinks();
   const { cache, proxy } = await application("open");
   const own = createUseCacheHandler(cache, { namespace: "pages" });
-  const native = createUseCacheHandler(pair.us, { namespace: "pages" });
+  const inFallback = createUseCacheHandler(pair.us, { namespace: "pages" });
   for (const name of ["pages", "crowded"]) await itemsOf(pair.us, name).set("remote", "old");
-  for (const handler of [native, own]) {
+  for (const handler of [inFallback, own]) {
     await eventually(async () => {
       await handler.refreshTags();
       const times = { timestamp: Date.now(), stale: 1, revalidate: 900, expire: 900 };

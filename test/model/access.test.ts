@@ -1,6 +1,6 @@
 // The permissions of every role, as one table.
 import { expect, it } from "vitest";
-import { type Action, changedGrants, denial } from "../../src/model/access.js";
+import { type Action, applyGrantChange, denialReason } from "../../src/model/access.js";
 import { grantProblem, newUser, type Role, tokenIdOf } from "../../src/model/user.js";
 
 const user = (...grants: [Role, string][]) => ({
@@ -11,8 +11,8 @@ const user = (...grants: [Role, string][]) => ({
 const actions: Action[] = ["see", "read", "write", "operate", "administer", "peer"];
 
 /** A caller's rights on a namespace, or with undefined on the cluster. */
-const allowed = (who: Parameters<typeof denial>[0], namespace?: string) =>
-  actions.filter((action) => denial(who, action, namespace) === undefined).join(" ");
+const allowedActions = (caller: Parameters<typeof denialReason>[0], namespace?: string) =>
+  actions.filter((action) => denialReason(caller, action, namespace) === undefined).join(" ");
 
 it.each([
   ["reader", "see read", "see read"],
@@ -20,33 +20,33 @@ it.each([
   ["operator", "see operate", "see operate"],
   ["admin", "see read write operate administer", "see read write operate administer"],
 ] as const)("grants a %s only its own permissions", (role, withNamespace, withCluster) => {
-  expect(allowed(user([role, "*"]), "orders")).toBe(withNamespace);
-  expect(allowed(user([role, "*"]))).toBe(withCluster);
+  expect(allowedActions(user([role, "*"]), "orders")).toBe(withNamespace);
+  expect(allowedActions(user([role, "*"]))).toBe(withCluster);
   for (const namespaces of ["orders", "or*"]) {
-    expect(allowed(user([role, namespaces]), "orders")).toBe(withNamespace);
-    expect(allowed(user([role, namespaces]), "other")).toBe("");
-    expect(allowed(user([role, namespaces]))).toBe("see");
+    expect(allowedActions(user([role, namespaces]), "orders")).toBe(withNamespace);
+    expect(allowedActions(user([role, namespaces]), "other")).toBe("");
+    expect(allowedActions(user([role, namespaces]))).toBe("see");
   }
 });
 
 it("limits a node to peer calls and reading cluster state", () => {
   const node = { kind: "node" as const, name: "n1" as never };
-  expect(allowed(node)).toBe("see peer");
-  expect(allowed(node, "orders")).toBe("peer");
+  expect(allowedActions(node)).toBe("see peer");
+  expect(allowedActions(node, "orders")).toBe("peer");
 });
 
 it("names the missing role", () => {
-  expect(denial(user(["reader", "orders"]), "write", "orders")).toBe(
+  expect(denialReason(user(["reader", "orders"]), "write", "orders")).toBe(
     "user ana may not write namespace orders; that needs the role writer on orders",
   );
-  expect(denial(user(), "operate")).toContain("the role operator on *");
+  expect(denialReason(user(), "operate")).toContain("the role operator on *");
 });
 
 it("deduplicates grants", () => {
   const [a, b] = user(["reader", "a"], ["reader", "b"]).grants;
   if (!a || !b) throw new Error();
-  expect(changedGrants([a], { add: [a, b, b], remove: [] })).toEqual([a, b]);
-  expect(changedGrants([a, b], { add: [], remove: [{ ...a }] })).toEqual([b]);
+  expect(applyGrantChange([a], { add: [a, b, b], remove: [] })).toEqual([a, b]);
+  expect(applyGrantChange([a, b], { add: [], remove: [{ ...a }] })).toEqual([b]);
 });
 
 it("validates namespace patterns and tokens", () => {

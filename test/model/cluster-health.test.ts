@@ -1,10 +1,10 @@
 // Cluster health problems, including an inability to survive the next failure.
 import { describe, expect, it } from "vitest";
-import { type HealthFacts, healthOf } from "../../src/model/cluster-health.js";
+import { type HealthInput, healthOf } from "../../src/model/cluster-health.js";
 
 const shards = { total: 8, serving: 8, underReplicated: 0, unserved: [], shortOfCopies: [] };
 const five = ["n1", "n2", "n3", "n4", "n5"];
-const healthy: HealthFacts = {
+const healthy: HealthInput = {
   shards,
   members: five.slice(0, 3),
   silent: [],
@@ -14,7 +14,7 @@ const healthy: HealthFacts = {
   lostVotes: [],
   copies: 2,
 };
-const health = (changed: Partial<HealthFacts>) => healthOf({ ...healthy, ...changed });
+const health = (changed: Partial<HealthInput>) => healthOf({ ...healthy, ...changed });
 
 it("reports no problem when nothing is missing", () => {
   const summary = "8 of 8 shards serve";

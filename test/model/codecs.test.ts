@@ -10,10 +10,10 @@ import { checkRecords } from "../../src/cache/write/request-check.js";
 import {
   dataRecord,
   hasOptionalFields,
-  itemCopy,
   optionalFields,
   rareFields,
   type SetRecord,
+  transferredItem,
 } from "../../src/model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../src/model/data-record-codec.js";
 import { namespaceId, sequence, shardTime } from "../../src/model/ids.js";
@@ -28,7 +28,7 @@ function bytesOf<T>(encode: (writer: Writer, value: T) => void, value: T): Uint8
   return writer.finish();
 }
 
-function decoded<T>(decode: (reader: Reader) => T, bytes: Uint8Array): T {
+function decodeFully<T>(decode: (reader: Reader) => T, bytes: Uint8Array): T {
   const reader = new Reader(bytes);
   const value = decode(reader);
   reader.end();
@@ -54,7 +54,7 @@ describe("codecs", () => {
     fc.assert(
       fc.property(anyConfig(), (config) => {
         const bytes = bytesOf(namespaceConfig.write, config);
-        expect(decoded(namespaceConfig.read, bytes)).toEqual(config);
+        expect(decodeFully(namespaceConfig.read, bytes)).toEqual(config);
       }),
     );
   });
@@ -62,7 +62,7 @@ describe("codecs", () => {
   it("round-trip every kind of record", () => {
     fc.assert(
       fc.property(anyRecord(), (record) => {
-        expect(decoded(decodeDataRecord, bytesOf(encodeDataRecord, record))).toEqual(record);
+        expect(decodeFully(decodeDataRecord, bytesOf(encodeDataRecord, record))).toEqual(record);
       }),
       { numRuns: 500 },
     );
@@ -73,7 +73,7 @@ describe("codecs", () => {
       fc.property(anyRecord(), (record) => {
         const bytes = bytesOf(encodeDataRecord, record);
         expect(bytes).toEqual(bytesOf(dataRecord.write, record));
-        expect(decoded(dataRecord.read, bytes)).toEqual(record);
+        expect(decodeFully(dataRecord.read, bytes)).toEqual(record);
       }),
       { numRuns: 500 },
     );
@@ -82,7 +82,9 @@ describe("codecs", () => {
   it("round-trip every item", () => {
     fc.assert(
       fc.property(anyItemCopy(), (item) => {
-        expect(decoded(itemCopy.read, bytesOf(itemCopy.write, item))).toEqual(item);
+        expect(decodeFully(transferredItem.read, bytesOf(transferredItem.write, item))).toEqual(
+          item,
+        );
       }),
     );
   });
@@ -90,9 +92,9 @@ describe("codecs", () => {
   it("decode an item run by hand like the generated list decoder", () => {
     fc.assert(
       fc.property(fc.array(anyItemCopy(), { maxLength: 5 }), (items) => {
-        const bytes = bytesOf(list(itemCopy).write, items);
+        const bytes = bytesOf(list(transferredItem).write, items);
         expect(bytesOf(itemRun.write, ItemRun.of(items))).toEqual(bytes);
-        const run = decoded(itemRun.read, bytes);
+        const run = decodeFully(itemRun.read, bytes);
         const cursor = new ItemCursor(new Reader(run.bytes), run.bytes);
         for (const expected of items) {
           cursor.next();
@@ -106,9 +108,9 @@ describe("codecs", () => {
   });
 
   it("reject a corrupt item run exactly when the generated decoder does", () => {
-    const isRead = (read: (reader: Reader) => unknown, bytes: Uint8Array): boolean => {
+    const canDecode = (read: (reader: Reader) => unknown, bytes: Uint8Array): boolean => {
       try {
-        return decoded(read, bytes) !== undefined;
+        return decodeFully(read, bytes) !== undefined;
       } catch (error) {
         expect(error).toBeInstanceOf(DecodeError);
         return false;
@@ -119,7 +121,7 @@ describe("codecs", () => {
       fc.property(items, fc.nat(), fc.nat(255), (all, at, byte) => {
         const bytes = bytesOf(itemRun.write, ItemRun.of(all));
         bytes[at % bytes.length] = byte;
-        expect(isRead(itemRun.read, bytes)).toBe(isRead(list(itemCopy).read, bytes));
+        expect(canDecode(itemRun.read, bytes)).toBe(canDecode(list(transferredItem).read, bytes));
       }),
       { numRuns: 1000 },
     );
@@ -142,14 +144,14 @@ describe("codecs", () => {
     fc.assert(
       fc.property(anyRecord(), fc.nat(), (record, at) => {
         const bytes = bytesOf(encodeDataRecord, record);
-        const cut = bytes.subarray(0, at % bytes.length);
-        expect(() => decoded(decodeDataRecord, cut)).toThrow(DecodeError);
+        const truncated = bytes.subarray(0, at % bytes.length);
+        expect(() => decodeFully(decodeDataRecord, truncated)).toThrow(DecodeError);
       }),
     );
   });
 
   it("throw nothing but DecodeError on random and on damaged bytes", () => {
-    const attempts = [decodeDataRecord, itemCopy.read, itemRun.read, namespaceConfig.read];
+    const decoders = [decodeDataRecord, transferredItem.read, itemRun.read, namespaceConfig.read];
     const damaged = fc.tuple(anyRecord(), fc.nat(), fc.nat(255)).map(([record, at, byte]) => {
       const bytes = bytesOf(encodeDataRecord, record);
       bytes[at % bytes.length] = byte;
@@ -157,9 +159,9 @@ describe("codecs", () => {
     });
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 60 }), damaged), (bytes) => {
-        for (const decode of attempts) {
+        for (const decode of decoders) {
           try {
-            decoded<unknown>(decode, bytes);
+            decodeFully<unknown>(decode, bytes);
           } catch (error) {
             expect(error).toBeInstanceOf(DecodeError);
           }
@@ -178,7 +180,7 @@ describe("codecs", () => {
     ];
     for (const record of broken) {
       const bytes = bytesOf(encodeDataRecord, record);
-      expect(() => decoded(decodeDataRecord, bytes)).toThrow(DecodeError);
+      expect(() => decodeFully(decodeDataRecord, bytes)).toThrow(DecodeError);
       expect(checkRecords([plainSet, record])?.code).toBe("INVALID_ARGUMENT");
     }
   });

@@ -5,9 +5,9 @@ import { describe, expect, it } from "vitest";
 import { slot } from "../../src/model/ids.js";
 import {
   defaultNamespaceConfig,
-  firstNamespaceConfig,
+  findUnsupportedSetting,
+  initialNamespaceConfig,
   type NamespaceConfig,
-  tooNewIn,
 } from "../../src/model/namespace-config.js";
 import {
   checkNamespaceConfig,
@@ -93,7 +93,7 @@ describe("assignments", () => {
   });
 
   it("preserve all other fields", () => {
-    const base = { ...firstNamespaceConfig, ttlDefaultMs: 5 };
+    const base = { ...initialNamespaceConfig, ttlDefaultMs: 5 };
     const parsed = parseNamespaceAssignments(["eviction=none"], base);
     expect(parsed).toEqual({ ok: true, config: { ...base, eviction: "none" } });
   });
@@ -146,10 +146,10 @@ describe("assignments", () => {
       return parsed.ok ? parsed.config : defaultNamespaceConfig;
     };
     for (const text of ["read_mode=bounded", "read_mode=session", "stale_if_cut_off=true"]) {
-      expect(tooNewIn(config(text), 1)).toEqual({ what: text, needed: 2 });
-      expect(tooNewIn(config(text), 2)).toBeUndefined();
+      expect(findUnsupportedSetting(config(text), 1)).toEqual({ what: text, needed: 2 });
+      expect(findUnsupportedSetting(config(text), 2)).toBeUndefined();
     }
-    expect(tooNewIn(config("read_mode=any"), 1)).toBeUndefined();
+    expect(findUnsupportedSetting(config("read_mode=any"), 1)).toBeUndefined();
   });
 
   it("never throw on any input", () => {
@@ -175,7 +175,7 @@ describe("the API representation", () => {
         });
       }),
     );
-    expect(configToApi(firstNamespaceConfig)).toMatchObject({
+    expect(configToApi(initialNamespaceConfig)).toMatchObject({
       eviction: "adaptive",
       max_bytes: 134_217_728,
       write_concern: "async",
@@ -195,7 +195,7 @@ describe("the API representation", () => {
 describe("checks", () => {
   it("accept the defaults", () => {
     expect(checkNamespaceConfig(defaultNamespaceConfig)).toEqual([]);
-    expect(checkNamespaceConfig(firstNamespaceConfig)).toEqual([]);
+    expect(checkNamespaceConfig(initialNamespaceConfig)).toEqual([]);
   });
 
   it("find every field that is out of range", () => {

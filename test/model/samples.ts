@@ -4,7 +4,7 @@ import type { DataRecord, Dedupe } from "../../src/model/data-record.js";
 import { clientId, epoch, namespaceId, sequence, shardTime } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import { defaultNamespaceConfig, type NamespaceConfig } from "../../src/model/namespace-config.js";
-import type { ItemCopy } from "../../src/model/shard-store.js";
+import type { TransferredItem } from "../../src/model/shard-store.js";
 
 const duration = () => fc.oneof(fc.constant(0), fc.integer({ min: 1, max: limits.ttlMsMax }));
 
@@ -45,7 +45,7 @@ const stamp = () => count().map(sequence);
 const tag = () => fc.string({ unit: "grapheme", minLength: 1, maxLength: 20 });
 const tags = () => fc.array(tag(), { maxLength: limits.tagsPerItemMax });
 
-const rare = {
+const optionalFields = {
   expiresAt: time(),
   tags: tags(),
   graceMs: fc.oneof(fc.constant(0), count()),
@@ -81,7 +81,7 @@ const group = {
         key: key(),
         value: value(),
         stamp: stamp(),
-        ...rare,
+        ...optionalFields,
       }),
       fc.record({ kind: fc.constant("delete"), key: key() }),
       fc.record({ kind: fc.constant("touch"), key: key(), expiresAt: time() }),
@@ -116,7 +116,7 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
       value: value(),
       stamp: stamp(),
       dedupe: dedupe(),
-      ...rare,
+      ...optionalFields,
     }),
     fc.record({ kind: kind("delete"), namespace: namespace(), key: key() }),
     fc.record({ kind: kind("evict"), namespace: namespace(), key: key() }),
@@ -183,7 +183,7 @@ export function anyRecord(): fc.Arbitrary<DataRecord> {
 }
 
 /** Items as transferred during catch-up. */
-export function anyItemCopy(): fc.Arbitrary<ItemCopy> {
+export function anyItemCopy(): fc.Arbitrary<TransferredItem> {
   return fc.record({
     namespace: namespace(),
     key: key(),
@@ -192,6 +192,6 @@ export function anyItemCopy(): fc.Arbitrary<ItemCopy> {
     stamp: stamp(),
     writtenAt: time(),
     frequency: fc.nat(15),
-    ...rare,
+    ...optionalFields,
   });
 }

@@ -4,9 +4,9 @@ import { CacheError, errorTable, exitCodeOf, isErrorCode } from "../../src/model
 import { configVersion, epoch, incarnation, nodeId, shardId, slot } from "../../src/model/ids.js";
 import {
   defaultSettings,
-  fullLease,
+  maxLeaseDuration,
   settingsForLease,
-  stretched,
+  withClockDrift,
 } from "../../src/model/settings.js";
 import {
   expectationOf,
@@ -68,8 +68,8 @@ describe("members", () => {
 
 describe("settings", () => {
   it("wait longer than any lease under maximum clock drift", () => {
-    expect(fullLease(defaultSettings)).toBeCloseTo(1000 * (1.01 / 0.99) + 20, 9);
-    expect(stretched(500, { ...defaultSettings, driftPct: 0 })).toBe(500);
+    expect(maxLeaseDuration(defaultSettings)).toBeCloseTo(1000 * (1.01 / 0.99) + 20, 9);
+    expect(withClockDrift(500, { ...defaultSettings, driftPct: 0 })).toBe(500);
     expect(settingsForLease(300)).toMatchObject({
       leaseMs: 300,
       leaseWaitMs: 300,

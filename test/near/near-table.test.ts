@@ -19,10 +19,10 @@ let shard: NearShard;
 function notify(
   at: number,
   events: NearUpdate["events"] = [],
-  more: Partial<NearUpdate> = {},
+  overrides: Partial<NearUpdate> = {},
 ): void {
   const position = { epoch: epoch(5), sequence: sequence(at), slots: undefined, gap: false };
-  table.apply(shard, { ...position, events, ...more });
+  table.apply(shard, { ...position, events, ...overrides });
 }
 
 beforeEach(() => {
@@ -33,16 +33,22 @@ beforeEach(() => {
   shard.freshUntil = 1000;
 });
 
-const begin = (key: string): NearRead | undefined => table.beginRead(users, key, slotOf(utf8(key)));
+const beginRead = (key: string): NearRead | undefined =>
+  table.beginRead(users, key, slotOf(utf8(key)));
 
-function end(read: NearRead | undefined, version: number, tags: string[] = [], length = 1): void {
+function endRead(
+  read: NearRead | undefined,
+  version: number,
+  tags: string[] = [],
+  length = 1,
+): void {
   const times = { expiresAt: Number.POSITIVE_INFINITY, keepUntil: 5000, writtenAt: 0 };
   if (read === undefined) return;
   table.endRead(read, { codec, value: version, length, version, tags, ...times, node: "n1" });
 }
 
 const store = (key: string, version: number, tags?: string[]): void =>
-  end(begin(key), version, tags);
+  endRead(beginRead(key), version, tags);
 const valueAt = (key: string, now = 0): unknown => table.find(users, key, codec, now)?.fields.value;
 const keyEvent = (key: string, at: number) =>
   ({ kind: "key", namespace: "users", key: utf8(key), sequence: at }) as const;
@@ -58,14 +64,14 @@ it("drops a key on its event, unless the cached value is from that write", () =>
 });
 
 it("does not cache a value older than a received event", () => {
-  const [byKey, newer, byTag, byAll] = ["a", "b", "c", "d"].map(begin);
+  const [byKey, newer, byTag, byAll] = ["a", "b", "c", "d"].map(beginRead);
   notify(12, [keyEvent("a", 11), keyEvent("b", 12), tagEvent("red", 12)]);
-  end(byKey, 9);
-  end(newer, 12);
-  end(byTag, 9, ["red"]);
+  endRead(byKey, 9);
+  endRead(newer, 12);
+  endRead(byTag, 9, ["red"]);
   expect([valueAt("a"), valueAt("b"), valueAt("c")]).toEqual([undefined, 12, undefined]);
   notify(13, [{ kind: "namespace", namespace: "users", sequence: 13 }]);
-  end(byAll, 9);
+  endRead(byAll, 9);
   expect([valueAt("b"), valueAt("d")]).toEqual([undefined, undefined]);
   store("d", 9);
   expect(valueAt("d")).toBe(9);
@@ -91,9 +97,9 @@ it("serves nothing from a silent shard until contact resumes", () => {
 
 it("treats everything as stale after a gap, including in-flight reads", () => {
   store("a", 9);
-  const late = begin("b");
+  const late = beginRead("b");
   notify(50, [], { gap: true });
-  end(late, 9);
+  endRead(late, 9);
   expect([valueAt("a"), valueAt("b")]).toEqual([undefined, undefined]);
   store("a", 9);
   expect(valueAt("a")).toBe(9);
@@ -102,9 +108,9 @@ it("treats everything as stale after a gap, including in-flight reads", () => {
 it("drops values whose writes were lost in a failover", () => {
   store("kept", 9);
   store("lost", 15);
-  const late = begin("late");
+  const late = beginRead("late");
   notify(100, [{ kind: "lost", after: 10, sequence: 100 }], { epoch: epoch(8) });
-  end(late, 14);
+  endRead(late, 14);
   expect([valueAt("kept"), valueAt("lost"), valueAt("late")]).toEqual([9, undefined, undefined]);
 });
 
@@ -125,9 +131,9 @@ it("tracks slots that move to another shard", () => {
 });
 
 it("evicts entries that were not read", () => {
-  for (let i = 0; i < 10; i++) end(begin(`k${i}`), 9, [], 9000);
+  for (let i = 0; i < 10; i++) endRead(beginRead(`k${i}`), 9, [], 9000);
   for (let i = 0; i < 5; i++) valueAt(`k${i}`);
-  for (let i = 10; i < 15; i++) end(begin(`k${i}`), 9, [], 9000);
+  for (let i = 10; i < 15; i++) endRead(beginRead(`k${i}`), 9, [], 9000);
   expect(table.size.bytes).toBeLessThanOrEqual(100_000);
   const left = Array.from({ length: 15 }, (_, i) => i).filter(
     (i) => valueAt(`k${i}`) !== undefined,
@@ -137,9 +143,9 @@ it("evicts entries that were not read", () => {
 });
 
 it("caches nothing under an ambiguously encoded key", () => {
-  expect(begin("a\uFFFD")).toBeUndefined();
-  expect(begin("a\uD800")).toBeUndefined();
-  expect(begin("ä\u{1F600}")).toBeDefined();
+  expect(beginRead("a\uFFFD")).toBeUndefined();
+  expect(beginRead("a\uD800")).toBeUndefined();
+  expect(beginRead("ä\u{1F600}")).toBeDefined();
 });
 
 it("caches values from a cluster recreated at the same addresses", () => {
@@ -149,12 +155,12 @@ it("caches values from a cluster recreated at the same addresses", () => {
   expect(valueAt("a")).toBe(old);
   table.clear();
   // The new cluster's shard has a lower epoch, so all of its sequence numbers are lower.
-  const again = firstSequence(1) + 1000;
-  notify(again, [], { slots: allSlots });
+  const newSequence = firstSequence(1) + 1000;
+  notify(newSequence, [], { slots: allSlots });
   shard.freshUntil = 1000;
   expect(valueAt("a")).toBeUndefined();
-  store("a", again - 5);
-  expect(valueAt("a")).toBe(again - 5);
+  store("a", newSequence - 5);
+  expect(valueAt("a")).toBe(newSequence - 5);
 });
 
 it("serves the slots of a shard that is split off, merged, and split off again", () => {

@@ -7,14 +7,14 @@ import { expect, it } from "vitest";
 import { parse } from "yaml";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { startOneNode } from "../server/one-node.js";
 import { freePort } from "../support/port-block.js";
 
-const isMissing = spawnSync("prometheus", ["--version"]).error !== undefined;
-if (isMissing) process.stderr.write("ops: skipped, no prometheus on the PATH\n");
+const isPrometheusMissing = spawnSync("prometheus", ["--version"]).error !== undefined;
+if (isPrometheusMissing) process.stderr.write("ops: skipped, no prometheus on the PATH\n");
 
-const alertsFile = join(home, "ops/prometheus/alerts.yml");
+const alertsFile = join(repoRoot, "ops/prometheus/alerts.yml");
 
 type Dashboard = { panels: { title: string; targets?: { expr: string }[] }[] };
 type Alerts = { groups: { rules: { alert: string; expr: string }[] }[] };
@@ -22,32 +22,35 @@ type Alerts = { groups: { rules: { alert: string; expr: string }[] }[] };
 /** Metrics without a value on a healthy node without traffic of that kind. */
 const mayBeEmpty = /evictions|failures_total|replication_lag|namespace_budget|result!="miss"/;
 
-it.skipIf(isMissing)("alerts on a slow or overloaded node, but not on a busy machine", () => {
-  const lags = { a: [0.002, 0.08, 0.001], b: [0.08, 0.08, 0.09] };
-  const series = Object.entries(lags).flatMap(([job, all]) =>
-    all.map((lag, at) => ({
-      series: `holdfast_delay_seconds{job="${job}",instance="${job}${at}",kind="event_loop"}`,
-      values: `${lag}`,
-    })),
-  );
-  series.push({ series: 'holdfast_shedding{job="a",instance="a2"}', values: "1" });
-  const firing = {
-    expr: 'count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})',
-    exp_samples: [
-      { labels: '{alertname="HoldfastSlowNode",instance="a1"}', value: 1 },
-      { labels: '{alertname="HoldfastRequestsQueue",instance="a2"}', value: 1 },
-    ],
-  };
-  const tests = [{ interval: "1m", input_series: series, promql_expr_test: [firing] }];
-  const folder = mkdtempSync(join(tmpdir(), "holdfast-promtool-"));
-  const file = join(folder, "tests.yml");
-  writeFileSync(file, JSON.stringify({ rule_files: [alertsFile], tests }));
-  const { status, output } = spawnSync("promtool", ["test", "rules", file]);
-  rmSync(folder, { recursive: true });
-  expect(status, output.join("")).toBe(0);
-});
+it.skipIf(isPrometheusMissing)(
+  "alerts on a slow or overloaded node, but not on a busy machine",
+  () => {
+    const lags = { a: [0.002, 0.08, 0.001], b: [0.08, 0.08, 0.09] };
+    const series = Object.entries(lags).flatMap(([job, all]) =>
+      all.map((lag, at) => ({
+        series: `holdfast_delay_seconds{job="${job}",instance="${job}${at}",kind="event_loop"}`,
+        values: `${lag}`,
+      })),
+    );
+    series.push({ series: 'holdfast_shedding{job="a",instance="a2"}', values: "1" });
+    const firing = {
+      expr: 'count by (alertname, instance) (ALERTS{alertstate="firing",instance!=""})',
+      exp_samples: [
+        { labels: '{alertname="HoldfastSlowNode",instance="a1"}', value: 1 },
+        { labels: '{alertname="HoldfastRequestsQueue",instance="a2"}', value: 1 },
+      ],
+    };
+    const tests = [{ interval: "1m", input_series: series, promql_expr_test: [firing] }];
+    const folder = mkdtempSync(join(tmpdir(), "holdfast-promtool-"));
+    const file = join(folder, "tests.yml");
+    writeFileSync(file, JSON.stringify({ rule_files: [alertsFile], tests }));
+    const { status, output } = spawnSync("promtool", ["test", "rules", file]);
+    rmSync(folder, { recursive: true });
+    expect(status, output.join("")).toBe(0);
+  },
+);
 
-it.skipIf(isMissing)("runs every dashboard query and every alert", async () => {
+it.skipIf(isPrometheusMissing)("runs every dashboard query and every alert", async () => {
   await using node = await startOneNode();
   await using client = await connect({ endpoints: [node.address] });
   const folder = mkdtempSync(join(tmpdir(), "holdfast-prometheus-"));
@@ -71,10 +74,10 @@ it.skipIf(isMissing)("runs every dashboard query and every alert", async () => {
     return response.data?.result ?? [];
   };
   try {
-    const board = JSON.parse(
-      readFileSync(join(home, "ops/grafana/holdfast.json"), "utf8"),
+    const dashboard = JSON.parse(
+      readFileSync(join(repoRoot, "ops/grafana/holdfast.json"), "utf8"),
     ) as Dashboard;
-    const queries = board.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
+    const queries = dashboard.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
     expect(queries.length).toBeGreaterThan(15);
     const items = client.namespace("default");
     await eventually(async () => {
@@ -92,13 +95,13 @@ it.skipIf(isMissing)("runs every dashboard query and every alert", async () => {
       if ((await send(expr)).length > 0) firing.push(alert);
     }
     // A single node has no redundancy. Alerts about a busy machine are irrelevant here.
-    const busy = [
+    const loadAlerts = [
       "HoldfastSlowDisk",
       "HoldfastSlowJournal",
       "HoldfastOverloaded",
       "HoldfastSlowNode",
     ];
-    expect(firing.filter((name) => !busy.includes(name))).toEqual(["HoldfastCopiesMissing"]);
+    expect(firing.filter((name) => !loadAlerts.includes(name))).toEqual(["HoldfastCopiesMissing"]);
   } finally {
     prometheus.kill("SIGKILL");
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });

@@ -1,13 +1,14 @@
 // The published tables read from the catalog must match pg_publication_tables, which the worker
 // avoids because it waits for locks.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { snapshotOf } from "../../src/origin/catalogue.js";
+import { querySchema } from "../../src/origin/catalogue.js";
 import { Database } from "../../src/postgres/database.js";
 import { loadPg } from "../../src/postgres/packages.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: schema snapshot tests; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing)
+  process.stderr.write(`skipped: schema snapshot tests; ${noPostgresMessage}\n`);
 
 const setup = `
   CREATE SCHEMA shop;
@@ -25,7 +26,7 @@ const tables = ["plain", "brief", "parent", "parts", "parts_1", "parts_2a"].map(
   return { schema: "public", table };
 });
 
-const contents = [
+const clauses = [
   "",
   "FOR ALL TABLES",
   "FOR TABLE plain, parts",
@@ -33,7 +34,7 @@ const contents = [
   "FOR TABLE shop.parts_2b, parts, parts_1",
 ];
 /** Syntax that needs PostgreSQL 15. */
-const newer = [
+const version15Clauses = [
   "FOR TABLES IN SCHEMA shop",
   "FOR TABLES IN SCHEMA public",
   "FOR TABLE parts_1 WHERE (id > 1), plain WHERE (id > 1), parts_2a",
@@ -42,25 +43,25 @@ const newer = [
 
 type Entry = { readonly oid: string; readonly filtered: boolean };
 
-describe.skipIf(isMissing)("a schema snapshot", () => {
+describe.skipIf(isPostgresMissing)("a schema snapshot", () => {
   let postgres: TestPostgres;
   let database: Database;
-  let isNew = false;
+  let isVersion15 = false;
   beforeAll(async () => {
     postgres = await TestPostgres.start();
     database = new Database(await loadPg(), postgres.url, 1);
     await postgres.sql(setup);
     const version = "SELECT current_setting('server_version_num')::int >= 150000 AS new";
-    isNew = (await postgres.sql<{ new: boolean }>(version))[0]?.new === true;
+    isVersion15 = (await postgres.sql<{ new: boolean }>(version))[0]?.new === true;
   });
   afterAll(async () => {
     await database?.[Symbol.asyncDispose]();
     await postgres?.[Symbol.asyncDispose]();
   });
-  const snapshot = () => snapshotOf(database, { publication: "holdfast", tables });
+  const snapshot = () => querySchema(database, { publication: "holdfast", tables });
 
   it("has the tables of every kind of publication", async () => {
-    for (const content of isNew ? [...contents, ...newer] : contents) {
+    for (const content of isVersion15 ? [...clauses, ...version15Clauses] : clauses) {
       for (const isViaRoot of [false, true]) {
         const definition = `${content} WITH (publish_via_partition_root = ${isViaRoot})`;
         await postgres.sql(`CREATE PUBLICATION holdfast ${definition}`);
@@ -78,12 +79,12 @@ describe.skipIf(isMissing)("a schema snapshot", () => {
           );
           const all = [oid, ...ancestors.map((one) => one.oid)];
           const expected = all.findLast((one) => entries.has(one)) ?? null;
-          const isPart = expected !== null && entries.get(expected);
+          const hasRowFilter = expected !== null && entries.get(expected);
           expect([definition, name, loggedAs, isFiltered]).toEqual([
             definition,
             name,
             expected,
-            isPart,
+            hasRowFilter,
           ]);
         }
         await postgres.sql("DROP PUBLICATION holdfast");
@@ -92,7 +93,7 @@ describe.skipIf(isMissing)("a schema snapshot", () => {
   });
 
   it("differs after a schema was out of the publication for a moment", async () => {
-    if (!isNew) return;
+    if (!isVersion15) return;
     await postgres.sql("CREATE PUBLICATION holdfast FOR TABLES IN SCHEMA public, shop");
     const { text } = await snapshot();
     expect((await snapshot()).text).toBe(text);

@@ -4,16 +4,16 @@ import { type AddressInfo, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { checkOrigin } from "../../src/origin/origin-check.js";
 import { eventually } from "../eventually.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: origin check tests; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing) process.stderr.write(`skipped: origin check tests; ${noPostgresMessage}\n`);
 
 /** No cache will respond, so waiting long for one is pointless. */
 const check: typeof checkOrigin = (origin, options) =>
   checkOrigin(origin, { cacheTimeoutMs: 50, ...options });
 
-describe.skipIf(isMissing)("origin check", () => {
+describe.skipIf(isPostgresMissing)("origin check", () => {
   let postgres: TestPostgres;
   // The default port may belong to a developer's cluster.
   const noCache = createServer((socket) => socket.destroy());
@@ -40,7 +40,7 @@ describe.skipIf(isMissing)("origin check", () => {
 
   it("lists everything that is missing, with SQL that fixes it", async () => {
     const notices: string[] = [];
-    const first = await check(options(), { onRemark: (text) => notices.push(text) });
+    const first = await check(options(), { onNotice: (text) => notices.push(text) });
     expect(notices).toEqual([writesUntested('"public"."users", "shop"."Orders"')]);
     expect(first.map(({ problem }) => problem)).toEqual([
       "wal_level is replica, not logical",
@@ -57,7 +57,7 @@ describe.skipIf(isMissing)("origin check", () => {
       CREATE TABLE shop.east PARTITION OF shop."Orders" FOR VALUES IN ('east');
       CREATE PUBLICATION holdfast WITH (publish = 'insert')`);
     const findings = await check(options());
-    const needed = findings.filter(({ isNeeded }) => isNeeded).map(({ problem }) => problem);
+    const needed = findings.filter(({ isRequired }) => isRequired).map(({ problem }) => problem);
     expect(needed).toEqual([
       "wal_level is replica, not logical",
       "publication holdfast does not publish all kinds of changes",
@@ -70,15 +70,17 @@ describe.skipIf(isMissing)("origin check", () => {
     expect(findings).toContainEqual({
       problem: `the replica identity of users lacks org_id, ${effect}`,
       cure: 'ALTER TABLE "public"."users" REPLICA IDENTITY FULL;',
-      isNeeded: false,
+      isRequired: false,
     });
     for (const { cure } of findings) {
       for (const statement of cure.split("; ")) await postgres.sql(statement);
     }
     // The remaining findings all need a server restart.
     await eventually(async () => {
-      const left = await check(options());
-      expect(left.map(({ problem }) => problem)).toEqual(["wal_level is replica, not logical"]);
+      const remaining = await check(options());
+      expect(remaining.map(({ problem }) => problem)).toEqual([
+        "wal_level is replica, not logical",
+      ]);
     });
   });
 
@@ -98,7 +100,7 @@ describe.skipIf(isMissing)("origin check", () => {
       CREATE ROLE worker LOGIN REPLICATION;
       GRANT SELECT ON shop.secrets TO worker;
       ALTER ROLE holdfast SET search_path = shop, public`);
-    const given = {
+    const config = {
       ...options(),
       postgres: server.url.replace("holdfast@", "worker@"),
       tables: {
@@ -107,7 +109,7 @@ describe.skipIf(isMissing)("origin check", () => {
         "shop.carts": { namespace: "carts", key: "{owner}", value: "n", follow: false },
       },
     };
-    const findings = await check(given);
+    const findings = await check(config);
     const owner = await server.connect();
     for (const { cure } of findings) await owner.query(cure);
     await owner.end();
@@ -123,12 +125,12 @@ describe.skipIf(isMissing)("origin check", () => {
       containing('"shop"."carts" has no unique index'),
       containing("lacks privileges to create the write-behind tables"),
     ]);
-    expect(await check(given)).toEqual([]);
+    expect(await check(config)).toEqual([]);
     expect(await server.sql("SELECT writes FROM shop.carts")).toEqual([{ writes: 0 }]);
     expect(await server.sql("SELECT FROM pg_replication_slots")).toEqual([]);
     await server.sql("REVOKE UPDATE ON shop.carts FROM worker");
-    expect(await check(given, { isReadOnly: true })).toEqual([]);
-    expect(await check(given)).toHaveLength(1);
+    expect(await check(config, { isReadOnly: true })).toEqual([]);
+    expect(await check(config)).toHaveLength(1);
   });
 
   it("reports unusable tables, and workers that could be mistaken for standbys", async () => {
@@ -141,17 +143,17 @@ describe.skipIf(isMissing)("origin check", () => {
       CREATE TABLE carts (id int PRIMARY KEY, n int);
       GRANT ALL ON carts TO worker;
       CREATE SCHEMA holdfast`);
-    const given = {
+    const config = {
       ...options(),
       postgres: server.url.replace("holdfast@", "worker@"),
       tables: { carts: { namespace: "carts", key: "{id}", value: "n", follow: false } },
     };
-    const problems = async () => (await check(given)).map(({ problem }) => problem);
+    const problems = async () => (await check(config)).map(({ problem }) => problem);
     const standby = expect.stringContaining("synchronous_standby_names contains *");
     const tables = (verb: string) =>
       `the worker's role lacks privileges to ${verb} the write-behind tables`;
     expect(await problems()).toEqual([standby, tables("create")]);
-    const [, finding] = await check(given);
+    const [, finding] = await check(config);
     await server.sql(finding?.cure ?? "");
     expect(await problems()).toEqual([standby]);
     await server.sql("REVOKE INSERT ON holdfast.caches FROM worker");
@@ -176,20 +178,20 @@ describe.skipIf(isMissing)("origin check", () => {
       name,
       { namespace: name, key: "{id}", tags: ["{org_id}"] },
     ]);
-    const given = { ...options(), postgres: server.url, tables: Object.fromEntries(mapped) };
-    const repaired = async () => {
-      for (const { cure } of await check(given)) {
+    const config = { ...options(), postgres: server.url, tables: Object.fromEntries(mapped) };
+    const applyFixes = async () => {
+      for (const { cure } of await check(config)) {
         await server.sql(cure);
         for (const name of names) await server.sql(`UPDATE ${name} SET org_id = org_id + 1`);
       }
-      return (await check(given)).map(({ cure }) => cure);
+      return (await check(config)).map(({ cure }) => cure);
     };
-    const left = hasLists ? [expect.stringContaining('-- once "others" publishes all')] : [];
-    expect(await repaired()).toEqual(left);
+    const remaining = hasLists ? [expect.stringContaining('-- once "others" publishes all')] : [];
+    expect(await applyFixes()).toEqual(remaining);
     await server.sql(`
       DROP PUBLICATION holdfast; ALTER TABLE listed REPLICA IDENTITY DEFAULT;
       CREATE PUBLICATION holdfast FOR TABLE listed ${list}`);
-    expect(await repaired()).toEqual(left);
+    expect(await applyFixes()).toEqual(remaining);
   });
 
   it("does not wait for a locked table", async () => {

@@ -5,10 +5,11 @@ import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: change capture edge cases; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing)
+  process.stderr.write(`skipped: change capture edge cases; ${noPostgresMessage}\n`);
 
 /** Stored out of line, so that an UPDATE does not log it again. */
 const long = "x".repeat(200);
@@ -34,7 +35,7 @@ const setup = `
   SELECT pg_replication_origin_create('elsewhere');
   CREATE DATABASE busy`;
 
-describe.skipIf(isMissing)("a worker", () => {
+describe.skipIf(isPostgresMissing)("a worker", () => {
   let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
@@ -77,7 +78,7 @@ describe.skipIf(isMissing)("a worker", () => {
   const all = () => cache.namespace("all", { codec: text });
   const untilStreaming = () =>
     eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
-  const isGone = (key: string) =>
+  const untilInvalidated = (key: string) =>
     eventually(async () => expect(await all().get(key)).toBeUndefined(), 50);
 
   it("updates some columns and deletes rows in a table with a NOT NULL domain", async () => {
@@ -140,20 +141,20 @@ describe.skipIf(isMissing)("a worker", () => {
     await all().set(other, "old", { tags: other === "list" ? [long] : [] });
     await all().set("kept", "kept");
     for (const one of statements) await postgres.sql(one);
-    await isGone(key.replace("items/1", "items/3"));
-    if (other !== "any") await isGone(other);
+    await untilInvalidated(key.replace("items/1", "items/3"));
+    if (other !== "any") await untilInvalidated(other);
     expect(await all().get("kept")).toBe("kept");
   });
 
   it("invalidates cascaded truncations and a partition detached meanwhile", async () => {
     await all().set("lines/1", "old");
     await postgres.sql("TRUNCATE items CASCADE");
-    await isGone("lines/1");
+    await untilInvalidated("lines/1");
     await all().set("days/2", "old");
     await postgres.sql("ALTER TABLE days DETACH PARTITION days_2 CONCURRENTLY").catch(() => {
       return postgres.sql("ALTER TABLE days DETACH PARTITION days_2");
     });
-    await isGone("days/2");
+    await untilInvalidated("days/2");
     await untilStreaming();
   });
 
@@ -191,11 +192,11 @@ describe.skipIf(isMissing)("a worker", () => {
       CREATE TABLE days (id int, day int); CREATE TABLE people (id int PRIMARY KEY)`);
     const trouble = expect.stringContaining("is not in the publication");
     await eventually(() => expect(worker.status()).toMatchObject({ state: "failing", trouble }));
-    await isGone("lines/5");
+    await untilInvalidated("lines/5");
     await postgres.sql("ALTER PUBLICATION holdfast ADD TABLE docs, items, lines, days, people");
     await untilStreaming();
     await all().set("lines/6", "old");
     await postgres.sql("INSERT INTO lines VALUES (6)");
-    await isGone("lines/6");
+    await untilInvalidated("lines/6");
   });
 });

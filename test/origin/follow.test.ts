@@ -5,14 +5,14 @@ import { type OriginOptions, OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
 type User = { readonly id: number; readonly org_id: number; readonly name: string };
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: origin worker tests; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing) process.stderr.write(`skipped: origin worker tests; ${noPostgresMessage}\n`);
 
-describe.skipIf(isMissing)("a worker", () => {
+describe.skipIf(isPostgresMissing)("a worker", () => {
   let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
@@ -34,14 +34,14 @@ describe.skipIf(isMissing)("a worker", () => {
     await postgres?.[Symbol.asyncDispose]();
   });
 
-  const options = (more: Partial<OriginOptions> = {}): OriginOptions => ({
+  const options = (overrides: Partial<OriginOptions> = {}): OriginOptions => ({
     cache: node.address,
     postgres: postgres.url,
     tables: { users: { namespace: "users", key: "{id}", tags: ["org:{org_id}"] } },
-    ...more,
+    ...overrides,
   });
-  async function startWorker(more: Partial<OriginOptions> = {}): Promise<OriginWorker> {
-    const worker = await OriginWorker.start(options(more));
+  async function startWorker(overrides: Partial<OriginOptions> = {}): Promise<OriginWorker> {
+    const worker = await OriginWorker.start(options(overrides));
     await eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
     return worker;
   }
@@ -52,7 +52,7 @@ describe.skipIf(isMissing)("a worker", () => {
       setTags([`org:${user?.org_id}`]);
       return user;
     });
-  const isGone = (key: string) =>
+  const untilInvalidated = (key: string) =>
     eventually(async () => expect(await users().get(key)).toBeUndefined());
 
   it("invalidates an externally changed row and its old tag", async () => {
@@ -61,8 +61,8 @@ describe.skipIf(isMissing)("a worker", () => {
     await users().set("members:3", list, { tags: ["org:3"] });
     expect(await read(13)).toMatchObject({ name: "old" });
     await postgres.sql("UPDATE users SET org_id = 4, name = 'new' WHERE id = 13");
-    await isGone("13");
-    await isGone("members:3");
+    await untilInvalidated("13");
+    await untilInvalidated("members:3");
     expect(await read(13)).toMatchObject({ name: "new", org_id: 4 });
   });
 
@@ -73,7 +73,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await read(16);
     await postgres.sql("ALTER TABLE users ADD COLUMN mail text DEFAULT 'none'");
     await postgres.sql("UPDATE users SET name = 'first with mail' WHERE id = 15");
-    await isGone("16");
+    await untilInvalidated("16");
     expect(await read(16)).toMatchObject({ mail: "none" });
   });
 
@@ -83,7 +83,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await read(22);
     await postgres.sql("UPDATE users SET name = 'changed' WHERE id = 21");
     await using _worker = await startWorker();
-    await isGone("21");
+    await untilInvalidated("21");
     // The slot was kept, so nothing else was invalidated.
     expect(await users().get("22")).toMatchObject({ name: "old" });
   });
@@ -124,7 +124,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await read(41);
     await first.close();
     await postgres.sql("UPDATE users SET name = 'changed' WHERE id = 41");
-    await isGone("41");
+    await untilInvalidated("41");
     expect(second.status()).toMatchObject({ state: "following" });
   });
 
@@ -154,7 +154,7 @@ describe.skipIf(isMissing)("a worker", () => {
     });
     await users().set("61", { id: 61, org_id: 1, name: "cached" });
     await small.sql("INSERT INTO users VALUES (61, 1, 'new')");
-    await isGone("61");
+    await untilInvalidated("61");
     await users().set("62", { id: 62, org_id: 1, name: "cached" });
     await small.sql("SELECT pg_drop_replication_slot('of_another')");
     await eventually(() => expect(worker.status().trouble).toBeUndefined());
@@ -168,9 +168,9 @@ describe.skipIf(isMissing)("a worker", () => {
     await read(51);
     await postgres.crash();
     await eventually(() => expect(worker.status()).toMatchObject({ state: "failing" }));
-    await postgres.begin();
+    await postgres.launch();
     await postgres.sql("UPDATE users SET name = 'changed' WHERE id = 51");
-    await isGone("51");
+    await untilInvalidated("51");
   });
 
   it("invalidates every key of a large transaction", async () => {
@@ -182,7 +182,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await eventually(() => expect(worker.status().changes).toBeGreaterThanOrEqual(count));
     await read(30_001);
     await postgres.sql("UPDATE users SET name = 'changed'");
-    await isGone("30001");
+    await untilInvalidated("30001");
     await eventually(() => expect(worker.status().lagBytes).toBe(0));
   });
 });

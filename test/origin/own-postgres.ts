@@ -15,7 +15,7 @@ const installDirs = ["/usr/lib/postgresql", "/usr/local/lib/postgresql", "/opt/h
  * The server's bin directory: POSTGRES_BIN, or that of the newest installed version. Undefined if
  * PostgreSQL is not installed.
  */
-export function postgresPrograms(): string | undefined {
+export function postgresBinDir(): string | undefined {
   const { POSTGRES_BIN: chosen } = process.env;
   if (chosen) return chosen;
   const versions = installDirs.flatMap((home) => {
@@ -30,7 +30,7 @@ export function postgresPrograms(): string | undefined {
 }
 
 /** The message shown when the server is required but not installed. */
-export const noPostgres = "PostgreSQL is not installed (apt-get install postgresql)";
+export const noPostgresMessage = "PostgreSQL is not installed (apt-get install postgresql)";
 
 /** A pool that tolerates server crashes. Checked-out connections need their own error handler. */
 export function crashTolerantPool(config: pg.PoolConfig): pg.Pool {
@@ -65,7 +65,7 @@ function freePort(): Promise<number> {
 
 export class TestPostgres implements AsyncDisposable {
   readonly port: number;
-  readonly #programs: string;
+  readonly #binDir: string;
   readonly #folder: string;
   readonly #settings: Readonly<Record<string, string>>;
   #server: ChildProcess | undefined;
@@ -73,12 +73,12 @@ export class TestPostgres implements AsyncDisposable {
   readonly #kill = (): void => void this.#server?.kill("SIGQUIT");
 
   private constructor(
-    programs: string,
+    binDir: string,
     folder: string,
     port: number,
     settings: Readonly<Record<string, string>>,
   ) {
-    this.#programs = programs;
+    this.#binDir = binDir;
     this.#folder = folder;
     this.port = port;
     this.#settings = settings;
@@ -86,19 +86,19 @@ export class TestPostgres implements AsyncDisposable {
 
   /** @param settings for postgresql.conf; logical replication is already configured */
   static async start(settings: Readonly<Record<string, string>> = {}): Promise<TestPostgres> {
-    const programs = postgresPrograms();
-    if (programs === undefined) throw new Error(noPostgres);
+    const binDir = postgresBinDir();
+    if (binDir === undefined) throw new Error(noPostgresMessage);
     const folder = mkdtempSync(join(tmpdir(), "holdfast-postgres-"));
     const user = serverUser();
     if (user !== undefined) chownSync(folder, user.uid, user.gid);
     const flags = ["-A", "trust", "-U", "holdfast", "-E", "UTF8", "--locale=C", "--no-sync"];
-    execFileSync(join(programs, "initdb"), ["-D", join(folder, "data"), ...flags], {
+    execFileSync(join(binDir, "initdb"), ["-D", join(folder, "data"), ...flags], {
       ...user,
       cwd: folder,
       stdio: "pipe",
     });
-    const server = new TestPostgres(programs, folder, await freePort(), settings);
-    await server.begin();
+    const server = new TestPostgres(binDir, folder, await freePort(), settings);
+    await server.launch();
     return server;
   }
 
@@ -109,10 +109,10 @@ export class TestPostgres implements AsyncDisposable {
     if (user !== undefined) chownSync(folder, user.uid, user.gid);
     const flags = ["-d", this.url, "-D", join(folder, "data"), "-R", "-c", "fast", "--no-sync"];
     const options = { ...user, cwd: folder, stdio: "pipe" } as const;
-    execFileSync(join(this.#programs, "pg_basebackup"), flags, options);
+    execFileSync(join(this.#binDir, "pg_basebackup"), flags, options);
     const all = { hot_standby_feedback: "on", ...settings };
-    const server = new TestPostgres(this.#programs, folder, await freePort(), all);
-    await server.begin();
+    const server = new TestPostgres(this.#binDir, folder, await freePort(), all);
+    await server.launch();
     return server;
   }
 
@@ -122,7 +122,7 @@ export class TestPostgres implements AsyncDisposable {
   }
 
   /** Starts the server on its existing data directory. */
-  async begin(): Promise<void> {
+  async launch(): Promise<void> {
     const settings = {
       listen_addresses: "127.0.0.1",
       port: `${this.port}`,
@@ -137,7 +137,7 @@ export class TestPostgres implements AsyncDisposable {
     const data = join(this.#folder, "data");
     const lines = Object.entries(settings).map(([name, value]) => `${name} = '${value}'\n`);
     writeFileSync(join(data, "postgresql.conf"), lines.join(""));
-    this.#server = spawn(join(this.#programs, "postgres"), ["-D", data], {
+    this.#server = spawn(join(this.#binDir, "postgres"), ["-D", data], {
       ...serverUser(),
       cwd: this.#folder,
       stdio: ["ignore", "ignore", "pipe"],

@@ -9,17 +9,18 @@ import {
   databaseIdQuery,
   positionKey,
   type QueryBoard,
-  queriesName,
+  queriesNamespace,
   rowTag,
   tableTag,
-  wholeTag,
+  wholeTableTag,
 } from "../../src/sdk/query-board.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: query caching worker tests; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing)
+  process.stderr.write(`skipped: query caching worker tests; ${noPostgresMessage}\n`);
 
 const setup = `
   CREATE SCHEMA shop;
@@ -38,13 +39,13 @@ const setup = `
   INSERT INTO users SELECT i, 1 + i % 9, 'old' FROM generate_series(1, 1000) i;
   CREATE PUBLICATION holdfast FOR ALL TABLES WITH (publish_via_partition_root = true)`;
 
-describe.skipIf(isMissing)("a worker for cached queries", () => {
+describe.skipIf(isPostgresMissing)("a worker for cached queries", () => {
   let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
   let worker: OriginWorker;
   let id = "";
-  const results = () => cache.namespace(queriesName, { codec: json<unknown>() });
+  const results = () => cache.namespace(queriesNamespace, { codec: json<unknown>() });
   const board = async () => (await results().get(boardKey(id))) as QueryBoard | undefined;
 
   beforeAll(async () => {
@@ -81,8 +82,10 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
     const [end] = await postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
     await eventually(async () => {
       const published = await results().get(positionKey(id));
-      const late = "SELECT $1::pg_lsn >= $2::pg_lsn AS done";
-      expect(await postgres.sql(late, [published ?? "0/0", end?.at])).toEqual([{ done: true }]);
+      const isReachedSql = "SELECT $1::pg_lsn >= $2::pg_lsn AS done";
+      expect(await postgres.sql(isReachedSql, [published ?? "0/0", end?.at])).toEqual([
+        { done: true },
+      ]);
     });
     const values = await results().getMany(Object.keys(tags));
     return Object.keys(tags).filter((_key, at) => values[at] === undefined);
@@ -90,7 +93,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
   const tagsOf = (table: string, ...rows: string[]) => ({
     any: [tableTag(id, table)],
     ...Object.fromEntries(
-      rows.map((row) => [row, [rowTag(id, table, [row]), wholeTag(id, table)]]),
+      rows.map((row) => [row, [rowTag(id, table, [row]), wholeTableTag(id, table)]]),
     ),
   });
 
@@ -136,8 +139,8 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
   it("invalidates all of them once for a large transaction, and after TRUNCATE", async () => {
     const tags = tagsOf("public.users", "1", "999", "none");
     const before = worker.status().invalidated;
-    const gone = await invalidatedBy("UPDATE users SET name = 'all'", tags);
-    expect(gone.toSorted()).toEqual(["1", "999", "any", "none"]);
+    const invalidated = await invalidatedBy("UPDATE users SET name = 'all'", tags);
+    expect(invalidated.toSorted()).toEqual(["1", "999", "any", "none"]);
     expect(worker.status().invalidated - before).toBeLessThan(300);
     const orders = tagsOf("shop.orders", "7");
     expect((await invalidatedBy("TRUNCATE shop.orders", orders)).toSorted()).toEqual(["7", "any"]);
@@ -154,7 +157,7 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
   );
 
   it("wakes a client that waits for its position, and none that waits for another key", async () => {
-    const next = (key: string) => cache.nextChange(queriesName, key, 3_600_000);
+    const next = (key: string) => cache.nextChange(queriesNamespace, key, 3_600_000);
     // The first notification is the start of the subscription.
     await Promise.all([next(positionKey(id)), next("other")]);
     const other = next("other").then(() => "other");
@@ -167,8 +170,8 @@ describe.skipIf(isMissing)("a worker for cached queries", () => {
   it("tracks cascades and partitions", async () => {
     await postgres.sql("INSERT INTO users VALUES (2001, 9, 'last')");
     const tags = { ...tagsOf("public.users", "2001"), org: [tableTag(id, "public.orgs")] };
-    const gone = await invalidatedBy("DELETE FROM orgs WHERE id = 9", tags);
-    expect(gone.toSorted()).toEqual(["2001", "any", "org"]);
+    const invalidated = await invalidatedBy("DELETE FROM orgs WHERE id = 9", tags);
+    expect(invalidated.toSorted()).toEqual(["2001", "any", "org"]);
     const event = "INSERT INTO events VALUES ('2026-02-03')";
     expect(await invalidatedBy(event, tagsOf("public.events"))).toEqual(["any"]);
   });

@@ -15,12 +15,13 @@ import { eventually } from "../eventually.js";
 import { PlainClient } from "../redis/plain-client.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 import { freePort } from "../support/port-block.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
 type User = { readonly id: number; readonly org_id?: number | null; readonly name: string };
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: read/write-through tests; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing)
+  process.stderr.write(`skipped: read/write-through tests; ${noPostgresMessage}\n`);
 
 let node: OneNode;
 let redisPort: number;
@@ -35,7 +36,7 @@ afterAll(async () => {
   await node?.[Symbol.asyncDispose]();
 });
 
-describe.skipIf(isMissing)("a table", () => {
+describe.skipIf(isPostgresMissing)("a table", () => {
   let postgres: TestPostgres;
   let worker: OriginWorker;
   const users = () => cache.namespace("users", { codec: json<User>() });
@@ -173,12 +174,12 @@ describe.skipIf(isMissing)("a table", () => {
     await postgres.sql("CREATE TABLE locked (id int)");
     const holder = await postgres.connect();
     await holder.query("BEGIN; LOCK TABLE locked");
-    const end = new AbortController();
+    const abort = new AbortController();
     const count = "SELECT count(*)::int AS n FROM locked";
-    const waiting = [1, 2].map(() => database.rows(count, [], end.signal));
+    const waiting = [1, 2].map(() => database.rows(count, [], abort.signal));
     const locks = "SELECT FROM pg_locks WHERE NOT granted AND relation = 'locked'::regclass";
     await eventually(async () => expect(await postgres.sql(locks)).toHaveLength(2));
-    end.abort();
+    abort.abort();
     await expect(Promise.allSettled(waiting)).resolves.toMatchObject([
       { status: "rejected" },
       { status: "rejected" },
@@ -220,8 +221,8 @@ describe.skipIf(isMissing)("a table", () => {
   it("propagates a rejected write and keeps its row", async () => {
     const refused = { code: "ORIGIN_FAILED", outcome: "refused" };
     await expect(users().set("2", { id: 2, name: "" })).rejects.toMatchObject(refused);
-    const odd = { id: 2, name: "x", age: 3 };
-    await expect(users().set("2", odd)).rejects.toMatchObject(refused);
+    const unknownColumn = { id: 2, name: "x", age: 3 };
+    await expect(users().set("2", unknownColumn)).rejects.toMatchObject(refused);
     await expect(users().set("002", { id: 2, name: "x" })).rejects.toMatchObject(refused);
     const absent = users().set("2", { id: 2, name: "x" }, { ifAbsent: true });
     await expect(absent).rejects.toMatchObject({ code: "INVALID_ARGUMENT" });
@@ -241,11 +242,13 @@ describe.skipIf(isMissing)("a table", () => {
     await other.query("BEGIN; UPDATE users SET name = 'held' WHERE id = 90");
     const writing = users().set("90", { id: 90, name: "late" });
     writing.catch(() => undefined);
-    const isWriting =
+    const activeWrites =
       "FROM pg_stat_activity WHERE query LIKE '%UPDATE%json_pop%' AND state = 'active'";
-    const mine = `${isWriting} AND pid <> pg_backend_pid()`;
-    await eventually(async () => expect(await postgres.sql(`SELECT ${mine}`)).toHaveLength(1));
-    await postgres.sql(`SELECT pg_terminate_backend(pid) ${mine}`);
+    const otherWrites = `${activeWrites} AND pid <> pg_backend_pid()`;
+    await eventually(async () =>
+      expect(await postgres.sql(`SELECT ${otherWrites}`)).toHaveLength(1),
+    );
+    await postgres.sql(`SELECT pg_terminate_backend(pid) ${otherWrites}`);
     await expect(writing).rejects.toMatchObject({ code: "ORIGIN_FAILED" });
     await other.query("ROLLBACK");
     await other.end();
@@ -257,9 +260,9 @@ describe.skipIf(isMissing)("a table", () => {
     // The worker may still be emptying the namespace, since the table has gained a column.
     await eventually(async () => {
       await Promise.all(Array.from({ length: 20 }, (_, i) => users().get(`${i + 3}`)));
-      const right = await cache.admin.inspectOrigin("users", { sample: 1000 });
-      expect(right).toMatchObject({ wrong: 0, wrongKeys: [] });
-      expect(right.compared).toBeGreaterThanOrEqual(20);
+      const report = await cache.admin.inspectOrigin("users", { sample: 1000 });
+      expect(report).toMatchObject({ wrong: 0, wrongKeys: [] });
+      expect(report.compared).toBeGreaterThanOrEqual(20);
     });
     // Write to the cache directly, bypassing the table.
     await cache.admin.setNamespace("users", { write_policy: "cache" });

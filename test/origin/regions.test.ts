@@ -7,20 +7,21 @@ import { Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { holdfastCache } from "../../src/adapters/kysely.js";
-import { logPosition } from "../../src/changes/log-position.js";
-import { positionsFor } from "../../src/link/database-positions.js";
+import { parseLsn } from "../../src/changes/log-position.js";
+import { openDatabasePositions } from "../../src/link/database-positions.js";
 import { type OriginOptions, OriginWorker } from "../../src/origin/index.js";
 import { checkOrigin } from "../../src/origin/origin-check.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
 type Tables = { users: { id: number; name: string } };
 type Region = { readonly node: OneNode; readonly cache: CacheClient };
 
-const programs = postgresPrograms();
-if (programs === undefined) process.stderr.write(`skipped: workers in regions; ${noPostgres}\n`);
+const programs = postgresBinDir();
+if (programs === undefined)
+  process.stderr.write(`skipped: workers in regions; ${noPostgresMessage}\n`);
 const versionText = programs && `${execFileSync(join(programs, "postgres"), ["--version"])}`;
 const decodesOnStandby = Number(/\d+/.exec(versionText ?? "")?.[0]) >= 16;
 
@@ -102,14 +103,17 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
   });
 
   it("gives a link a position that covers unwritten WAL, and that the standby reaches", async () => {
-    const positions = await positionsFor({ replicas: [standby.url], delayMs: 0 }, primary.url);
+    const positions = await openDatabasePositions(
+      { replicas: [standby.url], delayMs: 0 },
+      primary.url,
+    );
     try {
       await positions.position();
       // Like an asynchronous commit, this record stays in the WAL buffers.
       const emit = "SELECT pg_logical_emit_message(false, 'test', '')::text AS at";
       const [record] = await primary.sql<{ at: string }>(emit);
       const position = await positions.position();
-      expect(position).toBeGreaterThanOrEqual(logPosition(record?.at ?? ""));
+      expect(position).toBeGreaterThanOrEqual(parseLsn(record?.at ?? ""));
       await eventually(async () => {
         expect(await positions.replayed(0)).toBeGreaterThanOrEqual(position);
       });
@@ -135,7 +139,7 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     await eventually(async () => expect(await read(us, standby, 2)).toBe("new"));
     expect(await users(us).get("3")).toBe("old");
     await standby.crash();
-    await standby.begin();
+    await standby.launch();
     await eventually(async () => {
       await untilFollowing(worker);
       expect(await users(us).get("3")).toBeUndefined();

@@ -6,12 +6,12 @@ import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, json } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: restarts of workers; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing) process.stderr.write(`skipped: restarts of workers; ${noPostgresMessage}\n`);
 
-describe.skipIf(isMissing)("a worker with a temporary slot", () => {
+describe.skipIf(isPostgresMissing)("a worker with a temporary slot", () => {
   let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
@@ -45,13 +45,13 @@ describe.skipIf(isMissing)("a worker with a temporary slot", () => {
       postgres: postgres.url,
       tables: { plans: { namespace: "plans", key: "{id}" } },
     });
-  const isFollowing = (worker: OriginWorker) =>
+  const untilFollowing = (worker: OriginWorker) =>
     eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
   const slots = () => postgres.sql("SELECT slot_name, temporary FROM pg_replication_slots");
 
   it("hands its WAL position to its successor", async () => {
     const first = await start();
-    await isFollowing(first);
+    await untilFollowing(first);
     const before = await slots();
     expect(before).toMatchObject([{ temporary: true }]);
     expect(await plans().get("1")).toMatchObject({ price: 10 });
@@ -65,7 +65,7 @@ describe.skipIf(isMissing)("a worker with a temporary slot", () => {
     expect(await slots()).not.toEqual(before);
     await postgres.sql("UPDATE plans SET price = 11 WHERE id = 1");
     await using next = await start();
-    await isFollowing(next);
+    await untilFollowing(next);
     await eventually(async () => expect(await plans().get("1")).toMatchObject({ price: 11 }));
     // Nothing else was invalidated, and the slot is released.
     expect(await plans().get("2")).toMatchObject({ price: 10 });
@@ -85,6 +85,6 @@ describe.skipIf(isMissing)("a worker with a temporary slot", () => {
     const trouble = expect.stringContaining("waiting for a write transaction to end");
     await eventually(() => expect(worker.status()).toMatchObject({ state: "starting", trouble }));
     await idle.query("ROLLBACK");
-    await isFollowing(worker);
+    await untilFollowing(worker);
   });
 });

@@ -6,10 +6,10 @@ import { OriginWorker } from "../../src/origin/index.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: schema change tests; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing) process.stderr.write(`skipped: schema change tests; ${noPostgresMessage}\n`);
 
 const setup = `
   CREATE TYPE mood AS ENUM ('good', 'bad');
@@ -25,7 +25,7 @@ const setup = `
   CREATE TABLE calm (id int PRIMARY KEY);
   CREATE PUBLICATION holdfast FOR ALL TABLES WITH (publish_via_partition_root = true)`;
 
-describe.skipIf(isMissing)("a worker", () => {
+describe.skipIf(isPostgresMissing)("a worker", () => {
   let postgres: TestPostgres;
   let node: OneNode;
   let cache: CacheClient;
@@ -66,7 +66,7 @@ describe.skipIf(isMissing)("a worker", () => {
 
   const changing = () => cache.namespace("changing", { codec: text });
   const unchanged = () => cache.namespace("calm", { codec: text });
-  const isGone = (key: string) =>
+  const untilInvalidated = (key: string) =>
     eventually(async () => expect(await changing().get(key)).toBeUndefined(), 50);
 
   const untilStreaming = () =>
@@ -81,7 +81,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await changing().set(key, "old");
     await changing().set("any", "kept");
     await postgres.sql(sql);
-    await isGone(key);
+    await untilInvalidated(key);
     expect(await changing().get("any")).toBe("kept");
   });
 
@@ -98,7 +98,7 @@ describe.skipIf(isMissing)("a worker", () => {
       expect(now).not.toEqual([before]);
     }, 50);
     await postgres.sql("INSERT INTO events VALUES (9, 3, 1)");
-    await isGone("events/9");
+    await untilInvalidated("events/9");
     expect(await changing().get("any")).toBe("kept");
   });
 
@@ -138,7 +138,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await changing().set("any", "old");
     await unchanged().set("1", "kept");
     await postgres.sql(sql);
-    await isGone("any");
+    await untilInvalidated("any");
     await untilStreaming();
     expect(await unchanged().get("1")).toBe("kept");
   });
@@ -170,7 +170,7 @@ describe.skipIf(isMissing)("a worker", () => {
     await other.query("BEGIN; LOCK TABLE locked");
     await changing().set("any", "old");
     await postgres.sql("ALTER TABLE plans ADD COLUMN more int DEFAULT 1");
-    await isGone("any");
+    await untilInvalidated("any");
     await other.end();
   });
 });

@@ -18,14 +18,14 @@ import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 import { freePort } from "../support/port-block.js";
-import { noPostgres, postgresPrograms, TestPostgres } from "./own-postgres.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: write-behind tests; ${noPostgres}\n`);
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing) process.stderr.write(`skipped: write-behind tests; ${noPostgresMessage}\n`);
 
 let postgres: TestPostgres;
 beforeAll(async () => {
-  if (isMissing) return;
+  if (isPostgresMissing) return;
   postgres = await TestPostgres.start();
   await postgres.sql(`
     CREATE TABLE counters (id text PRIMARY KEY, n bigint NOT NULL);
@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 afterAll(() => postgres?.[Symbol.asyncDispose]());
 
-describe.skipIf(isMissing)("the fence in a database", () => {
+describe.skipIf(isPostgresMissing)("the fence in a database", () => {
   const put = (key: string, value: string | undefined) => ({
     key: utf8(key),
     value: value === undefined ? undefined : utf8(value),
@@ -76,9 +76,11 @@ describe.skipIf(isMissing)("the fence in a database", () => {
   });
 });
 
-it.skipIf(isMissing)("writes the accepted rows even if the table rejects others", async () => {
-  // The fence's schema has the user's name, and so comes first in the search path.
-  await postgres.sql(`
+it.skipIf(isPostgresMissing)(
+  "writes the accepted rows even if the table rejects others",
+  async () => {
+    // The fence's schema has the user's name, and so comes first in the search path.
+    await postgres.sql(`
     CREATE TABLE public.orgs (id int PRIMARY KEY);
     INSERT INTO public.orgs VALUES (1);
     CREATE TABLE public.members (id text PRIMARY KEY CHECK (id <> 'checked'),
@@ -93,39 +95,40 @@ it.skipIf(isMissing)("writes the accepted rows even if the table rejects others"
       RETURN NEW; END $$;
     CREATE TRIGGER refuse BEFORE INSERT OR UPDATE ON public.members
       FOR EACH ROW EXECUTE FUNCTION refuse()`);
-  const pg = await loadPg();
-  // Nothing within a transaction may wait for a second connection.
-  await using database = new Database(pg, postgres.url, 1);
-  const mapped = { schema: "public", table: "members", mappings: [] };
-  const fence = new Fence(database, () => "refusing");
-  const key = new Template("{id}");
-  const source = new TableSource({ database, fence, pg, mapped, key, value: undefined });
-  const writeOf = (id: string, org = 1) => ({ key: utf8(id), value: utf8(`{"org":${org}}`) });
-  const bad = ["raised", "ignored", "divided", "internal", "checked"].map((id) => writeOf(id));
-  const good = Array.from({ length: 20 }, (_, i) => writeOf(`m${i}`));
-  const invalidKey = { key: new Uint8Array([0x6d, 0xff]), value: utf8("{}") };
-  const rows = [...good.slice(0, 9), ...bad, writeOf("orphan", 7), invalidKey, ...good.slice(9)];
-  const { signal } = new AbortController();
-  const { refused } = await source.flush("m", [{ batch: 1, rows, fence: undefined }], signal);
-  const output = refused
-    .map(({ row, message }) => [row, message])
-    .sort(([a], [b]) => +(a ?? 0) - +(b ?? 0));
-  expect(output).toEqual([
-    [9, "this member is blocked"],
-    [10, expect.stringContaining("no error was raised")],
-    [11, "division by zero"],
-    [12, "broken"],
-    [13, expect.stringContaining("check constraint")],
-    [14, expect.stringContaining("foreign key constraint")],
-    [15, expect.stringContaining("not valid PostgreSQL text")],
-  ]);
-  const [count] = await postgres.sql<{ n: number }>(
-    "SELECT count(*)::int AS n FROM public.members",
-  );
-  expect(count?.n).toBe(20);
-});
+    const pg = await loadPg();
+    // Nothing within a transaction may wait for a second connection.
+    await using database = new Database(pg, postgres.url, 1);
+    const mapped = { schema: "public", table: "members", mappings: [] };
+    const fence = new Fence(database, () => "refusing");
+    const key = new Template("{id}");
+    const source = new TableSource({ database, fence, pg, mapped, key, value: undefined });
+    const writeOf = (id: string, org = 1) => ({ key: utf8(id), value: utf8(`{"org":${org}}`) });
+    const bad = ["raised", "ignored", "divided", "internal", "checked"].map((id) => writeOf(id));
+    const good = Array.from({ length: 20 }, (_, i) => writeOf(`m${i}`));
+    const invalidKey = { key: new Uint8Array([0x6d, 0xff]), value: utf8("{}") };
+    const rows = [...good.slice(0, 9), ...bad, writeOf("orphan", 7), invalidKey, ...good.slice(9)];
+    const { signal } = new AbortController();
+    const { refused } = await source.flush("m", [{ batch: 1, rows, fence: undefined }], signal);
+    const output = refused
+      .map(({ row, message }) => [row, message])
+      .sort(([a], [b]) => +(a ?? 0) - +(b ?? 0));
+    expect(output).toEqual([
+      [9, "this member is blocked"],
+      [10, expect.stringContaining("no error was raised")],
+      [11, "division by zero"],
+      [12, "broken"],
+      [13, expect.stringContaining("check constraint")],
+      [14, expect.stringContaining("foreign key constraint")],
+      [15, expect.stringContaining("not valid PostgreSQL text")],
+    ]);
+    const [count] = await postgres.sql<{ n: number }>(
+      "SELECT count(*)::int AS n FROM public.members",
+    );
+    expect(count?.n).toBe(20);
+  },
+);
 
-describe.skipIf(isMissing)("rows in a batch", () => {
+describe.skipIf(isPostgresMissing)("rows in a batch", () => {
   const { signal } = new AbortController();
   const put = (id: string, value?: object) => {
     return { key: utf8(id), value: value && utf8(JSON.stringify(value)) };
@@ -194,8 +197,8 @@ describe.skipIf(isMissing)("rows in a batch", () => {
     await using database = new Database(await loadPg(), postgres.url, 1);
     const source = await sourceOf(database, "ranks");
     // Row f needs a value that no row frees, so it is always rejected.
-    const wanted = { a: 2, b: 3, c: 1, f: 5, d: 9 };
-    const rows = Object.entries(wanted).map(([id, place]) => put(id, { place }));
+    const newPlaces = { a: 2, b: 3, c: 1, f: 5, d: 9 };
+    const rows = Object.entries(newPlaces).map(([id, place]) => put(id, { place }));
     const { refused } = await source.flush(`ranks ${what}`, batchOf(1, ...rows), signal);
     const result = await postgres.sql<{ text: string }>(
       "SELECT string_agg(id || place, ' ' ORDER BY id) AS text FROM public.ranks",
@@ -212,8 +215,8 @@ describe.skipIf(isMissing)("rows in a batch", () => {
       "CREATE TABLE public.notes (id text NOT NULL, n int); CREATE ROLE clerk LOGIN",
     );
     const pg = await loadPg();
-    await using owners = new Database(pg, postgres.url, 1);
-    await new Fence(owners, () => "notes").prepare();
+    await using ownerDatabase = new Database(pg, postgres.url, 1);
+    await new Fence(ownerDatabase, () => "notes").prepare();
     await postgres.sql(`
       GRANT USAGE ON SCHEMA holdfast TO clerk;
       GRANT ALL ON ALL TABLES IN SCHEMA holdfast TO clerk;
@@ -233,7 +236,7 @@ describe.skipIf(isMissing)("rows in a batch", () => {
   });
 });
 
-describe.skipIf(isMissing)("a namespace with write_behind", () => {
+describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
   let first: OneNode;
   let second: RunningNode;
   let folder: string;
@@ -247,8 +250,8 @@ describe.skipIf(isMissing)("a namespace with write_behind", () => {
     folder = mkdtempSync(join(tmpdir(), "holdfast-behind-"));
     const flags = { id: "n2", data: join(folder, "n2"), log: join(folder, "log"), http: "none" };
     const listen = `127.0.0.1:${await freePort()}`;
-    const given = new Map(Object.entries({ ...flags, listen, join: first.address }));
-    const config = await withClusterVoters(readNodeConfig(given, "/"));
+    const flagValues = new Map(Object.entries({ ...flags, listen, join: first.address }));
+    const config = await withClusterVoters(readNodeConfig(flagValues, "/"));
     second = await startNode(config, (reason) => expect.unreachable(reason));
     // Both nodes and the worker share this process, on a machine that may be busy.
     const timeouts = { timeoutMs: 60_000, tryTimeoutMs: 30_000 };
@@ -303,11 +306,13 @@ describe.skipIf(isMissing)("a namespace with write_behind", () => {
       expect(await cache.admin.failedWrites("carts")).toMatchObject(failed);
     });
     expect(await carts().get("1")).toEqual({ owner: "" });
-    const at = ["--endpoints", first.address];
-    expect((await cachectlJson(["origin", "failed", "carts", ...at])).json).toMatchObject(failed);
-    const both = await cachectl(["origin", "drop", "carts", "1", "--all", ...at]);
+    const endpointFlags = ["--endpoints", first.address];
+    expect(
+      (await cachectlJson(["origin", "failed", "carts", ...endpointFlags])).json,
+    ).toMatchObject(failed);
+    const both = await cachectl(["origin", "drop", "carts", "1", "--all", ...endpointFlags]);
     expect(both).toMatchObject({ code: 2, err: expect.stringContaining("keys or --all") });
-    const dropped = await cachectl(["origin", "drop", "carts", "1", ...at]);
+    const dropped = await cachectl(["origin", "drop", "carts", "1", ...endpointFlags]);
     expect(dropped).toMatchObject({ err: "", out: "1 changes discarded\n" });
     expect(await cache.admin.failedWrites("carts")).toEqual([]);
     expect(await carts().get("1")).toBeUndefined();

@@ -30,8 +30,8 @@ function readBack(files: JournalDirectory, ...parts: Uint8Array[]): Promise<[num
   const sizes: number[] = [];
   return new Promise((done) => {
     function* read() {
-      const take = ({ body }: { body: Uint8Array }) => void sizes.push(body.length);
-      done([sizes, yield* readSegment({ files, file, take })]);
+      const onFrame = ({ body }: { body: Uint8Array }) => void sizes.push(body.length);
+      done([sizes, yield* readSegment({ files, file, onFrame })]);
     }
     runTask(read());
   });

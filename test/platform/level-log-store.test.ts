@@ -33,7 +33,7 @@ function scratch(): Scratch {
   return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, force: true }) };
 }
 
-function written(store: LogStore, batch: StoreBatch): Promise<void> {
+function writeBatch(store: LogStore, batch: StoreBatch): Promise<void> {
   return new Promise((resolve, reject) => {
     store.write(batch, (error) => (error === undefined ? resolve() : reject(error)));
   });
@@ -52,7 +52,7 @@ describeLogStore("LevelDB", async () => {
       return opened;
     },
     settle: async () => {
-      if (opened !== undefined) await written(opened.store, { entries: [] });
+      if (opened !== undefined) await writeBatch(opened.store, { entries: [] });
     },
     close,
     [Symbol.asyncDispose]: async () => {
@@ -63,12 +63,12 @@ describeLogStore("LevelDB", async () => {
 });
 
 /** A closed store with 40 batches of entries. It was opened twice, so every kind of file exists. */
-async function filledStore(directory: string): Promise<void> {
+async function populateStore(directory: string): Promise<void> {
   for (const first of [1, 21]) {
     const { store, close } = await openLogStore(directory);
     for (let index = first; index < first + 20; index++) {
       const bytes = new Uint8Array(2000).map((_, i) => (i * index) % 251);
-      await written(store, { entries: [{ index, bytes }], hardState: Uint8Array.of(index) });
+      await writeBatch(store, { entries: [{ index, bytes }], hardState: Uint8Array.of(index) });
     }
     await close();
   }
@@ -104,14 +104,14 @@ it("keeps its identity over restarts and gives a new one to an emptied directory
   expect(await formatStore(directory.path)).toBe(id);
   const opened = await openLogStore(directory.path);
   expect(opened.storeId).toBe(id);
-  await written(opened.store, { entries: [] });
+  await writeBatch(opened.store, { entries: [] });
   await opened.close();
   rmSync(join(directory.path, "raft"), { recursive: true });
   const emptied = await formatStore(directory.path);
   expect(emptied).not.toBe(id);
-  const again = await openLogStore(directory.path);
-  expect(again.storeId).toBe(emptied);
-  await again.close();
+  const reopened = await openLogStore(directory.path);
+  expect(reopened.storeId).toBe(emptied);
+  await reopened.close();
 });
 
 it("restores the identity file from the store, and refuses that of another store", async () => {
@@ -128,7 +128,7 @@ it("reports the directory when it is locked", async () => {
   const holder = await openLogStore(directory.path);
   const second = await openLogStore(directory.path).catch((error: unknown) => error);
   expect(second).toBeInstanceOf(DataDirectoryError);
-  expect(second).toMatchObject({ trouble: "locked" });
+  expect(second).toMatchObject({ problem: "locked" });
   expect((second as Error).message).toContain(directory.path);
   await holder.close();
   await (await openLogStore(directory.path)).close();
@@ -139,7 +139,7 @@ it("reports the directory when it cannot be created", async () => {
   const file = join(directory.path, "file");
   writeFileSync(file, "");
   const error = await openLogStore(join(file, "data")).catch((reason: unknown) => reason);
-  expect(error).toMatchObject({ name: "DataDirectoryError", trouble: "unusable" });
+  expect(error).toMatchObject({ name: "DataDirectoryError", problem: "unusable" });
   expect((error as Error).message).toContain(join(file, "data"));
 });
 
@@ -155,7 +155,7 @@ it.skipIf(!existsSync("/dev/full"))("reports the directory when the disk is full
 
 it("rejects a store truncated at any point, unless nothing is lost", async () => {
   using directory = scratch();
-  await filledStore(join(directory.path, "whole"));
+  await populateStore(join(directory.path, "whole"));
   const files = filesOf(join(directory.path, "whole"));
   expect(files.length).toBeGreaterThanOrEqual(3);
   for (const file of files) {
@@ -173,7 +173,7 @@ it("rejects a store truncated at any point, unless nothing is lost", async () =>
 
 it("rejects a store with any flipped bit, unless nothing is lost", async () => {
   using directory = scratch();
-  await filledStore(join(directory.path, "whole"));
+  await populateStore(join(directory.path, "whole"));
   const random = new Random(20);
   const outcomes = { refused: 0, whole: 0 };
   for (const file of filesOf(join(directory.path, "whole"))) {
@@ -202,7 +202,7 @@ it("never reverts to an older vote after any bit flip in a small store", async (
   for (const vote of [1, 2, 3]) {
     const opened = await openLogStore(store);
     const entries = vote === 1 ? [{ index: 1, bytes: Uint8Array.of(7) }] : [];
-    await written(opened.store, { entries, hardState: Uint8Array.of(vote) });
+    await writeBatch(opened.store, { entries, hardState: Uint8Array.of(vote) });
     await opened.close();
   }
   await (await openLogStore(store)).close();
@@ -257,7 +257,7 @@ async function voteIn(directory: string): Promise<number | "refused" | undefined
 
 it("opens a log that ends inside a batch that was never acknowledged", async () => {
   using directory = scratch();
-  await filledStore(directory.path);
+  await populateStore(directory.path);
   const log = filesOf(directory.path).find((file) => file.endsWith(".log"));
   const torn = Buffer.from([1, 2, 3, 4, 200, 0, 1, 9, 9, 9]);
   writeFileSync(log ?? "", torn, { flag: "a" });

@@ -22,9 +22,9 @@ describe("the log sink", () => {
   const lost: number[] = [];
   const recovered: { lines: number; reason: string }[] = [];
 
-  const sinkOn = (
+  const openSink = (
     path: string,
-    options: { queueMax?: number; file?: string; onStuck?: (reason: string) => void } = {},
+    options: { queueMax?: number; file?: string; onReopenFailed?: (reason: string) => void } = {},
   ) => {
     fd = openSync(path, "a");
     return new LogSink({
@@ -48,7 +48,7 @@ describe("the log sink", () => {
 
   it("keeps lines in order across background writes and the final flush", async () => {
     const file = join(directory, "log");
-    const sink = sinkOn(file);
+    const sink = openSink(file);
     const lines = Array.from({ length: 5000 }, (_, at) => `${at} ${"x".repeat(at % 50)}\n`);
     for (const line of lines.slice(0, 4000)) sink.write(line);
     await eventually(() => expect(readFileSync(file, "utf8")).toBe(lines.slice(0, 4000).join("")));
@@ -62,7 +62,7 @@ describe("the log sink", () => {
   it("warns once if reopening fails, and keeps using the old file", async () => {
     const file = join(directory, "log");
     const reasons: string[] = [];
-    const sink = sinkOn(file, { file, onStuck: (reason) => reasons.push(reason) });
+    const sink = openSink(file, { file, onReopenFailed: (reason) => reasons.push(reason) });
     renameSync(file, `${file}.1`);
     mkdirSync(file);
     for (const line of ["one\n", "two\n"]) {
@@ -75,7 +75,7 @@ describe("the log sink", () => {
 
   it("switches to a new file after rotation", async () => {
     const file = join(directory, "log");
-    const sink = sinkOn(file, { file });
+    const sink = openSink(file, { file });
     sink.write("one\n");
     await eventually(() => expect(readFileSync(file, "utf8")).toBe("one\n"));
     renameSync(file, `${file}.1`);
@@ -98,7 +98,7 @@ describe("the log sink", () => {
 
   it("flushes pending lines before exit", () => {
     const file = join(directory, "log");
-    const sink = sinkOn(file);
+    const sink = openSink(file);
     sink.write("");
     sink.write("the last words\n");
     sink.flush();
@@ -108,7 +108,7 @@ describe("the log sink", () => {
   it.skipIf(!existsSync("/dev/full"))(
     "drops lines on a full disk, even during a flush",
     async () => {
-      const sink = sinkOn("/dev/full");
+      const sink = openSink("/dev/full");
       for (let at = 0; at < 10; at++) sink.write(`line ${at}\n`);
       await eventually(() => expect(sum(lost)).toBe(10));
       sink.write("one more\n");
@@ -120,7 +120,7 @@ describe("the log sink", () => {
 
   it("drops lines for a slow reader, and reports it once writing resumes", async () => {
     const file = join(directory, "log");
-    const sink = sinkOn(file, { queueMax: 8 });
+    const sink = openSink(file, { queueMax: 8 });
     sink.write("first\n");
     sink.write("second\n");
     sink.write("third\n");

@@ -41,8 +41,8 @@ it("removes obsolete series, and exposes externally counted totals as counters",
   const metrics = new PrometheusMetrics();
   const reads = { name: "holdfast_reads_total", kind: "counter" } as const;
   const row = (namespace: string, value: number) => ({ labels: { namespace }, value });
-  metrics.show(reads, [row("a", 5), row("b", 6)]);
-  metrics.show(reads, [row("b", 7)]);
+  metrics.setRows(reads, [row("a", 5), row("b", 6)]);
+  metrics.setRows(reads, [row("b", 7)]);
   const text = await metrics.text();
   expect(text).toContain("# TYPE holdfast_reads_total counter");
   expect(text).toContain(`# HELP holdfast_reads_total ${metricHelp["holdfast_reads_total"]}`);

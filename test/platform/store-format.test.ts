@@ -24,9 +24,9 @@ async function write(...batches: StoreBatch[]): Promise<number> {
     });
   }
   await opened.close();
-  const again = await openLogStore(directory);
-  await again.close();
-  return again.stored.entries.length;
+  const reopened = await openLogStore(directory);
+  await reopened.close();
+  return reopened.stored.entries.length;
 }
 
 const markIsFile = (): boolean => statSync(join(directory, "durable-mark")).isFile();
@@ -38,8 +38,8 @@ it("keeps the first release's format until the version is raised", async () => {
 });
 
 it("locks out the first release after the raise, and keeps all data", async () => {
-  const kept = await write({ entries: [entry(1)] }, { version: 2, entries: [entry(2)] });
-  expect(kept).toBe(2);
+  const entryCount = await write({ entries: [entry(1)] }, { version: 2, entries: [entry(2)] });
+  expect(entryCount).toBe(2);
   expect(readFormat(directory)).toBe(2);
   expect(markIsFile()).toBe(false);
   expect(await write({ entries: [entry(3)] })).toBe(3);
@@ -57,18 +57,18 @@ it("is readable by the first release again if the raise is rolled back", async (
 
 it("still notices that durable batches are missing", async () => {
   await write({ version: 2, entries: [entry(1)] }, { entries: [entry(2)] });
-  const marked = readFileSync(join(directory, "durable-mark", "batch"));
+  const savedMark = readFileSync(join(directory, "durable-mark", "batch"));
   rmSync(join(directory, "raft"), { recursive: true });
   const opened = await openLogStore(directory);
   await opened.close();
-  writeFileSync(join(directory, "durable-mark", "batch"), marked);
+  writeFileSync(join(directory, "durable-mark", "batch"), savedMark);
   await expect(openLogStore(directory)).rejects.toThrow(/synced write batches .* are missing/);
 });
 
 it("rejects a later release's directory without suggesting its deletion", async () => {
   await write({ version: 2, entries: [entry(1)] });
   writeFileSync(join(directory, "durable-mark", "format"), "cluster version 9\n");
-  const refused = { name: "DataDirectoryError", trouble: "newer" };
+  const refused = { name: "DataDirectoryError", problem: "newer" };
   for (const open of [openLogStore, formatStore]) {
     const opening = open(directory);
     await expect(opening).rejects.toMatchObject(refused);

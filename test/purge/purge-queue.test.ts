@@ -15,7 +15,7 @@ afterEach(() => {
 const api = { token: "t", api: "http://127.0.0.1:1" };
 
 /** A queue whose requests never leave the process. `failures` are the first responses. */
-function queueOf(options: TargetOptions, againMs: number, failures: ResponseInit[] = []) {
+function queueOf(options: TargetOptions, repeatMs: number, failures: ResponseInit[] = []) {
   const requests: { second: number; tags: string[] | "all" }[] = [];
   vi.stubGlobal("fetch", (url: string, { body = "{}" }: { body?: string }) => {
     // A client of an earlier test file in this process may still be retrying.
@@ -25,8 +25,8 @@ function queueOf(options: TargetOptions, againMs: number, failures: ResponseInit
     return Promise.resolve(new Response(null, failures.shift()));
   });
   const [target] = purgeSettings({ cache: "127.0.0.1:1", purge: [{ ...api, ...options }] }).targets;
-  const reports = { onAll: vi.fn(), onFailure: vi.fn(), onPurged: vi.fn() };
-  const queue = new PurgeQueue(target ?? expect.fail(), againMs, reports);
+  const reports = { onFullPurge: vi.fn(), onFailure: vi.fn(), onPurged: vi.fn() };
+  const queue = new PurgeQueue(target ?? expect.fail(), repeatMs, reports);
   onTestFinished(() => queue.close());
   return { queue, requests };
 }

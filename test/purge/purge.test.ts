@@ -68,11 +68,11 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-async function follow(target: TargetOptions, more: Partial<PurgeOptions> = {}) {
+async function startWorker(target: TargetOptions, overrides: Partial<PurgeOptions> = {}) {
   const lines: string[] = [];
-  const options = { cache: listener.endpoint, purge: [target], again: 0, ...more };
+  const options = { cache: listener.endpoint, purge: [target], again: 0, ...overrides };
   const worker = await PurgeWorker.start(options, {
-    onAll: (reason) => lines.push(`all: ${reason}`),
+    onFullPurge: (reason) => lines.push(`all: ${reason}`),
     onFailure: (_name, error) => lines.push(`failed: ${String(error)}`),
     onPurged: (_name, keys) => lines.push(keys === undefined ? "purged all" : keys.join(" ")),
     onWarning: (message) => lines.push(message),
@@ -109,7 +109,7 @@ const bodyOf = async (url: string) => (await fetch(url)).text();
  * Checks that a page is cached until one of its tags is invalidated, and that others stay cached.
  */
 async function expectPurges(url: string, target: TargetOptions): Promise<void> {
-  const { lines } = await follow(target);
+  const { lines } = await startWorker(target);
   // A new worker cannot know what it has missed.
   await eventually(() => expect(lines).toContain("purged all"));
   const [first, other] = [`${url}/product:7+a.b`, `${url}/product:77+a-b`];
@@ -164,12 +164,15 @@ describe.skipIf(!existsSync("/usr/sbin/nginx"))("nginx", () => {
       .replaceAll("/var/cache/nginx", root)
       .replace("listen 127.0.0.1:8080", `listen 127.0.0.1:${port}`)
       .replace("127.0.0.1:3000", `127.0.0.1:${pagesPort}`);
-    const own = `daemon off; pid ${root}/pid; error_log ${root}/error.log; user root;\n`;
+    const globals = `daemon off; pid ${root}/pid; error_log ${root}/error.log; user root;\n`;
     const config = join(root, "nginx.conf");
     const temporary = ["client_body", "fastcgi", "uwsgi", "scgi"]
       .map((name) => `${name}_temp_path ${root}/${name};`)
       .join(" ");
-    writeFileSync(config, own + example.replace("http {", `http { access_log off; ${temporary}`));
+    writeFileSync(
+      config,
+      globals + example.replace("http {", `http { access_log off; ${temporary}`),
+    );
     const url = await run("/usr/sbin/nginx", ["-p", root, "-c", config], port);
     await expectPurges(url, { nginx: join(root, "pages") });
   });
@@ -178,10 +181,10 @@ describe.skipIf(!existsSync("/usr/sbin/nginx"))("nginx", () => {
 it("runs as a process that reports readiness", async () => {
   const port = await freePort();
   const config = join(folder, "purge.yaml");
-  const pagesOf = join(folder, "no-pages-yet");
-  mkdirSync(pagesOf);
+  const cacheDir = join(folder, "no-pages-yet");
+  mkdirSync(cacheDir);
   const lines = [`cache: ${listener.endpoint}`, `http: 127.0.0.1:${port}`, "purge:"];
-  writeFileSync(config, [...lines, `  - nginx: ${pagesOf}`].join("\n"));
+  writeFileSync(config, [...lines, `  - nginx: ${cacheDir}`].join("\n"));
   build();
   const program = ["dist/src/server/main.js", "purge", "--config", config];
   const url = await run(process.execPath, program, port);
@@ -217,23 +220,23 @@ async function mock(refusals: { status: number; headers?: Record<string, string>
 
 describe("content delivery networks", () => {
   const withRetries = { wait: "all", timeoutMs: 60_000 } as const;
-  const many = Array.from({ length: 300 }, (_, at) => `tag:${at}`);
+  const manyTags = Array.from({ length: 300 }, (_, at) => `tag:${at}`);
 
   it("purges Fastly in batches of 256 keys and retries on rejection", async () => {
     using fastly = await mock([{ status: 200 }, { status: 429, headers: { "retry-after": "0" } }]);
     const { api, requests } = fastly;
     const state = join(folder, "fastly.json");
     const target = { fastly: "SERVICE", token: "secret", api, soft: true };
-    const { lines, worker } = await follow(target, { state });
+    const { lines, worker } = await startWorker(target, { state });
     await eventually(() => expect(lines).toContain("purged all"));
     expect(requests[0]).toMatchObject({
       path: "/service/SERVICE/purge_all",
       headers: { "fastly-key": "secret" },
     });
-    await cache.namespace("default").invalidateTags(many, withRetries);
+    await cache.namespace("default").invalidateTags(manyTags, withRetries);
     const batches = requests.slice(1).map(({ body }) => body as { surrogate_keys: string[] });
     for (const { surrogate_keys: keys } of batches) expect(keys.length).toBeLessThanOrEqual(256);
-    expect(new Set(batches.flatMap((one) => one.surrogate_keys))).toEqual(new Set(many));
+    expect(new Set(batches.flatMap((one) => one.surrogate_keys))).toEqual(new Set(manyTags));
     expect(requests[1]).toMatchObject({
       path: "/service/SERVICE/purge",
       headers: { "fastly-soft-purge": "1" },
@@ -244,7 +247,7 @@ describe("content delivery networks", () => {
     await worker.close();
     workers.length = 0;
     await cache.namespace("default").invalidateTags(["meanwhile"]);
-    const next = await follow(target, { state });
+    const next = await startWorker(target, { state });
     await eventually(() => expect(next.lines.join(" ")).toContain("meanwhile"));
     expect(next.lines).not.toContain("purged all");
   });
@@ -254,7 +257,11 @@ describe("content delivery networks", () => {
     await cache.admin.waitEffective("queries", index, { timeoutMs: 60_000 });
     const refusals: { status: number }[] = [];
     using cloudflare = await mock(refusals);
-    const { lines } = await follow({ cloudflare: "ZONE", token: "secret", api: cloudflare.api });
+    const { lines } = await startWorker({
+      cloudflare: "ZONE",
+      token: "secret",
+      api: cloudflare.api,
+    });
     await eventually(() => expect(lines).toContain("purged all"));
     refusals.push(...Array.from({ length: 1000 }, () => ({ status: 503 })));
     await cache.namespace("default").invalidateTags(["page"]);
@@ -282,19 +289,19 @@ describe("content delivery networks", () => {
     const purge = [failing, healthy].map(({ api }, at) => ({ fastly: `${at}`, token: "t", api }));
     const state = join(folder, "two.json");
     const options = { cache: cluster.endpoints, namespaces: ["pages"], state, purge, again: 50 };
-    const { worker, lines } = await follow({}, options);
+    const { worker, lines } = await startWorker({}, options);
     const count = (line: string): number => lines.filter((one) => one === line).length;
     await eventually(() => expect(count("purged all")).toBeGreaterThanOrEqual(2));
     await client.namespace("pages").invalidateTags(["page"]);
     await eventually(() => expect(count("page")).toBeGreaterThanOrEqual(2));
     // These keys have primaries on several nodes.
-    await client.namespace("pages").invalidateKeys(many.slice(0, 20), withRetries);
+    await client.namespace("pages").invalidateKeys(manyTags.slice(0, 20), withRetries);
     await client.namespace("default").invalidateTags(["other"], withRetries);
     expect(lines.join()).not.toContain("namespaces is not set");
     await worker.close();
     workers.length = 0;
     expect(failing.requests).toHaveLength(1);
-    await follow({}, options);
+    await startWorker({}, options);
     await eventually(() => expect(failing.requests[1]?.path).toBe("/service/0/purge_all"));
   });
 
@@ -302,17 +309,17 @@ describe("content delivery networks", () => {
     using cloudflare = await mock();
     const { api, requests } = cloudflare;
     const target = { cloudflare: "ZONE", token: "secret", api, per_second: 100 };
-    const { lines } = await follow(target);
+    const { lines } = await startWorker(target);
     await eventually(() => expect(lines).toContain("purged all"));
     expect(requests[0]).toMatchObject({
       path: "/zones/ZONE/purge_cache",
       headers: { authorization: "Bearer secret" },
       body: { purge_everything: true },
     });
-    await cache.namespace("default").invalidateTags(many, withRetries);
+    await cache.namespace("default").invalidateTags(manyTags, withRetries);
     const batches = requests.slice(1).map(({ body }) => (body as { tags: string[] }).tags);
     for (const tags of batches) expect(tags.length).toBeLessThanOrEqual(100);
-    expect(new Set(batches.flat())).toEqual(new Set(many));
+    expect(new Set(batches.flat())).toEqual(new Set(manyTags));
   });
 });
 

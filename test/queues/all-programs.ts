@@ -19,16 +19,16 @@ export const queueDatabase = 1;
 /** The same as `cachectl namespace create jobs --queue redis_db=1`. */
 export async function createQueueDatabase(
   { admin }: CacheClient,
-  more: Readonly<Record<string, string>> = {},
+  overrides: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   // A new cluster starts at the first version.
-  while ("durable" in more && (await admin.status()).version < 4) await delay(100);
+  while ("durable" in overrides && (await admin.status()).version < 4) await delay(100);
   await admin.createNamespace("jobs", {
     one_slot: "true",
     eviction: "none",
     write_concern: "insync",
     trusted_outage: "none",
     redis_db: `${queueDatabase}`,
-    ...more,
+    ...overrides,
   });
 }

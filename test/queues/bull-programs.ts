@@ -9,7 +9,7 @@ import type { Program } from "./program.js";
 
 const concurrency = 4;
 /** Detect stalled jobs sooner than by default, since a disconnect can lose a fetched job. */
-const stalling = { lockDuration: 15_000, stalledInterval: 5000, maxStalledCount: 100 };
+const stallOptions = { lockDuration: 15_000, stalledInterval: 5000, maxStalledCount: 100 };
 const repeatMs = 2000;
 
 type Task = { readonly job: number };
@@ -21,8 +21,8 @@ function optionsOf(job: number) {
 }
 
 /** Retries an idempotent action, since a busy machine can have unplanned failovers. */
-function withRetries<T>(act: () => Promise<T>): Promise<T> {
-  return act().catch(act).catch(act);
+function withRetries<T>(action: () => Promise<T>): Promise<T> {
+  return action().catch(action).catch(action);
 }
 
 /** Bull also marks a finished job as failed if its completion gets a failover error. */
@@ -38,7 +38,7 @@ function failFirstAttempt({ job }: Task, attemptsMade: number): void {
 
 export const bullmq: Program = {
   name: "BullMQ",
-  perCut: { lost: 0, repeated: concurrency },
+  perDisconnect: { lost: 0, repeated: concurrency },
   async start(connection, reports) {
     const name = "orders";
     const queue = new Queue<Task>(name, { connection });
@@ -61,7 +61,7 @@ export const bullmq: Program = {
         reports.done(task.data.job);
         return 0;
       },
-      { connection, concurrency, ...stalling },
+      { connection, concurrency, ...stallOptions },
     );
     const parts = [worker, events, flows, queue] as const;
     for (const part of parts as readonly NodeJS.EventEmitter[]) {
@@ -98,10 +98,10 @@ export const bullmq: Program = {
 
 export const bull: Program = {
   name: "Bull",
-  perCut: { lost: 0, repeated: concurrency },
+  perDisconnect: { lost: 0, repeated: concurrency },
   async start(address, reports) {
     const redis = { ...address, maxRetriesPerRequest: null, enableReadyCheck: false };
-    const queue = new Bull<Task>("mails", { redis, settings: stalling });
+    const queue = new Bull<Task>("mails", { redis, settings: stallOptions });
     let [repeats, events] = [0, 0];
     queue.on("error", (error) => reports.error(error.message));
     queue.on("global:completed", () => events++);

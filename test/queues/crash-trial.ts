@@ -7,7 +7,7 @@ import { until } from "../eventually.js";
 import type { BenchCluster } from "../support/cluster.js";
 import type { RedisAddress } from "./program.js";
 
-export type CrashTrial = {
+export type CrashTrialResult = {
   readonly acknowledged: number;
   readonly lost: number;
   /** Jobs that ran again, because their completion was not acknowledged. */
@@ -22,24 +22,24 @@ const jobsPerRound = 300;
 /** Pending jobs count as lost after this long without progress. */
 const timeoutMs = 45_000;
 
-export async function crashTrial(
+export async function runCrashTrial(
   cluster: BenchCluster,
   { nodes, rounds, address }: { nodes: readonly string[]; rounds: number; address: RedisAddress },
-): Promise<CrashTrial> {
+): Promise<CrashTrialResult> {
   const connection = { ...address, maxRetriesPerRequest: null, retryStrategy: () => 100 };
   const acknowledged = new Set<number>();
   const done = new Set<number>();
-  let [sent, runs, isOver] = [0, 0, false];
+  let [sent, runs, isStopped] = [0, 0, false];
   const work = async ({ data }: { readonly data: number }): Promise<void> => {
     runs++;
     done.add(data);
   };
-  const stalls = { lockDuration: 3000, stalledInterval: 1000, maxStalledCount: 1000 };
-  const options = { connection, concurrency: 8, runRetryDelay: 200, ...stalls };
+  const stallOptions = { lockDuration: 3000, stalledInterval: 1000, maxStalledCount: 1000 };
+  const options = { connection, concurrency: 8, runRetryDelay: 200, ...stallOptions };
   const worker = new Worker("crashes", work, options).on("error", () => undefined);
   const queue = new Queue("crashes", { connection }).on("error", () => undefined);
   const produce = async (): Promise<void> => {
-    while (!isOver) {
+    while (!isStopped) {
       const job = ++sent;
       const added = queue.add("job", job, { removeOnComplete: true });
       await added.then(
@@ -62,20 +62,29 @@ export async function crashTrial(
       await Promise.all(programs.map((program) => program.ended()));
       for (const program of programs) program.start();
     }
-    isOver = true;
+    isStopped = true;
     await Promise.all(producing);
-    const open = (): number => [...acknowledged].filter((job) => !done.has(job)).length;
-    for (let [before, since] = [open(), performance.now()]; open() > 0; await delay(100)) {
-      if (open() < before) [before, since] = [open(), performance.now()];
+    const pendingCount = (): number => [...acknowledged].filter((job) => !done.has(job)).length;
+    for (
+      let [before, since] = [pendingCount(), performance.now()];
+      pendingCount() > 0;
+      await delay(100)
+    ) {
+      if (pendingCount() < before) [before, since] = [pendingCount(), performance.now()];
       if (performance.now() - since > timeoutMs) break;
     }
     const outcomes: Record<string, number> = {};
     for (const { durable } of await cluster.client.admin.losses()) {
       if (durable && durable !== "closed") outcomes[durable] = (outcomes[durable] ?? 0) + 1;
     }
-    return { acknowledged: acknowledged.size, lost: open(), repeated: runs - done.size, outcomes };
+    return {
+      acknowledged: acknowledged.size,
+      lost: pendingCount(),
+      repeated: runs - done.size,
+      outcomes,
+    };
   } finally {
-    isOver = true;
+    isStopped = true;
     await Promise.all([worker.close(true), queue.close()]);
   }
 }

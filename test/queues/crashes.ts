@@ -3,7 +3,7 @@
 import { BenchCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, runBench } from "../support/command-line.js";
 import { createQueueDatabase, queueDatabase } from "./all-programs.js";
-import { crashTrial } from "./crash-trial.js";
+import { runCrashTrial } from "./crash-trial.js";
 
 async function check({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   const nodes = ["n1", "n2", "n3"];
@@ -11,7 +11,7 @@ async function check({ basePort, quick }: BenchOptions): Promise<BenchResult> {
   await createQueueDatabase(cluster.client, { durable: "true" });
   const address = { host: "127.0.0.1", port: basePort + 50, db: queueDatabase };
   const rounds = quick ? 3 : 20;
-  const trial = await crashTrial(cluster, { nodes, rounds, address });
+  const trial = await runCrashTrial(cluster, { nodes, rounds, address });
   const { acknowledged, lost, repeated, outcomes } = trial;
   const jobs = `${acknowledged} jobs acknowledged, ${lost} lost, ${repeated} repeated`;
   const text = `${rounds} crashes: ${jobs}; recoveries: ${JSON.stringify(outcomes)}`;

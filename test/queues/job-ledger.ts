@@ -11,12 +11,12 @@ export type StageStats = {
   /** The number of duplicate job executions. */
   repeated: number;
   /** Jobs that were added but have not completed. */
-  readonly open: Set<number>;
+  readonly pending: Set<number>;
   readonly errors: string[];
 };
 
 function emptyStats(): StageStats {
-  return { added: 0, unsure: 0, repeated: 0, open: new Set(), errors: [] };
+  return { added: 0, unsure: 0, repeated: 0, pending: new Set(), errors: [] };
 }
 
 export class JobLedger implements AsyncDisposable {
@@ -29,7 +29,7 @@ export class JobLedger implements AsyncDisposable {
   constructor(program: Program, address: RedisAddress) {
     this.program = program;
     this.#running = program.start(address, {
-      done: (job) => this.#done(job),
+      done: (job) => this.#markDone(job),
       error: (text) => this.#stats.errors.push(text),
     });
   }
@@ -50,13 +50,13 @@ export class JobLedger implements AsyncDisposable {
       try {
         await running.add(job);
         stats.added++;
-        if (!entry.isDone) stats.open.add(job);
+        if (!entry.isDone) stats.pending.add(job);
       } catch (error) {
         stats.unsure++;
         stats.errors.push(String(error));
       }
       // Slow down on a busy machine.
-      await delay(pauseMs * 2 ** Math.min(stats.open.size, 7));
+      await delay(pauseMs * 2 ** Math.min(stats.pending.size, 7));
     }
   }
 
@@ -65,12 +65,12 @@ export class JobLedger implements AsyncDisposable {
     await (await this.#running).verify?.();
   }
 
-  #done(job: number): void {
+  #markDone(job: number): void {
     const entry = this.#jobs[job];
     if (entry === undefined) throw new Error(`${this.program.name} ran unknown job ${job}`);
     if (entry.isDone) entry.stats.repeated++;
     entry.isDone = true;
-    entry.stats.open.delete(job);
+    entry.stats.pending.delete(job);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import type { Program } from "./program.js";
 
 type CommandLine = readonly [program: string, ...words: string[]];
-type Processes = Pick<Program, "name" | "perCut" | "bearsRestarts"> & {
+type Processes = Pick<Program, "name" | "perDisconnect" | "toleratesRestarts"> & {
   /** Debian's package, and a command that fails without it. */
   readonly needs: readonly [name: string, check: CommandLine];
   readonly worker: CommandLine;
@@ -18,9 +18,9 @@ type Processes = Pick<Program, "name" | "perCut" | "bearsRestarts"> & {
 const python = "/usr/bin/python3";
 const folder = fileURLToPath(new URL("apps", import.meta.url));
 
-function processProgram({ needs, worker, producer, ...described }: Processes): Program {
+function processProgram({ needs, worker, producer, ...metadata }: Processes): Program {
   return {
-    ...described,
+    ...metadata,
     missing() {
       const [name, [program, ...args]] = needs;
       return spawnSync(program, args).status === 0 ? undefined : name;
@@ -28,11 +28,11 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
     async start({ host, port, db }, reports) {
       const url = `redis://${host}:${port}/${db}`;
       const env = { ...process.env, REDIS_URL: url, PYTHONDONTWRITEBYTECODE: "1" };
-      const adding = new Map<number, (isAdded: boolean) => void>();
+      const pendingAdds = new Map<number, (isAdded: boolean) => void>();
       const receive = (line: string): void => {
         const [, event, job] = /^(done|added|unsure) (\d+)$/.exec(line) ?? [];
         if (event === "done") reports.done(Number(job));
-        else if (event !== undefined) adding.get(Number(job))?.(event === "added");
+        else if (event !== undefined) pendingAdds.get(Number(job))?.(event === "added");
         else if (/^\S.*error/i.test(line)) reports.error(line);
       };
       let isStopping = false;
@@ -55,17 +55,17 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
         return child;
       };
       // RQ's worker can exit when its connection drops, and expects a supervisor.
-      const supervised = (): ChildProcessWithoutNullStreams =>
+      const superviseWorker = (): ChildProcessWithoutNullStreams =>
         launch(worker).once("exit", () => {
           if (isStopping) return;
           reports.error("the worker has ended, and was started again");
-          children.worker = supervised();
+          children.worker = superviseWorker();
         });
-      const children = { worker: supervised(), producer: launch(producer) };
+      const children = { worker: superviseWorker(), producer: launch(producer) };
       return {
         add: (job) =>
           new Promise((resolve, reject) => {
-            adding.set(job, (isAdded) => (isAdded ? resolve() : reject(new Error("unsure"))));
+            pendingAdds.set(job, (isAdded) => (isAdded ? resolve() : reject(new Error("unsure"))));
             children.producer.stdin.write(`${job}\n`);
           }),
         async [Symbol.asyncDispose]() {
@@ -86,22 +86,22 @@ function processProgram({ needs, worker, producer, ...described }: Processes): P
 export const processPrograms: readonly Program[] = [
   processProgram({
     name: "Celery",
-    perCut: { lost: 1, repeated: 2 },
+    perDisconnect: { lost: 1, repeated: 2 },
     needs: ["python3-celery", [python, "-c", "import celery, redis"]],
     worker: [python, "celery_app.py", "worker"],
     producer: [python, "celery_app.py", "producer"],
   }),
   processProgram({
     name: "RQ",
-    perCut: { lost: 1, repeated: 1 },
+    perDisconnect: { lost: 1, repeated: 1 },
     needs: ["python3-rq", [python, "-c", "import rq"]],
     worker: [python, "rq_app.py", "worker"],
     producer: [python, "rq_app.py", "producer"],
   }),
   processProgram({
     name: "Sidekiq",
-    perCut: { lost: 2, repeated: 1 },
-    bearsRestarts: true,
+    perDisconnect: { lost: 2, repeated: 1 },
+    toleratesRestarts: true,
     needs: ["ruby-sidekiq", ["ruby", "-e", "require 'sidekiq'"]],
     worker: ["sidekiq", "--require", "./sidekiq_app.rb", "--concurrency", "2"],
     producer: ["ruby", "sidekiq_app.rb"],

@@ -1,7 +1,7 @@
 // The test interface to a real program that stores its jobs or messages in Redis.
 
 /** Callbacks for a program's progress. */
-export type Reports = {
+export type ProgressReporter = {
   /** A worker has done the job, or a client has received the message. */
   done(job: number): void;
   /** Reports a nonfatal error of the program. */
@@ -23,12 +23,12 @@ export type Program = {
   /**
    * The maximum jobs lost, and executed twice, on Redis when a server crash drops its connections.
    */
-  readonly perCut: { readonly lost: number; readonly repeated: number };
+  readonly perDisconnect: { readonly lost: number; readonly repeated: number };
   /** Whether it loses no jobs when a server closes its connections gracefully. */
-  readonly bearsRestarts?: boolean;
+  readonly toleratesRestarts?: boolean;
   /** Whether it is notified of jobs only while it is connected. */
   readonly isSubscriber?: boolean;
   /** The name of a required package that is not installed, if any. */
   missing?(): string | undefined;
-  start(address: RedisAddress, reports: Reports): Promise<RunningProgram>;
+  start(address: RedisAddress, reporter: ProgressReporter): Promise<RunningProgram>;
 };

@@ -30,10 +30,10 @@ describe.concurrent("each program", () => {
     it(`runs every job once: ${program.name}`, async ({ expect, skip }) => {
       if (missing !== undefined) skip(`${missing} is not installed`);
       await using ledger = new JobLedger(program, connection);
-      const account = ledger.beginStage();
-      await ledger.produce(1, () => account.added < 12);
-      await eventually(() => expect([...account.open], account.errors.join("\n")).toEqual([]));
-      expect(account.unsure, account.errors.join("\n")).toBe(0);
+      const stats = ledger.beginStage();
+      await ledger.produce(1, () => stats.added < 12);
+      await eventually(() => expect([...stats.pending], stats.errors.join("\n")).toEqual([]));
+      expect(stats.unsure, stats.errors.join("\n")).toBe(0);
       await ledger.verify();
     });
   }
@@ -66,14 +66,14 @@ describe("scripts in a transaction", () => {
   const push = "return redis.call('RPUSH', KEYS[1], ARGV[1])";
 
   it("are atomic, so that a blocked worker sees all their jobs or none", async () => {
-    const taken = listener
+    const popped = listener
       .client({ db: queueDatabase })
       .call("BLMPOP", 0, 1, "l", "LEFT", "COUNT", 9);
     await eventually(async () => expect(await redis.info()).toContain("blocked_clients:1\r"));
     const transaction = redis.multi().eval(push, 1, "l", "a").ping().rpush("l", "b");
     const replies = await transaction.eval(push, 1, "l", "c").exec();
     expect(replies?.map(([, reply]) => reply)).toEqual([1, "PONG", 2, 3]);
-    expect(await taken).toEqual(["l", ["a", "b", "c"]]);
+    expect(await popped).toEqual(["l", ["a", "b", "c"]]);
   });
 
   it("do not undo each other when one fails, or is unknown", async () => {

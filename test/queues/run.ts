@@ -3,7 +3,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { namespaceId } from "../../src/model/ids.js";
-import { homeSlotOf } from "../../src/model/one-slot.js";
+import { namespaceSlotOf } from "../../src/model/one-slot.js";
 import { until } from "../eventually.js";
 import { BenchCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
@@ -28,7 +28,7 @@ type Stage = {
   readonly run: () => Promise<unknown>;
 };
 
-type Row = { readonly stage: Stage; readonly program: Program; readonly account: StageStats };
+type Row = { readonly stage: Stage; readonly program: Program; readonly stats: StageStats };
 
 const flagOf = ({ name }: Program): string => name.toLowerCase().replace(/^socket\.io, /, "");
 
@@ -40,21 +40,21 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
   await createQueueDatabase(cluster.client);
   const portOf = (node: string): number => basePort + 50 + nodes.indexOf(node);
   const primary = await primaryOf(cluster);
-  const bystander = nodes.find((node) => node !== primary) ?? primary;
-  await using balancer = await Balancer.start([portOf(bystander)]);
+  const nonPrimary = nodes.find((node) => node !== primary) ?? primary;
+  await using balancer = await Balancer.start([portOf(nonPrimary)]);
   const address = { host: "127.0.0.1", port: balancer.port, db: queueDatabase };
   const ledgers = programs.map((program) => new JobLedger(program, address));
-  const restart = async (node: string, how: "kill" | "terminate"): Promise<void> => {
+  const restart = async (node: string, method: "kill" | "terminate"): Promise<void> => {
     const program = cluster.program(node);
-    program[how]();
+    program[method]();
     await program.ended();
-    if (how === "kill") await delay(settleMs);
+    if (method === "kill") await delay(settleMs);
     program.start();
     await cluster.untilHealthy();
   };
-  const restartAll = async (how: "kill" | "terminate"): Promise<void> => {
+  const restartAll = async (method: "kill" | "terminate"): Promise<void> => {
     balancer.ports = nodes.map(portOf);
-    for (const node of nodes) await restart(node, how);
+    for (const node of nodes) await restart(node, method);
   };
   const stages: Stage[] = [
     { name: "kill -9 of the primary", disconnects: 0, run: () => restart(primary, "kill") },
@@ -81,7 +81,7 @@ async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
 /** The primary of the queues' shard. */
 async function primaryOf({ client }: BenchCluster): Promise<string> {
   // The id of a namespace is the version of its first config.
-  const slot = homeSlotOf(namespaceId((await client.admin.namespace("jobs")).configVersion));
+  const slot = namespaceSlotOf(namespaceId((await client.admin.namespace("jobs")).configVersion));
   const records = (await client.admin.shards()).map(({ record }) => record);
   const home = records.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
   if (home?.primary === undefined) throw new Error(`slot ${slot} has no primary`);
@@ -90,40 +90,44 @@ async function primaryOf({ client }: BenchCluster): Promise<string> {
 
 async function runStage(stage: Stage, ledgers: readonly JobLedger[]): Promise<Row[]> {
   log(stage.name);
-  const rows = ledgers.map((one) => ({ stage, program: one.program, account: one.beginStage() }));
+  const rows = ledgers.map((one) => ({ stage, program: one.program, stats: one.beginStage() }));
   let isOver = false;
   const producing = ledgers.map((ledger) => ledger.produce(pauseMs, () => !isOver));
-  for (const { program, account } of rows) {
-    await until(`${program.name} does jobs`, () => account.added - account.open.size >= 2);
+  for (const { program, stats } of rows) {
+    await until(`${program.name} does jobs`, () => stats.added - stats.pending.size >= 2);
   }
   await stage.run();
   await delay(settleMs);
   isOver = true;
   await Promise.all(producing);
-  const open = (): number => rows.reduce((sum, { account }) => sum + account.open.size, 0);
-  for (let [before, since] = [open(), performance.now()]; open() > 0; await delay(100)) {
-    if (open() < before) [before, since] = [open(), performance.now()];
+  const pendingCount = (): number => rows.reduce((sum, { stats }) => sum + stats.pending.size, 0);
+  for (
+    let [before, since] = [pendingCount(), performance.now()];
+    pendingCount() > 0;
+    await delay(100)
+  ) {
+    if (pendingCount() < before) [before, since] = [pendingCount(), performance.now()];
     if (performance.now() - since > timeoutMs) break;
   }
   for (const row of rows) {
-    for (const error of new Set(row.account.errors)) log(`  ${row.program.name}: ${error}`);
+    for (const error of new Set(row.stats.errors)) log(`  ${row.program.name}: ${error}`);
     log(lineOf(row));
   }
   return rows;
 }
 
-function isBroken({ stage: { disconnects, isPlanned }, program, account }: Row): boolean {
+function isBroken({ stage: { disconnects, isPlanned }, program, stats }: Row): boolean {
   // The server has rejected a command that Redis would accept.
-  if (account.errors.some((text) => /\b(ERR|WRONGTYPE|CROSSSLOT) /.test(text))) return true;
-  if (account.repeated > disconnects * program.perCut.repeated) return true;
+  if (stats.errors.some((text) => /\b(ERR|WRONGTYPE|CROSSSLOT) /.test(text))) return true;
+  if (stats.repeated > disconnects * program.perDisconnect.repeated) return true;
   if (disconnects > 0 && program.isSubscriber === true) return false;
-  if (isPlanned === true && program.bearsRestarts === true) return account.open.size > 0;
-  return account.open.size > disconnects * program.perCut.lost;
+  if (isPlanned === true && program.toleratesRestarts === true) return stats.pending.size > 0;
+  return stats.pending.size > disconnects * program.perDisconnect.lost;
 }
 
-function recordOf({ stage, program, account }: Row) {
-  const { added, unsure, repeated, open, errors } = account;
-  const counts = { added, unsure, lost: open.size, repeated, errors: errors.length };
+function recordOf({ stage, program, stats }: Row) {
+  const { added, unsure, repeated, pending, errors } = stats;
+  const counts = { added, unsure, lost: pending.size, repeated, errors: errors.length };
   return { stage: stage.name, program: program.name, ...counts };
 }
 

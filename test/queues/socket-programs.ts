@@ -15,12 +15,12 @@ import type { Program } from "./program.js";
 type AdapterOf = (client: () => Redis) => ServerOptions["adapter"];
 
 /** A client resends unanswered commands after a disconnect. */
-const repeated = 20;
+const duplicatesMax = 20;
 
 function socketProgram(name: string, isSubscriber: boolean, adapterOf: AdapterOf): Program {
   return {
     name: `Socket.IO, ${name}`,
-    perCut: { lost: 0, repeated },
+    perDisconnect: { lost: 0, repeated: duplicatesMax },
     isSubscriber,
     async start(address, reports) {
       const clients: Redis[] = [];

@@ -75,7 +75,7 @@ class World {
     if (late !== undefined && this.#processes.get(late.to) === late.by) {
       late.by.bootstrap.receive(late.from, late.status, late.known);
     }
-    this.#act(id, process, random.chance(chances.crash));
+    this.#applyStep(id, process, random.chance(chances.crash));
   }
 
   /** Whether a bootstrapped group lost a majority of its disks, which requires manual recovery. */
@@ -122,7 +122,7 @@ class World {
     return { kind: "cluster", id: "ours", voters, address: "here:1" };
   }
 
-  #act(id: NodeId, process: Process, crashes: boolean): void {
+  #applyStep(id: NodeId, process: Process, crashes: boolean): void {
     if (process.began !== undefined || this.#processes.get(id) !== process) return;
     const step = process.bootstrap.next();
     const disk = this.#disk(id);
@@ -132,7 +132,7 @@ class World {
       disk.promise = { agreed: step.voters, gone: process.bootstrap.gone };
       this.#everAgreed.add(textOf([disk.self]) + textOf(step.voters));
       if (crashes) this.#processes.delete(id);
-      else process.bootstrap.agreed(step.voters);
+      else process.bootstrap.onAgreed(step.voters);
       return;
     }
     if (step.kind === "give-up") {
@@ -184,18 +184,18 @@ describe("R10", () => {
   });
 
   it("R10 a lost disk does not block bootstrap unless a group lost its majority", () => {
-    let others = 0;
+    let checkedSeeds = 0;
     for (let seed = 1; seed <= 600; seed++) {
       const world = new World(seed);
       for (let i = 0; i < 60; i++) world.step({ crash: 0.1, disk: 0.04, loss: 0.3 });
       for (let i = 0; i < 400; i++) world.step({ crash: 0, disk: 0, loss: 0 });
       if (world.isLost) continue;
-      others++;
+      checkedSeeds++;
       const groups = new Set(world.begun().map((voters) => textOf(voters ?? [])));
       expect([...groups], `seed ${seed}`).toHaveLength(1);
       expect(groups.has(""), `seed ${seed} never bootstraps`).toBe(false);
     }
-    expect(others).toBeGreaterThan(300);
+    expect(checkedSeeds).toBeGreaterThan(300);
   });
 
   const [n1, n2] = [member("n1"), member("n2")];
@@ -203,10 +203,10 @@ describe("R10", () => {
 
   it("R10 nodes with different voter lists do not bootstrap, and report it", () => {
     const bootstrap = new ClusterBootstrap(n1, pair);
-    expect(bootstrap.waitsFor()).toBe("n2");
+    expect(bootstrap.describeWait()).toBe("n2");
     bootstrap.receive(n2.id, { kind: "new", self: n2, names });
     expect(bootstrap.next()).toBeUndefined();
-    expect(bootstrap.waitsFor()).toBe("n2, which is configured with other voters (n1, n2, n3)");
+    expect(bootstrap.describeWait()).toBe("n2, which is configured with other voters (n1, n2, n3)");
     bootstrap.receive(n2.id, { kind: "new", self: n2, names: pair });
     bootstrap.onRequest(n2.id, undefined);
     expect(bootstrap.next()).toEqual({ kind: "agree", voters: [n1, n2] });
@@ -220,49 +220,51 @@ describe("R10", () => {
     expect(bootstrap.next()).toBeUndefined();
     bootstrap.onRequest(n2.id, { self: n2, met: [n1, other] });
     expect(bootstrap.next()).toBeUndefined();
-    expect(bootstrap.waitsFor()).toBe("n2, which cannot reach all other voters yet");
+    expect(bootstrap.describeWait()).toBe("n2, which cannot reach all other voters yet");
     bootstrap.onRequest(n2.id, { self: n2, met: [n1, n3] });
     expect(bootstrap.next()).toEqual({ kind: "agree", voters: [n1, n2, n3] });
   });
 
   const voters = [n1, n2, member("n3")];
-  const ofCluster = (id: string, address = "here:1"): BootstrapStatus => {
+  const clusterStatus = (id: string, address = "here:1"): BootstrapStatus => {
     return { kind: "cluster", id, voters, address };
   };
   const empty = () => new ClusterBootstrap(member("n1", "empty"), names, { addresses });
 
   it("R10 a node that lost its disk joins the majority's group as a non-voter", () => {
     const bootstrap = empty();
-    bootstrap.receive(n2.id, ofCluster("old"));
+    bootstrap.receive(n2.id, clusterStatus("old"));
     expect(bootstrap.next()).toBeUndefined();
-    bootstrap.receive(nodeId("n3"), ofCluster("another"));
+    bootstrap.receive(nodeId("n3"), clusterStatus("another"));
     expect(bootstrap.next()).toBeUndefined();
-    bootstrap.receive(nodeId("n3"), ofCluster("old"));
+    bootstrap.receive(nodeId("n3"), clusterStatus("old"));
     expect(bootstrap.next()).toEqual({ kind: "follow", voters });
   });
 
   it("R10 one unwiped node is reported and pulls no other into its old cluster", () => {
     const bootstrap = empty();
     const n3 = member("n3", "empty");
-    bootstrap.receive(n2.id, ofCluster("old"));
+    bootstrap.receive(n2.id, clusterStatus("old"));
     bootstrap.receive(n3.id, { kind: "new", self: n3, names });
     expect(bootstrap.next()).toBeUndefined();
-    expect(bootstrap.waitsFor()).toMatch(
+    expect(bootstrap.describeWait()).toMatch(
       /^n2, which belongs to a cluster: empty its data directory, too, or/,
     );
   });
 
   it("R10 one of two initial voters joins the other's group", () => {
     const bootstrap = new ClusterBootstrap(member("n1", "empty"), pair, { addresses });
-    bootstrap.receive(n2.id, ofCluster("old"));
+    bootstrap.receive(n2.id, clusterStatus("old"));
     expect(bootstrap.next()).toEqual({ kind: "follow", voters });
   });
 
   it("R10 a node does not replace another machine with the same name", () => {
     const bootstrap = empty();
-    for (const id of ["n2", "n3"]) bootstrap.receive(nodeId(id), ofCluster("old", "there:1"));
+    for (const id of ["n2", "n3"]) bootstrap.receive(nodeId(id), clusterStatus("old", "there:1"));
     expect(bootstrap.next()).toBeUndefined();
-    expect(bootstrap.waitsFor()).toMatch(/^n2, .* where n1 is the node at there:1: .* use --join/);
+    expect(bootstrap.describeWait()).toMatch(
+      /^n2, .* where n1 is the node at there:1: .* use --join/,
+    );
   });
 
   it("R10 a disk that lost its promise does not participate", () => {
@@ -304,12 +306,12 @@ describe("R10", () => {
     const bootstrap = new ClusterBootstrap(n2, names, { gone: [n1] });
     bootstrap.receive(n3.id, { kind: "begun", self: n3, voters });
     expect(bootstrap.next()).toEqual({ kind: "agree", voters });
-    bootstrap.agreed(voters);
+    bootstrap.onAgreed(voters);
     expect(bootstrap.next()).toEqual({ kind: "begin", voters });
     // The node that lost its disk waits, and can report which nodes it waits for.
     const lost = new ClusterBootstrap(member("n1", "empty"), names);
     lost.receive(n3.id, { kind: "begun", self: n3, voters });
     expect(lost.next()).toBeUndefined();
-    expect(lost.waitsFor()).toContain("n3, which bootstrapped without this data directory");
+    expect(lost.describeWait()).toContain("n3, which bootstrapped without this data directory");
   });
 });

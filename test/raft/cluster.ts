@@ -29,9 +29,9 @@ export class Cluster {
   /** In-flight messages, oldest first. */
   network: RaftMessage[] = [];
   /** Decides at delivery whether a message is dropped. */
-  lost: (message: RaftMessage) => boolean = () => false;
+  shouldDrop: (message: RaftMessage) => boolean = () => false;
   /** Called for every message at delivery, including dropped ones. */
-  watch: (message: RaftMessage, lost: boolean) => void = () => undefined;
+  onDelivery: (message: RaftMessage, lost: boolean) => void = () => undefined;
   readonly #isolated = new Set<string>();
 
   constructor(options: ClusterOptions = {}) {
@@ -72,7 +72,7 @@ export class Cluster {
   /** The leader of the highest term, if there is one. */
   leader(): SimNode | undefined {
     let best: SimNode | undefined;
-    for (const node of this.#up()) {
+    for (const node of this.#liveNodes()) {
       const { role, term } = node.raft.status();
       if (role === "leader" && term > (best?.raft.status().term ?? -1)) best = node;
     }
@@ -100,7 +100,7 @@ export class Cluster {
 
   /** Processes the nodes' pending effects without delivering messages. */
   settle(): void {
-    for (const node of this.#up()) this.settleNode(node);
+    for (const node of this.#liveNodes()) this.settleNode(node);
   }
 
   settleNode(node: SimNode): void {
@@ -127,7 +127,7 @@ export class Cluster {
     const message = this.network.shift();
     if (message === undefined) return;
     const lost = this.isLost(message);
-    this.watch(message, lost);
+    this.onDelivery(message, lost);
     if (lost) return;
     const node = this.node(message.to);
     node.raft.step(decodeMessage(encodeMessage(message)), this.now);
@@ -136,15 +136,15 @@ export class Cluster {
 
   isLost(message: RaftMessage): boolean {
     if (this.#isolated.has(message.from) || this.#isolated.has(message.to)) return true;
-    return this.nodes.get(message.to)?.isUp !== true || this.lost(message);
+    return this.nodes.get(message.to)?.isUp !== true || this.shouldDrop(message);
   }
 
   /** Advances time in ticks for all nodes (or those named), delivering everything. */
-  pass(ms: number, names?: readonly string[]): void {
+  advance(ms: number, names?: readonly string[]): void {
     const end = after(this.now, ms);
     while (this.now < end) {
       this.now = after(this.now, tickMs);
-      for (const node of this.#up()) {
+      for (const node of this.#liveNodes()) {
         if (names === undefined || names.includes(node.id)) node.raft.tick(this.now);
       }
       this.run();
@@ -152,7 +152,7 @@ export class Cluster {
   }
 
   /** Advances time for the named nodes without delivering their messages. */
-  lapse(ms: number, names: readonly string[]): void {
+  tickOnly(ms: number, names: readonly string[]): void {
     const end = after(this.now, ms);
     while (this.now < end) {
       this.now = after(this.now, tickMs);
@@ -165,7 +165,7 @@ export class Cluster {
   elect(name: string): void {
     for (let ms = 0; this.status(name).role !== "leader"; ms += tickMs) {
       if (ms > 5000) throw new Error(`${name} is not elected`);
-      this.pass(tickMs, [name]);
+      this.advance(tickMs, [name]);
     }
   }
 
@@ -173,7 +173,7 @@ export class Cluster {
     return this.raft(name).propose(commands.map(utf8), this.now);
   }
 
-  #up(): SimNode[] {
+  #liveNodes(): SimNode[] {
     return [...this.nodes.values()].filter((node) => node.isUp);
   }
 }

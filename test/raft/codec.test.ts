@@ -94,7 +94,7 @@ const hardState = fc.record({
 });
 
 /** The decoder must return or throw DecodeError. Any other exception fails the test. */
-function survives(decode: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
+function canDecode(decode: (bytes: Uint8Array) => unknown, bytes: Uint8Array): boolean {
   try {
     decode(bytes);
     return true;
@@ -118,8 +118,8 @@ describe("messages", () => {
     fc.assert(
       fc.property(message, fc.nat(), (sent, cut) => {
         const frame = encodeMessage(sent);
-        expect(survives(decodeMessage, frame.slice(0, cut % frame.length))).toBe(false);
-        expect(survives(decodeMessage, new Uint8Array([...frame, 0]))).toBe(false);
+        expect(canDecode(decodeMessage, frame.slice(0, cut % frame.length))).toBe(false);
+        expect(canDecode(decodeMessage, new Uint8Array([...frame, 0]))).toBe(false);
       }),
     );
   });
@@ -132,14 +132,14 @@ describe("messages", () => {
           const offset = at % frame.length;
           frame[offset] = (frame[offset] ?? 0) ^ (1 << bit);
         }
-        survives(decodeMessage, frame);
+        canDecode(decodeMessage, frame);
       }),
       { numRuns: 2000 },
     );
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(12), (bytes, kind) => {
-        survives(decodeMessage, bytes);
-        survives(decodeMessage, new Uint8Array([1, kind, ...bytes]));
+        canDecode(decodeMessage, bytes);
+        canDecode(decodeMessage, new Uint8Array([1, kind, ...bytes]));
       }),
       { numRuns: 2000 },
     );
@@ -187,7 +187,7 @@ describe("records", () => {
           const bytes = encode(value).slice();
           const offset = at % bytes.length;
           bytes[offset] = (bytes[offset] ?? 0) ^ (1 << bit);
-          expect(survives(decode, bytes)).toBe(false);
+          expect(canDecode(decode, bytes)).toBe(false);
         }),
         { numRuns: 1000 },
       );
@@ -197,8 +197,8 @@ describe("records", () => {
       fc.assert(
         fc.property(values as fc.Arbitrary<never>, fc.nat(), data, (value, cut, garbage) => {
           const bytes = encode(value);
-          expect(survives(decode, bytes.slice(0, cut % bytes.length))).toBe(false);
-          expect(survives(decode, garbage)).toBe(false);
+          expect(canDecode(decode, bytes.slice(0, cut % bytes.length))).toBe(false);
+          expect(canDecode(decode, garbage)).toBe(false);
         }),
       );
     });

@@ -7,7 +7,7 @@ import { logIndex } from "../../src/model/ids.js";
 import { defaultRaftConfig } from "../../src/raft/config.js";
 import { entryBytes } from "../../src/raft/log-entry.js";
 import { Cluster } from "./cluster.js";
-import { append, only, SingleNode } from "./single-node.js";
+import { append, ofKind, SingleNode } from "./single-node.js";
 
 describe("batching", () => {
   it("1,000 concurrent proposals take fewer than 100 syncs", () => {
@@ -17,7 +17,7 @@ describe("batching", () => {
     const syncs = () => [...cluster.nodes.values()].map((node) => node.disk.syncs);
     const before = syncs();
     let appends = 0;
-    cluster.watch = ({ kind }) => {
+    cluster.onDelivery = ({ kind }) => {
       if (kind === "append") appends++;
     };
     // 1,000 clients, each with one proposal, arriving 20 at a time between two turns of the driver.
@@ -27,7 +27,7 @@ describe("batching", () => {
       cluster.deliverNext();
     }
     cluster.run();
-    for (const node of cluster.nodes.values()) expect(node.words).toHaveLength(1000);
+    for (const node of cluster.nodes.values()) expect(node.applied).toHaveLength(1000);
     for (const [i, count] of syncs().entries()) expect(count - (before[i] ?? 0)).toBeLessThan(100);
     // Two followers; each turn may also announce a commit.
     expect(appends).toBeLessThan(400);
@@ -35,11 +35,11 @@ describe("batching", () => {
 
   it("proposals between two Readys share one batch and one append per follower", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     const before = node.node.batchesWithEntries;
     for (let i = 0; i < 100; i++) node.raft.propose([utf8(`w${i}`)], node.now);
-    const appends = only(node.work(), "append", "n2");
+    const appends = ofKind(node.drain(), "append", "n2");
     expect(appends).toHaveLength(1);
     expect(appends[0]?.entries).toHaveLength(100);
     expect(node.node.batchesWithEntries).toBe(before + 1);
@@ -47,13 +47,13 @@ describe("batching", () => {
 
   it("proposals made during a write all join the next batch", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.raft.propose([utf8("a")], node.now);
     node.node.begin();
     for (let i = 0; i < 50; i++) node.raft.propose([utf8(`w${i}`)], node.now);
     node.node.persist();
     node.node.finish();
-    node.work();
+    node.drain();
     expect(node.batches.at(-1)?.entries).toHaveLength(50);
   });
 });
@@ -71,9 +71,9 @@ describe("caps", () => {
     cluster.elect("n1");
     cluster.run();
     const before = { messages: 0, bytes: 0 };
-    cluster.lost = ({ to }) => to === "n3";
+    cluster.shouldDrop = ({ to }) => to === "n3";
     const inFlight = { ...before };
-    cluster.watch = (message) => {
+    cluster.onDelivery = (message) => {
       if (message.to !== "n3" || message.kind !== "append" || message.entries.length === 0) return;
       inFlight.messages++;
       for (const entry of message.entries) inFlight.bytes += entryBytes(entry);
@@ -90,13 +90,13 @@ describe("caps", () => {
     }
     expect(inFlight.bytes).toBeLessThanOrEqual(config.maxInflightBytes);
     expect(longest).toBeLessThanOrEqual(151);
-    expect(cluster.node("n2").words).toHaveLength(2000);
+    expect(cluster.node("n2").applied).toHaveLength(2000);
     // Heartbeats continue but appends do not, even after a long time.
-    cluster.pass(3000);
+    cluster.advance(3000);
     expect(inFlight.bytes).toBeLessThanOrEqual(config.maxInflightBytes);
-    cluster.lost = () => false;
-    cluster.pass(1000);
-    expect(cluster.node("n3").words).toHaveLength(2000);
+    cluster.shouldDrop = () => false;
+    cluster.advance(1000);
+    expect(cluster.node("n3").applied).toHaveLength(2000);
   });
 
   it("a snapshot to a paused follower has at most four chunks in flight", () => {
@@ -108,24 +108,24 @@ describe("caps", () => {
     cluster.node("n1").compact();
     cluster.heal();
     let chunks = 0;
-    cluster.lost = ({ kind }) => kind === "snapshotReply";
-    cluster.watch = ({ kind }) => {
+    cluster.shouldDrop = ({ kind }) => kind === "snapshotReply";
+    cluster.onDelivery = ({ kind }) => {
       if (kind === "snapshotChunk") chunks++;
     };
-    cluster.pass(100);
+    cluster.advance(100);
     expect(chunks).toBe(defaultRaftConfig.maxInflightChunks);
   });
 
   it("uncommitted bytes are capped: further proposals are refused until some commit", () => {
     const node = new SingleNode({ config });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     let accepted = 0;
     while (node.raft.propose([new Uint8Array(968)], node.now).ok) accepted++;
     expect(accepted).toBe(50);
     expect(node.raft.propose([utf8("")], node.now)).toEqual({ ok: false, reason: "OVERLOADED" });
     expect(node.status.uncommittedBytes).toBe(config.maxUncommittedBytes);
-    node.work();
+    node.drain();
     node.ack("n2", 11);
     expect(node.status.uncommittedBytes).toBe(40_000);
     expect(node.raft.propose([new Uint8Array(968)], node.now).ok).toBe(true);
@@ -133,7 +133,7 @@ describe("caps", () => {
 
   it("a proposal is accepted or refused as a whole", () => {
     const node = new SingleNode({ config });
-    node.lead();
+    node.becomeLeader();
     const big = Array.from({ length: 60 }, () => new Uint8Array(968));
     const last = node.status.lastIndex;
     expect(node.raft.propose(big, node.now)).toEqual({ ok: false, reason: "OVERLOADED" });
@@ -147,67 +147,67 @@ describe("caps", () => {
     cluster.settle();
     cluster.raft("n1").transferLeadership(cluster.node("n2").id, cluster.now);
     cluster.run();
-    cluster.pass(500);
+    cluster.advance(500);
     expect(cluster.leader()?.id).toBe("n2");
     for (const name of ["n1", "n2", "n3"]) expect(cluster.status(name).uncommittedBytes).toBe(0);
   });
 
   it("appends are limited to maxAppendBytes, and a larger entry is sent alone", () => {
     const node = new SingleNode({ config });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     node.raft.propose([new Uint8Array(1000), new Uint8Array(1000)], node.now);
     node.raft.propose([new Uint8Array(1000), new Uint8Array(5000)], node.now);
-    const sizes = only(node.work(), "append", "n2").map(({ entries }) => entries.length);
+    const sizes = ofKind(node.drain(), "append", "n2").map(({ entries }) => entries.length);
     expect(sizes).toEqual([2, 1, 1]);
   });
 
   it("an entry larger than the remaining window waits until the window is empty", () => {
     const node = new SingleNode({ config: { ...config, maxInflightBytes: 4000 } });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     node.raft.propose([new Uint8Array(1000), new Uint8Array(9000)], node.now);
-    expect(only(node.work(), "append", "n2")).toHaveLength(1);
-    expect(only(node.ack("n2", 2), "append", "n2")[0]?.entries).toMatchObject([{ index: 3 }]);
+    expect(ofKind(node.drain(), "append", "n2")).toHaveLength(1);
+    expect(ofKind(node.ack("n2", 2), "append", "n2")[0]?.entries).toMatchObject([{ index: 3 }]);
   });
 
   it("returns at most maxCommittedPerTake entries to apply at once", () => {
     const node = new SingleNode({ config: { maxCommittedPerTake: 10 } });
-    node.lead();
+    node.becomeLeader();
     for (let i = 0; i < 35; i++) node.raft.propose([utf8(`w${i}`)], node.now);
-    node.work();
-    node.node.takes = [];
+    node.drain();
+    node.node.appliedCounts = [];
     node.ack("n2", 36);
-    expect(node.node.takes).toEqual([10, 10, 10, 6]);
-    expect(node.node.words).toHaveLength(35);
+    expect(node.node.appliedCounts).toEqual([10, 10, 10, 6]);
+    expect(node.node.applied).toHaveLength(35);
   });
 
   it("reports a role change before entries committed under it", () => {
     const node = new SingleNode({ log: [1] });
-    node.node.takes = [];
+    node.node.appliedCounts = [];
     node.deliver("n2", 2, append([1, 1], [], 1));
     expect(node.status.commitIndex).toBe(1);
     node.node.begin();
     node.node.persist();
     node.node.begin();
-    expect(node.node.takes).toEqual([]);
+    expect(node.node.appliedCounts).toEqual([]);
     node.node.finish();
     expect(node.node.roles.at(-1)).toMatchObject({ leader: "n2", term: 2 });
-    expect(node.node.takes).toEqual([1]);
+    expect(node.node.appliedCounts).toEqual([1]);
   });
 
   it("lets committed entries be applied while a later batch is written", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.raft.propose([utf8("first")], node.now);
-    node.work();
+    node.drain();
     node.raft.propose([utf8("second")], node.now);
     node.node.begin();
     expect(node.node.outstanding?.entries).toHaveLength(1);
     node.deliver("n2", node.status.term, { kind: "appendAccepted", matchIndex: logIndex(2) });
     node.node.begin();
     expect(node.node.outstanding?.entries).toHaveLength(1);
-    expect(node.node.words).toEqual(["first"]);
+    expect(node.node.applied).toEqual(["first"]);
   });
 });
 
@@ -216,27 +216,27 @@ describe("recovery of a stream", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.run();
-    cluster.lost = ({ kind, to }) => kind === "append" && to === "n3";
+    cluster.shouldDrop = ({ kind, to }) => kind === "append" && to === "n3";
     for (let i = 0; i < 5; i++) {
       cluster.propose("n1", `w${i}`);
       cluster.run();
     }
-    cluster.lost = () => false;
-    cluster.pass(100);
-    expect(cluster.node("n3").words).toHaveLength(5);
+    cluster.shouldDrop = () => false;
+    cluster.advance(100);
+    expect(cluster.node("n3").applied).toHaveLength(5);
   });
 
   it("entries that were lost and then compacted are replaced by a snapshot", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.run();
-    cluster.lost = ({ kind, to }) => kind === "append" && to === "n3";
+    cluster.shouldDrop = ({ kind, to }) => kind === "append" && to === "n3";
     cluster.propose("n1", "a", "b");
     cluster.run();
     cluster.node("n1").compact();
-    cluster.lost = () => false;
-    cluster.pass(300);
-    expect(cluster.node("n3")).toMatchObject({ installs: 1, words: ["a", "b"] });
+    cluster.shouldDrop = () => false;
+    cluster.advance(300);
+    expect(cluster.node("n3")).toMatchObject({ installs: 1, applied: ["a", "b"] });
   });
 
   it("a snapshot that becomes outdated in transit is followed by another", () => {
@@ -248,7 +248,7 @@ describe("recovery of a stream", () => {
     cluster.node("n1").compact();
     cluster.heal();
     let chunks = 0;
-    cluster.watch = ({ kind }) => {
+    cluster.onDelivery = ({ kind }) => {
       if (kind !== "snapshotChunk" || ++chunks !== 2) return;
       cluster.propose("n1", "third");
       const leader = cluster.node("n1");
@@ -267,7 +267,10 @@ describe("recovery of a stream", () => {
       cluster.settleNode(leader);
       leader.compact();
     };
-    cluster.pass(600);
-    expect(cluster.node("n3")).toMatchObject({ installs: 2, words: ["first", "second", "third"] });
+    cluster.advance(600);
+    expect(cluster.node("n3")).toMatchObject({
+      installs: 2,
+      applied: ["first", "second", "third"],
+    });
   });
 });

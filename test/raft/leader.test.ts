@@ -8,25 +8,25 @@ import { logIndex, nodeId } from "../../src/model/ids.js";
 import { idleTimingFor } from "../../src/raft/config.js";
 import { Cluster } from "./cluster.js";
 import { member } from "./sim-node.js";
-import { append, heartbeat, only, SingleNode, vote } from "./single-node.js";
+import { append, heartbeat, ofKind, SingleNode, vote } from "./single-node.js";
 
 const reply = { kind: "heartbeatReply", readToken: undefined } as const;
 
 describe("check-quorum", () => {
   it("a leader without quorum contact for the maximum election timeout steps down", () => {
     const node = new SingleNode();
-    node.lead();
-    node.pass(575);
+    node.becomeLeader();
+    node.advance(575);
     expect(node.status.role).toBe("leader");
-    node.pass(75);
+    node.advance(75);
     expect(node.status).toMatchObject({ role: "follower", leader: undefined, term: 1 });
   });
 
   it("a leader in contact with one of two followers stays leader", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     for (let i = 0; i < 20; i++) {
-      node.pass(300);
+      node.advance(300);
       node.receive("n3", 1, reply);
     }
     expect(node.status.role).toBe("leader");
@@ -34,9 +34,9 @@ describe("check-quorum", () => {
 
   it("learners do not count towards the quorum", () => {
     const node = new SingleNode({ learners: ["n4", "n5"] });
-    node.lead();
+    node.becomeLeader();
     for (let i = 0; i < 4; i++) {
-      node.pass(200);
+      node.advance(200);
       for (const name of ["n4", "n5"]) node.receive(name, 1, reply);
     }
     expect(node.status.role).toBe("follower");
@@ -49,51 +49,53 @@ describe("heartbeats", () => {
 
   it("go to every follower once an interval", () => {
     const node = new SingleNode();
-    node.lead();
-    expect(heartbeatCount(node.pass(300))).toBe(2 * 4);
+    node.becomeLeader();
+    expect(heartbeatCount(node.advance(300))).toBe(2 * 4);
   });
 
   it("are skipped right after a ReadIndex round, but never far apart", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.receive("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(1) });
-    node.pass(50);
+    node.advance(50);
     expect(node.raft.readIndex(1)).toBe(true);
-    expect(heartbeatCount(node.work())).toBe(2);
-    expect(heartbeatCount(node.pass(25)), "the interval ends 25 ms after the round").toBe(0);
-    expect(heartbeatCount(node.pass(75)), "and the next one is due").toBe(2);
+    expect(heartbeatCount(node.drain())).toBe(2);
+    expect(heartbeatCount(node.advance(25)), "the interval ends 25 ms after the round").toBe(0);
+    expect(heartbeatCount(node.advance(75)), "and the next one is due").toBe(2);
   });
 
   it("slow down while all followers are caught up and responding", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     const caughtUp = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
     node.receive("n2", 1, caughtUp);
-    expect(heartbeatCount(node.pass(300)), "n3 lacks an entry").toBe(2 * 4);
+    expect(heartbeatCount(node.advance(300)), "n3 lacks an entry").toBe(2 * 4);
     node.receive("n3", 1, caughtUp);
     const kinds: string[] = [];
     for (let passed = 0; passed < 600; passed += 25) {
       for (const from of ["n2", "n3"]) node.receive(from, 1, reply);
-      kinds.push(...node.pass(25).flatMap(({ kind, to }) => (to === "n2" ? kind : [])));
+      kinds.push(...node.advance(25).flatMap(({ kind, to }) => (to === "n2" ? kind : [])));
     }
     expect(kinds.slice(-6)).toEqual(Array(6).fill("heartbeat"));
     expect(kinds.length).toBeLessThanOrEqual(7);
     node.raft.propose([utf8("a")], node.now);
-    node.work();
-    expect(heartbeatCount(node.pass(300)), "an entry is in flight").toBeGreaterThanOrEqual(2 * 3);
+    node.drain();
+    expect(heartbeatCount(node.advance(300)), "an entry is in flight").toBeGreaterThanOrEqual(
+      2 * 3,
+    );
   });
 
   it("speed up again once a follower misses one", () => {
     const node = new SingleNode();
-    node.raft.retime(idleTimingFor(1000, false));
-    node.lead();
+    node.raft.setTiming(idleTimingFor(1000, false));
+    node.becomeLeader();
     const caughtUp = { kind: "appendAccepted", matchIndex: logIndex(1) } as const;
     for (const from of ["n2", "n3"]) node.receive(from, 1, caughtUp);
     const heartbeatsIn600Ms = (responders: readonly string[]): number => {
       let count = 0;
       for (let passed = 0; passed < 600; passed += 25) {
         for (const from of responders) node.receive(from, 1, reply);
-        count += heartbeatCount(node.pass(25)) / 2;
+        count += heartbeatCount(node.advance(25)) / 2;
       }
       return count;
     };
@@ -108,7 +110,7 @@ describe("a ReadIndex request that carries the member's term", () => {
 
   it("needs no round if the member and the leader form a quorum", () => {
     const node = new SingleNode({ learners: ["n4"] });
-    node.lead();
+    node.becomeLeader();
     const { term } = node.status;
     expect(
       node.raft.readIndexFor(requester("n2"), term),
@@ -126,7 +128,7 @@ describe("a ReadIndex request that carries the member's term", () => {
   it("needs a round if they do not, or if the node is not the leader", () => {
     const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
     expect(node.raft.readIndexFor(requester("n2"), node.status.term)).toBeUndefined();
-    node.lead();
+    node.becomeLeader();
     for (const name of ["n2", "n3"]) {
       node.receive(name, 1, { kind: "appendAccepted", matchIndex: logIndex(1) });
     }
@@ -138,11 +140,11 @@ describe("a ReadIndex request that carries the member's term", () => {
 describe("process pauses", () => {
   it("a resumed leader gives its followers time to respond before stepping down", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.now = instant(node.now + 5000);
     node.raft.tick(node.now);
     expect(node.status.role).toBe("leader");
-    node.pass(650);
+    node.advance(650);
     expect(node.status.role).toBe("follower");
   });
 
@@ -151,9 +153,9 @@ describe("process pauses", () => {
     node.receive("n2", 1, heartbeat);
     node.now = instant(node.now + 5000);
     node.raft.tick(node.now);
-    expect(node.work()).toEqual([]);
+    expect(node.drain()).toEqual([]);
     node.receive("n2", 1, heartbeat);
-    node.pass(275);
+    node.advance(275);
     expect(node.status).toMatchObject({ role: "follower", leader: "n2" });
   });
 });
@@ -161,7 +163,7 @@ describe("process pauses", () => {
 describe("pre-vote", () => {
   it("a request changes no term or vote", () => {
     const node = new SingleNode({ term: 4 });
-    const sent = only(node.timeOut(), "vote");
+    const sent = ofKind(node.timeOut(), "vote");
     expect(sent).toMatchObject([
       { preVote: true, term: 5 },
       { preVote: true, term: 5 },
@@ -172,12 +174,12 @@ describe("pre-vote", () => {
 
   it("a grant records no vote and does not reset the election timer", () => {
     const node = new SingleNode();
-    node.pass(275);
+    node.advance(275);
     const granted = { kind: "voteReply", preVote: true, granted: true, term: 1 };
     expect(node.receive("n2", 1, vote([0, 0], { preVote: true }))).toMatchObject([granted]);
     expect(node.receive("n3", 1, vote([0, 0], { preVote: true }))).toMatchObject([granted]);
     expect(node.status).toMatchObject({ term: 0, votedFor: undefined });
-    node.pass(350);
+    node.advance(350);
     expect(node.status.role).toBe("preCandidate");
   });
 
@@ -210,7 +212,7 @@ describe("leadership transfer", () => {
     cluster.run();
     expect(cluster.now).toBe(from);
     expect(cluster.status("n2")).toMatchObject({ role: "leader", term: 2 });
-    expect(cluster.node("n2").words).toEqual(["a"]);
+    expect(cluster.node("n2").applied).toEqual(["a"]);
     expect(cluster.status("n1")).toMatchObject({ role: "follower", leader: "n2" });
   });
 
@@ -222,7 +224,7 @@ describe("leadership transfer", () => {
     cluster.run();
     expect(cluster.propose("n1", "a")).toEqual({ ok: false, reason: "TRANSFERRING" });
     expect(cluster.raft("n1").transferLeadership(nodeId("n3"), cluster.now)).toBe(false);
-    cluster.pass(700, ["n1"]);
+    cluster.advance(700, ["n1"]);
     expect(cluster.propose("n1", "a")).toMatchObject({ ok: true });
     expect(cluster.status("n1")).toMatchObject({ role: "leader", transferee: undefined });
   });
@@ -232,9 +234,9 @@ describe("leadership transfer", () => {
     cluster.elect("n1");
     cluster.run();
     let lost = 0;
-    cluster.lost = ({ kind }) => kind === "timeoutNow" && lost++ === 0;
+    cluster.shouldDrop = ({ kind }) => kind === "timeoutNow" && lost++ === 0;
     cluster.raft("n1").transferLeadership(nodeId("n3"), cluster.now);
-    cluster.pass(200);
+    cluster.advance(200);
     expect(lost).toBeGreaterThan(0);
     expect(cluster.leader()?.id).toBe("n3");
   });
@@ -259,26 +261,26 @@ describe("membership", () => {
     const added = { kind: "addLearner", member: member("n4") } as const;
     expect(cluster.raft("n1").proposeMembership(added, cluster.now)).toMatchObject({ ok: true });
     cluster.run();
-    expect(cluster.node("n4").words).toEqual(["a"]);
+    expect(cluster.node("n4").applied).toEqual(["a"]);
     expect(cluster.status("n2").membership.learners).toEqual([member("n4")]);
     const removed = { kind: "removeLearner", id: nodeId("n4") } as const;
     cluster.raft("n1").proposeMembership(removed, cluster.now);
     cluster.propose("n1", "b");
     cluster.run();
     expect(cluster.status("n1").peers.map(({ id }) => id)).toEqual(["n2", "n3"]);
-    expect(cluster.node("n4").words).toEqual(["a"]);
+    expect(cluster.node("n4").applied).toEqual(["a"]);
   });
 
   it("one change at a time, and none before this term's no-op is committed", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     const change = (name: string) =>
       node.raft.proposeMembership({ kind: "addLearner", member: member(name) }, node.now);
     expect(change("n4")).toEqual({ ok: false, reason: "CHANGE_IN_FLIGHT" });
     node.ack("n2", 1);
     expect(change("n4")).toMatchObject({ ok: true });
     expect(change("n5")).toEqual({ ok: false, reason: "CHANGE_IN_FLIGHT" });
-    node.work();
+    node.drain();
     node.ack("n2", 2);
     expect(change("n5")).toMatchObject({ ok: true });
   });
@@ -294,7 +296,7 @@ describe("membership", () => {
     expect(node.raft.proposeMembership(changes[0], node.now)).toMatchObject({
       reason: "NOT_LEADER",
     });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     for (const change of changes) {
       expect(node.raft.proposeMembership(change, node.now)).toMatchObject({
@@ -305,12 +307,12 @@ describe("membership", () => {
 
   it("a learner with a new store id restarts replication", () => {
     const node = new SingleNode({ learners: ["n4"] });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     node.ack("n4", 1);
     const rebound = { kind: "rebindLearner", member: member("n4", "new") } as const;
     expect(node.raft.proposeMembership(rebound, node.now)).toMatchObject({ ok: true });
-    node.work();
+    node.drain();
     expect(node.status.peers.find(({ id }) => id === "n4")).toMatchObject({
       flow: "probe",
       matchIndex: 0,
@@ -328,7 +330,7 @@ describe("membership", () => {
     cluster.crash("n2");
     cluster.restart("n2");
     expect(cluster.status("n2").membership.learners).toEqual([member("n4")]);
-    cluster.pass(200);
+    cluster.advance(200);
     cluster.node("n2").compact();
     cluster.crash("n2");
     cluster.restart("n2");
@@ -346,7 +348,7 @@ describe("proposals", () => {
 
   it("get their index and term", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     const first = node.raft.propose([utf8("a"), utf8("b")], node.now);
     expect(first).toEqual({ ok: true, firstIndex: 2, term: 1 });
     const second = node.raft.propose([utf8("c")], node.now);

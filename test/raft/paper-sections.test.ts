@@ -8,7 +8,7 @@ import type { MessageOf } from "../../src/raft/message.js";
 import { makeSnapshot } from "../../src/raft/snapshot.js";
 import { Cluster } from "./cluster.js";
 import { member, membershipOf } from "./sim-node.js";
-import { append, heartbeat, only, receivers, SingleNode, vote } from "./single-node.js";
+import { append, heartbeat, ofKind, receivers, SingleNode, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;
@@ -17,9 +17,9 @@ const refused = { kind: "voteReply", preVote: false, granted: false } as const;
 function groupWithLogs(logs: Readonly<Record<string, readonly number[]>>, hardTerm: number) {
   const cluster = new Cluster({ voters: Object.keys(logs) });
   for (const [name, terms] of Object.entries(logs)) {
-    const given = new SingleNode({ voters: Object.keys(logs), log: terms, term: hardTerm });
+    const seeded = new SingleNode({ voters: Object.keys(logs), log: terms, term: hardTerm });
     cluster.node(name).crash();
-    cluster.node(name).disk = given.node.disk;
+    cluster.node(name).disk = seeded.node.disk;
     cluster.restart(name);
   }
   return cluster;
@@ -38,7 +38,7 @@ describe("§5.1 Raft basics", () => {
     candidate.receive("n2", 2, refused);
     expect(candidate.status).toMatchObject({ role: "follower", term: 2 });
     const leader = new SingleNode();
-    leader.lead();
+    leader.becomeLeader();
     leader.receive("n2", 2, { kind: "heartbeatReply", readToken: undefined });
     expect(leader.status).toMatchObject({ role: "follower", term: 2 });
   });
@@ -61,7 +61,7 @@ describe("§5.2 Leader election", () => {
   it("does not campaign while heartbeats keep arriving", () => {
     const node = new SingleNode();
     for (let i = 0; i < 20; i++) {
-      node.pass(250);
+      node.advance(250);
       node.receive("n3", 1, heartbeat);
     }
     expect(node.status).toMatchObject({ role: "follower", leader: "n3", term: 1 });
@@ -75,7 +75,7 @@ describe("§5.2 Leader election", () => {
 
   it("contacts every voter and learner as soon as it is elected", () => {
     const node = new SingleNode({ learners: ["n4"] });
-    expect(receivers(only(node.lead(), "append"))).toEqual(["n2", "n3", "n4"]);
+    expect(receivers(ofKind(node.becomeLeader(), "append"))).toEqual(["n2", "n3", "n4"]);
   });
 
   it("abandons its campaign on a heartbeat of the same term", () => {
@@ -96,7 +96,7 @@ describe("§5.2 Leader election", () => {
     const times = new Set<number>();
     for (let seed = 1; seed <= 30; seed++) {
       const cluster = new Cluster({ seed });
-      while (cluster.status("n1").role === "follower") cluster.pass(25, ["n1"]);
+      while (cluster.status("n1").role === "follower") cluster.advance(25, ["n1"]);
       times.add(cluster.now);
     }
     expect(Math.min(...times)).toBeGreaterThanOrEqual(300);
@@ -107,7 +107,7 @@ describe("§5.2 Leader election", () => {
   it("elects a leader among five simultaneously started nodes, for every seed", () => {
     for (let seed = 1; seed <= 30; seed++) {
       const cluster = new Cluster({ seed, voters: ["n1", "n2", "n3", "n4", "n5"] });
-      cluster.pass(2500);
+      cluster.advance(2500);
       expect(cluster.leader(), `seed ${seed}`).toBeDefined();
     }
   });
@@ -116,9 +116,9 @@ describe("§5.2 Leader election", () => {
 describe("§5.3 Log replication", () => {
   it("sends a proposal to all followers without waiting for any response", () => {
     const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
-    node.lead();
+    node.becomeLeader();
     for (const name of ["n2", "n3", "n4", "n5"]) node.ack(name, 1);
-    expect(receivers(only(node.propose("a"), "append"))).toEqual(["n2", "n3", "n4", "n5"]);
+    expect(receivers(ofKind(node.propose("a"), "append"))).toEqual(["n2", "n3", "n4", "n5"]);
   });
 
   it("catches a follower up after a long partition", () => {
@@ -126,15 +126,15 @@ describe("§5.3 Log replication", () => {
     cluster.elect("n1");
     cluster.isolate("n3");
     for (let i = 0; i < 50; i++) cluster.propose("n1", `w${i}`);
-    cluster.pass(5000, ["n1", "n2"]);
+    cluster.advance(5000, ["n1", "n2"]);
     cluster.heal("n3");
-    cluster.pass(1000, ["n1", "n2"]);
-    expect(cluster.node("n3").words).toHaveLength(50);
+    cluster.advance(1000, ["n1", "n2"]);
+    expect(cluster.node("n3").applied).toHaveLength(50);
   });
 
   it("commits an entry of its term when three of five voters have it", () => {
     const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"] });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     expect(node.status.commitIndex).toBe(0);
     node.ack("n3", 1);
@@ -143,18 +143,18 @@ describe("§5.3 Log replication", () => {
 
   it("commits and applies inherited entries together with its first own entry", () => {
     const node = new SingleNode({ log: [1, 1, 2] });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 4);
     expect(node.status.commitIndex).toBe(4);
-    expect(node.node.words).toEqual(["1/1", "2/1", "3/2"]);
+    expect(node.node.applied).toEqual(["1/1", "2/1", "3/2"]);
   });
 
   it("announces a new commit index immediately, and again in heartbeats", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     // Sent immediately, not with the next heartbeat.
-    expect(only(node.ack("n2", 1), "commit", "n2")).toMatchObject([{ commitIndex: 1 }]);
-    expect(only(node.pass(100), "heartbeat", "n2")).toMatchObject([{ commitIndex: 1 }]);
+    expect(ofKind(node.ack("n2", 1), "commit", "n2")).toMatchObject([{ commitIndex: 1 }]);
+    expect(ofKind(node.advance(100), "heartbeat", "n2")).toMatchObject([{ commitIndex: 1 }]);
   });
 
   it("applies committed commands on every node in the order proposed", () => {
@@ -164,12 +164,12 @@ describe("§5.3 Log replication", () => {
     cluster.propose("n1", "c");
     // No time passes: followers need no heartbeat to learn of the commit.
     cluster.run();
-    for (const node of cluster.nodes.values()) expect(node.words).toEqual(["a", "b", "c"]);
+    for (const node of cluster.nodes.values()) expect(node.applied).toEqual(["a", "b", "c"]);
   });
 
   it("keeps its log as leader when it receives a conflicting append (Leader Append-Only)", () => {
     const node = new SingleNode({ log: [1, 1] });
-    node.lead();
+    node.becomeLeader();
     node.propose("a");
     const before = node.terms;
     node.receive("n2", 2, append([1, 1], [2, 2]));
@@ -184,10 +184,10 @@ describe("§5.3 Log replication", () => {
     cluster.elect("n1");
     cluster.heal();
     let rejected = 0;
-    cluster.watch = ({ kind }) => {
+    cluster.onDelivery = ({ kind }) => {
       if (kind === "appendRejected") rejected++;
     };
-    cluster.pass(500, ["n1"]);
+    cluster.advance(500, ["n1"]);
     expect(cluster.node("n3").log()).toEqual(cluster.node("n1").log());
     expect(rejected).toBeLessThanOrEqual(2);
   });
@@ -206,7 +206,7 @@ describe("§5.3 Log replication", () => {
       7,
     );
     cluster.elect("n1");
-    cluster.pass(500, ["n1"]);
+    cluster.advance(500, ["n1"]);
     const terms = cluster
       .node("n1")
       .log()
@@ -236,7 +236,7 @@ describe("§5.4 Safety", () => {
 
   it("leaves an inherited entry uncommitted even when a majority has it (Figure 8)", () => {
     const node = new SingleNode({ voters: ["n1", "n2", "n3", "n4", "n5"], log: [1, 2], term: 3 });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 2);
     node.ack("n3", 2);
     node.ack("n4", 2);
@@ -253,10 +253,10 @@ describe("§5.5 Follower and candidate crashes", () => {
     cluster.elect("n1");
     cluster.crash("n3");
     cluster.propose("n1", "a");
-    cluster.pass(1000);
+    cluster.advance(1000);
     cluster.restart("n3");
-    cluster.pass(300);
-    expect(cluster.node("n3").words).toEqual(["a"]);
+    cluster.advance(300);
+    expect(cluster.node("n3").applied).toEqual(["a"]);
   });
 
   it("answers a duplicate append identically, and stores and applies it only once", () => {
@@ -265,7 +265,7 @@ describe("§5.5 Follower and candidate crashes", () => {
     const first = node.receive("n2", 1, body);
     expect(node.receive("n2", 1, body)).toEqual(first);
     expect(node.terms).toEqual([1, 1, 1]);
-    expect(node.node.words).toEqual(["1/1", "2/1"]);
+    expect(node.node.applied).toEqual(["1/1", "2/1"]);
   });
 });
 
@@ -273,7 +273,7 @@ describe("§6 Cluster membership changes", () => {
   it("ignores a higher-term vote request shortly after a heartbeat", () => {
     const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
-    node.pass(275);
+    node.advance(275);
     expect(node.receive("n3", 9, vote([9, 9]))).toEqual([]);
     expect(node.status).toMatchObject({ term: 1, votedFor: undefined });
   });
@@ -281,29 +281,29 @@ describe("§6 Cluster membership changes", () => {
   it("grants votes again once the leader has been silent for the shortest election timeout", () => {
     const node = new SingleNode();
     node.receive("n2", 1, heartbeat);
-    node.pass(300);
+    node.advance(300);
     expect(node.receive("n3", 9, vote([9, 9]))).toMatchObject([granted]);
   });
 
   it("sends entries to learners, but commits nothing on their acknowledgements", () => {
     const node = new SingleNode({ voters: ["n1", "n2", "n3"], learners: ["n4", "n5"] });
-    node.lead();
+    node.becomeLeader();
     node.ack("n4", 1);
     node.ack("n5", 1);
     expect(node.status.commitIndex).toBe(0);
     node.ack("n3", 1);
     expect(node.status.commitIndex).toBe(1);
-    expect(only(node.propose("a"), "append", "n4")).toHaveLength(1);
+    expect(ofKind(node.propose("a"), "append", "n4")).toHaveLength(1);
   });
 
   it("applies a membership change on append, and reverts it on truncation", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     node.raft.proposeMembership({ kind: "addLearner", member: member("n4") }, node.now);
-    const sent = node.work();
+    const sent = node.drain();
     expect(node.status.membership.learners).toEqual([member("n4")]);
-    expect(only(sent, "append", "n4")).toHaveLength(1);
+    expect(ofKind(sent, "append", "n4")).toHaveLength(1);
     // Another leader's log overwrites the entry, which reverts its effect.
     node.receive("n3", 2, append([1, 1], [2]));
     expect(node.status.membership.learners).toEqual([]);
@@ -335,7 +335,7 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     // Chunks of different snapshots must not be mixed.
     node.receive("n2", 3, chunk(0, 4, "ABCDEFGH"));
     node.receive("n2", 3, chunk(4, 100, "ABCDEFGH"));
-    expect(node.node.words).toEqual(["ABCDEFGH"]);
+    expect(node.node.applied).toEqual(["ABCDEFGH"]);
   });
 
   it("3. assembles chunks in order, and requests the missing offset after a gap", () => {
@@ -343,7 +343,7 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     node.receive("n2", 3, chunk(0, 4));
     expect(node.receive("n2", 3, chunk(8, 100))).toMatchObject([{ nextOffset: 4 }]);
     node.receive("n2", 3, chunk(4, 100));
-    expect(node.node.words).toEqual(["abcdefgh"]);
+    expect(node.node.applied).toEqual(["abcdefgh"]);
   });
 
   it("4. acknowledges a partial snapshot without installing it", () => {
@@ -360,7 +360,7 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     node.node.crash();
     node.node.start(node.now);
     expect(node.status).toMatchObject({ snapshotIndex: 5, commitIndex: 5, appliedIndex: 5 });
-    expect(node.node.words).toEqual(["abcdefgh"]);
+    expect(node.node.applied).toEqual(["abcdefgh"]);
   });
 
   it("6. skips the install if its log already has the snapshot's last entry", () => {
@@ -380,9 +380,9 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
 
   it("8. replaces its applied state and membership with the snapshot's", () => {
     const node = new SingleNode({ log: [1, 1], commit: 2 });
-    expect(node.node.words).toEqual(["1/1", "2/1"]);
+    expect(node.node.applied).toEqual(["1/1", "2/1"]);
     node.receive("n2", 3, chunk(0, 100));
-    expect(node.node.words).toEqual(["abcdefgh"]);
+    expect(node.node.applied).toEqual(["abcdefgh"]);
     expect(node.status.membership.learners).toEqual([member("n9")]);
   });
 
@@ -397,18 +397,18 @@ describe("§7 Log compaction (Figure 13: InstallSnapshot RPC)", () => {
     const node = new SingleNode({ log: [1, 1, 1, 1, 1, 1, 1], commit: 6, term: 3 });
     const sent = node.receive("n2", 3, chunk(0, 100));
     expect(sent).toMatchObject([{ kind: "appendAccepted", matchIndex: 6 }]);
-    expect(node.node.words).toHaveLength(6);
+    expect(node.node.applied).toHaveLength(6);
   });
 
   it("falls back to a snapshot for a follower behind the compacted log", () => {
     const node = new SingleNode({ log: [1, 1, 1, 1] });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 5);
     node.node.compact();
     const rejected = { kind: "appendRejected", prevIndex: logIndex(4), hintIndex: logIndex(1) };
     const sent = node.receive("n3", 2, { ...rejected, kind: "appendRejected", hintTerm: term(1) });
-    const [first] = only(sent, "snapshotChunk", "n3");
+    const [first] = ofKind(sent, "snapshotChunk", "n3");
     expect(first).toMatchObject({ offset: 0, meta: { lastIndex: 5, lastTerm: 2 } });
-    expect(only(sent, "append", "n3")).toEqual([]);
+    expect(ofKind(sent, "append", "n3")).toEqual([]);
   });
 });

@@ -5,13 +5,21 @@
 import { describe, expect, it } from "vitest";
 import { logIndex } from "../../src/model/ids.js";
 import { Cluster } from "./cluster.js";
-import { append, entriesOf, heartbeat, only, receivers, SingleNode, vote } from "./single-node.js";
+import {
+  append,
+  entriesOf,
+  heartbeat,
+  ofKind,
+  receivers,
+  SingleNode,
+  vote,
+} from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;
 
 /** A follower with no leader contact, so that R5 does not make it ignore vote requests. */
-const follower = (given = {}) => new SingleNode({ ...given });
+const follower = (initial = {}) => new SingleNode({ ...initial });
 
 describe("Figure 2, State", () => {
   it("the term starts at 0 and never decreases", () => {
@@ -34,22 +42,22 @@ describe("Figure 2, State", () => {
 
   it("entries are numbered from 1 and carry the proposing leader's term", () => {
     const node = follower({ voters: ["n1"] });
-    node.lead();
+    node.becomeLeader();
     node.propose("a");
     expect(node.node.log().map(({ index, term }) => [index, term])).toEqual([
       [1, 1],
       [2, 1],
     ]);
-    expect(node.node.words).toEqual(["a"]);
+    expect(node.node.applied).toEqual(["a"]);
   });
 
   it("a vote response is held back until the vote is synced", () => {
     const node = follower();
     node.deliver("n2", 3, vote([0, 0]));
-    expect(only(node.node.begin(), "voteReply")).toEqual([]);
+    expect(ofKind(node.node.begin(), "voteReply")).toEqual([]);
     expect(node.node.outstanding?.hardState).toMatchObject({ term: 3, votedFor: "n2" });
     node.node.persist();
-    expect(only(node.node.finish(), "voteReply")).toMatchObject([{ to: "n2", granted: true }]);
+    expect(ofKind(node.node.finish(), "voteReply")).toMatchObject([{ to: "n2", granted: true }]);
   });
 
   it("term, vote and log survive a restart", () => {
@@ -74,18 +82,18 @@ describe("Figure 2, State", () => {
     expect(node.status.appliedIndex).toBe(0);
     node.receive("n2", 1, append([3, 1], [], 2));
     expect(node.status.appliedIndex).toBe(2);
-    expect(node.node.words).toEqual(["1/1", "2/1"]);
+    expect(node.node.applied).toEqual(["1/1", "2/1"]);
   });
 
   it("a new leader first probes each follower at the end of its own log", () => {
     const node = follower({ log: [1, 1, 1] });
-    const sent = only(node.lead(), "append");
+    const sent = ofKind(node.becomeLeader(), "append");
     expect(sent.map(({ prevIndex }) => prevIndex)).toEqual([3, 3]);
   });
 
   it("a follower's match index starts at 0 and ignores stale acknowledgements", () => {
     const node = follower({ log: [1, 1, 1] });
-    node.lead();
+    node.becomeLeader();
     expect(node.status.peers.map(({ matchIndex }) => matchIndex)).toEqual([0, 0]);
     node.ack("n2", 4);
     node.ack("n2", 2);
@@ -97,7 +105,7 @@ describe("Figure 2, AppendEntries RPC", () => {
   it("1. stores nothing from an old term, and responds with its own", () => {
     const node = follower({ term: 3, log: [1] });
     const sent = node.receive("n2", 2, append([1, 1], [2]));
-    expect(only(sent, "appendAccepted")).toEqual([]);
+    expect(ofKind(sent, "appendAccepted")).toEqual([]);
     expect(sent).toMatchObject([{ to: "n2", term: 3 }]);
     expect(node.terms).toEqual([1]);
   });
@@ -154,13 +162,13 @@ describe("Figure 2, Rules for All Servers", () => {
   it("applies newly committed entries in order", () => {
     const node = follower({ log: [1, 1, 1] });
     node.receive("n2", 1, append([3, 1], [], 3));
-    expect(node.node.words).toEqual(["1/1", "2/1", "3/1"]);
+    expect(node.node.applied).toEqual(["1/1", "2/1", "3/1"]);
   });
 
   it("steps down and adopts a higher term from an append, heartbeat or vote response", () => {
     for (const body of [append([0, 0], []), heartbeat, refused, granted]) {
       const node = follower();
-      node.lead();
+      node.becomeLeader();
       node.receive("n2", 7, body);
       expect(node.status).toMatchObject({ term: 7, role: "follower" });
     }
@@ -177,22 +185,22 @@ describe("Figure 2, Rules for Followers", () => {
 
   it("campaigns after a silence, but appends and granted votes postpone that", () => {
     const silent = follower();
-    silent.pass(625);
+    silent.advance(625);
     expect(silent.status.role).toBe("preCandidate");
 
     const withLeader = follower();
     for (let i = 0; i < 10; i++) {
-      withLeader.pass(200);
+      withLeader.advance(200);
       withLeader.receive("n2", 1, append([0, 0], []));
     }
     expect(withLeader.status.role).toBe("follower");
 
-    const granting = follower();
+    const voter = follower();
     for (let i = 1; i <= 10; i++) {
-      granting.pass(200);
-      granting.receive("n2", i, vote([0, 0]));
+      voter.advance(200);
+      voter.receive("n2", i, vote([0, 0]));
     }
-    expect(granting.status).toMatchObject({ role: "follower", term: 10 });
+    expect(voter.status).toMatchObject({ role: "follower", term: 10 });
   });
 });
 
@@ -213,13 +221,13 @@ describe("Figure 2, Rules for Candidates", () => {
   it("waits a fresh timeout before campaigning again", () => {
     const node = follower();
     node.campaign();
-    node.pass(275);
+    node.advance(275);
     expect(node.status).toMatchObject({ role: "candidate", term: 1 });
   });
 
   it("requests a vote from every peer, with its last index and term", () => {
     const node = follower({ voters: ["n1", "n2", "n3", "n4", "n5"], log: [1, 1] });
-    const sent = only(node.campaign(), "vote");
+    const sent = ofKind(node.campaign(), "vote");
     expect(receivers(sent)).toEqual(["n2", "n3", "n4", "n5"]);
     expect(sent[0]).toMatchObject({ term: 2, lastIndex: 2, lastTerm: 1, preVote: false });
   });
@@ -253,7 +261,7 @@ describe("Figure 2, Rules for Candidates", () => {
 describe("Figure 2, Rules for Leaders", () => {
   it("sends every follower a no-op entry once elected", () => {
     const node = follower();
-    const sent = only(node.lead(), "append");
+    const sent = ofKind(node.becomeLeader(), "append");
     // Unlike in the paper, the initial heartbeats already carry the no-op entry of §8.
     expect(receivers(sent)).toEqual(["n2", "n3"]);
     expect(sent[0]?.entries).toMatchObject([{ index: 1, term: 1, kind: "noop" }]);
@@ -261,42 +269,42 @@ describe("Figure 2, Rules for Leaders", () => {
 
   it("sends periodic heartbeats without any proposals", () => {
     const node = follower();
-    node.lead();
-    const beats = only(node.pass(300), "heartbeat", "n2");
+    node.becomeLeader();
+    const beats = ofKind(node.advance(300), "heartbeat", "n2");
     expect(beats.length).toBeGreaterThanOrEqual(3);
     expect(beats.length).toBeLessThanOrEqual(5);
   });
 
   it("logs a proposal immediately, but applies it only once it is committed", () => {
     const node = follower();
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     node.propose("a");
     expect(node.terms).toEqual([1, 1]);
-    expect(node.node.words).toEqual([]);
+    expect(node.node.applied).toEqual([]);
     node.ack("n2", 2);
-    expect(node.node.words).toEqual(["a"]);
+    expect(node.node.applied).toEqual(["a"]);
   });
 
   it("pipelines each proposal after the entries already sent", () => {
     const node = follower();
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
-    const [sent] = only(node.propose("a", "b"), "append", "n2");
+    const [sent] = ofKind(node.propose("a", "b"), "append", "n2");
     expect(sent?.entries.map(({ index }) => index)).toEqual([2, 3]);
-    expect(only(node.propose("c"), "append", "n2")[0]).toMatchObject({ prevIndex: 3 });
+    expect(ofKind(node.propose("c"), "append", "n2")[0]).toMatchObject({ prevIndex: 3 });
   });
 
   it("advances a follower's progress on its acknowledgement", () => {
     const node = follower({ log: [1, 1] });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 3);
     expect(node.status.peers[0]).toMatchObject({ id: "n2", matchIndex: 3, nextIndex: 4 });
   });
 
   it("resends from the follower's hint after a rejection", () => {
     const node = follower({ log: [1, 1, 2, 2] });
-    node.lead();
+    node.becomeLeader();
     const body = {
       kind: "appendRejected",
       prevIndex: logIndex(4),
@@ -305,13 +313,13 @@ describe("Figure 2, Rules for Leaders", () => {
     const hintTerm = entriesOf(1, [1])[0]?.term;
     if (hintTerm === undefined) throw new Error("no term");
     const sent = node.receive("n2", 3, { ...body, hintTerm });
-    expect(only(sent, "append", "n2")).toMatchObject([{ prevIndex: 1, prevTerm: 1 }]);
-    expect(only(sent, "append", "n2")[0]?.entries).toHaveLength(4);
+    expect(ofKind(sent, "append", "n2")).toMatchObject([{ prevIndex: 1, prevTerm: 1 }]);
+    expect(ofKind(sent, "append", "n2")[0]?.entries).toHaveLength(4);
   });
 
   it("commits the highest entry of its own term that a quorum has", () => {
     const node = follower({ voters: ["n1", "n2", "n3", "n4", "n5"], log: [1, 1] });
-    node.lead();
+    node.becomeLeader();
     node.propose("a");
     node.ack("n2", 4);
     expect(node.status.commitIndex).toBe(0);
@@ -326,12 +334,12 @@ describe("Figure 2, Rules for Leaders", () => {
 
   it("a group applies every command once on every node, in the same order", () => {
     const cluster = new Cluster();
-    cluster.pass(1000);
+    cluster.advance(1000);
     const leader = cluster.leader();
     expect(leader).toBeDefined();
     for (let i = 0; i < 20; i++) cluster.propose(leader?.id ?? "", `w${i}`);
     cluster.run();
     const commands = Array.from({ length: 20 }, (_, i) => `w${i}`);
-    for (const node of cluster.nodes.values()) expect(node.words).toEqual(commands);
+    for (const node of cluster.nodes.values()) expect(node.applied).toEqual(commands);
   });
 });

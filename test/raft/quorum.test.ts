@@ -12,9 +12,9 @@ fc.configureGlobal({ seed: 20_260_301 });
 
 const names = ["n1", "n2", "n3", "n4", "n5", "n6", "n7"];
 
-const half = fc.uniqueArray(fc.constantFrom(...names), { minLength: 1, maxLength: 7 });
+const voterIds = fc.uniqueArray(fc.constantFrom(...names), { minLength: 1, maxLength: 7 });
 const memberships: fc.Arbitrary<Membership> = fc
-  .record({ voters: half, outgoing: fc.option(half), learners: half })
+  .record({ voters: voterIds, outgoing: fc.option(voterIds), learners: voterIds })
   .map(({ voters, outgoing, learners }) => {
     const membersOf = (ids: string[]): GroupMember[] => ids.map((id) => member(id));
     const single = { voters: membersOf(voters), learners: membersOf(learners) };
@@ -31,7 +31,9 @@ function bruteForce(membership: Membership, has: (id: string) => boolean): boole
   });
 }
 
-const everyone = fc.dictionary(fc.constantFrom(...names), fc.nat(20), { noNullPrototype: true });
+const matchIndexes = fc.dictionary(fc.constantFrom(...names), fc.nat(20), {
+  noNullPrototype: true,
+});
 
 describe("quorums", () => {
   it("a majority is the smallest size at which any two sets intersect", () => {
@@ -60,7 +62,7 @@ describe("quorums", () => {
 
   it("quorumIndex is the greatest index that a quorum has", () => {
     fc.assert(
-      fc.property(memberships, everyone, (membership, indexes) => {
+      fc.property(memberships, matchIndexes, (membership, indexes) => {
         const indexOf = (id: string): number => indexes[id] ?? 0;
         let greatest = 0;
         for (let index = 0; index <= 20; index++) {
@@ -75,11 +77,11 @@ describe("quorums", () => {
   it("voteOutcome is lost exactly when no further votes could win", () => {
     const votes = fc.dictionary(fc.constantFrom(...names), fc.boolean(), { noNullPrototype: true });
     fc.assert(
-      fc.property(memberships, votes, (membership, given) => {
-        const won = bruteForce(membership, (id) => given[id] === true);
-        const possible = bruteForce(membership, (id) => given[id] !== false);
+      fc.property(memberships, votes, (membership, ballots) => {
+        const won = bruteForce(membership, (id) => ballots[id] === true);
+        const possible = bruteForce(membership, (id) => ballots[id] !== false);
         const expected = won ? "won" : possible ? "pending" : "lost";
-        expect(voteOutcome(membership, ({ id }) => given[id])).toBe(expected);
+        expect(voteOutcome(membership, ({ id }) => ballots[id])).toBe(expected);
       }),
     );
   });
@@ -87,9 +89,9 @@ describe("quorums", () => {
   it("learners change nothing", () => {
     fc.assert(
       fc.property(memberships, fc.subarray(names), (membership, set) => {
-        const without = { ...membership, learners: [] };
+        const withoutLearners = { ...membership, learners: [] };
         const has = ({ id }: GroupMember): boolean => set.includes(id);
-        expect(hasQuorum(membership, has)).toBe(hasQuorum(without, has));
+        expect(hasQuorum(membership, has)).toBe(hasQuorum(withoutLearners, has));
       }),
     );
   });

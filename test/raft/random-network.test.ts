@@ -21,7 +21,7 @@ function run(seed: number): RandomWorld {
 }
 
 it("keeps I1–I3, I5 and every committed entry under random faults", () => {
-  const total = { crashes: 0, reads: 0, words: 0, installs: 0, voterChanges: 0 };
+  const total = { crashes: 0, reads: 0, applied: 0, installs: 0, voterChanges: 0 };
   for (let seed = 1; seed <= seeds; seed++) {
     const world = run(seed);
     const commands = world.committedCommands();
@@ -31,17 +31,17 @@ it("keeps I1–I3, I5 and every committed entry under random faults", () => {
     const members = [...(membership?.voters ?? []), ...(membership?.learners ?? [])];
     for (const node of world.nodes) {
       if (!members.some(({ id }) => id === node.id)) continue;
-      expect(node.words, `seed ${seed} ${node.id}`).toEqual(commands);
+      expect(node.applied, `seed ${seed} ${node.id}`).toEqual(commands);
       for (const other of world.nodes) world.checker.checkLogs(node.raft, other.raft);
       total.installs += node.installs;
     }
-    total.words += commands.length;
+    total.applied += commands.length;
     total.crashes += world.count.crashes;
     total.reads += world.count.reads;
     total.voterChanges += world.count.voterChanges;
   }
   // Guard against a vacuous run.
-  expect(total.words).toBeGreaterThan(seeds * 20);
+  expect(total.applied).toBeGreaterThan(seeds * 20);
   expect(total.crashes).toBeGreaterThan(seeds * 5);
   expect(total.voterChanges).toBeGreaterThan(seeds / 4);
   expect(total.reads).toBeGreaterThan(seeds * 5);

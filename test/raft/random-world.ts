@@ -83,13 +83,13 @@ export class RandomWorld {
     const { random, faults } = this;
     const node = random.pick(this.nodes);
     const chance = random.float();
-    if (random.chance(faults.crash)) this.#crash(this.#victim());
-    else if (random.chance(faults.cut)) this.#isolated.add(this.#victim().id);
+    if (random.chance(faults.crash)) this.#crash(this.#pickVictim());
+    else if (random.chance(faults.cut)) this.#isolated.add(this.#pickVictim().id);
     else if (random.chance(faults.heal)) this.#isolated.clear();
     else if (chance < 0.45) this.#deliver();
-    else if (chance < 0.76) this.#work(node);
+    else if (chance < 0.76) this.#processEffects(node);
     else if (chance < 0.9) this.#tick(node);
-    else if (chance < 0.98) this.#request(random.chance(0.7) ? this.#victim() : node);
+    else if (chance < 0.98) this.#request(random.chance(0.7) ? this.#pickVictim() : node);
     else if (chance < 0.995) this.#restart(node);
     else if (node.isUp) node.compact(random.between(0, 4));
     this.#check(node);
@@ -121,27 +121,27 @@ export class RandomWorld {
   }
 
   /** Prefers a node that considers itself leader, where faults have the most effect. */
-  #victim(): SimNode {
+  #pickVictim(): SimNode {
     const isLeader = (node: SimNode): boolean => node.isUp && node.raft.status().role === "leader";
     const leaders = this.nodes.filter(isLeader);
     return this.random.pick(leaders.length > 0 && this.random.chance(0.6) ? leaders : this.nodes);
   }
 
   /** Processes all pending effects, or sometimes just one. The node may crash midway. */
-  #work(node: SimNode): void {
-    if (this.random.chance(0.3)) this.#effect(node);
+  #processEffects(node: SimNode): void {
+    if (this.random.chance(0.3)) this.#runOneEffect(node);
     else this.#settle(node);
     if (node.outstanding !== undefined && this.random.chance(this.faults.tear)) this.#crash(node);
   }
 
   #settle(node: SimNode): void {
     do {
-      this.#effect(node);
+      this.#runOneEffect(node);
       this.#check(node);
     } while (node.isUp && node.outstanding !== undefined);
   }
 
-  #effect(node: SimNode): void {
+  #runOneEffect(node: SimNode): void {
     if (!node.isUp) return;
     if (node.outstanding === undefined) {
       this.#send(node.begin());

@@ -6,7 +6,7 @@ import { Cluster } from "./cluster.js";
 import { Disk } from "./sim-node.js";
 
 /** A leader n1 and a follower n3 that once acknowledged more than its disk holds now. */
-function restored({ unheard = [] as string[], purged = false } = {}): Cluster {
+function restoredCluster({ unheard = [] as string[], purged = false } = {}): Cluster {
   const cluster = new Cluster();
   cluster.elect("n1");
   cluster.propose("n1", "a");
@@ -27,32 +27,32 @@ describe("R7 a disk restored from an older backup", () => {
   it.each([false, true])(
     "R7 gets its missing entries from the same leader, purged: %s",
     (purged) => {
-      const cluster = restored({ purged });
-      cluster.pass(500);
-      expect(cluster.node("n3").words).toEqual(["a", "b", "c"]);
+      const cluster = restoredCluster({ purged });
+      cluster.advance(500);
+      expect(cluster.node("n3").applied).toEqual(["a", "b", "c"]);
       expect(cluster.status("n1")).toMatchObject({ role: "leader", term: 1 });
       cluster.propose("n1", "d");
       cluster.run();
-      expect(cluster.node("n3").words).toEqual(["a", "b", "c", "d"]);
+      expect(cluster.node("n3").applied).toEqual(["a", "b", "c", "d"]);
     },
   );
 
   it("R7 grants no vote until it has regained its acknowledged entries", () => {
     // Only n1 and n3 had b and c, and they are committed.
-    const cluster = restored({ unheard: ["n2"] });
-    cluster.lost = ({ kind, to }) => kind === "append" && to === "n3";
-    cluster.pass(200);
+    const cluster = restoredCluster({ unheard: ["n2"] });
+    cluster.shouldDrop = ({ kind, to }) => kind === "append" && to === "n3";
+    cluster.advance(200);
     expect(cluster.status("n3")).toMatchObject({ role: "learner", lastIndex: 2 });
     cluster.crash("n1");
     cluster.heal();
-    cluster.pass(5000);
+    cluster.advance(5000);
     expect(cluster.leader()).toBeUndefined();
     cluster.restart("n1");
-    cluster.lost = () => false;
-    cluster.pass(3000);
+    cluster.shouldDrop = () => false;
+    cluster.advance(3000);
     for (const name of ["n1", "n2", "n3"]) {
-      expect(cluster.node(name).words).toEqual(["a", "b", "c"]);
+      expect(cluster.node(name).applied).toEqual(["a", "b", "c"]);
     }
-    expect(cluster.status("n3").rightfulVoter).toBe(true);
+    expect(cluster.status("n3").isValidVoter).toBe(true);
   });
 });

@@ -31,7 +31,7 @@ describe("R6 snapshots", () => {
     });
     node.deliver("n2", 3, { kind: "snapshotChunk", meta, offset: 0, data });
     expect(node.raft.committedMembership()).toEqual(membership);
-    node.work();
+    node.drain();
     expect(node.raft.committedMembership()).toEqual(membership);
   });
 
@@ -44,16 +44,16 @@ describe("R6 snapshots", () => {
     cluster.node("n1").compact();
     cluster.heal();
     const chunks: number[] = [];
-    cluster.watch = (message) => {
+    cluster.onDelivery = (message) => {
       if (message.kind === "snapshotChunk") chunks.push(message.data.length);
     };
-    cluster.pass(500);
+    cluster.advance(500);
     expect(chunks.length).toBeGreaterThan(2);
     expect(Math.max(...chunks)).toBeLessThanOrEqual(10);
-    expect(cluster.node("n3")).toMatchObject({ installs: 1, words: ["alpha", "beta", "gamma"] });
+    expect(cluster.node("n3")).toMatchObject({ installs: 1, applied: ["alpha", "beta", "gamma"] });
     cluster.crash("n3");
     cluster.restart("n3");
-    expect(cluster.node("n3").words).toEqual(["alpha", "beta", "gamma"]);
+    expect(cluster.node("n3").applied).toEqual(["alpha", "beta", "gamma"]);
   });
 
   it("R6 a damaged snapshot is not installed, and is requested again", () => {
@@ -65,7 +65,7 @@ describe("R6 snapshots", () => {
     cluster.node("n1").compact();
     cluster.heal();
     let damaged = 0;
-    cluster.lost = (message) => {
+    cluster.shouldDrop = (message) => {
       if (message.kind === "snapshotChunk" && message.offset === 10 && damaged === 0) {
         damaged++;
         cluster.network.unshift({ ...message, data: utf8("XXXXXXXXXX") });
@@ -73,9 +73,9 @@ describe("R6 snapshots", () => {
       }
       return false;
     };
-    cluster.pass(1000);
+    cluster.advance(1000);
     expect(damaged).toBe(1);
-    expect(cluster.node("n3")).toMatchObject({ installs: 1, words: ["alpha", "beta"] });
+    expect(cluster.node("n3")).toMatchObject({ installs: 1, applied: ["alpha", "beta"] });
   });
 
   it("R6 a transfer resumes, even from another leader's identical snapshot", () => {
@@ -88,17 +88,17 @@ describe("R6 snapshots", () => {
     cluster.node("n2").compact();
     cluster.heal();
     const offsets: number[] = [];
-    cluster.lost = (message) => {
+    cluster.shouldDrop = (message) => {
       if (message.kind !== "snapshotChunk") return false;
       if (offsets.length >= 4 && message.from === "n1") return true;
       offsets.push(message.offset);
       return false;
     };
-    cluster.pass(300);
+    cluster.advance(300);
     cluster.crash("n1");
     cluster.elect("n2");
-    cluster.pass(500);
-    expect(cluster.node("n3").words).toEqual(["alpha", "beta", "gamma", "delta"]);
+    cluster.advance(500);
+    expect(cluster.node("n3").applied).toEqual(["alpha", "beta", "gamma", "delta"]);
     // Only the first chunk is sent by both leaders, since it probes the follower's offset.
     expect(offsets.filter((offset) => offset === 4)).toHaveLength(1);
   });
@@ -112,12 +112,12 @@ describe("R6 snapshots", () => {
     cluster.node("n1").compact();
     cluster.heal();
     let count = 0;
-    cluster.lost = ({ kind }) => {
+    cluster.shouldDrop = ({ kind }) => {
       if (kind !== "snapshotChunk" && kind !== "snapshotReply") return false;
       count++;
       return count % 3 === 0;
     };
-    cluster.pass(6000);
-    expect(cluster.node("n3").words).toHaveLength(20);
+    cluster.advance(6000);
+    expect(cluster.node("n3").applied).toHaveLength(20);
   });
 });

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { logIndex, term } from "../../src/model/ids.js";
 import { Cluster } from "./cluster.js";
 import { member } from "./sim-node.js";
-import { only, receivers, SingleNode, vote } from "./single-node.js";
+import { ofKind, receivers, SingleNode, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const refused = { kind: "voteReply", preVote: false, granted: false } as const;
@@ -26,11 +26,11 @@ describe("R9 a voter with a different store id", () => {
 
   it("R9 its acknowledgements do not count, but it receives entries", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1, "empty");
     expect(node.status).toMatchObject({ commitIndex: 0 });
     expect(node.status.peers[0]).toMatchObject({ storeMatches: false, matchIndex: 1 });
-    expect(only(node.propose("a"), "append", "n2")).toHaveLength(1);
+    expect(ofKind(node.propose("a"), "append", "n2")).toHaveLength(1);
     node.ack("n2", 2, "empty");
     expect(node.status.commitIndex).toBe(0);
     // The original store returns, with the entries that it had acknowledged.
@@ -42,7 +42,7 @@ describe("R9 a voter with a different store id", () => {
 
   it("R9 acknowledgements from its original store still count", () => {
     const node = new SingleNode({ voters: five });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     node.ack("n2", 0, "empty");
     node.ack("n3", 1);
@@ -51,10 +51,10 @@ describe("R9 a voter with a different store id", () => {
 
   it("R9 it does not confirm reads", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     node.raft.readIndex(1);
-    node.work();
+    node.drain();
     const reply = { kind: "heartbeatReply", readToken: { term: term(1), counter: 1 } } as const;
     node.receive("n3", 1, reply, "empty");
     expect(node.node.reads).toEqual([]);
@@ -62,10 +62,10 @@ describe("R9 a voter with a different store id", () => {
 
   it("R9 it does not count towards check-quorum", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     const reply = { kind: "heartbeatReply", readToken: undefined } as const;
     for (let i = 0; i < 7; i++) {
-      node.pass(100);
+      node.advance(100);
       node.receive("n2", 1, reply, "empty");
     }
     expect(node.status.role).toBe("follower");
@@ -73,7 +73,7 @@ describe("R9 a voter with a different store id", () => {
 
   it("R9 it neither campaigns nor grants", () => {
     const node = new SingleNode({ store: "empty" });
-    expect(node.pass(5000)).toEqual([]);
+    expect(node.advance(5000)).toEqual([]);
     expect(node.receive("n2", 9, vote([9, 9]))).toEqual([]);
     expect(node.receive("n2", 9, vote([9, 9], { preVote: true }))).toEqual([]);
     node.receive("n2", 9, { kind: "timeoutNow" });
@@ -86,7 +86,7 @@ describe("R9 a voter with a different store id", () => {
       const node = new SingleNode(store === undefined ? {} : { store });
       node.receive("n2", 1, { kind: "heartbeat", ...heartbeat });
       expect(node.status.leader).toBe("n2");
-      node.pass(1000);
+      node.advance(1000);
       expect(node.status.leader).toBeUndefined();
     }
   });
@@ -101,12 +101,12 @@ describe("R9 a voter with a different store id", () => {
 
   it("R9 leadership is not transferred to it", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1, "empty");
     node.ack("n3", 1);
     expect(node.raft.transferLeadership(member("n2").id, node.now)).toBe(false);
     expect(node.raft.transferLeadership(member("n3").id, node.now)).toBe(true);
-    expect(receivers(only(node.work(), "timeoutNow"))).toEqual(["n3"]);
+    expect(receivers(ofKind(node.drain(), "timeoutNow"))).toEqual(["n3"]);
   });
 
   it("R9 a group survives one lost disk, and the empty node follows without a vote", () => {
@@ -117,15 +117,15 @@ describe("R9 a voter with a different store id", () => {
     cluster.node("n3").crash();
     cluster.add("n3", "empty");
     cluster.checker.restarted(member("n3").id);
-    cluster.pass(1000);
-    expect(cluster.node("n3").words).toEqual(["a"]);
+    cluster.advance(1000);
+    expect(cluster.node("n3").applied).toEqual(["a"]);
     expect(cluster.status("n3").role).toBe("learner");
     // Only one other valid voter remains, which is not a majority.
     cluster.crash("n2");
     cluster.propose("n1", "b");
     cluster.run();
-    expect(cluster.node("n1").words).toEqual(["a"]);
-    cluster.pass(1000);
+    expect(cluster.node("n1").applied).toEqual(["a"]);
+    cluster.advance(1000);
     expect(cluster.leader()).toBeUndefined();
   });
 });

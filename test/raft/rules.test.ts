@@ -7,7 +7,7 @@ import { instant } from "../../src/base/time.js";
 import { logIndex, term } from "../../src/model/ids.js";
 import { index } from "../../src/raft/log-entry.js";
 import { Cluster } from "./cluster.js";
-import { append, heartbeat, only, SingleNode, vote } from "./single-node.js";
+import { append, heartbeat, ofKind, SingleNode, vote } from "./single-node.js";
 
 const granted = { kind: "voteReply", preVote: false, granted: true } as const;
 const preGranted = { kind: "voteReply", preVote: true, granted: true } as const;
@@ -18,7 +18,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
     const node = new SingleNode();
     node.deliver("n2", 4, append([0, 0], [4, 4]));
     const before = node.node.disk.syncs;
-    node.work();
+    node.drain();
     expect(node.node.disk.syncs).toBe(before + 1);
     const batch = node.batches.at(-1);
     expect(batch?.hardState).toMatchObject({ term: 4, lastDurableIndex: 2 });
@@ -28,10 +28,10 @@ describe("R1 one synced batch before anything that promises durability", () => {
   it("R1 an acknowledgement of entries waits for the batch that holds them", () => {
     const node = new SingleNode();
     node.deliver("n2", 1, append([0, 0], [1]));
-    expect(only(node.node.begin(), "appendAccepted")).toEqual([]);
-    expect(only(node.node.begin(), "appendAccepted")).toEqual([]);
+    expect(ofKind(node.node.begin(), "appendAccepted")).toEqual([]);
+    expect(ofKind(node.node.begin(), "appendAccepted")).toEqual([]);
     node.node.persist();
-    expect(only(node.node.finish(), "appendAccepted")).toMatchObject([{ matchIndex: 1 }]);
+    expect(ofKind(node.node.finish(), "appendAccepted")).toMatchObject([{ matchIndex: 1 }]);
   });
 
   it("R1 entries that arrive during a write are acknowledged only after the next batch", () => {
@@ -41,7 +41,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
     node.deliver("n2", 1, append([1, 1], [1]));
     node.node.persist();
     expect(node.node.finish()).toMatchObject([{ matchIndex: 1 }]);
-    expect(node.work()).toMatchObject([{ matchIndex: 2 }]);
+    expect(node.drain()).toMatchObject([{ matchIndex: 2 }]);
   });
 
   it("R1 a candidate asks for votes, and counts its own, only once its vote is durable", () => {
@@ -52,7 +52,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
     node.deliver("n2", 1, granted);
     expect(node.status.role).toBe("candidate");
     node.node.persist();
-    expect(only(node.node.finish(), "vote")).toHaveLength(2);
+    expect(ofKind(node.node.finish(), "vote")).toHaveLength(2);
     expect(node.status.role).toBe("leader");
   });
 
@@ -68,13 +68,13 @@ describe("R1 one synced batch before anything that promises durability", () => {
     node.node.persist();
     node.node.finish();
     expect(node.status.role).toBe("candidate");
-    node.work();
+    node.drain();
     expect(node.status.role).toBe("leader");
   });
 
   it("R1 a leader counts itself only for entries that it has synced", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     node.raft.propose([utf8("a")], node.now);
     node.node.begin();
@@ -85,17 +85,17 @@ describe("R1 one synced batch before anything that promises durability", () => {
     expect(node.status).toMatchObject({ commitIndex: 2, durableIndex: 2 });
     node.deliver("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(3) });
     expect(node.status.commitIndex).toBe(2);
-    node.work();
+    node.drain();
     expect(node.status.commitIndex).toBe(3);
   });
 
   it("R1 a leader sends entries at once but counts itself only after its own batch", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 1);
     node.ack("n3", 1);
     node.raft.propose([utf8("a")], node.now);
-    expect(only(node.node.begin(), "append")).toHaveLength(2);
+    expect(ofKind(node.node.begin(), "append")).toHaveLength(2);
     node.deliver("n2", 1, { kind: "appendAccepted", matchIndex: logIndex(2) });
     node.deliver("n3", 1, { kind: "appendAccepted", matchIndex: logIndex(2) });
     expect(node.status.commitIndex).toBe(1);
@@ -112,7 +112,7 @@ describe("R1 one synced batch before anything that promises durability", () => {
     node.node.persist();
     node.node.finish();
     expect(node.status.durableIndex).toBe(2);
-    node.work();
+    node.drain();
     expect(node.batches.at(-1)).toMatchObject({ truncateFrom: 3 });
     node.node.crash();
     node.node.start(node.now);
@@ -145,7 +145,7 @@ describe("R2 truncate only at a real conflict", () => {
 describe("R3 only entries of the current term commit by counting", () => {
   it("R3 a leader commits entries of earlier terms only with one of its own", () => {
     const node = new SingleNode({ log: [1, 1, 2] });
-    node.lead();
+    node.becomeLeader();
     node.ack("n2", 3);
     node.ack("n3", 3);
     expect(node.status.commitIndex).toBe(0);
@@ -155,7 +155,7 @@ describe("R3 only entries of the current term commit by counting", () => {
 
   it("R3 learners are never counted", () => {
     const node = new SingleNode({ learners: ["n8", "n9"] });
-    node.lead();
+    node.becomeLeader();
     node.ack("n8", 1);
     node.ack("n9", 1);
     expect(node.status.commitIndex).toBe(0);
@@ -163,7 +163,7 @@ describe("R3 only entries of the current term commit by counting", () => {
 
   it("R3 a learner does not campaign, but votes in case it has been promoted", () => {
     const node = new SingleNode({ voters: ["n2", "n3", "n4"], learners: ["n1"] });
-    expect(node.pass(5000)).toEqual([]);
+    expect(node.advance(5000)).toEqual([]);
     expect(node.receive("n2", 9, vote([9, 9]))).toMatchObject([
       { kind: "voteReply", granted: true },
     ]);
@@ -177,7 +177,7 @@ describe("R4 ReadIndex", () => {
 
   function leaderOf(voters: readonly string[]): SingleNode {
     const node = new SingleNode({ voters });
-    node.lead();
+    node.becomeLeader();
     for (const name of voters) if (name !== "n1") node.ack(name, 1);
     return node;
   }
@@ -185,7 +185,7 @@ describe("R4 ReadIndex", () => {
   it("R4 a read is confirmed by a quorum that answers its round", () => {
     const node = leaderOf(five);
     expect(node.raft.readIndex(77)).toBe(true);
-    const tokens = only(node.work(), "heartbeat").map(({ readToken }) => readToken);
+    const tokens = ofKind(node.drain(), "heartbeat").map(({ readToken }) => readToken);
     expect(tokens).toEqual(Array(4).fill({ term: 1, counter: 1 }));
     node.receive("n2", 1, heartbeatReply(1));
     node.receive("n2", 1, heartbeatReply(1));
@@ -198,12 +198,12 @@ describe("R4 ReadIndex", () => {
     const node = leaderOf(["n1", "n2", "n3"]);
     node.raft.readIndex(1);
     node.raft.readIndex(2);
-    node.work();
+    node.drain();
     node.raft.readIndex(3);
-    expect(only(node.work(), "heartbeat")).toEqual([]);
+    expect(ofKind(node.drain(), "heartbeat")).toEqual([]);
     const next = node.receive("n2", 1, heartbeatReply(1));
     expect(node.node.reads.map(({ token }) => token)).toEqual([1, 2]);
-    expect(only(next, "heartbeat")[0]?.readToken).toEqual({ term: 1, counter: 2 });
+    expect(ofKind(next, "heartbeat")[0]?.readToken).toEqual({ term: 1, counter: 2 });
     // A response to the earlier round does not confirm the later one.
     node.receive("n3", 1, heartbeatReply(1));
     expect(node.node.reads).toHaveLength(2);
@@ -214,7 +214,7 @@ describe("R4 ReadIndex", () => {
   it("R4 responses with an unknown or missing token are dropped", () => {
     const node = leaderOf(["n1", "n2", "n3"]);
     node.raft.readIndex(1);
-    node.work();
+    node.drain();
     node.receive("n2", 1, heartbeatReply(2));
     node.receive("n2", 1, heartbeatReply(1, 0));
     node.receive("n2", 1, { kind: "heartbeatReply", readToken: undefined });
@@ -223,11 +223,11 @@ describe("R4 ReadIndex", () => {
 
   it("R4 nothing is confirmed before this term's no-op is committed", () => {
     const node = new SingleNode({ log: [1, 1] });
-    node.lead();
+    node.becomeLeader();
     node.raft.readIndex(1);
-    expect(only(node.work(), "heartbeat")).toEqual([]);
+    expect(ofKind(node.drain(), "heartbeat")).toEqual([]);
     const sent = node.ack("n2", 3);
-    expect(only(sent, "heartbeat", "n2")).toHaveLength(1);
+    expect(ofKind(sent, "heartbeat", "n2")).toHaveLength(1);
     node.receive("n2", 2, heartbeatReply(1, 2));
     expect(node.node.reads).toEqual([{ token: 1, outcome: "confirmed", index: 3 }]);
   });
@@ -235,7 +235,7 @@ describe("R4 ReadIndex", () => {
   it("R4 pending reads are aborted on step-down, and a follower accepts none", () => {
     const node = leaderOf(["n1", "n2", "n3"]);
     node.raft.readIndex(1);
-    node.work();
+    node.drain();
     node.raft.readIndex(2);
     node.receive("n2", 5, heartbeat);
     expect(node.node.reads).toEqual([
@@ -248,16 +248,16 @@ describe("R4 ReadIndex", () => {
   it("R4 a lost round is retried with the heartbeats, under the same token", () => {
     const node = leaderOf(["n1", "n2", "n3"]);
     node.raft.readIndex(1);
-    node.work();
-    const again = only(node.pass(100), "heartbeat", "n3");
-    expect(again[0]?.readToken).toEqual({ term: 1, counter: 1 });
+    node.drain();
+    const retried = ofKind(node.advance(100), "heartbeat", "n3");
+    expect(retried[0]?.readToken).toEqual({ term: 1, counter: 1 });
   });
 
   it("R4 a group of one confirms at once", () => {
     const node = new SingleNode({ voters: ["n1"], learners: ["n2"] });
-    node.lead();
+    node.becomeLeader();
     node.raft.readIndex(1);
-    node.work();
+    node.drain();
     expect(node.node.reads).toEqual([{ token: 1, outcome: "confirmed", index: 1 }]);
   });
 
@@ -267,17 +267,17 @@ describe("R4 ReadIndex", () => {
     cluster.isolate("n1");
     cluster.raft("n1").readIndex(5);
     cluster.run();
-    cluster.pass(700, ["n2", "n3"]);
+    cluster.advance(700, ["n2", "n3"]);
     expect(cluster.leader()?.id).not.toBe("n1");
     cluster.heal();
     cluster.run();
-    cluster.pass(300);
+    cluster.advance(300);
     expect(cluster.node("n1").reads).toEqual([{ token: 5, outcome: "aborted" }]);
   });
 
   it("R4 more reads than the cap are refused", () => {
     const node = new SingleNode({ config: { maxPendingReads: 2 } });
-    node.lead();
+    node.becomeLeader();
     expect([1, 2, 3].map((token) => node.raft.readIndex(token))).toEqual([true, true, false]);
   });
 });
@@ -291,7 +291,7 @@ describe("R5 votes are denied while a leader is active", () => {
 
   it("R5 a leader denies them while it leads", () => {
     const node = new SingleNode();
-    node.lead();
+    node.becomeLeader();
     expect(node.receive("n3", 9, vote([9, 9]))).toEqual([]);
     expect(node.status).toMatchObject({ role: "leader", term: 1 });
   });
@@ -306,10 +306,10 @@ describe("R5 votes are denied while a leader is active", () => {
     const cluster = new Cluster();
     cluster.elect("n1");
     cluster.isolate("n3");
-    cluster.pass(5000);
+    cluster.advance(5000);
     expect(cluster.status("n3")).toMatchObject({ role: "preCandidate", term: 1 });
     cluster.heal();
-    cluster.pass(1000);
+    cluster.advance(1000);
     for (const name of ["n1", "n2", "n3"]) {
       expect(cluster.status(name)).toMatchObject({ term: 1, leader: "n1" });
     }
@@ -322,7 +322,7 @@ describe("R5 votes are denied while a leader is active", () => {
     cluster.node("n3").crash();
     cluster.node("n3").disk = ahead.node.disk;
     cluster.restart("n3");
-    cluster.pass(2000);
+    cluster.advance(2000);
     expect(cluster.leader()?.raft.status().term).toBeGreaterThan(9);
   });
 
@@ -331,9 +331,9 @@ describe("R5 votes are denied while a leader is active", () => {
       const cluster = new Cluster({ seed });
       cluster.elect("n1");
       cluster.crash("n1");
-      const died = cluster.now;
-      while (cluster.leader() === undefined) cluster.pass(25);
-      expect(cluster.now - died, `seed ${seed}`).toBeLessThanOrEqual(1200);
+      const crashedAt = cluster.now;
+      while (cluster.leader() === undefined) cluster.advance(25);
+      expect(cluster.now - crashedAt, `seed ${seed}`).toBeLessThanOrEqual(1200);
     }
   });
 });
@@ -356,14 +356,14 @@ describe("R12 a node with a slow disk", () => {
 
   it("R12 campaigns soon if no other node does", () => {
     const node = slowFollower();
-    expect(only(node.pass(1500), "vote"), "others go first").toEqual([]);
-    expect(only(node.pass(1500), "vote")).not.toEqual([]);
+    expect(ofKind(node.advance(1500), "vote"), "others go first").toEqual([]);
+    expect(ofKind(node.advance(1500), "vote")).not.toEqual([]);
   });
 
   it("R12 defers to other candidates while they campaign", () => {
     const node = slowFollower();
     for (let passed = 0; passed < 8000; passed += 500) {
-      expect(only(node.pass(500), "vote")).toEqual([]);
+      expect(ofKind(node.advance(500), "vote")).toEqual([]);
       node.receive("n3", 2, vote([1, 1], { preVote: true }));
     }
   });
@@ -372,7 +372,7 @@ describe("R12 a node with a slow disk", () => {
     const node = slowFollower();
     const sent = Array.from({ length: 6 }, () => {
       node.receive("n3", 2, vote([0, 0], { preVote: true }));
-      return only(node.pass(500), "vote");
+      return ofKind(node.advance(500), "vote");
     });
     expect(sent.flat()).not.toEqual([]);
   });

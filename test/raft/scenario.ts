@@ -51,30 +51,30 @@ class Scenario {
   }
 
   readonly #commands: Readonly<Record<string, (args: string[]) => void>> = {
-    group: (args) => this.#group(args),
+    group: (args) => this.#createGroup(args),
     log: ([name = "", ...terms]) => this.#setLog(name, terms.map(Number)),
     elect: ([name = ""]) => this.#cluster.elect(name),
     timeout: ([name = ""]) => this.#timeout(name),
     pass: ([ms = "0", ...names]) =>
-      this.#cluster.pass(Number.parseInt(ms, 10), names.length > 0 ? names : undefined),
-    lapse: ([ms = "0", ...names]) => this.#cluster.lapse(Number.parseInt(ms, 10), names),
+      this.#cluster.advance(Number.parseInt(ms, 10), names.length > 0 ? names : undefined),
+    lapse: ([ms = "0", ...names]) => this.#cluster.tickOnly(Number.parseInt(ms, 10), names),
     run: () => this.#cluster.run(),
     work: () => this.#cluster.settle(),
     deliver: ([count = "1"]) => this.#deliver(Number(count)),
-    propose: ([name = "", ...args]) => this.#result(this.#cluster.propose(name, ...args)),
+    propose: ([name = "", ...args]) => this.#printResult(this.#cluster.propose(name, ...args)),
     read: ([name = "", token = "0"]) => this.#read(name, Number(token)),
     transfer: ([name = "", to = ""]) => {
       const started = this.#cluster.raft(name).transferLeadership(nodeId(to), this.#cluster.now);
       if (!started) this.#print("refused");
       this.#cluster.run();
     },
-    learner: ([name = "", verb = "", id = "", store]) => this.#learner(name, verb, id, store),
+    learner: ([name = "", verb = "", id = "", store]) => this.#changeLearner(name, verb, id, store),
     cut: (names) => this.#cluster.isolate(...names),
     heal: (names) => this.#cluster.heal(...names),
     deaf: (names) => {
       this.#sendOnly = new Set(names);
     },
-    lose: (kinds) => this.#lose(kinds),
+    lose: (kinds) => this.#dropKinds(kinds),
     crash: ([name = ""]) => this.#cluster.crash(name),
     restart: ([name = ""]) => this.#cluster.restart(name),
     replace: ([name = "", store = ""]) => this.#replace(name, store),
@@ -82,13 +82,13 @@ class Scenario {
     heartbeats: ([state]) => {
       this.#showHeartbeats = state === "on";
     },
-    status: (names) => this.#status(names),
-    logs: () => this.#logs(),
+    status: (names) => this.#printStatus(names),
+    logs: () => this.#printLogs(),
     words: () => this.#printApplied(),
   };
 
   /** `group n1 n2 n3 learners n4 config snapshotChunkBytes=8`. */
-  #group(args: string[]): void {
+  #createGroup(args: string[]): void {
     const [voters = [], learners = [], settings = []] = split(args, ["learners", "config"]);
     const config: Record<string, number> = {};
     for (const setting of settings) {
@@ -96,8 +96,9 @@ class Scenario {
       config[name] = Number(value);
     }
     this.#cluster = new Cluster({ voters, learners, config: config as Partial<RaftConfig> });
-    this.#cluster.lost = ({ kind, to }) => this.#lostKinds.has(kind) || this.#sendOnly.has(to);
-    this.#cluster.watch = (message, lost) => this.#message(message, lost);
+    this.#cluster.shouldDrop = ({ kind, to }) =>
+      this.#lostKinds.has(kind) || this.#sendOnly.has(to);
+    this.#cluster.onDelivery = (message, lost) => this.#printMessage(message, lost);
     this.#reportChanges();
     this.#output = [];
   }
@@ -115,7 +116,7 @@ class Scenario {
     for (let i = 0; i < 100; i++) {
       const { role, term: now } = this.#cluster.status(name);
       if (role === "preCandidate" || now > term) return;
-      this.#cluster.pass(25, [name]);
+      this.#cluster.advance(25, [name]);
     }
     this.#print(`${name} does not campaign`);
   }
@@ -128,19 +129,19 @@ class Scenario {
     if (!this.#cluster.raft(name).readIndex(token)) this.#print("refused");
   }
 
-  #learner(name: string, verb: string, id: string, store: string | undefined): void {
+  #changeLearner(name: string, verb: string, id: string, store: string | undefined): void {
     const { now } = this.#cluster;
     const raft = this.#cluster.raft(name);
     if (verb === "remove") {
-      this.#result(raft.proposeMembership({ kind: "removeLearner", id: nodeId(id) }, now));
+      this.#printResult(raft.proposeMembership({ kind: "removeLearner", id: nodeId(id) }, now));
       return;
     }
     const kind = verb === "rebind" ? "rebindLearner" : "addLearner";
-    this.#result(raft.proposeMembership({ kind, member: member(id, store) }, now));
+    this.#printResult(raft.proposeMembership({ kind, member: member(id, store) }, now));
     if (!this.#cluster.nodes.has(id)) this.#cluster.add(id, store);
   }
 
-  #lose(kinds: string[]): void {
+  #dropKinds(kinds: string[]): void {
     this.#lostKinds = new Set(kinds);
   }
 
@@ -150,11 +151,11 @@ class Scenario {
     this.#cluster.checker.restarted(nodeId(name));
   }
 
-  #result(result: { ok: boolean; reason?: string }): void {
+  #printResult(result: { ok: boolean; reason?: string }): void {
     if (!result.ok) this.#print(`refused ${result.reason}`);
   }
 
-  #status(names: string[]): void {
+  #printStatus(names: string[]): void {
     for (const [name, node] of this.#cluster.nodes) {
       if (names.length > 0 && !names.includes(name)) continue;
       if (!node.isUp) {
@@ -172,7 +173,7 @@ class Scenario {
     }
   }
 
-  #logs(): void {
+  #printLogs(): void {
     for (const [name, node] of this.#cluster.nodes) {
       if (node.isUp) this.#print(`${name} ${node.log().map(entryText).join(" ")}`.trimEnd());
     }
@@ -180,7 +181,7 @@ class Scenario {
 
   #printApplied(): void {
     for (const [name, node] of this.#cluster.nodes) {
-      if (node.isUp) this.#print(`${name} ${node.words.join(" ")}`.trimEnd());
+      if (node.isUp) this.#print(`${name} ${node.applied.join(" ")}`.trimEnd());
     }
   }
 
@@ -188,7 +189,7 @@ class Scenario {
     this.#output.push(line);
   }
 
-  #message(message: RaftMessage, lost: boolean): void {
+  #printMessage(message: RaftMessage, lost: boolean): void {
     this.#reportChanges();
     if (this.#isHeartbeat(message) && !this.#showHeartbeats) return;
     const mark = lost ? "lost " : "";

@@ -32,8 +32,8 @@ export class Disk {
     this.hardState = encodeHardState(ready.hardState);
   }
 
-  remove(which: (index: number) => boolean): void {
-    for (const index of [...this.entries.keys()]) if (which(index)) this.entries.delete(index);
+  remove(predicate: (index: number) => boolean): void {
+    for (const index of [...this.entries.keys()]) if (predicate(index)) this.entries.delete(index);
   }
 
   records() {
@@ -64,14 +64,14 @@ export type SimNodeOptions = {
 export class SimNode {
   readonly options: SimNodeOptions;
   disk = new Disk();
-  words: string[] = [];
+  applied: string[] = [];
   reads: ReadState[] = [];
   roles: RoleState[] = [];
   /** Readys whose batch wrote entries. */
   batchesWithEntries = 0;
   installs = 0;
   /** The number of committed entries returned by each call. */
-  takes: number[] = [];
+  appliedCounts: number[] = [];
   outstanding: Ready | undefined;
   #raft: Raft | undefined;
   #starts = 0;
@@ -100,7 +100,7 @@ export class SimNode {
     this.#starts++;
     const random = new Random(seed * 1000 + this.#starts);
     const { stored } = recovery;
-    this.words = stored.snapshot === undefined ? [] : commandsOf(stored.snapshot.state);
+    this.applied = stored.snapshot === undefined ? [] : commandsOf(stored.snapshot.state);
     this.#raft = new Raft({ self, config, stored, random, now });
   }
 
@@ -132,7 +132,7 @@ export class SimNode {
     if (ready.roleChange !== undefined) this.roles.push(ready.roleChange);
     if (ready.snapshot !== undefined) {
       this.installs++;
-      this.words = commandsOf(ready.snapshot.state);
+      this.applied = commandsOf(ready.snapshot.state);
     }
     this.raft.advance(ready);
     this.#applyCommitted();
@@ -144,7 +144,7 @@ export class SimNode {
   compact(keep = 0): void {
     const { appliedIndex } = this.raft.status();
     if (appliedIndex === 0) return;
-    const snapshot = this.raft.makeSnapshot(appliedIndex, utf8(JSON.stringify(this.words)));
+    const snapshot = this.raft.makeSnapshot(appliedIndex, utf8(JSON.stringify(this.applied)));
     if (snapshot === undefined) return;
     const upTo = logIndex(Math.max(0, appliedIndex - keep));
     this.disk.snapshot = encodeSnapshot(snapshot);
@@ -167,13 +167,13 @@ export class SimNode {
     for (;;) {
       const entries = this.raft.takeCommitted();
       if (entries.length === 0) return;
-      this.takes.push(entries.length);
+      this.appliedCounts.push(entries.length);
       for (const entry of entries) this.#apply(entry);
     }
   }
 
   #apply(entry: LogEntry): void {
-    if (entry.kind === "command") this.words.push(fromUtf8(entry.data));
+    if (entry.kind === "command") this.applied.push(fromUtf8(entry.data));
   }
 }
 

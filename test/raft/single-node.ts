@@ -58,7 +58,7 @@ export class SingleNode {
       roleChange: undefined,
     });
     this.node.start(this.now);
-    this.work();
+    this.drain();
   }
 
   get raft() {
@@ -77,7 +77,7 @@ export class SingleNode {
   /** Delivers a peer's message and returns the node's responses. */
   receive(from: string, inTerm: number, body: MessageBody, store?: string): RaftMessage[] {
     this.deliver(from, inTerm, body, store);
-    return this.work();
+    return this.drain();
   }
 
   /** Delivers a peer's message without processing its effects. */
@@ -88,7 +88,7 @@ export class SingleNode {
   }
 
   /** Processes all pending effects and returns the messages sent. */
-  work(): RaftMessage[] {
+  drain(): RaftMessage[] {
     const sent: RaftMessage[] = [];
     for (;;) {
       sent.push(...this.node.begin());
@@ -101,13 +101,13 @@ export class SingleNode {
   }
 
   /** Advances time in ticks and returns the messages sent. */
-  pass(ms: number): RaftMessage[] {
+  advance(ms: number): RaftMessage[] {
     const sent: RaftMessage[] = [];
     const end = after(this.now, ms);
     while (this.now < end) {
       this.now = after(this.now, 25);
       this.raft.tick(this.now);
-      sent.push(...this.work());
+      sent.push(...this.drain());
     }
     return sent;
   }
@@ -115,7 +115,7 @@ export class SingleNode {
   /** Advances time until the node asks for pre-votes, or leads a group of one. */
   timeOut(): RaftMessage[] {
     for (let i = 0; i < 200; i++) {
-      const sent = this.pass(25);
+      const sent = this.advance(25);
       const leads = this.status.role === "leader";
       if (leads || sent.some((message) => message.kind === "vote")) return sent;
     }
@@ -135,7 +135,7 @@ export class SingleNode {
   }
 
   /** Makes the node the leader. */
-  lead(): RaftMessage[] {
+  becomeLeader(): RaftMessage[] {
     this.campaign();
     const sent: RaftMessage[] = [];
     for (const { id } of this.#otherVoters()) {
@@ -155,7 +155,7 @@ export class SingleNode {
 
   propose(...commands: string[]): RaftMessage[] {
     this.raft.propose(commands.map(utf8), this.now);
-    return this.work();
+    return this.drain();
   }
 
   #otherVoters() {
@@ -164,14 +164,14 @@ export class SingleNode {
 }
 
 /** The messages of one kind, by default to any recipient. */
-export function only<Kind extends MessageKind>(
+export function ofKind<Kind extends MessageKind>(
   messages: readonly RaftMessage[],
   kind: Kind,
   to?: string,
 ): MessageOf<Kind>[] {
-  const isWanted = (message: RaftMessage): message is MessageOf<Kind> =>
+  const matches = (message: RaftMessage): message is MessageOf<Kind> =>
     message.kind === kind && (to === undefined || message.to === to);
-  return messages.filter(isWanted);
+  return messages.filter(matches);
 }
 
 /** A message body of AppendEntries. */

@@ -32,7 +32,7 @@ describe("a change of voters", () => {
 
   it("commits nothing while either majority is unavailable", () => {
     const cluster = startChange(["n1", "n4", "n5"]);
-    cluster.lost = ({ to }) => to === "n4" || to === "n5";
+    cluster.shouldDrop = ({ to }) => to === "n4" || to === "n5";
     cluster.run();
     const before = cluster.status("n1").commitIndex;
     cluster.propose("n1", "a");
@@ -67,7 +67,7 @@ describe("planVoters", () => {
     cluster.elect("n1");
     cluster.run();
     cluster.crash("n3");
-    cluster.pass(1000);
+    cluster.advance(1000);
     expect(plan(cluster, { remove: [nodeId("n2")] })).toEqual({
       ok: false,
       reason: "the change would lose the quorum: a quorum needs 2 of n1, n3; responding: n1",

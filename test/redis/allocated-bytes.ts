@@ -17,9 +17,9 @@ const shard = new SingleShard({ steps: createStepProgram(frozenEnv()) });
 shard.recordsPerCheck = Number.POSITIVE_INFINITY;
 
 /** Returns a function that runs the commands in one step, all on the key of the first. */
-function stepOf(given: readonly Command[]): () => void {
-  const key = utf8(`${given[0]?.[1]}`);
-  const commands = given.map((args) => args.map((arg) => utf8(`${arg}`)).with(1, key.slice()));
+function stepOf(lines: readonly Command[]): () => void {
+  const key = utf8(`${lines[0]?.[1]}`);
+  const commands = lines.map((args) => args.map((arg) => utf8(`${arg}`)).with(1, key.slice()));
   const work = { kind: "commands", commands } as const;
   const call = new LocalCall({ version: 2, watched: [], isKept: false, work }, 5);
   const rest = { isRead: false, writeConcern: undefined, identity: undefined };
@@ -45,12 +45,12 @@ function allocatedBy(steps: readonly (() => void)[]): number {
   return bytes;
 }
 
-const provided = new Set<Workload["needs"]>();
+const prepared = new Set<Workload["needs"]>();
 const result: Record<string, number> = {};
 for (const name of process.argv.slice(2)) {
   const { needs, operation } = workloads[name] as Workload;
-  if (!provided.has(needs)) for (const command of needs?.() ?? []) stepOf([command])();
-  provided.add(needs);
+  if (!prepared.has(needs)) for (const command of needs?.() ?? []) stepOf([command])();
+  prepared.add(needs);
   let number = 0;
   const step = () => stepOf(sequence(depth, () => operation(number++)).flat());
   // Early rounds run unoptimized code, which allocates more.

@@ -3,7 +3,7 @@
 
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
-import { TurnShare } from "../../src/api/admission/turn-share.js";
+import { TurnBudget } from "../../src/api/admission/turn-budget.js";
 import { BatchExecutor } from "../../src/api/resp/batch/batch-executor.js";
 import { Backoff } from "../../src/api/resp/batch/operation.js";
 import { Data } from "../../src/api/resp/data.js";
@@ -46,7 +46,7 @@ beforeAll(async () => {
   [local, remote] = [keysOn("n2"), keysOn("n1")];
 });
 beforeEach(() => {
-  vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+  vi.spyOn(TurnBudget.prototype, "isSpent", "get").mockReturnValue(false);
   vi.spyOn(Backoff.prototype, "admits").mockReturnValue(true);
 });
 afterEach(() => void vi.restoreAllMocks());
@@ -88,14 +88,14 @@ it("uses one frame and one pending reply for a pipeline", async () => {
 
 it("fails only the commands that have timed out", async () => {
   using client = open();
-  const [here = "", there = ""] = [local[0], remote[0]];
+  const [localKey = "", remoteKey = ""] = [local[0], remote[0]];
   interceptRuns(() => "timed-out");
   await eventually(async () => {
     const replies = await client.pipeline([
-      ["SET", there, 1],
-      ["SET", here, 2],
-      ["MGET", here, there],
-      ["GET", here],
+      ["SET", remoteKey, 1],
+      ["SET", localKey, 2],
+      ["MGET", localKey, remoteKey],
+      ["GET", localKey],
     ]);
     const codes = replies.map((reply) => String(reply).split(" ")[0]);
     expect(codes).toEqual(["-INDETERMINATE", "OK", "-CLUSTERDOWN", "2"]);
@@ -109,11 +109,11 @@ it("reads the large values of an MGET in rounds, before later writes", async () 
   await client.pipeline(keys.map((key, at) => ["SET", key, values[at] ?? ""]));
   const { run } = Data.prototype;
   let [running, peak] = [0, 0];
-  async function counted(this: Data, ...args: Parameters<typeof run>) {
+  async function countingRun(this: Data, ...args: Parameters<typeof run>) {
     peak = Math.max(peak, ++running);
     return Promise.resolve(run.apply(this, args)).finally(() => running--);
   }
-  vi.spyOn(Data.prototype, "run").mockImplementation(counted);
+  vi.spyOn(Data.prototype, "run").mockImplementation(countingRun);
   const writes = keys.slice(-3).map((key) => ["SET", key, "later"]);
   const [read] = await client.pipeline([["MGET", ...keys], ...writes]);
   expect(read).toEqual(values);
@@ -131,13 +131,13 @@ it("does not repeat a lost write after its deadline", async () => {
   using client = open();
   interceptRuns(() => "lost");
   const { releaseAll } = SlotQueues.prototype;
-  function delayed(this: SlotQueues, ...[commands, repeated]: Parameters<typeof releaseAll>) {
+  function releaseLate(this: SlotQueues, ...[commands, repeated]: Parameters<typeof releaseAll>) {
     for (const one of repeated.slice(1)) {
-      one.repeatUntil = Number(one.repeatUntil) - limits.defaultDeadlineMs;
+      one.retryDeadline = Number(one.retryDeadline) - limits.defaultDeadlineMs;
     }
     releaseAll.call(this, commands, repeated);
   }
-  vi.spyOn(SlotQueues.prototype, "releaseAll").mockImplementation(delayed);
+  vi.spyOn(SlotQueues.prototype, "releaseAll").mockImplementation(releaseLate);
   await eventually(async () => {
     const replies = await client.pipeline([1, 2].map((value) => ["SET", remote[0] ?? "", value]));
     expect(replies).toEqual(["OK", expect.stringMatching(/^-INDETERMINATE/)]);

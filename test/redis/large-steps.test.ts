@@ -37,9 +37,9 @@ it("refuses to copy one large element thousands of times", async () => {
   await expect(redis.srandmember("s", -20_000)).rejects.toThrow(/reads more than/);
   await redis.hset("h", "f", large);
   await expect(redis.hmget("h", ...times(20_000, () => "f"))).rejects.toThrow(/reads more than/);
-  const many = "local t = {} for i = 1, 5000 do t[i] = ARGV[1] end";
-  await expect(redis.eval(`${many} return t`, 0, large)).rejects.toThrow(/ask for less/);
-  const call = redis.eval(`${many} return redis.call('exists', unpack(t))`, 0, large);
+  const fillTable = "local t = {} for i = 1, 5000 do t[i] = ARGV[1] end";
+  await expect(redis.eval(`${fillTable} return t`, 0, large)).rejects.toThrow(/ask for less/);
+  const call = redis.eval(`${fillTable} return redis.call('exists', unpack(t))`, 0, large);
   await expect(call).rejects.toThrow(/bytes of strings/);
 });
 
@@ -99,8 +99,8 @@ it("does not restart a scan that deletes most of what it returns", async () => {
   let [cursor, returned] = ["0", 0];
   do {
     const [next, part] = await redis.sscan("s", cursor);
-    const gone = part.filter((one) => !one.endsWith("0"));
-    if (gone.length > 0) await redis.srem("s", gone);
+    const removed = part.filter((one) => !one.endsWith("0"));
+    if (removed.length > 0) await redis.srem("s", removed);
     [cursor, returned] = [next, returned + part.length];
   } while (cursor !== "0");
   expect(await redis.scard("s")).toBe(300);
@@ -122,9 +122,9 @@ it("terminates the scan of a set that is rebuilt repeatedly", async () => {
 it("changes more pages at once than a record of cluster version 3 holds", async () => {
   const lists = ["{q}a", "{q}b"];
   // Each of these elements has a page of its own.
-  const some = times(1000, () => "e".repeat(2100));
+  const batch = times(1000, () => "e".repeat(2100));
   for (const list of lists)
-    for (let round = 0; round < 17; round++) await redis.rpush(list, ...some);
+    for (let round = 0; round < 17; round++) await redis.rpush(list, ...batch);
   await redis.multi(lists.map((list) => ["ltrim", list, "0", "8599"])).exec();
   expect([await redis.llen("{q}a"), await redis.llen("{q}b")]).toEqual([8600, 8600]);
 });

@@ -21,7 +21,7 @@ import { type RedisNode, startRedisNode } from "./redis-node.js";
 import { frozenEnv } from "./step-world.js";
 
 /** Runs every call through the detached view and its commit. */
-function detached(program: StepProgram, onTrip?: () => void): StepProgram {
+function withDetachedView(program: StepProgram, onRoundTrip?: () => void): StepProgram {
   return (payload, items) => {
     const { key, hasWaited, now, last } = items;
     const namespace = {
@@ -39,7 +39,7 @@ function detached(program: StepProgram, onTrip?: () => void): StepProgram {
     };
     const reads = new ReadSet();
     const outcome = runDetached(program, longJob.encode(job), (request) => {
-      onTrip?.();
+      onRoundTrip?.();
       return reads.serve(request, items);
     });
     items.discard();
@@ -68,7 +68,7 @@ function perform(shard: SingleShard, work: StepCall["work"]): string[] {
 it.each(Object.keys(families))("matches %s command results in the background", (family) => {
   const [main, background] = [
     createStepProgram(frozenEnv()),
-    detached(createStepProgram(frozenEnv())),
+    withDetachedView(createStepProgram(frozenEnv())),
   ].map((steps) => new SingleShard({ steps })) as [SingleShard, SingleShard];
   const { store } = background;
   const evaluate = store.evaluate.bind(store);
@@ -78,8 +78,8 @@ it.each(Object.keys(families))("matches %s command results in the background", (
     .flatMap((seed) => generateEpisode(family, seed).steps.flatMap((step) => step.commands))
     .filter(([, part]) => part?.toUpperCase() !== "FREQ");
   for (let at = 0; at < commands.length; at += 4) {
-    const some = commands.slice(at, at + 4);
-    expect(transact(background, some)).toEqual(transact(main, some));
+    const batch = commands.slice(at, at + 4);
+    expect(transact(background, batch)).toEqual(transact(main, batch));
   }
   // Not the digests: two collections that one step creates may get their page ids in either order.
   const keys = [...new Set(commands.flat().filter((arg) => arg.startsWith("{k}")))];
@@ -89,8 +89,8 @@ it.each(Object.keys(families))("matches %s command results in the background", (
 });
 
 it("needs few round trips for the keys that a script derives from a list", () => {
-  let trips = 0;
-  const steps = detached(createStepProgram(frozenEnv()), () => trips++);
+  let roundTrips = 0;
+  const steps = withDetachedView(createStepProgram(frozenEnv()), () => roundTrips++);
   const shard = new SingleShard({ steps });
   const ids = Array.from({ length: 1000 }, (_, at) => `${at}`);
   transact(shard, [
@@ -101,7 +101,7 @@ it("needs few round trips for the keys that a script derives from a list", () =>
     for _, id in ipairs(redis.call('LRANGE', 'ids', 0, -1)) do
       sum = sum + redis.call('EXISTS', 'job:' .. id) + redis.call('DEL', 'job:' .. id .. ':logs')
     end return sum`);
-  trips = 0;
+  roundTrips = 0;
   const script = {
     source,
     sha: digestOf(source),
@@ -111,7 +111,7 @@ it("needs few round trips for the keys that a script derives from a list", () =>
     home: utf8("ids"),
   };
   expect(perform(shard, { kind: "script", ...script })).toEqual([":2\r\n"]);
-  expect(trips).toBeLessThan(20);
+  expect(roundTrips).toBeLessThan(20);
 });
 
 describe("a node", () => {

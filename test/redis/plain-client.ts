@@ -12,10 +12,10 @@ import {
 export type PlainReply = string | number | null | readonly PlainReply[];
 export type Request = readonly (string | number)[];
 
-function plain(reply: ParsedReply): PlainReply {
+function toPlainReply(reply: ParsedReply): PlainReply {
   if (reply instanceof ServerError) return `-${reply.message}`;
   if (reply instanceof Uint8Array) return Buffer.from(reply).toString();
-  return typeof reply === "number" || reply === null ? reply : reply.map(plain);
+  return typeof reply === "number" || reply === null ? reply : reply.map(toPlainReply);
 }
 
 export class PlainClient implements Disposable {
@@ -32,7 +32,7 @@ export class PlainClient implements Disposable {
     socket.on("data", (chunk: Buffer) => {
       parser.push(chunk);
       for (let bytes = parser.next(); bytes !== undefined; bytes = parser.next()) {
-        const reply = plain(parseReply(bytes));
+        const reply = toPlainReply(parseReply(bytes));
         const isInvalidation = Array.isArray(reply) && reply[0] === "invalidate";
         const waiter = isInvalidation ? undefined : this.#waiting.shift();
         if (waiter === undefined) this.pushed.push(reply);

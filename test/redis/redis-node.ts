@@ -27,10 +27,10 @@ export type RedisNode = AsyncDisposable & {
 
 /**
  * Starts the node and waits until it serves all shards and runs the latest cluster version.
- * @param more additional flags
+ * @param extraFlags additional flags
  */
 export async function startRedisNode(
-  more: Readonly<Record<string, string>> = {},
+  extraFlags: Readonly<Record<string, string>> = {},
 ): Promise<RedisNode> {
   const data = mkdtempSync(join(tmpdir(), "holdfast-redis-"));
   const [listen, http, cluster, proxy] = [
@@ -39,7 +39,7 @@ export async function startRedisNode(
     await freePort(),
     await freePort(),
   ];
-  const isInitialVoter = more["join"] === undefined;
+  const isInitialVoter = extraFlags["join"] === undefined;
   const flags = {
     id: "n1",
     data,
@@ -50,7 +50,7 @@ export async function startRedisNode(
     log: join(data, "node.log"),
     // The node shares this process with its clients, so use a lease that outlasts any stall.
     ...(isInitialVoter ? { shards: "8", "lease-ms": "10000" } : {}),
-    ...more,
+    ...extraFlags,
   };
   const config = await withClusterVoters(readNodeConfig(new Map(Object.entries(flags)), "/"));
   const running = await startNode(config, (reason) => {

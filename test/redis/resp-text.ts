@@ -1,7 +1,7 @@
 // Reads replies of the Redis protocol as plain text, for comparing two servers.
 
 /** The replies in `output`, each as one line. The last one may be incomplete. */
-export function repliesIn(output: string): string[] {
+export function parseReplies(output: string): string[] {
   const replies: string[] = [];
   for (let rest = output; rest.length > 0; ) {
     const [reply, length] = readOne(rest);
@@ -11,7 +11,7 @@ export function repliesIn(output: string): string[] {
   return replies;
 }
 
-const lists = new Map([
+const aggregateWidths = new Map([
   ["*", 1],
   ["~", 1],
   [">", 1],
@@ -27,7 +27,7 @@ function readOne(text: string): [reply: string, length: number] {
   if ((sign === "$" || sign === "=") && count >= 0) {
     return [JSON.stringify(text.slice(at, at + count)), at + count + 2];
   }
-  const size = lists.get(sign);
+  const size = aggregateWidths.get(sign);
   if (size === undefined || count < 0) return [text.slice(0, end), at];
   const items: string[] = [];
   for (let left = count * size; left > 0; left--) {

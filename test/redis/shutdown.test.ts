@@ -13,11 +13,11 @@ it("rejects HTTP commands while it drains, and leaves time for the checkpoint", 
   };
   expect(await set()).toEqual([200, { result: "OK" }]);
   const { close } = RedisListener.prototype;
-  const endless = vi.spyOn(RedisListener.prototype, "close");
-  endless.mockImplementationOnce(function (this: RedisListener) {
+  const closeSpy = vi.spyOn(RedisListener.prototype, "close");
+  closeSpy.mockImplementationOnce(function (this: RedisListener) {
     return close.call(this).then(() => new Promise(() => undefined));
   });
   await node.running.leave(1100);
-  expect(endless).toHaveBeenCalledOnce();
+  expect(closeSpy).toHaveBeenCalledOnce();
   expect(await set()).toEqual([503, { error: "LOADING this node is stopping" }]);
 });

@@ -6,19 +6,19 @@ import { World } from "./world.js";
 
 /** A primary and a backup that receives messages immediately, but ticks only on demand. */
 function pair() {
-  const world = new World(1).formed("n1", "n2");
+  const world = new World(1).withReplicas("n1", "n2");
   const { primary } = world;
   const backup = world.node("n2");
   let acks = 0;
   const exchange = () => {
-    for (let more = true; more; ) {
-      more = false;
+    for (let hasMore = true; hasMore; ) {
+      hasMore = false;
       for (const [from, to] of [
         [primary, backup],
         [backup, primary],
       ] as const) {
         for (const { message } of from.drain()?.messages ?? []) {
-          more = true;
+          hasMore = true;
           if (message.kind === "ack") acks++;
           to.replica.receive(from.member, message, world.instant);
         }

@@ -2,10 +2,10 @@
 // log, and limits.
 import { describe, expect, it } from "vitest";
 import { epoch, sequence, shardTime } from "../../src/model/ids.js";
-import { TablesAssembly } from "../../src/replication/catch-up.js";
+import { TablesAssembler } from "../../src/replication/catch-up.js";
 import type { ReplicationMessage, Tables } from "../../src/replication/message.js";
-import { setRequest, theNamespace } from "./replica-node.js";
-import { theShard, World } from "./world.js";
+import { setRequest, testNamespace } from "./replica-node.js";
+import { testShard, World } from "./world.js";
 
 function expectEqual(world: World, name: string): void {
   const { replica } = world.primary;
@@ -19,7 +19,7 @@ function count(world: World, kind: string): number {
 
 /** A primary without backups, with plain, tagged and expiring items. */
 function populatedPrimary(settings = {}): World {
-  const world = new World(5, { chunkBytes: 512, ...settings }).formed("n1");
+  const world = new World(5, { chunkBytes: 512, ...settings }).withReplicas("n1");
   for (let i = 0; i < 300; i++) {
     const ttl = i % 5 === 0 ? 400 : "none";
     world.primary.mutate(setRequest(`k${i}`, `v${i}`, ttl, [`t${i % 7}`]), world.instant);
@@ -28,9 +28,14 @@ function populatedPrimary(settings = {}): World {
 }
 
 describe("a replica that missed more than the log holds", () => {
-  /** The items resent to n2 after it missed some writes. `loses` selects the messages to drop. */
-  function resent(missed: number, loses: (message: ReplicationMessage) => boolean): number {
-    const world = new World(3, { logRecordsMax: 20 }).formed("n1", "n2");
+  /**
+   * The items resent to n2 after it missed some writes. `shouldDrop` selects the messages to drop.
+   */
+  function countResent(
+    missed: number,
+    shouldDrop: (message: ReplicationMessage) => boolean,
+  ): number {
+    const world = new World(3, { logRecordsMax: 20 }).withReplicas("n1", "n2");
     const write = (i: number, value: string) => {
       world.primary.mutate(setRequest(`k${i}`, value, "none", [`t${i % 7}`]), world.instant);
     };
@@ -47,7 +52,7 @@ describe("a replica that missed more than the log holds", () => {
     let items = 0;
     world.onSend = (_from, _to, message) => {
       if ("items" in message && message.kind !== "kept") items += message.items.length;
-      return !loses(message);
+      return !shouldDrop(message);
     };
     world.heal();
     world.run(4000);
@@ -57,16 +62,16 @@ describe("a replica that missed more than the log holds", () => {
   }
 
   it("is sent what has changed, and keeps the rest", () => {
-    expect(resent(100, () => false)).toBe(100);
+    expect(countResent(100, () => false)).toBe(100);
   });
 
   it("gets a full sync if its inventory does not reach the primary", () => {
-    expect(resent(100, ({ kind }) => kind === "kept")).toBeGreaterThan(1900);
+    expect(countResent(100, ({ kind }) => kind === "kept")).toBeGreaterThan(1900);
   });
 
   it("resumes from its position after message loss", () => {
     let seen = 0;
-    expect(resent(50, ({ kind }) => kind === "changes" && ++seen === 1)).toBeGreaterThan(0);
+    expect(countResent(50, ({ kind }) => kind === "changes" && ++seen === 1)).toBeGreaterThan(0);
   });
 });
 
@@ -81,7 +86,7 @@ describe("a joining replica", () => {
       primary.delete(`k${(i * 53) % 300}`, instant);
       if (i % 20 === 0) {
         const tag = `t${i % 7}`;
-        primary.append({ kind: "invalidate-tag", namespace: theNamespace, tag }, instant);
+        primary.append({ kind: "invalidate-tag", namespace: testNamespace, tag }, instant);
       }
       world.step();
     }
@@ -136,7 +141,7 @@ describe("a joining replica", () => {
   });
 
   it("resumes under a new primary whose log reaches back far enough", () => {
-    const world = new World(5, { chunkBytes: 512 }).formed("n1", "n2");
+    const world = new World(5, { chunkBytes: 512 }).withReplicas("n1", "n2");
     for (let i = 0; i < 300; i++) world.primary.set(`k${i}`, `v${i}`, world.instant);
     world.run(50);
     world.start("n3");
@@ -145,7 +150,7 @@ describe("a joining replica", () => {
     world.join("n3");
     world.run(300);
     expect(chunks).toBeGreaterThan(6);
-    world.install("n2");
+    world.installPrimary("n2");
     world.onSend = undefined;
     world.run(1000);
     expectEqual(world, "n3");
@@ -156,7 +161,10 @@ describe("a joining replica", () => {
     const world = populatedPrimary();
     for (let i = 0; i < 400; i++) {
       const tag = `tag-number-${i}`;
-      world.primary.append({ kind: "invalidate-tag", namespace: theNamespace, tag }, world.instant);
+      world.primary.append(
+        { kind: "invalidate-tag", namespace: testNamespace, tag },
+        world.instant,
+      );
     }
     world.start("n2");
     let parts = 0;
@@ -192,13 +200,13 @@ describe("a joining replica", () => {
 describe("chunked tables", () => {
   /** Three parts of an export; every byte is the sequence at which it was made. */
   const partsOf = (at: number): Tables[] => {
-    const head = { shard: theShard, epoch: epoch(1), round: 1, lineage: [], time: shardTime(0) };
+    const head = { shard: testShard, epoch: epoch(1), round: 1, lineage: [], time: shardTime(0) };
     const common = { ...head, kind: "tables", full: true, at: sequence(at), total: 12 } as const;
     return [0, 4, 8].map((offset) => ({ ...common, offset, bytes: new Uint8Array(4).fill(at) }));
   };
 
-  const assembled = (...parts: readonly (Tables | undefined)[]): (number[] | undefined)[] => {
-    const assembly = new TablesAssembly();
+  const assemble = (...parts: readonly (Tables | undefined)[]): (number[] | undefined)[] => {
+    const assembly = new TablesAssembler();
     return parts.map((part) => {
       const complete = part === undefined ? undefined : assembly.add(part);
       return complete === undefined ? undefined : [...complete.bytes];
@@ -208,23 +216,23 @@ describe("chunked tables", () => {
   it("are complete with the last part, if all parts are from one snapshot", () => {
     const [old, newer] = [partsOf(7), partsOf(9)];
     const complete = [undefined, undefined, new Array(12).fill(9)];
-    expect(assembled(...newer)).toEqual(complete);
-    expect(assembled(old[0], newer[1], newer[2])).toEqual([undefined, undefined, undefined]);
-    expect(assembled(old[0], old[1], newer[2], ...newer)).toEqual([...new Array(3), ...complete]);
+    expect(assemble(...newer)).toEqual(complete);
+    expect(assemble(old[0], newer[1], newer[2])).toEqual([undefined, undefined, undefined]);
+    expect(assemble(old[0], old[1], newer[2], ...newer)).toEqual([...new Array(3), ...complete]);
   });
 
   it("are incomplete if a part is missing or duplicated", () => {
     const [first, second, third] = partsOf(7);
-    expect(assembled(first, third, third)).toEqual(new Array(3).fill(undefined));
-    expect(assembled(first, second, second)).toEqual(new Array(3).fill(undefined));
-    expect(assembled(first, second, second, third)[3]).toEqual(new Array(12).fill(7));
+    expect(assemble(first, third, third)).toEqual(new Array(3).fill(undefined));
+    expect(assemble(first, second, second)).toEqual(new Array(3).fill(undefined));
+    expect(assemble(first, second, second, third)[3]).toEqual(new Array(12).fill(7));
   });
 });
 
 describe("a replica that lags", () => {
   it("catches up from the replication log", () => {
-    const world = new World(1).formed("n1", "n2");
-    world.committing = false;
+    const world = new World(1).withReplicas("n1", "n2");
+    world.autoCommit = false;
     world.cutLink("n1", "n2");
     for (let i = 0; i < 2000; i++) world.primary.set(`k${i}`, "1", world.instant);
     world.run(1000);
@@ -236,7 +244,7 @@ describe("a replica that lags", () => {
 
   it("catches up from the log although fully acknowledged records are trimmed", () => {
     const memoryBytes = 2 ** 20;
-    const world = new World(1, {}, memoryBytes).formed("n1", "n2", "n3");
+    const world = new World(1, {}, memoryBytes).withReplicas("n1", "n2", "n3");
     const write = (count: number) => {
       for (let i = 0; i < count; i++) world.primary.set(`k${i}`, "x".repeat(100), world.instant);
     };
@@ -261,7 +269,7 @@ describe("a replica that lags", () => {
 
   it("does not pin the log indefinitely if it never returns", () => {
     const memoryBytes = 2 ** 20;
-    const world = new World(1, {}, memoryBytes).formed("n1", "n2", "n3");
+    const world = new World(1, {}, memoryBytes).withReplicas("n1", "n2", "n3");
     world.isolate("n3");
     for (let round = 0; round < 30; round++) {
       for (let i = 0; i < 100; i++) world.primary.set(`k${i}`, "x".repeat(100), world.instant);
@@ -271,7 +279,7 @@ describe("a replica that lags", () => {
   });
 
   it("receives a value larger than the logs' memory limit", () => {
-    const world = new World(1, {}, 64 * 1024).formed("n1", "n2");
+    const world = new World(1, {}, 64 * 1024).withReplicas("n1", "n2");
     for (const key of ["a", "b"]) {
       world.primary.set(key, "x".repeat(50_000), world.instant);
       world.run(100);
@@ -282,17 +290,17 @@ describe("a replica that lags", () => {
   });
 
   it("beyond the window is first removed from the set, then caught up in full", () => {
-    const world = new World(1, { logRecordsMax: 50 }).formed("n1", "n2");
-    world.committing = false;
+    const world = new World(1, { logRecordsMax: 50 }).withReplicas("n1", "n2");
+    world.autoCommit = false;
     world.cutLink("n1", "n2");
     for (let i = 0; i < 100; i++) world.primary.set(`k${i}`, "1", world.instant);
     world.run(100);
-    const held = world.node("n2").replica.last();
+    const lastBefore = world.node("n2").replica.last();
     world.heal();
     world.run(1500);
-    expect(world.node("n2").replica.last()).toBe(held);
+    expect(world.node("n2").replica.last()).toBe(lastBefore);
     expect(world.proposals.at(-1)?.inSync).toEqual([world.primary.member]);
-    world.committing = true;
+    world.autoCommit = true;
     world.run(1500);
     expectEqual(world, "n2");
     expect(count(world, "snapshot-begun")).toBe(2);
@@ -300,7 +308,7 @@ describe("a replica that lags", () => {
   });
 
   it("is sent no more than the window admits until it acks", () => {
-    const world = new World(1, { inFlightBytesMax: 10_000 }).formed("n1", "n2");
+    const world = new World(1, { inFlightBytesMax: 10_000 }).withReplicas("n1", "n2");
     let sent = 0;
     world.onSend = (_from, _to, message) => {
       if (message.kind === "append") sent += message.records.length;
@@ -316,7 +324,7 @@ describe("a replica that lags", () => {
   });
 
   it("gets a record that is larger than the window by itself", () => {
-    const world = new World(1, { inFlightBytesMax: 1000 }).formed("n1", "n2");
+    const world = new World(1, { inFlightBytesMax: 1000 }).withReplicas("n1", "n2");
     for (let i = 0; i < 3; i++) world.primary.set(`k${i}`, "x".repeat(5000), world.instant);
     world.run(200);
     expectEqual(world, "n2");
@@ -324,7 +332,7 @@ describe("a replica that lags", () => {
 });
 
 it("a replica to which a record does not apply stops acking, with an alarm, and is rebuilt", () => {
-  const world = new World(1).formed("n1", "n2");
+  const world = new World(1).withReplicas("n1", "n2");
   world.primary.set("a", "1", world.instant);
   world.run(50);
   let failing = true;
@@ -334,7 +342,7 @@ it("a replica to which a record does not apply stops acking, with an alarm, and 
     if (failing) throw new Error("no room");
     apply(...args);
   };
-  world.committing = false;
+  world.autoCommit = false;
   const written = world.primary.set("b", "2", world.instant);
   world.run(300);
   const alarm = world.events.find(({ event }) => event.kind === "needs-full");
@@ -342,7 +350,7 @@ it("a replica to which a record does not apply stops acking, with an alarm, and 
   expect(world.primary.replica.acked()).toBeLessThan(written);
   expect(world.node("n2").valueOf("a")).toBe("1");
   failing = false;
-  world.committing = true;
+  world.autoCommit = true;
   world.run(1000);
   expectEqual(world, "n2");
   expect(world.shard.inSync).toHaveLength(2);
@@ -362,7 +370,7 @@ it("a replica that does not fit requests evictions, but not indefinitely", () =>
 });
 
 it("an idle primary and backup exchange only heartbeats, about ten per second", () => {
-  const world = new World(1).formed("n1", "n2");
+  const world = new World(1).withReplicas("n1", "n2");
   world.run(500);
   const seen: ReplicationMessage["kind"][] = [];
   world.onSend = (_from, _to, message) => seen.push(message.kind) > 0;

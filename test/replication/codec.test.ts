@@ -7,15 +7,15 @@ import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { epoch, incarnation, sequence, shardId, shardTime } from "../../src/model/ids.js";
 import { ItemRun } from "../../src/model/item-run.js";
-import { decodeFrame, FrameEncoder, owned } from "../../src/replication/codec.js";
+import { cloneMessage, decodeFrame, FrameEncoder } from "../../src/replication/codec.js";
 import type { ReplicationMessage, StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord } from "../../src/replication/stream-record.js";
-import { theNamespace } from "./replica-node.js";
+import { testNamespace } from "./replica-node.js";
 
 const head = { shard: shardId(16_383), epoch: epoch(2 ** 40), round: 7 };
 const at = sequence(5 * 2 ** 32 + 9);
 const item = {
-  namespace: theNamespace,
+  namespace: testNamespace,
   key: utf8("key"),
   value: utf8("value"),
   version: at,
@@ -35,11 +35,11 @@ function withBytes(record: StreamRecord): StreamRecord {
   return { ...record, encoded: bytesOfRecord(record) };
 }
 
-const ends = { from: incarnation(5), to: incarnation(6), allowance: 0.25 };
+const frameHeader = { from: incarnation(5), to: incarnation(6), allowance: 0.25 };
 
 /** Encodes a frame with a single message. */
 function encodeMessage(message: ReplicationMessage): Uint8Array {
-  return encodeFrame({ ...ends, messages: [message] });
+  return encodeFrame({ ...frameHeader, messages: [message] });
 }
 
 function decodeMessage(bytes: Uint8Array): ReplicationMessage | undefined {
@@ -60,7 +60,7 @@ const messages: readonly ReplicationMessage[] = [
       withBytes({
         sequence: sequence(at + 1),
         time: shardTime(5),
-        record: { kind: "delete", namespace: theNamespace, key: utf8("k") },
+        record: { kind: "delete", namespace: testNamespace, key: utf8("k") },
       }),
     ],
     walked: 2 ** 32,
@@ -74,7 +74,7 @@ const messages: readonly ReplicationMessage[] = [
     kind: "rewind-fetch",
     ...head,
     offset: 3,
-    names: [{ name: { namespace: theNamespace, key: utf8("k") }, lost: true }],
+    names: [{ name: { namespace: testNamespace, key: utf8("k") }, lost: true }],
   },
   { kind: "rewind-answer", ...head, offset: 3, at, answers: [item, undefined] },
   {
@@ -134,8 +134,8 @@ describe("a message", () => {
 
 describe("a frame", () => {
   it("carries ordered messages and both ends' incarnations", () => {
-    expect(decodeFrame(encodeFrame({ ...ends, messages }))).toEqual({
-      ...ends,
+    expect(decodeFrame(encodeFrame({ ...frameHeader, messages }))).toEqual({
+      ...frameHeader,
       number: 0,
       messages,
     });
@@ -144,9 +144,9 @@ describe("a frame", () => {
   it("may carry a number and an acknowledgement, even without messages", () => {
     const answer = { first: 7, last: 2 ** 40, exceptions: [0, 300] };
     for (const frame of [
-      { ...ends, number: 2 ** 33, messages },
-      { ...ends, number: 3, answer, messages },
-      { ...ends, number: 0, answer, messages: [] },
+      { ...frameHeader, number: 2 ** 33, messages },
+      { ...frameHeader, number: 3, answer, messages },
+      { ...frameHeader, number: 0, answer, messages: [] },
     ]) {
       const bytes = encodeFrame(frame);
       expect(decodeFrame(bytes)).toEqual(frame);
@@ -160,8 +160,8 @@ describe("a frame", () => {
       const items = ItemRun.of([{ ...item, value: new Uint8Array(bytes).fill(7) }]);
       const sent = [...messages, { ...messages[7], kind: "chunk", items } as ReplicationMessage];
       for (const message of sent) encoder.add(message);
-      const frame = encoder.finish(ends);
-      expect(Buffer.compare(frame, encodeFrame({ ...ends, messages: sent }))).toBe(0);
+      const frame = encoder.finish(frameHeader);
+      expect(Buffer.compare(frame, encodeFrame({ ...frameHeader, messages: sent }))).toBe(0);
       expect(decodeFrame(frame).messages).toHaveLength(sent.length);
       return frame.buffer;
     });
@@ -169,8 +169,8 @@ describe("a frame", () => {
   });
 
   it("may be overwritten once its messages are owned", () => {
-    const frame = encodeFrame({ ...ends, messages });
-    const retained = decodeFrame(frame).messages.map(owned);
+    const frame = encodeFrame({ ...frameHeader, messages });
+    const retained = decodeFrame(frame).messages.map(cloneMessage);
     frame.fill(0xee);
     expect(retained).toEqual(messages);
   });

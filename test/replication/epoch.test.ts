@@ -10,10 +10,10 @@ import { World } from "./world.js";
 
 describe("a new epoch", () => {
   it("starts above everything its predecessors assigned, a lost suffix included", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.isolate("n1");
     const lost = world.primary.set("a", "lost", world.instant);
-    world.install("n2", { lost: "n1" });
+    world.installPrimary("n2", { lost: "n1" });
     const first = firstSequence(world.shard.ordinal);
     expect(world.primary.replica.last()).toBe(first);
     expect(first).toBeGreaterThan(lost);
@@ -23,7 +23,7 @@ describe("a new epoch", () => {
   });
 
   it("throws if its ordinal is not above the replica's", () => {
-    const world = new World(1).formed("n1");
+    const world = new World(1).withReplicas("n1");
     const stale = {
       ...world.shard,
       epoch: epoch(900),
@@ -33,27 +33,27 @@ describe("a new epoch", () => {
   });
 
   it("counts what it inherited as un-acked until every in-sync replica acked EPOCH or left", () => {
-    const world = new World(1).formed("n1", "n2", "n3");
+    const world = new World(1).withReplicas("n1", "n2", "n3");
     const written = world.primary.set("a", "1", world.instant);
     world.run(50);
     expect(world.primary.replica.acked()).toBe(written);
     world.cutLink("n2", "n3");
-    world.committing = false;
-    world.install("n2");
+    world.autoCommit = false;
+    world.installPrimary("n2");
     world.run(400);
     expect(world.primary.valueOf("a")).toBe("1");
     expect(world.primary.replica.acked()).toBe(0);
-    world.committing = true;
+    world.autoCommit = true;
     world.run(500);
     expect(world.shard.inSync.map(({ node }) => node)).not.toContain("n3");
     expect(world.primary.replica.acked()).toBe(world.primary.replica.last());
   });
 
   it("that is cold begins empty with a new lineage", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.primary.set("a", "1", world.instant);
     world.run(50);
-    world.install("n2", { cold: true });
+    world.installPrimary("n2", { cold: true });
     expect(world.primary.valueOf("a")).toBeUndefined();
     expect(world.primary.replica.acked()).toBe(world.primary.replica.last());
     world.primary.configureNamespace(world.instant, 2);
@@ -65,38 +65,38 @@ describe("a new epoch", () => {
   });
 
   it("discards the data of a primary that missed the cold start before it", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.primary.set("a", "stale", world.instant);
     world.run(50);
     world.stale.add("n2");
-    world.install("n2", { cold: true });
-    world.install("n2");
+    world.installPrimary("n2", { cold: true });
+    world.installPrimary("n2");
     world.heal();
     expect(world.primary.valueOf("a")).toBeUndefined();
     world.primary.configureNamespace(world.instant, 2);
     world.primary.set("b", "2", world.instant);
     world.run(800);
     // A later primary of the same history is not mistaken for one that missed it.
-    world.install("n1");
+    world.installPrimary("n1");
     expect(world.primary.valueOf("b")).toBe("2");
   });
 
   it("refuses to promote a replica that is not complete", () => {
-    const world = new World(1).formed("n1");
+    const world = new World(1).withReplicas("n1");
     for (let i = 0; i < 50; i++) world.primary.set(`k${i}`, "1", world.instant);
     world.start("n2");
     world.onSend = (_from, _to, message) => message.kind !== "chunk";
     world.join("n2");
     world.run(100);
     world.onSend = undefined;
-    expect(() => world.install("n2")).toThrow("I10");
+    expect(() => world.installPrimary("n2")).toThrow("I10");
   });
 });
 
 describe("a handover", () => {
   it("appends nothing once begun, and is released when every in-sync replica has everything", () => {
-    const world = new World(1).formed("n1", "n2");
-    world.committing = false;
+    const world = new World(1).withReplicas("n1", "n2");
+    world.autoCommit = false;
     world.cutLink("n1", "n2");
     const { replica } = world.primary;
     const written = world.primary.set("a", "1", world.instant);
@@ -113,7 +113,7 @@ describe("a handover", () => {
   });
 
   it("stops proposals, acks and appends for the rest of the epoch", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.primary.set("a", "1", world.instant, 50);
     world.primary.replica.beginRelease(5, world.instant);
     world.run(50);
@@ -129,8 +129,8 @@ describe("a handover", () => {
   });
 
   it("waits for a proposal of unknown outcome", () => {
-    const world = new World(1).formed("n1");
-    world.committing = false;
+    const world = new World(1).withReplicas("n1");
+    world.autoCommit = false;
     world.start("n2");
     world.join("n2");
     world.run(100);
@@ -138,16 +138,16 @@ describe("a handover", () => {
     world.primary.replica.beginRelease(5, world.instant);
     world.run(100);
     expect(world.primary.replica.released()).toBeUndefined();
-    world.committing = true;
+    world.autoCommit = true;
     world.run(400);
     expect(world.primary.replica.released()).toBeDefined();
   });
 
   it("ends with the epoch: the same process may be primary again", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.primary.replica.beginRelease(5, world.instant);
     world.run(50);
-    world.install("n1");
+    world.installPrimary("n1");
     expect(world.primary.replica.released()).toBeUndefined();
     expect(world.primary.replica.isPrimary()).toBe(true);
     const written = world.primary.set("a", "1", world.instant);
@@ -169,16 +169,16 @@ describe("shard time", () => {
   });
 
   it("continues under a new primary, above every TIME record in its log", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.run(5000);
     const before = world.primary.replica.shardTime(world.instant);
-    world.install("n2", { lost: "n1" });
+    world.installPrimary("n2", { lost: "n1" });
     const after = world.primary.replica.shardTime(world.instant);
     expect(Math.abs(after - before)).toBeLessThan(20);
   });
 
   it("is carried by every message of the primary, heartbeats too", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     let sent: ReplicationMessage | undefined;
     world.onSend = (_from, _to, message) => {
       if (message.kind === "append") sent = message;
@@ -193,11 +193,11 @@ describe("shard time", () => {
   });
 
   it("expires items on all replicas by one record, never independently", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.primary.set("a", "1", world.instant, 300);
     world.run(50);
     world.cutLink("n1", "n2");
-    world.committing = false;
+    world.autoCommit = false;
     world.run(600);
     expect(world.primary.copyOf("a")).toBeUndefined();
     expect(world.node("n2").copyOf("a")).toBeDefined();

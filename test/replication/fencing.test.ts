@@ -9,7 +9,7 @@ import type { Ack, ReplicationMessage, Tables } from "../../src/replication/mess
 import { World } from "./world.js";
 
 /** Records all messages of one kind. */
-function watch<K extends ReplicationMessage["kind"]>(
+function capture<K extends ReplicationMessage["kind"]>(
   world: World,
   kind: K,
 ): Extract<ReplicationMessage, { kind: K }>[] {
@@ -23,11 +23,11 @@ function watch<K extends ReplicationMessage["kind"]>(
 
 describe("a message of another epoch", () => {
   it("is refused when lower", () => {
-    const world = new World(1).formed("n1", "n2", "n3");
+    const world = new World(1).withReplicas("n1", "n2", "n3");
     world.cutLink("n1", "n2");
     world.stale.add("n1");
-    world.install("n2", { lost: "n1" });
-    world.cut.clear();
+    world.installPrimary("n2", { lost: "n1" });
+    world.cutLinks.clear();
     const old = world.node("n1");
     const stale = old.set("a", "stale", world.instant);
     world.dropped.length = 0;
@@ -38,9 +38,9 @@ describe("a message of another epoch", () => {
   });
 
   it("is held when higher, and never acted on under the lower one", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.stale.add("n2");
-    world.install("n1");
+    world.installPrimary("n1");
     const behind = world.node("n2").replica;
     const last = behind.last();
     world.primary.set("a", "1", world.instant);
@@ -56,9 +56,9 @@ describe("a message of another epoch", () => {
 
   it("is copied when held, since its buffer is borrowed", () => {
     const setUp = (dropsMessages: boolean): World => {
-      const world = new World(1).formed("n1", "n2");
+      const world = new World(1).withReplicas("n1", "n2");
       if (dropsMessages) world.stale.add("n2");
-      world.install("n1");
+      world.installPrimary("n1");
       world.primary.set("a", "lent", world.instant);
       return world;
     };
@@ -68,8 +68,8 @@ describe("a message of another epoch", () => {
     const frames: Uint8Array[] = [];
     ahead.onSend = (from, to, message) => {
       if (message.kind !== "append" || message.records.length === 0) return true;
-      const ends = { from: from.incarnation, to: to.incarnation };
-      frames.push(encodeFrame({ ...ends, allowance: 1, messages: [message] }).slice());
+      const header = { from: from.incarnation, to: to.incarnation };
+      frames.push(encodeFrame({ ...header, allowance: 1, messages: [message] }).slice());
       return true;
     };
     ahead.run(50);
@@ -91,16 +91,16 @@ describe("a message of another epoch", () => {
   });
 
   it("is held in a bounded queue", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.stale.add("n2");
-    world.install("n1");
+    world.installPrimary("n1");
     world.run(4000);
     expect(world.dropped).toContain("held-too-many");
   });
 });
 
 describe("an ack", () => {
-  const ackOf = (world: World, more: Partial<Ack>): Ack => ({
+  const ackOf = (world: World, overrides: Partial<Ack>): Ack => ({
     kind: "ack",
     shard: world.shard.id,
     epoch: world.shard.epoch,
@@ -108,12 +108,12 @@ describe("an ack", () => {
     sequence: world.primary.replica.last(),
     staged: sequence(0),
     cursor: 2 ** 32,
-    ...more,
+    ...overrides,
   });
 
   it("from another incarnation is ignored", () => {
-    const world = new World(1).formed("n1", "n2");
-    const acks = watch(world, "ack");
+    const world = new World(1).withReplicas("n1", "n2");
+    const acks = capture(world, "ack");
     world.run(contactMs);
     world.cutLink("n1", "n2");
     const written = world.primary.set("a", "1", world.instant);
@@ -127,8 +127,8 @@ describe("an ack", () => {
   });
 
   it("from an earlier round or beyond the log is ignored", () => {
-    const world = new World(1).formed("n1", "n2");
-    const acks = watch(world, "ack");
+    const world = new World(1).withReplicas("n1", "n2");
+    const acks = capture(world, "ack");
     world.run(contactMs);
     world.cutLink("n1", "n2");
     const written = world.primary.set("a", "1", world.instant);
@@ -147,9 +147,9 @@ describe("an ack", () => {
 
 describe("a late response", () => {
   it("cannot reset a replica that has since become in-sync", () => {
-    const world = new World(1).formed("n1");
+    const world = new World(1).withReplicas("n1");
     world.start("n2");
-    const tables = watch(world, "tables");
+    const tables = capture(world, "tables");
     world.primary.set("a", "1", world.instant);
     world.join("n2");
     world.run(300);
@@ -167,9 +167,9 @@ describe("a late response", () => {
    * n2 becomes in-sync without learning of it. `tables` is the message that its catch-up received.
    */
   function unawareInSync(): { world: World; tables: Tables } {
-    const world = new World(1).formed("n1");
+    const world = new World(1).withReplicas("n1");
     world.start("n2");
-    const tables = watch(world, "tables");
+    const tables = capture(world, "tables");
     world.primary.set("a", "1", world.instant);
     world.join("n2");
     world.stale.add("n2");
@@ -222,23 +222,23 @@ describe("a late response", () => {
   });
 
   it("is refused from anyone but the primary", () => {
-    const world = new World(1).formed("n1", "n2", "n3");
-    const appends = watch(world, "append");
+    const world = new World(1).withReplicas("n1", "n2", "n3");
+    const appends = capture(world, "append");
     world.primary.set("a", "1", world.instant);
     world.run(100);
-    const [some] = appends;
-    if (some === undefined) throw new Error("nothing was sent");
+    const [append] = appends;
+    if (append === undefined) throw new Error("nothing was sent");
     world.dropped.length = 0;
-    world.node("n2").replica.receive(world.node("n3").member, some, world.instant);
-    world.primary.replica.receive(world.node("n3").member, some, world.instant);
+    world.node("n2").replica.receive(world.node("n3").member, append, world.instant);
+    world.primary.replica.receive(world.node("n3").member, append, world.instant);
     world.runEffects();
     expect(world.dropped).toEqual(["wrong-role", "wrong-role"]);
   });
 });
 
 it("asserts that one sequence names one record (I9)", () => {
-  const world = new World(1).formed("n1", "n2");
-  const appends = watch(world, "append");
+  const world = new World(1).withReplicas("n1", "n2");
+  const appends = capture(world, "append");
   world.primary.set("a", "1", world.instant);
   world.run(100);
   const append = appends.find(({ records }) => records.length > 0);

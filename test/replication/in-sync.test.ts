@@ -6,7 +6,7 @@ import { World } from "./world.js";
 
 describe("an addition", () => {
   it("counts the replica before it is proposed at all", () => {
-    const world = new World(1).formed("n1");
+    const world = new World(1).withReplicas("n1");
     world.start("n2");
     world.join("n2");
     const { replica } = world.primary;
@@ -29,11 +29,11 @@ describe("an addition", () => {
   });
 
   it("is proposed only once the replica has all records from before it was counted", () => {
-    const world = new World(1).formed("n1");
-    world.committing = false;
+    const world = new World(1).withReplicas("n1");
+    world.autoCommit = false;
     world.start("n2");
     const acks: number[] = [];
-    let bar = 0;
+    let barrier = 0;
     world.onSend = (_from, _to, message) => {
       if (message.kind === "ack") acks.push(message.sequence);
       return true;
@@ -41,19 +41,19 @@ describe("an addition", () => {
     world.join("n2");
     for (let i = 0; i < 40 && world.proposals.length === 0; i++) {
       world.step();
-      if (bar === 0 && world.node("n2").replica.status().activity === "following") {
-        bar = world.primary.set("late", "x", world.instant);
+      if (barrier === 0 && world.node("n2").replica.status().activity === "following") {
+        barrier = world.primary.set("late", "x", world.instant);
         world.runEffects();
       }
     }
     expect(world.proposals).toHaveLength(1);
-    expect(bar).toBeGreaterThan(0);
-    expect(Math.max(...acks)).toBeGreaterThanOrEqual(bar);
+    expect(barrier).toBeGreaterThan(0);
+    expect(Math.max(...acks)).toBeGreaterThanOrEqual(barrier);
   });
 
   it("makes every ack need the proposed replica until a newer record resolves it", () => {
-    const world = new World(1).formed("n1");
-    world.committing = false;
+    const world = new World(1).withReplicas("n1");
+    world.autoCommit = false;
     world.start("n2");
     world.join("n2");
     world.run(100);
@@ -72,15 +72,15 @@ describe("an addition", () => {
     world.step();
     expect(world.primary.replica.acked()).toBeLessThan(written);
     // The new proposal resolves it.
-    world.committing = true;
+    world.autoCommit = true;
     world.run(600);
     expect(world.shard.inSync).toEqual([world.node("n1").member]);
     expect(world.primary.replica.acked()).toBe(written);
   });
 
   it("retries an unresolved proposal with the same expected version", () => {
-    const world = new World(1).formed("n1");
-    world.committing = false;
+    const world = new World(1).withReplicas("n1");
+    world.autoCommit = false;
     world.start("n2");
     world.join("n2");
     world.run(1000);
@@ -89,7 +89,7 @@ describe("an addition", () => {
   });
 
   it("is not proposed for a replica that the leader is removing", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     const { member } = world.node("n2");
     world.proposals.length = 0;
     for (let round = 0; round < 20; round++) {
@@ -102,7 +102,7 @@ describe("an addition", () => {
   });
 
   it("is proposed again if the leader cancels the replica's removal", () => {
-    const world = new World(1).formed("n1", "n2", "n3");
+    const world = new World(1).withReplicas("n1", "n2", "n3");
     world.primary.replica.shrink(world.node("n2").member, world.instant);
     world.run(100);
     expect(world.shard.inSync).toHaveLength(2);
@@ -116,7 +116,7 @@ describe("an addition", () => {
   });
 
   it("is proposed again for a replica that was dropped and rejoined in the same epoch", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     const { member } = world.node("n2");
     world.primary.replica.shrink(member, world.instant);
     world.run(500);
@@ -130,8 +130,8 @@ describe("an addition", () => {
 
 describe("a shrink", () => {
   it("is proposed when a replica's ack times out", () => {
-    const world = new World(1).formed("n1", "n2");
-    world.committing = false;
+    const world = new World(1).withReplicas("n1", "n2");
+    world.autoCommit = false;
     world.cutLink("n1", "n2");
     world.proposals.length = 0;
     const written = world.primary.set("a", "1", world.instant);
@@ -141,13 +141,13 @@ describe("a shrink", () => {
     expect(world.proposals.slice(-1)[0]?.inSync).toEqual([world.primary.member]);
     // Writes stay unacknowledged until the proposal commits.
     expect(world.primary.replica.acked()).toBeLessThan(written);
-    world.committing = true;
+    world.autoCommit = true;
     world.run(250);
     expect(world.primary.replica.acked()).toBe(written);
   });
 
   it("is proposed for an idle replica only if it stops responding", () => {
-    const world = new World(1).formed("n1", "n2", "n3");
+    const world = new World(1).withReplicas("n1", "n2", "n3");
     world.run(3000);
     expect(world.shard.inSync).toHaveLength(3);
     world.cutLink("n1", "n2");
@@ -157,7 +157,7 @@ describe("a shrink", () => {
   });
 
   it("is proposed for a replica that responds but makes no progress", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.onSend = (_from, to, message) =>
       to.node !== "n2" || message.kind !== "append" || message.records.length === 0;
     const written = world.primary.set("a", "1", world.instant);
@@ -167,7 +167,7 @@ describe("a shrink", () => {
   });
 
   it("does not follow from a pause of the primary itself", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.now += 4000;
     world.step();
     world.run(300);
@@ -176,7 +176,7 @@ describe("a shrink", () => {
   });
 
   it("is undone when the replica returns", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.cutLink("n1", "n2");
     world.run(contactMs + 600);
     expect(world.shard.inSync).toHaveLength(1);
@@ -190,11 +190,11 @@ describe("a shrink", () => {
 });
 
 it("acks writes immediately without backups, and counts the replicas that have them", () => {
-  const world = new World(1).formed("n1");
+  const world = new World(1).withReplicas("n1");
   const alone = world.primary.set("a", "1", world.instant);
   expect(world.primary.replica.acked()).toBe(alone);
   expect(world.primary.replica.achieved(alone)).toBe(1);
-  const pair = new World(1).formed("n1", "n2");
+  const pair = new World(1).withReplicas("n1", "n2");
   const written = pair.primary.set("a", "1", pair.instant);
   expect(pair.primary.replica.achieved(written)).toBe(1);
   pair.run(20);

@@ -28,17 +28,17 @@ export class Journal {
   readonly #rows = new Map<Sequence, Row>();
   /** The sequence that each epoch inherited, by ordinal; 0 after a cold start. */
   readonly #inherited = new Map<number, Sequence>();
-  readonly #begun = new Set<Epoch>();
+  readonly #startedEpochs = new Set<Epoch>();
 
   /** Records that an epoch began on top of `inherited`. */
   begin({ ordinal, epoch, coldEpoch }: Shard, inherited: Sequence): void {
     this.#inherited.set(ordinal, inherited);
-    this.#begun.add(epoch).add(coldEpoch);
+    this.#startedEpochs.add(epoch).add(coldEpoch);
   }
 
   /** Whether a primary acted at this epoch, or counts as having done so. */
   hasBegun(epoch: Epoch): boolean {
-    return this.#begun.has(epoch);
+    return this.#startedEpochs.has(epoch);
   }
 
   /** Records an applied record. @throws if its sequence already belongs to a different one (I9) */
@@ -57,12 +57,12 @@ export class Journal {
 
   /** The records of the history that ends at `last`, in order. */
   history(last: Sequence): Row[] {
-    const rows = [...this.#rows.values()].filter((row) => this.isIn(last, row.sequence));
+    const rows = [...this.#rows.values()].filter((row) => this.contains(last, row.sequence));
     return rows.sort((a, b) => a.sequence - b.sequence);
   }
 
   /** Whether the history that ends at `last` contains a sequence. */
-  isIn(last: Sequence, sequence: Sequence): boolean {
+  contains(last: Sequence, sequence: Sequence): boolean {
     let end = last;
     while (ordinalOf(end) > ordinalOf(sequence)) end = this.#inherited.get(ordinalOf(end)) ?? end;
     return ordinalOf(end) === ordinalOf(sequence) && sequence <= end;

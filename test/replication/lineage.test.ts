@@ -8,9 +8,9 @@ import {
   isLost,
   type Lineage,
   lastCommon,
+  lastCommonWithReader,
   lineageAt,
   lineageWith,
-  sharedWithReader,
 } from "../../src/replication/lineage.js";
 
 type History = { readonly lineage: Lineage; readonly records: readonly number[] };
@@ -20,14 +20,14 @@ function randomHistories(random: Random): History[] {
   const histories: History[] = [];
   for (let ordinal = 1; ordinal < 12; ordinal++) {
     const parent = histories.length > 0 && random.chance(0.9) ? random.pick(histories) : undefined;
-    const kept = parent === undefined ? 0 : random.between(1, parent.records.length);
-    const records = parent?.records.slice(0, kept) ?? [];
+    const prefixLength = parent === undefined ? 0 : random.between(1, parent.records.length);
+    const records = parent?.records.slice(0, prefixLength) ?? [];
     const inherited = sequence(records.at(-1) ?? 0);
     const start = firstSequence(ordinal);
     const base = lineageAt(parent?.lineage ?? [], inherited);
     const lineage = lineageWith(base, { epoch: epoch(ordinal * 10), start, inherited });
-    const grown = Array.from({ length: random.between(1, 4) }, (_, i) => start + i);
-    histories.push({ lineage, records: [...records, ...grown] });
+    const appended = Array.from({ length: random.between(1, 4) }, (_, i) => start + i);
+    histories.push({ lineage, records: [...records, ...appended] });
   }
   return histories;
 }
@@ -55,7 +55,7 @@ describe("the last common sequence", () => {
           for (const replica of histories) {
             const hasEpoch = replica.lineage.some((entry) => entry.epoch === readEpoch);
             const shared = records.findLast((one) => one <= read && replica.records.includes(one));
-            const actual = sharedWithReader(pointOf(replica), readEpoch, sequence(read));
+            const actual = lastCommonWithReader(pointOf(replica), readEpoch, sequence(read));
             if (actual !== (hasEpoch ? shared : undefined)) {
               throw new Error(`seed ${seed}: ${actual} is not ${shared}, epoch ${readEpoch}`);
             }

@@ -34,14 +34,14 @@ const anyItem = fc
   .map(({ key, value, ...fields }) => {
     const item = Object.assign(new PlainItem(), fields);
     const frame = concatBytes([value, key, utf8(fields.clientId)]);
-    item.point(viewOf(frame), value.length, value.length + key.length);
+    item.setKeyRange(viewOf(frame), value.length, value.length + key.length);
     item.clientAt = item.keyEnd;
     item.clientEnd = frame.length;
     item.valueEnd = value.length;
     return item;
   });
 
-function written(item: PlainItem): Uint8Array {
+function encodeFast(item: PlainItem): Uint8Array {
   const buffer = new Uint8Array(plainSizeMax(item)).fill(0xee);
   return buffer.subarray(0, writePlain(viewOf(buffer), 0, item));
 }
@@ -52,17 +52,17 @@ const encodeGeneric = ({ sequence, time, record }: PlainItem) =>
 
 it("includes the client id, so that a backup recognizes a retry", () => {
   for (const item of fc.sample(anyItem, 20)) {
-    expect(read(written(item))?.clientId).toBe(item.clientId);
+    expect(read(encodeFast(item))?.clientId).toBe(item.clientId);
   }
 });
 
 it("encodes like the general codec and round-trips", () => {
   fc.assert(
     fc.property(anyItem, (item) => {
-      const bytes = written(item);
+      const bytes = encodeFast(item);
       expect(bytes).toEqual(encodeGeneric(item));
-      const back = read(bytes) as PlainItem;
-      expect([encodeGeneric(back), written(back)]).toEqual([bytes, bytes]);
+      const reread = read(bytes) as PlainItem;
+      expect([encodeGeneric(reread), encodeFast(reread)]).toEqual([bytes, bytes]);
     }),
     { numRuns: 200 },
   );
@@ -72,7 +72,7 @@ it("decodes nothing that the general codec rejects or decodes differently", () =
   let decoded = 0;
   fc.assert(
     fc.property(anyItem, fc.nat(), fc.nat(255), fc.nat(3), (item, offset, byte, cut) => {
-      const mutated = written(item);
+      const mutated = encodeFast(item);
       // The fields are at both ends.
       const at = offset % 2 === 0 ? offset % 24 : mutated.length - 1 - (offset % 60);
       mutated[at] = byte;

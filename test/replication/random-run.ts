@@ -6,7 +6,7 @@ import type { InvalidateShardRequest } from "../../src/model/data-request.js";
 import type { Sequence } from "../../src/model/ids.js";
 import { epoch as epochOf, shardTime, slot } from "../../src/model/ids.js";
 import { hasMember, replicasOf, sameMember, withoutMember } from "../../src/model/shard-map.js";
-import { type ReplicaNode, setRequest, theNamespace } from "./replica-node.js";
+import { type ReplicaNode, setRequest, testNamespace } from "./replica-node.js";
 import { noFaults, World } from "./world.js";
 
 type Write = { readonly node: ReplicaNode; readonly epoch: number; readonly sequence: Sequence };
@@ -35,7 +35,7 @@ class RandomRun {
   #waiting: Write[] = [];
   #acked: Write[] = [];
   #checkedEpoch = 0;
-  readonly #reached = new Map<string, number>();
+  readonly #coverage = new Map<string, number>();
   readonly #releasedAt = new Map<string, Sequence>();
   /** The stamps of loads in progress, which may finish at any time. */
   readonly #loads: Sequence[] = [];
@@ -53,7 +53,7 @@ class RandomRun {
   run(): Map<string, number> {
     const { world } = this;
     if (world.random.chance(0.3)) world.clusterVersion = 1;
-    world.formed(...names);
+    world.withReplicas(...names);
     world.faults = {
       lose: world.random.pick([0, 0.02, 0.2]),
       repeat: world.random.pick([0, 0.1]),
@@ -64,7 +64,7 @@ class RandomRun {
     };
     const steps = world.random.between(150, 400);
     for (let i = 0; i < steps; i++) {
-      this.#act();
+      this.#randomAction();
       world.step();
       this.#check();
     }
@@ -72,23 +72,23 @@ class RandomRun {
     for (const { event } of world.events) this.#count(event.kind);
     this.#count("loss", world.losses.length);
     this.#count("acked", this.#acked.length);
-    return this.#reached;
+    return this.#coverage;
   }
 
   /** Performs a random action. */
-  #act(): void {
+  #randomAction(): void {
     const { random } = this.world;
     const writes = random.between(0, 4);
     for (let i = 0; i < writes; i++) this.#write();
     if (random.chance(0.02)) this.#partition();
     if (random.chance(0.02)) this.world.heal();
     if (random.chance(0.015)) this.world.stale.add(random.pick(names));
-    if (random.chance(0.03)) this.#receive();
+    if (random.chance(0.03)) this.#refreshStaleNode();
     if (random.chance(0.015)) this.#failOver();
     if (random.chance(0.004)) this.#restart(random.pick(names));
     if (random.chance(0.008)) this.#handOver();
-    if (random.chance(0.02)) this.world.committing = random.chance(0.6);
-    if (random.chance(0.01)) this.#lateProposal();
+    if (random.chance(0.02)) this.world.autoCommit = random.chance(0.6);
+    if (random.chance(0.01)) this.#deliverLateProposal();
     if (random.chance(0.005)) this.#upgrade();
   }
 
@@ -99,22 +99,22 @@ class RandomRun {
     if (!node.replica.isPrimary()) return;
     if (node.store.resolve("test") === undefined) node.configureNamespace(instant);
     const key = `k${random.between(1, 40)}`;
-    const what = random.float();
+    const roll = random.float();
     let sequence: Sequence | undefined;
-    if (what < 0.6) {
+    if (roll < 0.6) {
       const ttl = random.chance(0.4) ? random.between(1, 300) : "none";
       const request = setRequest(key, `v${random.u32()}`, ttl, this.#someTags());
       sequence = node.mutate({ ...request, loadStamp: this.#loadStamp(node) }, instant);
-    } else if (what < 0.75) sequence = node.delete(key, instant);
-    else if (what < 0.88) {
+    } else if (roll < 0.75) sequence = node.delete(key, instant);
+    else if (roll < 0.88) {
       const ttl = random.chance(0.5) ? random.between(1, 400) : "none";
       const touch = { namespace: "test", key: utf8(key), ttl, writeConcern: undefined } as const;
       sequence = node.mutate({ kind: "touch", ...touch, identity: undefined }, instant);
-    } else if (what < 0.95) {
+    } else if (roll < 0.95) {
       const invalidated = [random.pick(tags), ...this.#someTags()];
       sequence = node.mutate(invalidateRequest(invalidated), instant);
     } else {
-      sequence = node.append({ kind: "evict", namespace: theNamespace, key: utf8(key) }, instant);
+      sequence = node.append({ kind: "evict", namespace: testNamespace, key: utf8(key) }, instant);
     }
     if (sequence === undefined) return;
     this.#waiting.push({ node, epoch: node.replica.epoch(), sequence });
@@ -147,7 +147,7 @@ class RandomRun {
   }
 
   /** A node that missed all updates receives the current record. */
-  #receive(): void {
+  #refreshStaleNode(): void {
     const [name] = this.world.stale;
     if (name === undefined) return;
     this.world.stale.delete(name);
@@ -161,7 +161,7 @@ class RandomRun {
     const to = random.chance(0.1) ? old : random.pick([...candidates, old]);
     if (to === undefined || !hasMember(shard.inSync, to)) return;
     const lost = old === undefined || sameMember(old, to) ? undefined : old.node;
-    this.world.install(to.node, lost === undefined ? {} : { lost });
+    this.world.installPrimary(to.node, lost === undefined ? {} : { lost });
     this.#count("failover");
   }
 
@@ -183,11 +183,11 @@ class RandomRun {
     this.#count("restart");
     if (!wasPrimary) return;
     const successor = inSync[0];
-    if (successor !== undefined) world.install(successor.node);
+    if (successor !== undefined) world.installPrimary(successor.node);
     else {
       this.#acked = [];
       this.#waiting = [];
-      world.install(world.random.pick(replicasOf(world.shard)).node, { cold: true });
+      world.installPrimary(world.random.pick(replicasOf(world.shard)).node, { cold: true });
       this.#count("cold");
     }
   }
@@ -199,7 +199,7 @@ class RandomRun {
   }
 
   /** Delivers a long-delayed proposal. */
-  #lateProposal(): void {
+  #deliverLateProposal(): void {
     const proposals = this.world.proposals.slice(-4);
     if (proposals.length > 0) this.world.tryCommit(this.world.random.pick(proposals));
   }
@@ -233,7 +233,7 @@ class RandomRun {
       this.#count("release");
       if (release.epoch !== world.shard.epoch) continue;
       const to = world.random.pick(world.shard.inSync);
-      world.install(to.node);
+      world.installPrimary(to.node);
     }
   }
 
@@ -246,7 +246,7 @@ class RandomRun {
     this.#checkedEpoch = shard.epoch;
     const last = node.replica.last();
     for (const { sequence } of this.#acked) {
-      if (!this.world.journal.isIn(last, sequence)) throw new Error(`I10: ${sequence} is gone`);
+      if (!this.world.journal.contains(last, sequence)) throw new Error(`I10: ${sequence} is gone`);
     }
     this.#checkState(node);
   }
@@ -262,7 +262,7 @@ class RandomRun {
   #settle(): void {
     const { world } = this;
     world.faults = noFaults;
-    world.committing = true;
+    world.autoCommit = true;
     world.heal();
     if (world.primary.replica.releasing()) {
       world.run(1500);
@@ -287,6 +287,6 @@ class RandomRun {
   }
 
   #count(name: string, by = 1): void {
-    this.#reached.set(name, (this.#reached.get(name) ?? 0) + by);
+    this.#coverage.set(name, (this.#coverage.get(name) ?? 0) + by);
   }
 }

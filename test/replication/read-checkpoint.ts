@@ -1,13 +1,13 @@
 // Reads the checkpoint in a data directory as the next process would, without starting one.
 import { Reader } from "../../src/base/binary.js";
 import { createCacheEngine } from "../../src/cache/cache-engine.js";
-import { type ItemCopy, walkEnd } from "../../src/model/shard-store.js";
+import { scanEnd, type TransferredItem } from "../../src/model/shard-store.js";
 import { openCheckpoints } from "../../src/platform/checkpoint-file.js";
 import { CheckpointReader } from "../../src/replication/checkpoint-reader.js";
 import { decodeStreamRecord } from "../../src/replication/stream-record.js";
 
 export type Checkpoint = {
-  readonly items: ItemCopy[];
+  readonly items: TransferredItem[];
   /** The numbers of invalid items dropped from the store and from the log. */
   dropped: number;
   droppedFromLog: number;
@@ -24,7 +24,7 @@ export async function readCheckpoint(directory: string): Promise<Checkpoint> {
       for (const { encoded } of log.records) {
         checkpoint.droppedFromLog += decodeStreamRecord(new Reader(encoded)).dropped ?? 0;
       }
-      for (let at = 0; at < walkEnd; ) {
+      for (let at = 0; at < scanEnd; ) {
         const { items, to } = store.walkAll(at, 1 << 20);
         checkpoint.items.push(...items);
         at = to;
@@ -32,7 +32,7 @@ export async function readCheckpoint(directory: string): Promise<Checkpoint> {
     },
   );
   const take = (part: Uint8Array): boolean => {
-    reader.take(part);
+    reader.addPart(part);
     return true;
   };
   const file = await openCheckpoints(directory);

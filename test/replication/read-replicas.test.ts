@@ -4,7 +4,7 @@ import { withFollowers } from "../../src/model/shard-map.js";
 import { World } from "./world.js";
 
 function withReadReplica(): World {
-  const world = new World(1).formed("n1", "n2");
+  const world = new World(1).withReplicas("n1", "n2");
   world.start("n3");
   world.commit(withFollowers(world.shard, [world.node("n3").member]));
   world.run(300);
@@ -65,10 +65,10 @@ describe("a replica that was ahead of the promoted read replica", () => {
     const { member } = world.node("n3");
     world.commit({ backups: world.shard.inSync, inSync: [member], followers: undefined });
     const epoch = (world.shard.configVersion + 1) as never;
-    const how = { beginning: "kept", takeover: "fenced", staleEpoch: epoch } as const;
-    world.commit({ epoch, ordinal: world.shard.ordinal + 1, primary: member, ...how });
+    const takeoverFields = { beginning: "kept", takeover: "fenced", staleEpoch: epoch } as const;
+    world.commit({ epoch, ordinal: world.shard.ordinal + 1, primary: member, ...takeoverFields });
   };
-  const logged = (world: World) => {
+  const loggedKinds = (world: World) => {
     const { records } = world.node("n3").replica;
     const kinds: (string | undefined)[] = [];
     for (let at = 0; at < records.end; at++) kinds.push(records.at(at)?.record.kind);
@@ -76,33 +76,33 @@ describe("a replica that was ahead of the promoted read replica", () => {
   };
 
   it("reports its changes on return, and the new primary logs them as invalidations", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     takeOver(world, () => world.primary.set("late", "1", world.instant));
-    expect(logged(world)).not.toContain("delete");
+    expect(loggedKinds(world)).not.toContain("delete");
     world.heal();
     world.run(1500);
-    expect(logged(world)).toContain("delete");
+    expect(loggedKinds(world)).toContain("delete");
     expect(world.shard.inSync).toHaveLength(3);
   });
 
   it("reports nothing for namespaces that the new primary has dropped", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     takeOver(world, () => world.primary.set("late", "1", world.instant));
     const { replica } = world.node("n3");
     replica.append([{ kind: "drop", namespace: 7 as never, version: 99 }], world.instant);
     world.heal();
     world.run(1500);
-    expect(logged(world)).not.toContain("delete");
+    expect(loggedKinds(world)).not.toContain("delete");
   });
 
   it("reports whole namespaces if its log does not reach back far enough", () => {
-    const world = new World(1, { logRecordsMax: 8 }).formed("n1", "n2");
+    const world = new World(1, { logRecordsMax: 8 }).withReplicas("n1", "n2");
     takeOver(world, () => {
       for (let i = 0; i < 40; i++) world.primary.set(`late${i}`, "1", world.instant);
     });
     world.heal();
     world.run(2500);
-    expect(logged(world)).toContain("invalidate-namespace");
+    expect(loggedKinds(world)).toContain("invalidate-namespace");
     expect(world.shard.inSync).toHaveLength(3);
   });
 });

@@ -14,7 +14,7 @@ function expectEqual(world: World, name: string): void {
 }
 
 it("keeps a replica in sync while a record takes longer than the timeout", () => {
-  const world = new World(1, settings).formed("n1", "n2");
+  const world = new World(1, settings).withReplicas("n1", "n2");
   world.faults = { ...noFaults, delay: [40, 40] };
   const proposals = world.proposals.length;
   world.primary.set("large", large("a"), world.instant);
@@ -28,12 +28,12 @@ it("keeps a replica in sync while a record takes longer than the timeout", () =>
 });
 
 it("leaves nothing of a record whose primary fails during the transfer", () => {
-  const world = new World(2, settings).formed("n1", "n2", "n3");
+  const world = new World(2, settings).withReplicas("n1", "n2", "n3");
   world.faults = { ...noFaults, delay: [20, 20] };
   world.primary.set("large", large("a"), world.instant);
   world.run(200);
   world.isolate("n1");
-  world.install("n2");
+  world.installPrimary("n2");
   world.run(200);
   world.primary.set("other", large("b"), world.instant);
   world.run(3000);
@@ -43,7 +43,7 @@ it("leaves nothing of a record whose primary fails during the transfer", () => {
 });
 
 it.each([1, 2, 3, 4, 5, 6])("recovers from lost and repeated parts, seed %i", (seed) => {
-  const world = new World(seed, settings).formed("n1", "n2");
+  const world = new World(seed, settings).withReplicas("n1", "n2");
   world.faults = { lose: 0.03 * seed, repeat: 0.1, delay: [1, seed] };
   for (const letter of "abc") {
     world.primary.set(letter, large(letter), world.instant);
@@ -56,7 +56,7 @@ it.each([1, 2, 3, 4, 5, 6])("recovers from lost and repeated parts, seed %i", (s
 });
 
 it("notices that a whole window of parts was lost", () => {
-  const world = new World(3, settings).formed("n1", "n2");
+  const world = new World(3, settings).withReplicas("n1", "n2");
   let lost = 0;
   world.onSend = (_from, _to, { kind }) => kind !== "record-part" || ++lost > 2;
   world.primary.set("large", large("a"), world.instant);

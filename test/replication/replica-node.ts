@@ -8,16 +8,16 @@ import { namespaceId, type Sequence, sequence, shardTime } from "../../src/model
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { ordinalOf } from "../../src/model/sequence.js";
 import { type Member, type Shard, sameMember } from "../../src/model/shard-map.js";
-import type { ItemCopy, MutationRequest, ShardStore } from "../../src/model/shard-store.js";
-import { owned } from "../../src/replication/codec.js";
+import type { MutationRequest, ShardStore, TransferredItem } from "../../src/model/shard-store.js";
+import { cloneMessage } from "../../src/replication/codec.js";
 import type { LogMemory } from "../../src/replication/log-memory.js";
 import type { ReplicationMessage } from "../../src/replication/message.js";
 import type { ReplicaReady, Send } from "../../src/replication/ready.js";
 import { Replica, type ReplicationSettings } from "../../src/replication/replica.js";
 import { engineOptions, type Journal } from "./journal.js";
-import { theShard } from "./world.js";
+import { testShard } from "./world.js";
 
-export const theNamespace = namespaceId(7);
+export const testNamespace = namespaceId(7);
 
 type Drained = {
   ready: ReplicaReady | undefined;
@@ -42,22 +42,30 @@ export class ReplicaNode {
   ) {
     this.member = member;
     this.#journal = journal;
-    this.store = observed(this.engine.open(theShard), journal);
+    this.store = withJournal(this.engine.open(testShard), journal);
     const { store } = this;
-    const send: Send = (to, message) => this.#messages.push({ to, message: owned(message) });
-    this.replica = new Replica({ shard: theShard, self: member, store, settings, logMemory, send });
+    const send: Send = (to, message) => this.#messages.push({ to, message: cloneMessage(message) });
+    this.replica = new Replica({
+      shard: testShard,
+      self: member,
+      store,
+      settings,
+      logMemory,
+      send,
+    });
   }
 
   /** Gives the replica a new shard record. */
   configure(shard: Shard, now: Instant): void {
-    const begins = sameMember(shard.primary, this.member) && shard.epoch > this.replica.epoch();
-    if (begins) {
+    const beginsEpoch =
+      sameMember(shard.primary, this.member) && shard.epoch > this.replica.epoch();
+    if (beginsEpoch) {
       const missed = !this.#journal.hasBegun(shard.coldEpoch);
       const inherited = missed || shard.beginning === "cold" ? sequence(0) : this.replica.last();
       this.#journal.begin(shard, inherited);
     }
     this.replica.configure(shard, now);
-    if (begins && ordinalOf(this.replica.last()) !== shard.ordinal) {
+    if (beginsEpoch && ordinalOf(this.replica.last()) !== shard.ordinal) {
       throw new Error("an epoch began without its EPOCH record");
     }
   }
@@ -74,7 +82,7 @@ export class ReplicaNode {
       [
         {
           kind: "config",
-          namespace: theNamespace,
+          namespace: testNamespace,
           name: "test",
           version: generation,
           generation,
@@ -111,8 +119,8 @@ export class ReplicaNode {
     return this.replica.append([record], now);
   }
 
-  copyOf(key: string): ItemCopy | undefined {
-    return this.store.copyOf({ namespace: theNamespace, key: utf8(key) });
+  copyOf(key: string): TransferredItem | undefined {
+    return this.store.copyOf({ namespace: testNamespace, key: utf8(key) });
   }
 
   valueOf(key: string): string | undefined {
@@ -149,7 +157,7 @@ export function setRequest(
 }
 
 /** Wraps the store, so that every record is added to the journal before it is applied. */
-function observed(store: ShardStore, journal: Journal): ShardStore {
+function withJournal(store: ShardStore, journal: Journal): ShardStore {
   return new Proxy(store, {
     get(target, property) {
       if (property === "apply") {

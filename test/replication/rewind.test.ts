@@ -4,16 +4,16 @@ import { utf8 } from "../../src/base/bytes.js";
 import { shardTime } from "../../src/model/ids.js";
 import type { ReplicationMessage } from "../../src/replication/message.js";
 import type { ReplicaEvent } from "../../src/replication/ready.js";
-import { type ReplicaNode, setRequest, theNamespace } from "./replica-node.js";
+import { type ReplicaNode, setRequest, testNamespace } from "./replica-node.js";
 import { World } from "./world.js";
 
 /** The primary n1 runs `diverge` without replicating it. Then n2 takes over, unnoticed by n1. */
-function split(world: World, diverge: (deposed: ReplicaNode) => void): ReplicaNode {
+function splitBrain(world: World, diverge: (deposed: ReplicaNode) => void): ReplicaNode {
   const deposed = world.primary;
   world.isolate("n1");
   diverge(deposed);
   world.run(20);
-  world.install("n2", { lost: "n1" });
+  world.installPrimary("n2", { lost: "n1" });
   return deposed;
 }
 
@@ -26,10 +26,10 @@ function rewinds(world: World): Extract<ReplicaEvent, { kind: "rewound" }>[] {
 /** Every replica equals the replay of the primary's history. */
 function expectEqualReplicas(world: World, names = [...world.nodes.keys()]): void {
   const last = world.primary.replica.last();
-  const truth = world.journal.replay(last).digest(shardTime(0));
+  const expected = world.journal.replay(last).digest(shardTime(0));
   for (const node of names.map((name) => world.node(name))) {
     expect(node.replica.last()).toBe(last);
-    expect(node.digest()).toBe(truth);
+    expect(node.digest()).toBe(expected);
   }
 }
 
@@ -40,10 +40,10 @@ const isKind =
 
 describe("after an isolated primary with 10,000 un-replicated keys returns", () => {
   it("only the touched keys are fetched, and the loss is counted exactly", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     for (let i = 0; i < 500; i++) world.primary.set(`old${i}`, "kept", world.instant);
     world.run(100);
-    split(world, (deposed) => {
+    splitBrain(world, (deposed) => {
       for (let i = 0; i < 10_000; i++) deposed.set(`new${i}`, "lost", world.instant);
     });
     world.primary.set("fresh", "1", world.instant);
@@ -62,11 +62,11 @@ describe("after an isolated primary with 10,000 un-replicated keys returns", () 
 
 describe("a replica that does not yet know that it must rewind", () => {
   it("frees no item that only its own records invalidated", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.primary.mutate(setRequest("a", "1", "none", ["red"]), world.instant);
     world.run(50);
-    split(world, (deposed) => {
-      const red = { kind: "invalidate-tag", namespace: theNamespace, tag: "red" } as const;
+    splitBrain(world, (deposed) => {
+      const red = { kind: "invalidate-tag", namespace: testNamespace, tag: "red" } as const;
       deposed.append(red, world.instant);
     });
     const isRewind = isKind("diverged");
@@ -83,14 +83,14 @@ describe("a replica that does not yet know that it must rewind", () => {
 
 describe("the loss report", () => {
   it("counts distinct keys that clients changed, no evictions", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     for (const key of ["a", "b", "c", "d"]) world.primary.set(key, "1", world.instant);
     world.run(50);
-    split(world, (deposed) => {
+    splitBrain(world, (deposed) => {
       deposed.set("a", "2", world.instant);
       deposed.set("a", "3", world.instant);
       deposed.delete("b", world.instant);
-      deposed.append({ kind: "evict", namespace: theNamespace, key: utf8("c") }, world.instant);
+      deposed.append({ kind: "evict", namespace: testNamespace, key: utf8("c") }, world.instant);
     });
     world.heal();
     world.run(600);
@@ -101,15 +101,15 @@ describe("the loss report", () => {
   });
 
   it("comes from the deposed primary, not from one of its backups", () => {
-    const world = new World(1).formed("n1", "n2", "n3");
+    const world = new World(1).withReplicas("n1", "n2", "n3");
     world.cutLink("n1", "n3");
     world.cutLink("n2", "n3");
     world.primary.set("a", "lost", world.instant);
     world.run(20);
     expect(world.node("n2").valueOf("a")).toBe("lost");
     world.stale.add("n1");
-    world.install("n3", { lost: "n1" });
-    world.cut.clear();
+    world.installPrimary("n3", { lost: "n1" });
+    world.cutLinks.clear();
     world.run(400);
     expect(world.node("n2").valueOf("a")).toBeUndefined();
     expect(rewinds(world)).toHaveLength(1);
@@ -121,10 +121,10 @@ describe("the loss report", () => {
   });
 
   it("makes the new primary invalidate keys overwritten only on the old one", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     for (const key of ["a", "b"]) world.primary.set(key, "old", world.instant);
     world.run(50);
-    split(world, (deposed) => {
+    splitBrain(world, (deposed) => {
       deposed.set("a", "lost", world.instant);
       deposed.set("b", "lost", world.instant);
     });
@@ -140,16 +140,16 @@ describe("the loss report", () => {
   });
 
   it("keeps keys written since, even under an intermediate primary", () => {
-    const world = new World(1).formed("n1", "n2", "n3");
+    const world = new World(1).withReplicas("n1", "n2", "n3");
     for (const key of ["a", "b"]) world.primary.set(key, "old", world.instant);
     world.run(50);
-    split(world, (deposed) => {
+    splitBrain(world, (deposed) => {
       deposed.set("a", "lost", world.instant);
       deposed.set("b", "lost", world.instant);
     });
     world.primary.set("b", "newer", world.instant);
     world.run(50);
-    world.install("n3");
+    world.installPrimary("n3");
     world.heal();
     world.run(600);
     expect(world.primary.valueOf("a")).toBeUndefined();
@@ -158,10 +158,10 @@ describe("the loss report", () => {
   });
 
   it("keeps keys whose lost overwrite or delete was never acknowledged", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     for (const key of ["a", "b"]) world.primary.set(key, "acked", world.instant);
     world.run(50);
-    split(world, (deposed) => {
+    splitBrain(world, (deposed) => {
       const insync = { ...setRequest("a", "lost", "none"), writeConcern: "insync" } as const;
       deposed.mutate(insync, world.instant);
       deposed.delete("b", world.instant);
@@ -177,11 +177,11 @@ describe("the loss report", () => {
 
 describe("a deposed primary that lost nothing", () => {
   it("reports that once when it resumes in the next epoch", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.primary.set("a", "1", world.instant);
     world.run(50);
     const fromEpoch = world.shard.epoch;
-    split(world, () => undefined);
+    splitBrain(world, () => undefined);
     world.primary.set("b", "1", world.instant);
     world.heal();
     world.run(600);
@@ -193,14 +193,14 @@ describe("a deposed primary that lost nothing", () => {
   });
 
   it("reports that even if too far behind to resume, but not for data it no longer holds", () => {
-    const world = new World(1, { logRecordsMax: 5 }).formed("n1", "n2", "n3");
+    const world = new World(1, { logRecordsMax: 5 }).withReplicas("n1", "n2", "n3");
     world.primary.set("a", "1", world.instant);
     world.run(50);
     const fromEpoch = world.shard.epoch;
     const overrun = (prefix: string) => {
       for (let i = 0; i < 20; i++) world.primary.set(`${prefix}${i}`, "1", world.instant);
     };
-    split(world, () => undefined);
+    splitBrain(world, () => undefined);
     overrun("b");
     world.heal();
     world.run(900);
@@ -217,8 +217,8 @@ describe("a deposed primary that lost nothing", () => {
 
 describe("until the switch, the replica", () => {
   /** Promotes n3, which is behind n2. Messages to n2 that match `blocked` are dropped. */
-  function rewinding(blocked: (message: ReplicationMessage) => boolean): World {
-    const world = new World(1).formed("n1", "n2", "n3");
+  function startRewind(blocked: (message: ReplicationMessage) => boolean): World {
+    const world = new World(1).withReplicas("n1", "n2", "n3");
     world.primary.set("kept", "1", world.instant);
     world.run(50);
     world.cutLink("n1", "n3");
@@ -226,8 +226,8 @@ describe("until the switch, the replica", () => {
     world.primary.set("a", "suffix", world.instant);
     world.run(20);
     world.stale.add("n1");
-    world.install("n3", { lost: "n1" });
-    world.cut.clear();
+    world.installPrimary("n3", { lost: "n1" });
+    world.cutLinks.clear();
     world.cutLink("n1", "n2");
     world.cutLink("n1", "n3");
     world.onSend = (_from, to, message) => !(to.node === "n2" && blocked(message));
@@ -236,7 +236,7 @@ describe("until the switch, the replica", () => {
   }
 
   it("reports its old position, acks nothing of the new epoch and discards nothing", () => {
-    const world = rewinding(isKind("tables"));
+    const world = startRewind(isKind("tables"));
     const replica = world.node("n2");
     expect(replica.replica.position()).toMatchObject({ staged: true, complete: true });
     expect(replica.replica.position().epoch).toBeLessThan(world.shard.epoch);
@@ -250,9 +250,9 @@ describe("until the switch, the replica", () => {
   });
 
   it("can be promoted with its pre-rewind data", () => {
-    const world = rewinding(isKind("tables"));
+    const world = startRewind(isKind("tables"));
     world.stale.add("n3");
-    world.install("n2", { lost: "n3" });
+    world.installPrimary("n2", { lost: "n3" });
     expect(world.primary.valueOf("a")).toBe("suffix");
     world.onSend = undefined;
     world.heal();
@@ -263,7 +263,7 @@ describe("until the switch, the replica", () => {
   });
 
   it("does not switch before the stream reaches the fetched items' position", () => {
-    const world = rewinding(isKind("append"));
+    const world = startRewind(isKind("append"));
     world.primary.set("later", "1", world.instant);
     world.run(100);
     const replica = world.node("n2");
@@ -276,7 +276,7 @@ describe("until the switch, the replica", () => {
   });
 
   it("retries when the divergence notice is lost after a gap", () => {
-    const world = rewinding(isKind("tables"));
+    const world = startRewind(isKind("tables"));
     let lost = 0;
     world.onSend = (_from, to, message) => {
       if (to.node !== "n2") return true;
@@ -292,7 +292,7 @@ describe("until the switch, the replica", () => {
   });
 
   it("loses no new-epoch write made between fetches", () => {
-    const world = rewinding(isKind("rewind-answer"));
+    const world = startRewind(isKind("rewind-answer"));
     world.primary.set("a", "new", world.instant);
     world.primary.set("kept", "2", world.instant);
     world.onSend = (_from, _to, message) => {
@@ -309,10 +309,10 @@ describe("until the switch, the replica", () => {
 });
 
 it("a switch that fails half-way leaves nothing that could be promoted", () => {
-  const world = new World(1).formed("n1", "n2");
+  const world = new World(1).withReplicas("n1", "n2");
   world.primary.set("kept", "1", world.instant);
   world.run(50);
-  const deposed = split(world, (node) => node.set("a", "lost", world.instant));
+  const deposed = splitBrain(world, (node) => node.set("a", "lost", world.instant));
   const { importTables } = deposed.store;
   deposed.store.importTables = () => {
     throw new Error("no room");
@@ -329,12 +329,12 @@ it("a switch that fails half-way leaves nothing that could be promoted", () => {
 });
 
 it("a handover lets an in-sync replica rewind first", () => {
-  const world = new World(1).formed("n1", "n2");
+  const world = new World(1).withReplicas("n1", "n2");
   world.primary.set("a", "old", world.instant);
   world.run(50);
   world.isolate("n1");
   world.primary.set("a", "lost", world.instant);
-  world.install("n2");
+  world.installPrimary("n2");
   world.primary.replica.beginRelease(5, world.instant);
   world.heal();
   world.run(400);
@@ -345,11 +345,11 @@ it("a handover lets an in-sync replica rewind first", () => {
 
 describe("state that is not per key", () => {
   it("is rewound too: a lost tag invalidation no longer applies", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.primary.mutate(setRequest("a", "1", "none", ["t"]), world.instant);
     world.run(50);
-    split(world, (deposed) => {
-      const lost = { kind: "invalidate-tag", namespace: theNamespace, tag: "t" } as const;
+    splitBrain(world, (deposed) => {
+      const lost = { kind: "invalidate-tag", namespace: testNamespace, tag: "t" } as const;
       deposed.append(lost, world.instant);
       deposed.set("x", "1", world.instant);
     });
@@ -361,18 +361,18 @@ describe("state that is not per key", () => {
   });
 
   it("restores items that a lost TIME record expired", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     for (let i = 0; i < 5; i++) world.primary.set(`e${i}`, "1", world.instant, 200);
     world.primary.set("stays", "1", world.instant, 60_000);
     world.run(50);
-    split(world, () => world.run(2500));
+    splitBrain(world, () => world.run(2500));
     expect(world.node("n1").copyOf("e0")).toBeUndefined();
     // The new primary touched one item before it expired, so that item survives.
     const touch = { namespace: "test", key: utf8("e0"), ttl: 60_000, identity: undefined } as const;
     world.primary.append(
       {
         kind: "touch",
-        namespace: theNamespace,
+        namespace: testNamespace,
         key: touch.key,
         expiresAt: shardTime(90_000),
         dedupe: undefined,
@@ -390,7 +390,7 @@ describe("state that is not per key", () => {
 
 describe("a replica that cannot rewind", () => {
   it("is removed by a committed entry before it is cleared", () => {
-    const world = new World(1, { logRecordsMax: 5 }).formed("n1", "n2", "n3");
+    const world = new World(1, { logRecordsMax: 5 }).withReplicas("n1", "n2", "n3");
     world.primary.set("kept", "1", world.instant);
     world.run(50);
     world.cutLink("n1", "n3");
@@ -405,16 +405,16 @@ describe("a replica that cannot rewind", () => {
       if (message.kind === "tables") tablesSent++;
       return true;
     };
-    world.committing = false;
-    world.install("n3", { lost: "n1" });
-    world.cut.clear();
+    world.autoCommit = false;
+    world.installPrimary("n3", { lost: "n1" });
+    world.cutLinks.clear();
     world.run(1000);
     const replica = world.node("n2");
     expect(tablesSent).toBe(0);
     const proposed = world.proposals.findLast(({ expect }) => expect.epoch === world.shard.epoch);
     expect(proposed?.inSync).toEqual([world.primary.member]);
     expect(replica.valueOf("s3")).toBe("suffix");
-    world.committing = true;
+    world.autoCommit = true;
     world.run(800);
     expect(world.events.filter(({ event }) => event.kind === "needs-full")).not.toHaveLength(0);
     world.heal();
@@ -426,10 +426,10 @@ describe("a replica that cannot rewind", () => {
   });
 
   it("is also removed when the rewind is too large, and still counts the loss", () => {
-    const world = new World(1, { rewindBytesMax: 4000 }).formed("n1", "n2");
+    const world = new World(1, { rewindBytesMax: 4000 }).withReplicas("n1", "n2");
     world.primary.set("kept", "1", world.instant);
     world.run(50);
-    split(world, (deposed) => {
+    splitBrain(world, (deposed) => {
       for (let i = 0; i < 20; i++) deposed.set(`s${i}`, "x", world.instant);
     });
     for (let i = 0; i < 12; i++) world.primary.set(`s${i}`, "y".repeat(200), world.instant);
@@ -441,11 +441,11 @@ describe("a replica that cannot rewind", () => {
   });
 
   it("includes one whose lost records dropped a namespace", () => {
-    const world = new World(1).formed("n1", "n2");
+    const world = new World(1).withReplicas("n1", "n2");
     world.primary.set("a", "1", world.instant);
     world.run(50);
-    split(world, (deposed) => {
-      deposed.append({ kind: "drop", namespace: theNamespace, version: 9 }, world.instant);
+    splitBrain(world, (deposed) => {
+      deposed.append({ kind: "drop", namespace: testNamespace, version: 9 }, world.instant);
     });
     world.primary.set("b", "2", world.instant);
     world.heal();

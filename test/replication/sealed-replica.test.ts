@@ -27,7 +27,7 @@ it("includes items whose invalidation may still be rolled back", () => {
     () => createCacheEngine().open(shardId(0)),
     (store) => restored.push(store),
   );
-  for (const part of driver.seal(instant(20))?.whole ?? []) reader.take(part);
+  for (const part of driver.seal(instant(20))?.whole ?? []) reader.addPart(part);
   const [store] = restored;
   expect(store?.walk(0, 10_000).items).toHaveLength(1);
   expect(store?.walkAll(0, 10_000).items).toHaveLength(2);
@@ -40,10 +40,10 @@ it("restores nothing from a skipped checkpoint", () => {
   const restored: ShardStore[] = [];
   const reader = new CheckpointReader(
     () => store,
-    (whole) => restored.push(whole),
+    (loaded) => restored.push(loaded),
     () => false,
   );
-  for (const part of driver.seal(instant(20))?.whole ?? []) reader.take(part);
+  for (const part of driver.seal(instant(20))?.whole ?? []) reader.addPart(part);
   expect([restored, store.walkAll(0, 10_000).items.length]).toEqual([[], 0]);
 });
 
@@ -66,7 +66,7 @@ it("rewinds to its last invalidation of a tag, and no further", () => {
       replicas.push(replica);
     },
   );
-  for (const part of driver.seal(instant(20))?.whole ?? []) reader.take(part);
+  for (const part of driver.seal(instant(20))?.whole ?? []) reader.addPart(part);
   const replica = replicas[0] as ReplicaData;
   expect(lostSuffix(replica, invalidation)?.names).toHaveLength(1);
   expect(lostSuffix(replica, beforeInvalidation)).toBeUndefined();

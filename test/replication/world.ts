@@ -41,10 +41,10 @@ type Packet = {
   readonly from: Member;
   readonly to: Member;
   readonly payload: Uint8Array;
-  readonly arrives: number;
+  readonly arrivesAt: number;
 };
 
-export const theShard = shardId(3);
+export const testShard = shardId(3);
 
 /** A simulated environment for the replicas of one shard. */
 export class World {
@@ -60,10 +60,10 @@ export class World {
   onSend: ((from: Member, to: Member, message: ReplicationMessage) => boolean) | undefined;
   faults: NetworkFaults = noFaults;
   /** Whether in-sync proposals are committed at once. */
-  committing = true;
+  autoCommit = true;
   /** Nodes that receive no shard record updates. */
   readonly stale = new Set<string>();
-  readonly cut = new Set<string>();
+  readonly cutLinks = new Set<string>();
   /** The cluster version, which nodes learn of with the shard's record. */
   clusterVersion = 2;
   now = 1000;
@@ -72,7 +72,7 @@ export class World {
   readonly #settings: ReplicationSettings;
   readonly #memoryBytes: number | undefined;
   #shard: Shard = {
-    id: theShard,
+    id: testShard,
     slots: { lo: slot(0), hi: slot(16_383) },
     epoch: epoch(0),
     ordinal: 0,
@@ -149,13 +149,16 @@ export class World {
   }
 
   /** Installs a primary at a new epoch. */
-  install(name: string, how: { readonly cold?: boolean; readonly lost?: string } = {}): void {
+  installPrimary(
+    name: string,
+    options: { readonly cold?: boolean; readonly lost?: string } = {},
+  ): void {
     const to = this.node(name).member;
     const old = this.#shard.primary;
     const others = [...replicasOf(this.#shard)].filter((one) => !sameMember(one, to));
-    const lost = how.lost === undefined ? undefined : this.node(how.lost).member;
-    const kept = how.cold ? [] : this.#shard.inSync;
-    const inSync = lost === undefined ? kept : withoutMember(kept, lost);
+    const lost = options.lost === undefined ? undefined : this.node(options.lost).member;
+    const previousInSync = options.cold ? [] : this.#shard.inSync;
+    const inSync = lost === undefined ? previousInSync : withoutMember(previousInSync, lost);
     const backups = [...others].filter(
       (one) => sameMember(one, old) || hasMember(this.#shard.backups, one),
     );
@@ -163,12 +166,12 @@ export class World {
       epoch: epoch(this.#index + 1),
       ordinal: this.#shard.ordinal + 1,
       primary: to,
-      beginning: how.cold ? "cold" : "kept",
-      coldEpoch: how.cold ? epoch(this.#index + 1) : this.#shard.coldEpoch,
+      beginning: options.cold ? "cold" : "kept",
+      coldEpoch: options.cold ? epoch(this.#index + 1) : this.#shard.coldEpoch,
       takeover: lost === undefined ? "clean" : "fenced",
       backups,
       joining: others.filter((one) => !hasMember(backups, one)),
-      inSync: how.cold ? [to] : inSync,
+      inSync: options.cold ? [to] : inSync,
     });
   }
 
@@ -178,10 +181,10 @@ export class World {
   }
 
   /** Starts the first node as primary and the others as in-sync backups. */
-  formed(...names: readonly string[]): this {
+  withReplicas(...names: readonly string[]): this {
     for (const name of names) this.start(name);
     const [first = ""] = names;
-    this.install(first, { cold: true });
+    this.installPrimary(first, { cold: true });
     this.primary.configureNamespace(this.instant);
     for (const name of names.slice(1)) this.join(name);
     this.run(400);
@@ -198,8 +201,8 @@ export class World {
   /** Delivers due messages, fires timers and executes effects. */
   step(): void {
     this.now += 5;
-    const due = this.#inFlight.filter((packet) => packet.arrives <= this.now);
-    this.#inFlight = this.#inFlight.filter((packet) => packet.arrives > this.now);
+    const due = this.#inFlight.filter((packet) => packet.arrivesAt <= this.now);
+    this.#inFlight = this.#inFlight.filter((packet) => packet.arrivesAt > this.now);
     for (const packet of due) this.#deliver(packet);
     for (const { replica } of this.nodes.values()) {
       replica.tick(this.instant);
@@ -224,7 +227,7 @@ export class World {
   }
 
   cutLink(a: string, b: string): void {
-    this.cut.add(`${a} ${b}`).add(`${b} ${a}`);
+    this.cutLinks.add(`${a} ${b}`).add(`${b} ${a}`);
   }
 
   isolate(name: string): void {
@@ -233,7 +236,7 @@ export class World {
   }
 
   heal(): void {
-    this.cut.clear();
+    this.cutLinks.clear();
     this.stale.clear();
     this.broadcast();
   }
@@ -245,7 +248,7 @@ export class World {
     if (ready.released !== undefined) this.releases.push(ready.released);
     for (const proposal of ready.proposals) {
       this.proposals.push(proposal);
-      if (this.committing && !this.stale.has(node.member.node)) this.tryCommit(proposal);
+      if (this.autoCommit && !this.stale.has(node.member.node)) this.tryCommit(proposal);
     }
   }
 
@@ -273,12 +276,12 @@ export class World {
       allowance: 1,
       messages: [message],
     });
-    if (this.cut.has(`${from.node} ${to.node}`)) return;
+    if (this.cutLinks.has(`${from.node} ${to.node}`)) return;
     if (this.random.chance(this.faults.lose)) return;
     const copies = this.random.chance(this.faults.repeat) ? 2 : 1;
     for (let i = 0; i < copies; i++) {
-      const arrives = this.now + this.random.between(...this.faults.delay);
-      this.#inFlight.push({ from, to, payload, arrives });
+      const arrivesAt = this.now + this.random.between(...this.faults.delay);
+      this.#inFlight.push({ from, to, payload, arrivesAt });
     }
   }
 

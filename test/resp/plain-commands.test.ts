@@ -50,20 +50,20 @@ it("agrees with the parser on corrupt input", () => {
   fc.assert(
     fc.property(fc.constantFrom(...samples), fc.nat(), fc.nat(127), (sample, at, byte) => {
       const bytes = sample.with(at % sample.length, byte);
-      const seen = decodeFast(bytes);
-      if (seen === undefined) return;
+      const decoded = decodeFast(bytes);
+      if (decoded === undefined) return;
       const parser = new RequestParser();
       parser.push(bytes);
-      expect([parser.next(), parser.unreadAt]).toEqual([true, seen.end]);
+      expect([parser.next(), parser.unreadStart]).toEqual([true, decoded.end]);
       const [name, key, value, unit, time] = parser.args();
       const textOf = (arg = utf8("")) => fromUtf8(arg).toLowerCase();
       expect([textOf(name), key, value]).toEqual([
-        seen.isSet ? "set" : "get",
-        seen.key,
-        seen.value,
+        decoded.isSet ? "set" : "get",
+        decoded.key,
+        decoded.value,
       ]);
       if (time !== undefined)
-        expect(Number(textOf(time)) * (textOf(unit) === "ex" ? 1000 : 1)).toBe(seen.ttl);
+        expect(Number(textOf(time)) * (textOf(unit) === "ex" ? 1000 : 1)).toBe(decoded.ttl);
     }),
     { numRuns: 5000 },
   );
@@ -71,13 +71,13 @@ it("agrees with the parser on corrupt input", () => {
 
 it("copies the unread bytes of a borrowed buffer", () => {
   const parser = new RequestParser();
-  const whole = command("ECHO", "hello");
+  const request = command("ECHO", "hello");
   const borrowed = new Uint8Array(64);
-  for (const part of [whole.subarray(0, 9), whole.subarray(9)]) {
+  for (const part of [request.subarray(0, 9), request.subarray(9)]) {
     borrowed.set(part);
     if (parser.isEmpty) parser.borrow(borrowed, part.length);
     else parser.push(part);
-    parser.rest();
+    parser.release();
     borrowed.fill(0);
   }
   expect([parser.next(), parser.args().map(fromUtf8)]).toEqual([true, ["ECHO", "hello"]]);

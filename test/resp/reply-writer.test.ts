@@ -12,7 +12,7 @@ const text = (reply: Reply, version: RespVersion) =>
 function read(bytes: string): readonly [unknown, string] {
   const end = bytes.indexOf("\r\n");
   const [sign, line, rest] = [bytes[0], bytes.slice(1, end), bytes.slice(end + 2)];
-  const many = (count: number): readonly [unknown[], string] => {
+  const readItems = (count: number): readonly [unknown[], string] => {
     const items: unknown[] = [];
     let left = rest;
     for (let i = 0; i < count; i++) {
@@ -25,8 +25,8 @@ function read(bytes: string): readonly [unknown, string] {
   const length = Number(line);
   if (sign === "$")
     return length < 0 ? [null, rest] : [rest.slice(0, length), rest.slice(length + 2)];
-  if (sign === "*") return length < 0 ? [null, rest] : many(length);
-  if (sign === "%") return many(2 * length);
+  if (sign === "*") return length < 0 ? [null, rest] : readItems(length);
+  if (sign === "%") return readItems(2 * length);
   if (sign === ":" || sign === ",") return [length, rest];
   if (sign === "_") return [null, rest];
   if (sign === "+") return [line, rest];
@@ -49,9 +49,9 @@ describe("the reply writer", () => {
       [-5, ":-5\r\n", ":-5\r\n"],
       [2n ** 62n, ":4611686018427387904\r\n", ":4611686018427387904\r\n"],
     ];
-    for (const [reply, second, third] of rows) {
-      expect(text(reply, 2)).toBe(second);
-      expect(text(reply, 3)).toBe(third);
+    for (const [reply, resp2, resp3] of rows) {
+      expect(text(reply, 2)).toBe(resp2);
+      expect(text(reply, 3)).toBe(resp3);
     }
   });
 

@@ -6,7 +6,7 @@ import { concatBytes, fromUtf8, utf8 } from "../../src/base/bytes.js";
 import { limits } from "../../src/model/limits.js";
 import { ProtocolError, RequestParser } from "../../src/resp/request-parser.js";
 
-function encoded(args: readonly Uint8Array[]): Uint8Array {
+function encodeRequest(args: readonly Uint8Array[]): Uint8Array {
   const parts = args.flatMap((arg) => [utf8(`$${arg.length}\r\n`), arg, utf8("\r\n")]);
   return concatBytes([utf8(`*${args.length}\r\n`), ...parts]);
 }
@@ -30,7 +30,7 @@ function read(chunks: readonly Uint8Array[]): { parsed: string[][]; error?: stri
 }
 
 /** Splits the bytes at these offsets. */
-function cut(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
+function splitAt(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
   const at = [0, ...offsets.map((offset) => offset % (bytes.length + 1)), bytes.length];
   at.sort((a, b) => a - b);
   return at.slice(1).map((end, i) => bytes.subarray(at[i], end));
@@ -45,7 +45,7 @@ describe("the request parser", () => {
     const requests = fc.array(fc.array(arg, { minLength: 1, maxLength: 6 }), { maxLength: 8 });
     fc.assert(
       fc.property(requests, fc.array(fc.nat(), { maxLength: 20 }), (sent, offsets) => {
-        const { parsed, error } = read(cut(concatBytes(sent.map(encoded)), offsets));
+        const { parsed, error } = read(splitAt(concatBytes(sent.map(encodeRequest)), offsets));
         expect(error).toBeUndefined();
         expect(parsed).toEqual(
           sent.map((args) => args.map((part) => Buffer.from(part).toString("latin1"))),
@@ -56,11 +56,11 @@ describe("the request parser", () => {
   });
 
   it("gives the same result for arbitrary bytes however they are chunked", () => {
-    const likely = fc.constantFrom("*", "$", "1", "2", "-", "\r\n", "a", " ", '"', "GET", "\n");
-    const text = fc.array(likely, { maxLength: 40 }).map((parts) => utf8(parts.join("")));
+    const token = fc.constantFrom("*", "$", "1", "2", "-", "\r\n", "a", " ", '"', "GET", "\n");
+    const text = fc.array(token, { maxLength: 40 }).map((parts) => utf8(parts.join("")));
     fc.assert(
       fc.property(text, fc.array(fc.nat(), { maxLength: 10 }), (bytes, offsets) => {
-        expect(read(cut(bytes, offsets))).toEqual(read([bytes]));
+        expect(read(splitAt(bytes, offsets))).toEqual(read([bytes]));
       }),
       { numRuns: 2000 },
     );
@@ -103,41 +103,41 @@ describe("the request parser", () => {
 
   it("accepts only short requests before authentication", () => {
     const parser = new RequestParser();
-    parser.isTrusted = false;
-    parser.push(encoded([utf8("AUTH"), utf8("user"), utf8("token")]));
+    parser.isAuthenticated = false;
+    parser.push(encodeRequest([utf8("AUTH"), utf8("user"), utf8("token")]));
     expect(parser.next()).toBe(true);
-    parser.push(encoded([utf8("SET"), utf8("k"), new Uint8Array(20_000)]));
+    parser.push(encodeRequest([utf8("SET"), utf8("k"), new Uint8Array(20_000)]));
     expect(() => parser.next()).toThrow("unauthenticated bulk length");
     const other = new RequestParser();
-    other.isTrusted = false;
+    other.isAuthenticated = false;
     other.push(utf8("*11\r\n"));
     expect(() => other.next()).toThrow("unauthenticated multibulk length");
   });
 
   it("retains only unparsed input", () => {
     const parser = new RequestParser();
-    parser.push(concatBytes([encoded([utf8("PING")]), utf8("*1\r\n$4\r\nEC")]));
+    parser.push(concatBytes([encodeRequest([utf8("PING")]), utf8("*1\r\n$4\r\nEC")]));
     expect(parser.next()).toBe(true);
     expect(parser.next()).toBe(false);
-    parser.rest();
+    parser.release();
     expect(parser.heldBytes).toBeGreaterThan(0);
     parser.push(utf8("HO\r\n"));
     expect(parser.next()).toBe(true);
     expect(fromUtf8(parser.arg(0))).toBe("ECHO");
-    parser.rest();
+    parser.release();
     expect([parser.heldBytes, parser.bytes.length]).toEqual([0, 0]);
   });
 
   it("takes linear time for a large request that arrives in small chunks", () => {
     const args = Array.from({ length: 20_000 }, (_, i) => utf8(`word ${i}`));
-    const bytes = encoded(args);
+    const bytes = encodeRequest(args);
     const parser = new RequestParser();
-    let tries = 0;
+    let parsedCount = 0;
     for (let at = 0; at < bytes.length; at += 64) {
       parser.push(bytes.subarray(at, at + 64));
-      if (parser.next()) tries++;
+      if (parser.next()) parsedCount++;
     }
-    expect(tries).toBe(1);
+    expect(parsedCount).toBe(1);
     expect(fromUtf8(parser.arg(19_999))).toBe("word 19999");
     expect(parser.heldBytes).toBe(0);
   });

@@ -9,9 +9,9 @@ import {
   expectOtherUntouched,
   itemsOf,
   keysOf,
-  other,
-  otherWitness,
-  stored,
+  otherClient,
+  otherCluster,
+  readStored,
   timeoutMs,
   useClusters,
 } from "./advertised-calls.js";
@@ -19,7 +19,9 @@ import type { ForwardedNode } from "./forwarded-cluster.js";
 import { Forwarder } from "./forwarder.js";
 
 useClusters();
-describeCalls({ "lead to another cluster": { advertised: () => other.address, endpoints: 1 } });
+describeCalls({
+  "lead to another cluster": { advertised: () => otherCluster.address, endpoints: 1 },
+});
 
 describe("an advertised address that leads to another node of the cluster", () => {
   it.each([
@@ -55,7 +57,7 @@ describe("a reassigned address", () => {
     await using client = await connect({ endpoints: addresses.slice(0, count), timeoutMs });
     const keys = keysOf(title);
     await Promise.all(keys.map((key) => itemsOf(client).set(key, "before")));
-    for (const node of cluster.nodes.slice(1)) await node.advertised.set(other.address);
+    for (const node of cluster.nodes.slice(1)) await node.advertised.set(otherCluster.address);
     await eventually(async () => {
       await Promise.all(keys.map((key) => itemsOf(client).set(key, key)));
       // Wait until the client has reconnected to both addresses.
@@ -66,7 +68,7 @@ describe("a reassigned address", () => {
       }
     });
     await Promise.all(keys.map((key) => itemsOf(client).set(key, key)));
-    expect(await stored(keys)).toEqual(keys);
+    expect(await readStored(keys)).toEqual(keys);
     await expectOtherUntouched();
   });
 
@@ -75,10 +77,10 @@ describe("a reassigned address", () => {
     using endpoint = await Forwarder.start(cluster.nodes[0]?.address);
     await using client = await connect({ endpoints: [endpoint.address], timeoutMs });
     await itemsOf(client).set("followed", "old");
-    await endpoint.set(other.address);
+    await endpoint.set(otherCluster.address);
     await itemsOf(client).set("followed", "new");
-    expect(client.map.clusterId).toBe(otherWitness.map.clusterId);
-    expect(await itemsOf(otherWitness).get("followed")).toBe("new");
-    expect(await stored(["followed"])).toEqual(["old"]);
+    expect(client.map.clusterId).toBe(otherClient.map.clusterId);
+    expect(await itemsOf(otherClient).get("followed")).toBe("new");
+    expect(await readStored(["followed"])).toEqual(["old"]);
   });
 });

@@ -19,7 +19,7 @@ afterAll(async () => {
 });
 
 type Items = NamespaceClient<string>;
-const never = vi.fn((): string => "loaded");
+const unusedLoader = vi.fn((): string => "loaded");
 const unusedBatchLoader = vi.fn((): string[] => ["loaded"]);
 
 /** Every method that takes a key. */
@@ -32,14 +32,14 @@ const byKey: Record<string, (items: Items, key: string) => Promise<unknown>> = {
   touch: (items, key) => items.touch(key),
   increment: (items, key) => items.increment(key),
   invalidateKeys: (items, key) => items.invalidateKeys([key]),
-  getOrLoad: (items, key) => items.getOrLoad(key, never),
+  getOrLoad: (items, key) => items.getOrLoad(key, unusedLoader),
   getOrLoadMany: (items, key) => items.getOrLoadMany([key], unusedBatchLoader),
 };
 
 /** Every method that takes tags. */
 const byTags: Record<string, (items: Items, tags: string[]) => Promise<unknown>> = {
   set: (items, tags) => items.set("k", "v", { tags }),
-  getOrLoad: (items, tags) => items.getOrLoad("k", never, { tags }),
+  getOrLoad: (items, tags) => items.getOrLoad("k", unusedLoader, { tags }),
   getOrLoadMany: (items, tags) => items.getOrLoadMany(["k"], unusedBatchLoader, { tags }),
 };
 
@@ -66,7 +66,7 @@ const byLoadedTags: Record<string, (items: Items, tags: string[]) => Promise<unk
 
 const rows = <Call>(calls: Record<string, Call>): [string, Call][] => Object.entries(calls);
 const surrogate = "😀".slice(0, 1);
-const seventeen = Array.from({ length: 17 }, (_, at) => `t${at}`);
+const tooManyTags = Array.from({ length: 17 }, (_, at) => `t${at}`);
 
 describe.each(["the client", "the fake cache"])("%s", (which) => {
   const fake = new FakeCache();
@@ -74,26 +74,34 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     const cache = which === "the client" ? client : fake;
     return cache.namespace(name, { codec: text });
   };
-  const refused = async (call: Promise<unknown>, code: string, message: RegExp): Promise<void> => {
+  const expectRefused = async (
+    call: Promise<unknown>,
+    code: string,
+    message: RegExp,
+  ): Promise<void> => {
     const before = cluster.nodes.flatMap(({ calls }) => calls).length;
     await expect(call).rejects.toMatchObject({ name: "CacheError", code });
     await expect(call).rejects.toThrow(message);
     expect(cluster.nodes.flatMap(({ calls }) => calls)).toHaveLength(before);
-    expect(never).not.toHaveBeenCalled();
+    expect(unusedLoader).not.toHaveBeenCalled();
     expect(unusedBatchLoader).not.toHaveBeenCalled();
   };
 
   it.each(rows(byKey))("rejects an invalid key: %s", async (_, call) => {
     const items = namespaceOf("default");
-    await refused(call(items, ""), "KEY_TOO_LARGE", /^key has 0 bytes/);
-    await refused(call(items, "k".repeat(65_537)), "KEY_TOO_LARGE", /^key has 65537 bytes/);
-    await refused(call(items, `user ${surrogate}`), "INVALID_ARGUMENT", /^key is malformed text/);
+    await expectRefused(call(items, ""), "KEY_TOO_LARGE", /^key has 0 bytes/);
+    await expectRefused(call(items, "k".repeat(65_537)), "KEY_TOO_LARGE", /^key has 65537 bytes/);
+    await expectRefused(
+      call(items, `user ${surrogate}`),
+      "INVALID_ARGUMENT",
+      /^key is malformed text/,
+    );
     const long = `${surrogate}${"k".repeat(30_000)}`;
-    await refused(call(items, long), "INVALID_ARGUMENT", /^key is malformed text/);
+    await expectRefused(call(items, long), "INVALID_ARGUMENT", /^key is malformed text/);
   });
 
   it.each(rows(byKey))("rejects an invalid namespace name: %s", async (_, call) => {
-    await refused(
+    await expectRefused(
       call(namespaceOf("a/b"), "k"),
       "INVALID_ARGUMENT",
       /^namespace name "a\/b" is not/,
@@ -102,15 +110,19 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
 
   it.each(rows(byTags))("rejects invalid tags: %s", async (_, call) => {
     const items = namespaceOf("default");
-    await refused(call(items, seventeen), "INVALID_ARGUMENT", /^tags has 17 entries; at most 16/);
-    await refused(call(items, [""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
-    await refused(call(items, ["t".repeat(257)]), "INVALID_ARGUMENT", /^a tag has 257 bytes/);
-    await refused(call(items, [surrogate]), "INVALID_ARGUMENT", /^a tag is malformed text/);
+    await expectRefused(
+      call(items, tooManyTags),
+      "INVALID_ARGUMENT",
+      /^tags has 17 entries; at most 16/,
+    );
+    await expectRefused(call(items, [""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
+    await expectRefused(call(items, ["t".repeat(257)]), "INVALID_ARGUMENT", /^a tag has 257 bytes/);
+    await expectRefused(call(items, [surrogate]), "INVALID_ARGUMENT", /^a tag is malformed text/);
   });
 
   it.each(rows(byLoadedTags))("rejects invalid tags of a load: %s", async (_, call) => {
     const message = /^tags has 17 entries; at most 16/;
-    await expect(call(namespaceOf("default"), seventeen)).rejects.toThrow(message);
+    await expect(call(namespaceOf("default"), tooManyTags)).rejects.toThrow(message);
     await expect(call(namespaceOf("default"), ["a", surrogate])).rejects.toThrow(
       /^a tag is malformed text/,
     );
@@ -118,12 +130,12 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
 
   it("rejects invalid tags in an invalidation, but accepts any number of valid ones", async () => {
     const items = namespaceOf("default");
-    await refused(
+    await expectRefused(
       items.invalidateTags([surrogate]),
       "INVALID_ARGUMENT",
       /^a tag is malformed text/,
     );
-    await refused(items.invalidateTags([""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
+    await expectRefused(items.invalidateTags([""]), "INVALID_ARGUMENT", /^a tag has 0 bytes/);
     await items.invalidateTags(Array.from({ length: 2000 }, (_, at) => `t${at}`));
   });
 
@@ -131,19 +143,23 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
     const items = namespaceOf("default");
     const jitter = { ttlJitterPct: 101 };
     const message = /^ttlJitterPct is 101; expected 0 to 100/;
-    await refused(items.set("k", "v", jitter), "INVALID_ARGUMENT", message);
-    await refused(items.getOrLoad("k", never, jitter), "INVALID_ARGUMENT", message);
-    await refused(
+    await expectRefused(items.set("k", "v", jitter), "INVALID_ARGUMENT", message);
+    await expectRefused(items.getOrLoad("k", unusedLoader, jitter), "INVALID_ARGUMENT", message);
+    await expectRefused(
       items.getOrLoadMany(["k"], unusedBatchLoader, jitter),
       "INVALID_ARGUMENT",
       message,
     );
     const soon = items.getOrLoad("k", ({ notFound }) => notFound({ ttl: "soon" }));
     await expect(soon).rejects.toThrow(/^ttl must be milliseconds .*, not "soon"/);
-    await refused(items.get("k", { maxStalenessMs: 0.5 }), "INVALID_ARGUMENT", /whole numbers/);
+    await expectRefused(
+      items.get("k", { maxStalenessMs: 0.5 }),
+      "INVALID_ARGUMENT",
+      /whole numbers/,
+    );
     const arg = "now" as unknown as object;
-    await refused(
-      items.getOrLoad("k", never, arg),
+    await expectRefused(
+      items.getOrLoad("k", unusedLoader, arg),
       "INVALID_ARGUMENT",
       /^options must be an object/,
     );
@@ -151,7 +167,7 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
 
   it("rejects a value that would not round-trip", async () => {
     const cut = `Hello ${surrogate}`;
-    await refused(
+    await expectRefused(
       namespaceOf("default").set("k", cut),
       "INVALID_ARGUMENT",
       /^value is malformed text/,

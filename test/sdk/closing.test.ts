@@ -10,11 +10,11 @@ import { ShardLoads } from "../../src/driver/shard/shard-loads.js";
 import { connect as connectClient, text } from "../../src/sdk/index.js";
 import { build } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { startRedisNode } from "../redis/redis-node.js";
 import { FakeCluster } from "./fake-cluster.js";
 
-const sdk = JSON.stringify(join(home, "dist/src/sdk/index.js"));
+const sdk = JSON.stringify(join(repoRoot, "dist/src/sdk/index.js"));
 
 function run(text: string, args: readonly string[] = []): ChildProcess {
   const flags = ["--input-type=module", "-e", text];
@@ -52,7 +52,7 @@ async function blackhole(): Promise<AsyncDisposable & { readonly address: string
 }
 
 /** Far longer than an exit takes, but shorter than a connection attempt to a vanished address. */
-const endMsMax = 30_000;
+const exitMsMax = 30_000;
 
 const application = `
   import { once } from "node:events";
@@ -79,14 +79,14 @@ const application = `
   setTimeout(() => {
     console.log("still open:", process.getActiveResourcesInfo().join());
     process.exit(1);
-  }, ${endMsMax}).unref();`;
+  }, ${exitMsMax}).unref();`;
 
 it("exits immediately despite dead addresses and in-flight calls", async () => {
   build();
   await using cluster = await FakeCluster.start({ nodes: 1 });
   await using dead = await blackhole();
   const child = run(application, [dead.address, ...cluster.endpoints]);
-  const ended = once(child, "exit");
+  const exited = once(child, "exit");
   const output: string[] = [];
   for await (const line of linesOf(child)) {
     output.push(line);
@@ -94,7 +94,7 @@ it("exits immediately despite dead addresses and in-flight calls", async () => {
     cluster.node("n1").hung = true;
     child.stdin?.write("go\n");
   }
-  const [code] = await ended;
+  const [code] = await exited;
   const closed = Array.from({ length: 5 }, () => "SHUTTING_DOWN").join();
   expect({ said: output, code }).toEqual({
     said: ["DEADLINE_EXCEEDED", "connected", closed],
@@ -120,11 +120,11 @@ it("returns the lease of a failed load before it closes", async () => {
   const client = await connectClient({ endpoints: [node.endpoint], timeoutMs: 60_000 });
   const items = client.namespace("default", { codec: text });
   await items.set("ready", "yes");
-  using returned = vi.spyOn(ShardLoads.prototype, "onLoadDone");
+  using onLoadDone = vi.spyOn(ShardLoads.prototype, "onLoadDone");
   const loading = items.getOrLoad("a", () => Promise.reject(new Error("origin down")));
   await expect(loading).rejects.toThrow("origin down");
   await client.close();
-  expect(returned).toHaveBeenCalled();
+  expect(onLoadDone).toHaveBeenCalled();
 });
 
 it("shares one client among modules that are loaded again, until all have closed it", async () => {
@@ -147,7 +147,7 @@ it("shares one client among modules that are loaded again, until all have closed
   await expect(others[1]?.get("a")).rejects.toMatchObject({ code: "SHUTTING_DOWN" });
   await using next = await connectClient(options);
   expect(await next.namespace("default", { codec: text }).get("a")).toBe("1");
-  await using own = await connectClient({ ...options, shared: false });
-  expect(own.map.clusterId).toBe(next.map.clusterId);
+  await using unshared = await connectClient({ ...options, shared: false });
+  expect(unshared.map.clusterId).toBe(next.map.clusterId);
   await eventually(() => expect(cluster.node("n1").watchers).toBe(2));
 });

@@ -6,7 +6,7 @@ import { adminServiceDefinition } from "../../src/gen/services.js";
 import { CacheClient } from "../../src/sdk/cache-client.js";
 import { channelTo } from "../../src/sdk/call/channel-pool.js";
 import { connect } from "../../src/sdk/index.js";
-import { clientOf, queryNode } from "../../src/server/node/query-node.js";
+import { createNodeClient, queryNode } from "../../src/server/node/query-node.js";
 import { dialFailure } from "../../src/wire/dialing.js";
 import { eventually } from "../eventually.js";
 import { FakeCluster } from "./fake-cluster.js";
@@ -67,7 +67,7 @@ it("reports a non-gRPC port with a consistent message", async () => {
   const address = `127.0.0.1:${(web.address() as { port: number }).port}`;
   const { getStatus } = adminServiceDefinition;
   const send = async () => {
-    const client = clientOf(address);
+    const client = createNodeClient(address);
     const response = await queryNode(client, getStatus, {}, 2000);
     client.close();
     return response;

@@ -72,10 +72,10 @@ describe("a node that died", () => {
   });
 
   it("is identified by the id of the node that now has its address", async () => {
-    await using alone = await FakeCluster.start({ nodes: 1 });
-    await using one = await connect({ endpoints: alone.endpoints });
+    await using singleNode = await FakeCluster.start({ nodes: 1 });
+    await using one = await connect({ endpoints: singleNode.endpoints });
     const items = one.namespace("default");
-    const node = alone.node("n1");
+    const node = singleNode.node("n1");
     expect((await items.lookup("k")).node).toBe("n1");
     await node.stop();
     node.name = "n9";
@@ -84,11 +84,11 @@ describe("a node that died", () => {
   });
 
   it("is retried as long as there is no other", async () => {
-    await using alone = await FakeCluster.start({ nodes: 1 });
-    await using one = await connect({ endpoints: alone.endpoints });
+    await using singleNode = await FakeCluster.start({ nodes: 1 });
+    await using one = await connect({ endpoints: singleNode.endpoints });
     const items = one.namespace("default", { codec: text });
     await items.set("k", "v");
-    const node = alone.node("n1");
+    const node = singleNode.node("n1");
     await node.stop();
     const refused = expect(items.get("k", { timeoutMs: 300 })).rejects;
     await refused.toMatchObject({ code: "NO_PRIMARY", outcome: "refused" });
@@ -144,8 +144,8 @@ describe("a node that hangs", () => {
     cluster.failOver("n1", "n2", false);
     // A node is sent 4,096 requests before it reports its limit.
     const sets = Array.from({ length: 4400 }, () => items.set(key, "v", { timeoutMs: 6000 }));
-    const ended = await Promise.allSettled(sets);
-    expect(ended.filter(({ status }) => status === "rejected")).toEqual([]);
+    const results = await Promise.allSettled(sets);
+    expect(results.filter(({ status }) => status === "rejected")).toEqual([]);
   });
 
   it("fails unsent requests with a definite timeout", async () => {
@@ -170,9 +170,9 @@ describe("a node that hangs", () => {
       }
       return max;
     };
-    let over = false;
+    let isStopped = false;
     const work = keys.map(async (key) => {
-      while (!over) await items.get(key).catch(() => undefined);
+      while (!isStopped) await items.get(key).catch(() => undefined);
     });
     const whileBusy = await maxTimers();
     const node = cluster.node("n1");
@@ -186,7 +186,7 @@ describe("a node that hangs", () => {
     const deadline = performance.now() + 2000;
     while (afterwards > whileBusy + 2 && performance.now() < deadline)
       afterwards = await maxTimers();
-    over = true;
+    isStopped = true;
     await Promise.all(work);
     expect(afterwards).toBeLessThanOrEqual(whileBusy + 2);
   });
@@ -261,10 +261,10 @@ describe("a node that hangs", () => {
   });
 
   it("starts no attempt without enough time left, to avoid an indeterminate outcome", async () => {
-    const began: number[] = [];
+    const attemptTimes: number[] = [];
     for (const node of cluster.nodes) {
       node.intercept = () => {
-        began.push(performance.now());
+        attemptTimes.push(performance.now());
         return new Refusal("NO_PRIMARY", "no primary");
       };
     }
@@ -272,8 +272,8 @@ describe("a node that hangs", () => {
     const items = client.namespace("default", { codec: text });
     const write = items.set("a", "v", { timeoutMs: 800 });
     await expect(write).rejects.toMatchObject({ code: "NO_PRIMARY", outcome: "refused" });
-    expect(began.length).toBeGreaterThan(2);
-    expect(Math.max(...began)).toBeLessThan(deadline - 100);
+    expect(attemptTimes.length).toBeGreaterThan(2);
+    expect(Math.max(...attemptTimes)).toBeLessThan(deadline - 100);
   });
 
   it("does not block a caller that aborts", async () => {
@@ -371,7 +371,7 @@ describe("a refusal", () => {
   });
 
   it("is retried at most attemptsMax times", async () => {
-    await using few = await connect({ endpoints: cluster.endpoints, attemptsMax: 4 });
+    await using limited = await connect({ endpoints: cluster.endpoints, attemptsMax: 4 });
     let pending = 0;
     for (const node of cluster.nodes) {
       node.intercept = () => {
@@ -379,7 +379,7 @@ describe("a refusal", () => {
         return new Refusal("OVERLOADED", "the queue is full");
       };
     }
-    await expect(few.namespace("default").get("a")).rejects.toMatchObject({
+    await expect(limited.namespace("default").get("a")).rejects.toMatchObject({
       code: "OVERLOADED",
       message: "the queue is full (after 4 attempts)",
     });
@@ -426,8 +426,8 @@ describe("a refusal", () => {
     const writes = keys.map((key, at) => items.set(key, "v", at === 0 ? { onRetry } : {}));
     await until("they are sent", () => cluster.node("n1").calls.length > 0);
     await cluster.node("n1").stop();
-    const ended = await Promise.allSettled(writes);
-    expect(ended).toHaveLength(keys.length);
+    const results = await Promise.allSettled(writes);
+    expect(results).toHaveLength(keys.length);
   });
 });
 

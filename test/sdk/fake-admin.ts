@@ -30,32 +30,37 @@ export class FakeAdmin {
       failoverShard: (request: cache.v1.FailoverShardRequest) => this.#failover(request),
       moveShard: (request: cache.v1.MoveShardRequest) => {
         const { shard, to, requestId } = request;
-        const { settled, shards } = this.#cluster;
-        if (settled && shards[shard]?.primary?.node === to) {
+        const { isConverged, shards } = this.#cluster;
+        if (isConverged && shards[shard]?.primary?.node === to) {
           throw new Refusal("CONFLICT", `${to} has a copy of shard ${shard} already`);
         }
-        return this.#begin(requestId, { kind: "move", ...request, node: "" }, { shard });
+        return this.#startOperation(requestId, { kind: "move", ...request, node: "" }, { shard });
       },
       splitShard: ({ requestId, reason, shard, at }: cache.v1.SplitShardRequest) => {
         const operation = { kind: "split", reason, to: "", node: "" };
-        return this.#begin(requestId, operation, { shard, at: at ?? 8192, into: 4 });
+        return this.#startOperation(requestId, operation, { shard, at: at ?? 8192, into: 4 });
       },
       mergeShards: ({ requestId, reason, shard, other }: cache.v1.MergeShardsRequest) => {
         const operation = { kind: "merge", reason, to: "", node: "" };
-        return this.#begin(requestId, operation, { shard, other, renumbered: 3 });
+        return this.#startOperation(requestId, operation, { shard, other, renumbered: 3 });
       },
       setNodeState: (request: cache.v1.SetNodeStateRequest) =>
-        this.#begin(request.requestId, { kind: "drain", to: "", ...request }),
+        this.#startOperation(request.requestId, { kind: "drain", to: "", ...request }),
       planRebalance: withAsOf(() => ({
-        moves: this.#cluster.settled
+        moves: this.#cluster.isConverged
           ? []
           : [{ shard: 1, from: "n1", to: "n3", what: "copy", items: 7, bytes: 2048 }],
         nodes: [{ node: "n3", copiesBefore: 1, copiesAfter: 2 }],
       })),
       rebalance: (request: cache.v1.RebalanceRequest) => {
-        if (this.#cluster.settled)
+        if (this.#cluster.isConverged)
           throw new Refusal("CONFLICT", "the cluster is balanced: nothing to move");
-        return this.#begin(request.requestId, { kind: "rebalance", to: "", node: "", ...request });
+        return this.#startOperation(request.requestId, {
+          kind: "rebalance",
+          to: "",
+          node: "",
+          ...request,
+        });
       },
       listOperations: withAsOf(({ ids }: cache.v1.ListOperationsRequest) => ({
         operations: this.#cluster.operations.filter(
@@ -63,10 +68,10 @@ export class FakeAdmin {
         ),
       })),
       cancelOperation: ({ id, requestId }: cache.v1.CancelOperationRequest) => {
-        const index = this.#cluster.change(requestId, (endedAt) => {
+        const index = this.#cluster.applyChange(requestId, (endedAt) => {
           const record = this.#cluster.operations.find((one) => one.id === id);
           if (record === undefined) throw new Refusal("NOT_FOUND", `no operation ${id}`);
-          if (this.#cluster.settled && record.endedAt)
+          if (this.#cluster.isConverged && record.endedAt)
             throw new Refusal("CONFLICT", `operation ${id} has ended`);
           Object.assign(record, { phase: "aborted", outcome: "asked", endedAt });
         });
@@ -83,7 +88,7 @@ export class FakeAdmin {
       flushNamespace: (request: cache.v1.FlushNamespaceRequest) => this.#flush(request),
       deleteNamespace: (request: cache.v1.DeleteNamespaceRequest) => this.#delete(request),
       waitEffective: ({ version }: cache.v1.WaitEffectiveRequest) => ({
-        effectiveVersion: this.#cluster.effective ? version : version - 1,
+        effectiveVersion: this.#cluster.isEffective ? version : version - 1,
       }),
       listHistory: withAsOf(({ limit }: cache.v1.ListHistoryRequest) => ({
         rows: this.#cluster.history.slice(limit === 0 ? 0 : -limit),
@@ -96,7 +101,7 @@ export class FakeAdmin {
         }),
       })),
       setCluster: ({ settings, requestId }: cache.v1.SetClusterRequest) => {
-        const index = this.#cluster.change(requestId, () => {
+        const index = this.#cluster.applyChange(requestId, () => {
           Object.assign(this.#cluster.settings, settings);
         });
         return { index };
@@ -169,7 +174,7 @@ export class FakeAdmin {
     if (request.to !== "" && request.to === shard.primary?.node) {
       throw new Refusal("CONFLICT", `${request.to} has no in-sync copy to take over`);
     }
-    const index = this.#cluster.change(request.requestId, (at) => {
+    const index = this.#cluster.applyChange(request.requestId, (at) => {
       const to = request.to === "" ? (shard.backups?.[0]?.node ?? "") : request.to;
       shard.primary = { node: to, incarnation: 1 };
       shard.epoch = at;
@@ -179,18 +184,18 @@ export class FakeAdmin {
   }
 
   /** Starts an operation that completes immediately. */
-  #begin(
+  #startOperation(
     requestId: string,
     { kind, to, node, reason }: { kind: string; to: string; node: string; reason: string },
-    more: Partial<cache.v1.Operation.$Properties> = {},
+    overrides: Partial<cache.v1.Operation.$Properties> = {},
   ) {
     const { operations } = this.#cluster;
-    const index = this.#cluster.change(requestId, (endedAt) => {
+    const index = this.#cluster.applyChange(requestId, (endedAt) => {
       const id = operations.length + 1;
       const progress = { moves: 1, movesTotal: 1 };
       const target = to === "" ? null : { node: to, incarnation: 1 };
       const head = { id, kind, phase: "done", step: "done", endedAt, progress, reason };
-      operations.push({ ...head, to: target, node, ...more });
+      operations.push({ ...head, to: target, node, ...overrides });
     });
     return { index, id: operations.length };
   }
@@ -203,7 +208,7 @@ export class FakeAdmin {
     }
     const config = this.#cluster.configOf(request.config, defaultNamespaceConfig);
     if (request.dryRun) return { index: this.#cluster.index };
-    const index = this.#cluster.change(request.requestId, (configVersion) => {
+    const index = this.#cluster.applyChange(request.requestId, (configVersion) => {
       namespaces.set(request.name, { name: request.name, configVersion, generation: 1, config });
     });
     return { index };
@@ -213,7 +218,7 @@ export class FakeAdmin {
     const record = this.#namespace(request.name);
     const config = this.#cluster.configOf(request.config, record.config);
     if (request.dryRun) return { index: this.#cluster.index };
-    const index = this.#cluster.change(request.requestId, (configVersion) => {
+    const index = this.#cluster.applyChange(request.requestId, (configVersion) => {
       Object.assign(record, { config, configVersion });
     });
     return { index };
@@ -221,7 +226,7 @@ export class FakeAdmin {
 
   #flush(request: cache.v1.FlushNamespaceRequest) {
     const record = this.#namespace(request.name);
-    const index = this.#cluster.change(request.requestId, (configVersion) => {
+    const index = this.#cluster.applyChange(request.requestId, (configVersion) => {
       Object.assign(record, { generation: record.generation + 1, configVersion });
       for (const name of this.#cluster.items.keys()) {
         if (name.startsWith(`${request.name}/`)) this.#cluster.items.delete(name);
@@ -232,7 +237,7 @@ export class FakeAdmin {
 
   #delete(request: cache.v1.DeleteNamespaceRequest) {
     this.#namespace(request.name);
-    const index = this.#cluster.change(request.requestId, () => {
+    const index = this.#cluster.applyChange(request.requestId, () => {
       this.#cluster.namespaces.delete(request.name);
     });
     return { index };

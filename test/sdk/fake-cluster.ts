@@ -46,7 +46,7 @@ export class FakeCluster implements AsyncDisposable {
   /** Undefined when the quorum is lost: no shard serves, and responses are unconfirmed. */
   leader: string | undefined = "n1";
   /** Whether the desired state is reached. No-op requests are then rejected, as on real nodes. */
-  settled = false;
+  isConverged = false;
   /** Nodes that left permanently. */
   readonly removed = new Set<string>();
   /** Nodes that the leader cannot reach. */
@@ -60,7 +60,7 @@ export class FakeCluster implements AsyncDisposable {
   /** Whether a node that is not the owner forwards, or answers WRONG_OWNER. */
   forwarding = true;
   /** Whether every shard has applied the committed settings. */
-  effective = true;
+  isEffective = true;
 
   /** Starts `nodes` servers on loopback and spreads `shards` shards over them. */
   static async start(options: { nodes?: number; shards?: number } = {}): Promise<FakeCluster> {
@@ -129,9 +129,9 @@ export class FakeCluster implements AsyncDisposable {
   }
 
   /** Applies an admin change once per request id; returns its index. */
-  change(requestId: string, apply: (index: number) => void): number {
-    const remembered = this.changes.get(requestId);
-    if (remembered !== undefined) return remembered;
+  applyChange(requestId: string, apply: (index: number) => void): number {
+    const existing = this.changes.get(requestId);
+    if (existing !== undefined) return existing;
     this.index++;
     apply(this.index);
     this.changes.set(requestId, this.index);

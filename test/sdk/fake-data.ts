@@ -77,9 +77,9 @@ export class FakeData {
     this.#admit("set", request);
     const { Status } = cache.v1.SetResponse;
     const { mapVersion, items } = this.#cluster;
-    const remembered = this.#remembered(request);
-    if (remembered !== undefined) {
-      return { status: Status.STORED, version: remembered, achieved: 2, mapVersion };
+    const previous = this.#dedupedOutcome(request);
+    if (previous !== undefined) {
+      return { status: Status.STORED, version: previous, achieved: 2, mapVersion };
     }
     const present = items.get(nameOf(request));
     const condition = request.condition;
@@ -92,7 +92,7 @@ export class FakeData {
       return { status: Status.CONDITION_NOT_MET, version, achieved: 0, mapVersion };
     }
     const version = this.#store(request, request.value ?? new Uint8Array(), request.tags ?? []);
-    this.#remember(request, version);
+    this.#recordOutcome(request, version);
     return { status: Status.STORED, version, achieved: 2, mapVersion };
   }
 
@@ -116,13 +116,13 @@ export class FakeData {
   #increment(request: cache.v1.IncrementRequest.$Properties) {
     this.#admit("increment", request);
     const { mapVersion, items } = this.#cluster;
-    const remembered = this.#remembered(request);
-    if (remembered !== undefined) return { value: remembered, version: 1, mapVersion };
+    const previous = this.#dedupedOutcome(request);
+    if (previous !== undefined) return { value: previous, version: 1, mapVersion };
     const present = items.get(nameOf(request));
     const before = present === undefined ? (request.initial ?? 0) : Number(fromUtf8(present.value));
     const value = before + (request.delta ?? 1);
     const version = this.#store(request, utf8(`${value}`), []);
-    this.#remember(request, value);
+    this.#recordOutcome(request, value);
     return { value, version, mapVersion };
   }
 
@@ -182,11 +182,11 @@ export class FakeData {
     return version;
   }
 
-  #remembered(request: Identified) {
+  #dedupedOutcome(request: Identified) {
     return this.#cluster.outcomes.get(`${request.clientId}/${request.requestSeq}`);
   }
 
-  #remember(request: Identified, outcome: number): void {
+  #recordOutcome(request: Identified, outcome: number): void {
     this.#cluster.outcomes.set(`${request.clientId}/${request.requestSeq}`, outcome);
   }
 }

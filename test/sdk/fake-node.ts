@@ -45,7 +45,7 @@ export class Refusal extends Error {
 }
 
 /** A received call. On a request stream, one frame's operations of one kind. */
-export type SeenCall = { readonly method: string; readonly items: number };
+export type RecordedCall = { readonly method: string; readonly items: number };
 
 type Unary = ServerUnaryCall<unknown, unknown>;
 type Session = ServerDuplexStream<cache.v1.SessionRequest, cache.v1.SessionResponse.$Properties>;
@@ -56,7 +56,7 @@ export class FakeNode {
   readonly id: string;
   /** The node id in its responses. */
   name: string;
-  readonly calls: SeenCall[] = [];
+  readonly calls: RecordedCall[] = [];
   /** The number of request stream frames received. */
   frames = 0;
   /** The `traceparent` of each traced call. */
@@ -108,8 +108,8 @@ export class FakeNode {
       watchTopology: (call: ServerWritableStream<unknown, unknown>) => this.#watch(call),
     });
     this.#port = await new Promise<number>((resolve, reject) => {
-      const wanted = `127.0.0.1:${this.#port}`;
-      server.bindAsync(wanted, ServerCredentials.createInsecure(), (error, port) => {
+      const bindAddress = `127.0.0.1:${this.#port}`;
+      server.bindAsync(bindAddress, ServerCredentials.createInsecure(), (error, port) => {
         if (error === null) resolve(port);
         else reject(error);
       });

@@ -50,13 +50,13 @@ export async function startForwardedCluster(
       "lease-ms": "10000",
       ...(await flagsOf(id)),
     };
-    const given = new Map(Object.entries(flags));
-    const ended = (reason: string): never => {
+    const flagValues = new Map(Object.entries(flags));
+    const onFatal = (reason: string): never => {
       throw new Error(reason);
     };
-    return startNode(readNodeConfig(given, "/"), ended, () => {
+    return startNode(readNodeConfig(flagValues, "/"), onFatal, () => {
       node.reloads++;
-      return readNodeFields(given, "/");
+      return readNodeFields(flagValues, "/");
     });
   };
   const running = await Promise.all(nodes.map(start));

@@ -86,7 +86,7 @@ export class Forwarder implements Disposable {
 function pipeWithEmptyAcceptance(node: Socket, client: Socket): void {
   const payloadAt = preface.length + headerBytes;
   let head = Buffer.alloc(0);
-  const take = (bytes: Buffer): void => {
+  const onData = (bytes: Buffer): void => {
     head = Buffer.concat([head, bytes]);
     if (head[0] === preface[0]) {
       const end = payloadAt + (head.length < payloadAt ? 0 : head.readUInt32BE(payloadAt - 4));
@@ -94,7 +94,7 @@ function pipeWithEmptyAcceptance(node: Socket, client: Socket): void {
       head = Buffer.concat([preface, Buffer.alloc(headerBytes), head.subarray(end)]);
     }
     client.write(head);
-    node.off("data", take).pipe(client);
+    node.off("data", onData).pipe(client);
   };
-  node.on("data", take);
+  node.on("data", onData);
 }

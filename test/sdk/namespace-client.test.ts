@@ -13,38 +13,38 @@ import { startOneNode } from "../server/one-node.js";
 
 it("rejects invalid codecs, options and keys with an error code", async () => {
   const items = new FakeCache().namespace("default", { codec: json<unknown>() });
-  const refused = async (call: Promise<unknown>): Promise<string> => {
+  const errorOf = async (call: Promise<unknown>): Promise<string> => {
     const { code, message } = await call.then(
       () => ({ code: "none", message: "" }),
       (error: CacheError) => error,
     );
     return `${code}: ${message}`;
   };
-  expect(await refused(items.set("k", undefined))).toMatch(/^INVALID_ARGUMENT: .*undefined/);
-  expect(await refused(items.set("k", 1n))).toMatch(/^INVALID_ARGUMENT: .*BigInt/);
+  expect(await errorOf(items.set("k", undefined))).toMatch(/^INVALID_ARGUMENT: .*undefined/);
+  expect(await errorOf(items.set("k", 1n))).toMatch(/^INVALID_ARGUMENT: .*BigInt/);
   const quorum = { writeConcern: "quorum" as "insync" };
-  expect(await refused(items.set("k", 1, quorum))).toMatch(/async, coherent, insync, not "quorum"/);
-  expect(await refused(items.getOrLoad("k", () => 1, quorum))).toMatch(/^INVALID_ARGUMENT/);
+  expect(await errorOf(items.set("k", 1, quorum))).toMatch(/async, coherent, insync, not "quorum"/);
+  expect(await errorOf(items.getOrLoad("k", () => 1, quorum))).toMatch(/^INVALID_ARGUMENT/);
   const nearest = { readMode: "nearest" as "any" };
-  expect(await refused(items.get("k", nearest))).toMatch(
+  expect(await errorOf(items.get("k", nearest))).toMatch(
     /^INVALID_ARGUMENT: readMode must be one of/,
   );
   const none = null as unknown as string;
-  expect(await refused(items.getOrLoad(none, () => 1))).toMatch(
+  expect(await errorOf(items.getOrLoad(none, () => 1))).toMatch(
     /^INVALID_ARGUMENT: a key must be a string/,
   );
 });
 
 it("rejects a string in place of a list or options", async () => {
   const items = new FakeCache().namespace("default", { codec: text });
-  const wrong = { code: "INVALID_ARGUMENT" };
+  const invalid = { code: "INVALID_ARGUMENT" };
   const tag = "org:7" as unknown as string[];
-  await expect(items.set("k", "v", { tags: tag })).rejects.toMatchObject(wrong);
-  await expect(items.getOrLoad("k", () => "v", { tags: tag })).rejects.toMatchObject(wrong);
-  await expect(items.invalidateTags(tag)).rejects.toMatchObject(wrong);
-  await expect(items.set("k", "v", "EX" as unknown as object)).rejects.toMatchObject(wrong);
-  await expect(connect("host:7401" as unknown as object)).rejects.toMatchObject(wrong);
-  await expect(connect({ endpoints: tag })).rejects.toMatchObject(wrong);
+  await expect(items.set("k", "v", { tags: tag })).rejects.toMatchObject(invalid);
+  await expect(items.getOrLoad("k", () => "v", { tags: tag })).rejects.toMatchObject(invalid);
+  await expect(items.invalidateTags(tag)).rejects.toMatchObject(invalid);
+  await expect(items.set("k", "v", "EX" as unknown as object)).rejects.toMatchObject(invalid);
+  await expect(connect("host:7401" as unknown as object)).rejects.toMatchObject(invalid);
+  await expect(connect({ endpoints: tag })).rejects.toMatchObject(invalid);
 });
 
 it("warns once of options that it ignores, and of seconds given as milliseconds", async () => {
@@ -83,7 +83,7 @@ it("throws errors that fit on one log line", async () => {
 
 it("rejects options and values of the wrong type", async () => {
   const items = new FakeCache().namespace("default", { codec: text });
-  const wrong = { code: "INVALID_ARGUMENT" };
+  const invalid = { code: "INVALID_ARGUMENT" };
   const bad = [
     null,
     { timeoutMs: 0 },
@@ -91,19 +91,19 @@ it("rejects options and values of the wrong type", async () => {
     { onRetry: "log" },
   ] as unknown as object[];
   for (const options of bad) {
-    await expect(items.get("k", options)).rejects.toMatchObject(wrong);
-    await expect(items.set("k", "v", options)).rejects.toMatchObject(wrong);
-    await expect(items.invalidateKeys(["k"], options)).rejects.toMatchObject(wrong);
+    await expect(items.get("k", options)).rejects.toMatchObject(invalid);
+    await expect(items.set("k", "v", options)).rejects.toMatchObject(invalid);
+    await expect(items.invalidateKeys(["k"], options)).rejects.toMatchObject(invalid);
   }
   const all = { wait: "ALL" as "all" };
   await expect(items.invalidateTags(["t"], all)).rejects.toThrow(
     /wait must be one of .*, all, not "ALL"/,
   );
-  await expect(items.set("k", 5 as unknown as string)).rejects.toMatchObject(wrong);
-  await expect(items.getMany("abc" as unknown as string[])).rejects.toMatchObject(wrong);
+  await expect(items.set("k", 5 as unknown as string)).rejects.toMatchObject(invalid);
+  await expect(items.getMany("abc" as unknown as string[])).rejects.toMatchObject(invalid);
   const wide = new FakeCache().namespace("default");
   const value = new Uint16Array(2) as unknown as Uint8Array;
-  await expect(wide.set("k", value)).rejects.toMatchObject(wrong);
+  await expect(wide.set("k", value)).rejects.toMatchObject(invalid);
 });
 
 it("uses bytes for a namespace whose options have no codec", async () => {
@@ -125,24 +125,24 @@ it.each(["set", "setMany"])("%s with `orDelete` deletes only a reloadable value"
   for (const name of ["default", "carts"]) {
     const items = client.namespace(name, { codec: text });
     await items.set("a", "old");
-    const refused = (options: object) =>
+    const errorOf = (options: object) =>
       call === "set"
         ? items.set("a", large, options).catch(String)
         : items.setMany([["a", large]], options).then(String);
-    const plain = [await refused({}), await items.get("a")];
-    results[name] = [...plain, await refused({ orDelete: true }), await items.get("a")];
+    const plain = [await errorOf({}), await items.get("a")];
+    results[name] = [...plain, await errorOf({ orDelete: true }), await items.get("a")];
     await items.set("a", "old");
     const options = { orDelete: true, ifPresent: true };
-    expect(await refused(options), "the old value may be wanted").not.toMatch(/old/);
+    expect(await errorOf(options), "the old value may be wanted").not.toMatch(/old/);
     expect(await items.get("a")).toBe("old");
     expect(await items.set("a", "new", options).catch(String)).toMatch(/combined with a cond/);
   }
-  const why = /at most 8388608 are allowed$/;
+  const tooLarge = /at most 8388608 are allowed$/;
   const removed = /are allowed; the old value was removed$/;
   const cached = /are allowed; the old value was kept, since the cache may have the only copy$/;
   expect(results).toEqual({
-    default: [expect.stringMatching(why), "old", expect.stringMatching(removed), undefined],
-    carts: [expect.stringMatching(why), "old", expect.stringMatching(cached), "old"],
+    default: [expect.stringMatching(tooLarge), "old", expect.stringMatching(removed), undefined],
+    carts: [expect.stringMatching(tooLarge), "old", expect.stringMatching(cached), "old"],
   });
 });
 
@@ -153,8 +153,8 @@ it("keeps the writes of two processes with the same clientId separate", async ()
     await using client = await connect({ endpoints: [address], clientId: "billing" });
     const items = client.namespace("default", { codec: text });
     expect((await items.increment("count")).value).toBe(expected);
-    const { node: by } = await items.lookup("count");
-    expect(by).not.toBe("");
+    const { node: servedBy } = await items.lookup("count");
+    expect(servedBy).not.toBe("");
   }
 });
 
@@ -202,7 +202,7 @@ it("reports lost writes to a session once, and then continues", async () => {
   await client.namespace("default", { codec: text }).set("k", "what there is");
   const seen = new SessionToken();
   const newerThanAll = sequence(Number.MAX_SAFE_INTEGER);
-  seen.note({ lo: slot(0), hi: slot(slotCount - 1) }, newerThanAll);
+  seen.observe({ lo: slot(0), hi: slot(slotCount - 1) }, newerThanAll);
   const session = client.session(Buffer.from(seen.bytes()).toString("base64url"));
   const items = session.namespace("default", { codec: text });
   await expect(items.get("k")).rejects.toMatchObject({ code: "WRITE_LOST" });
@@ -230,9 +230,9 @@ it("validates keys and options even when the near cache could serve the read", a
   await using node = await startOneNode();
   await using client = await connect({ endpoints: [node.address], near: { maxBytes: "1mb" } });
   const items = client.namespace("default");
-  const wrong = { code: "INVALID_ARGUMENT" };
-  await expect(items.get(5 as unknown as string)).rejects.toMatchObject(wrong);
-  await expect(items.lookup("k", null as unknown as object)).rejects.toMatchObject(wrong);
+  const invalid = { code: "INVALID_ARGUMENT" };
+  await expect(items.get(5 as unknown as string)).rejects.toMatchObject(invalid);
+  await expect(items.lookup("k", null as unknown as object)).rejects.toMatchObject(invalid);
 });
 
 it("loads once for a thousand independent callers", async () => {

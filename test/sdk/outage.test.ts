@@ -43,7 +43,7 @@ class Fixture {
       },
     }),
     trackCall: () => undefined,
-    ended: () => undefined,
+    untrackCall: () => undefined,
     isClosed: false,
   } as unknown as ChannelPool;
   readonly topology = new TopologyWatcher({
@@ -58,7 +58,7 @@ class Fixture {
     now,
     nodes: this.router,
     pingAny: () => this.topology.fetch(),
-    answers: async () => this.isUp,
+    ping: async () => this.isUp,
   });
   readonly items: NamespaceClient<string>;
 
@@ -81,32 +81,32 @@ class Fixture {
 
   #respond(attempt: Attempt): void {
     queueMicrotask(() => {
-      if (attempt.owner.over) return;
-      if (this.isOverloaded) attempt.owner.failed(attempt, new CacheError("OVERLOADED", "shed"));
+      if (attempt.owner.isDone) return;
+      if (this.isOverloaded) attempt.owner.onFailure(attempt, new CacheError("OVERLOADED", "shed"));
       else if (!this.isUp)
-        attempt.owner.failed(attempt, unsentError(attempt.address, "nobody there"));
+        attempt.owner.onFailure(attempt, unsentError(attempt.address, "nobody there"));
       else {
-        this.health.answered(attempt.address, now());
-        attempt.owner.answered(attempt, "answer");
+        this.health.recordResponse(attempt.address, now());
+        attempt.owner.onResponse(attempt, "answer");
       }
     });
   }
 }
 
 /** The duration of a call in virtual time, and its outcome. */
-async function timed(call: () => Promise<unknown>): Promise<{ ms: number; code: string }> {
+async function timeCall(call: () => Promise<unknown>): Promise<{ ms: number; code: string }> {
   const startedAt = now();
-  let ended: { ms: number; code: string } | undefined;
+  let outcome: { ms: number; code: string } | undefined;
   call().then(
     () => {
-      ended = { ms: now() - startedAt, code: "ok" };
+      outcome = { ms: now() - startedAt, code: "ok" };
     },
     ({ code }: CacheError) => {
-      ended = { ms: now() - startedAt, code };
+      outcome = { ms: now() - startedAt, code };
     },
   );
-  while (ended === undefined) await vi.advanceTimersByTimeAsync(10);
-  return ended;
+  while (outcome === undefined) await vi.advanceTimersByTimeAsync(10);
+  return outcome;
 }
 
 let fixture: Fixture;
@@ -123,7 +123,7 @@ afterEach(() => {
 
 it("waits for an unreachable cluster once, not on every operation", async () => {
   const { items } = fixture;
-  const first = await timed(() => items.get("k"));
+  const first = await timeCall(() => items.get("k"));
   expect(first.code).toBe("NO_PRIMARY");
   expect(first.ms).toBeGreaterThan(3000);
   const others: Record<string, () => Promise<unknown>> = {
@@ -134,28 +134,31 @@ it("waits for an unreachable cluster once, not on every operation", async () => 
     invalidate: () => items.invalidateKeys(["k"]),
   };
   for (const [name, call] of Object.entries(others)) {
-    const { code, ms } = await timed(call);
+    const { code, ms } = await timeCall(call);
     expect([name, code]).toEqual([name, "NO_PRIMARY"]);
     expect(ms).toBeLessThanOrEqual(110);
   }
-  const loaded = await timed(() => items.getOrLoad("k", () => "loaded"));
+  const loaded = await timeCall(() => items.getOrLoad("k", () => "loaded"));
   expect(loaded).toEqual({ ms: expect.any(Number), code: "ok" });
   expect(loaded.ms).toBeLessThanOrEqual(10);
 });
 
 it("recovers as soon as a node responds, even without traffic", async () => {
-  await timed(() => fixture.items.get("k"));
+  await timeCall(() => fixture.items.get("k"));
   await vi.advanceTimersByTimeAsync(60_000);
-  expect((await timed(() => fixture.items.get("k"))).ms).toBeLessThanOrEqual(110);
+  expect((await timeCall(() => fixture.items.get("k"))).ms).toBeLessThanOrEqual(110);
   fixture.isUp = true;
   await vi.advanceTimersByTimeAsync(600);
-  expect(await timed(() => fixture.items.get("k"))).toEqual({ ms: expect.any(Number), code: "ok" });
+  expect(await timeCall(() => fixture.items.get("k"))).toEqual({
+    ms: expect.any(Number),
+    code: "ok",
+  });
 });
 
 it("detects an outage from the combined waits of short operations", async () => {
   const times: number[] = [];
   for (let i = 0; i < 8; i++) {
-    times.push((await timed(() => fixture.items.get("k", { timeoutMs: 300 }))).ms);
+    times.push((await timeCall(() => fixture.items.get("k", { timeoutMs: 300 }))).ms);
   }
   expect(times[0]).toBeGreaterThan(150);
   expect(times.at(-1)).toBeLessThanOrEqual(110);
@@ -163,22 +166,22 @@ it("detects an outage from the combined waits of short operations", async () => 
 
 it("does not treat one silent node or a refusal as an outage", async () => {
   const { reachability, health } = fixture;
-  health.answered("b:1", now());
+  health.recordResponse("b:1", now());
   const startedAt = now();
   await vi.advanceTimersByTimeAsync(3000);
-  health.answered("b:1", now());
-  reachability.failed(startedAt, noResponseError("a:1 did not answer"));
+  health.recordResponse("b:1", now());
+  reachability.recordFailure(startedAt, noResponseError("a:1 did not answer"));
   expect(reachability.isDown).toBe(false);
   await vi.advanceTimersByTimeAsync(3000);
-  reachability.failed(now() - 2000, new Error("the caller's own"));
+  reachability.recordFailure(now() - 2000, new Error("the caller's own"));
   expect(reachability.isDown).toBe(false);
-  reachability.failed(now() - 2000, noResponseError("a:1 did not answer"));
+  reachability.recordFailure(now() - 2000, noResponseError("a:1 did not answer"));
   expect(reachability.isDown).toBe(true);
 });
 
 it("connects to a cluster that starts later than the application", async () => {
   const { topology } = fixture;
-  const connected = topology.await(5000).then(() => "connected");
+  const connected = topology.fetchWithRetry(5000).then(() => "connected");
   await vi.advanceTimersByTimeAsync(2000);
   expect(fixture.failures).toBeGreaterThan(4);
   fixture.isUp = true;
@@ -187,7 +190,7 @@ it("connects to a cluster that starts later than the application", async () => {
 });
 
 it("times out and reports that no node is reachable", async () => {
-  const { ms, code } = await timed(() => fixture.topology.await(5000));
+  const { ms, code } = await timeCall(() => fixture.topology.fetchWithRetry(5000));
   expect(code).toBe("NO_PRIMARY");
   expect(ms).toBeGreaterThan(4000);
   expect(ms).toBeLessThanOrEqual(5010);
@@ -196,8 +199,8 @@ it("times out and reports that no node is reachable", async () => {
 it("loads after a shed read only if the origin has no limit", async () => {
   fixture.isOverloaded = true;
   const load = vi.fn(() => "v");
-  expect((await timed(() => fixture.items.getOrLoad("a", load))).code).toBe("ok");
+  expect((await timeCall(() => fixture.items.getOrLoad("a", load))).code).toBe("ok");
   fixture.fallback.limiterOf("default").setRate("a", 1000, now());
-  expect((await timed(() => fixture.items.getOrLoad("b", load))).code).toBe("ORIGIN_BUSY");
+  expect((await timeCall(() => fixture.items.getOrLoad("b", load))).code).toBe("ORIGIN_BUSY");
   expect(load).toHaveBeenCalledTimes(1);
 });

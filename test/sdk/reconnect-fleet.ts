@@ -8,7 +8,7 @@ import { IdentitySource } from "../../src/model/identity-source.js";
 import { clientId, slot } from "../../src/model/ids.js";
 import { slotCount } from "../../src/model/slot.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
-import { lostError, unsentError } from "../../src/sdk/call/call-failure.js";
+import { disconnectError, unsentError } from "../../src/sdk/call/call-failure.js";
 import { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import type { Operation } from "../../src/sdk/call/operation.js";
@@ -41,7 +41,7 @@ export class VirtualTime {
   };
 
   /** Advances time until `end`. */
-  passUntil(end: number): void {
+  advanceTo(end: number): void {
     for (let next = this.#timers.peek(); next && next.at <= end; next = this.#timers.peek()) {
       this.#timers.pop();
       this.now = next.at;
@@ -60,7 +60,7 @@ export class SimulatedNode {
   readonly address: string;
   readonly connections: number[] = [];
   readonly requests: number[] = [];
-  readonly linked = new Set<SimulatedChannel>();
+  readonly openChannels = new Set<SimulatedChannel>();
   alive = true;
   /** Whether packets to it are silently dropped. */
   partitioned = false;
@@ -71,8 +71,8 @@ export class SimulatedNode {
 
   /** Drops every connection. */
   disconnect(): void {
-    const lost = [...this.linked];
-    this.linked.clear();
+    const lost = [...this.openChannels];
+    this.openChannels.clear();
     for (const channel of lost) channel.setState(connectivityState.IDLE);
   }
 }
@@ -101,7 +101,7 @@ export class SimulatedChannel {
       this.#time.setTimeout(() => {
         if (this.#node.partitioned) return;
         count(this.#node.connections, this.#time.now);
-        if (this.#node.alive) this.#node.linked.add(this);
+        if (this.#node.alive) this.#node.openChannels.add(this);
         const { READY, TRANSIENT_FAILURE } = connectivityState;
         this.setState(this.#node.alive ? READY : TRANSIENT_FAILURE);
       }, latencyMs);
@@ -141,7 +141,7 @@ export class SimulatedClient {
   failures = 0;
   waiting = 0;
 
-  constructor(world: World, everyMs: number) {
+  constructor(world: World, intervalMs: number) {
     const { time, nodes, random } = world;
     const now = (): number => time.now;
     const health = new NodeHealth();
@@ -163,15 +163,15 @@ export class SimulatedClient {
       settings: { timeoutMs: 5000, tryTimeoutMs: 600, attemptsMax: 100 },
       now,
     };
-    const go = (): void => {
+    const readLoop = (): void => {
       this.#read();
-      time.setTimeout(go, everyMs * (0.5 + random.float()));
+      time.setTimeout(readLoop, intervalMs * (0.5 + random.float()));
     };
-    time.setTimeout(go, everyMs * random.float());
+    time.setTimeout(readLoop, intervalMs * random.float());
   }
 
   learn(): void {
-    this.#parts.router.learn(this.#world.map, this.#world.time.now);
+    this.#parts.router.updateMap(this.#world.map, this.#world.time.now);
   }
 
   #read(): void {
@@ -200,33 +200,33 @@ export class SimulatedClient {
     const channel = this.#pool.channel(attempt.address).getChannel();
     const state = channel.getConnectivityState(true);
     if (state === connectivityState.READY) {
-      time.setTimeout(() => this.#arrive(attempt), latencyMs);
+      time.setTimeout(() => this.#onArrival(attempt), latencyMs);
     } else if (state === connectivityState.TRANSIENT_FAILURE) {
       const error = unsentError(attempt.address, "no connection");
-      time.setTimeout(() => attempt.owner.over || attempt.owner.failed(attempt, error));
+      time.setTimeout(() => attempt.owner.isDone || attempt.owner.onFailure(attempt, error));
     } else {
       const present = channel.getConnectivityState(false);
       channel.watchConnectivityState(present, Number.POSITIVE_INFINITY, () => {
-        if (!attempt.owner.over) this.#submit(attempt);
+        if (!attempt.owner.isDone) this.#submit(attempt);
       });
     }
   }
 
-  #arrive(attempt: Attempt): void {
+  #onArrival(attempt: Attempt): void {
     const { time, nodes } = this.#world;
     const { address, owner } = attempt;
     const node = nodes.get(address) as SimulatedNode;
-    if (owner.over) return;
+    if (owner.isDone) return;
     if (!node.alive) {
-      owner.failed(attempt, lostError(address, "reset"));
+      owner.onFailure(attempt, disconnectError(address, "reset"));
       return;
     }
     count(node.requests, time.now);
     this.#serve(attempt);
     time.setTimeout(() => {
-      if (owner.over) return;
+      if (owner.isDone) return;
       attempt.overdueAt = Number.POSITIVE_INFINITY;
-      owner.overdue(attempt);
+      owner.onOverdue(attempt);
     }, attempt.overdueAt - time.now);
   }
 
@@ -238,8 +238,8 @@ export class SimulatedClient {
     const isServed = nodes.get(shard?.primaryAddress ?? "")?.alive;
     time.setTimeout(
       () => {
-        if (owner.over) return;
-        if (isServed) owner.answered(attempt, undefined);
+        if (owner.isDone) return;
+        if (isServed) owner.onResponse(attempt, undefined);
         else this.#serve(attempt);
       },
       isServed ? latencyMs : bucketMs,

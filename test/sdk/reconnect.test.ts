@@ -71,35 +71,35 @@ afterEach(() => {
 const outageAt = 8000;
 
 /** Clients that have worked with all nodes until `outageAt`, when the first node dies. */
-function fleet(nodeCount: number, everyMs: number, count = clientCount) {
+function startFleet(nodeCount: number, intervalMs: number, count = clientCount) {
   const nodes = new Map(names.slice(0, nodeCount).map((id) => [id, new SimulatedNode(id)]));
   const map = mapOf(1, nodeCount === 1 ? names.map(() => "n1") : names);
   const world: World = { time, nodes, random: new Random(1), map };
-  const clients = Array.from({ length: count }, () => new SimulatedClient(world, everyMs));
+  const clients = Array.from({ length: count }, () => new SimulatedClient(world, intervalMs));
   const learn = (next: World["map"]): void => {
     world.map = next;
     for (const client of clients) client.learn();
   };
   learn(map);
-  time.passUntil(outageAt);
+  time.advanceTo(outageAt);
   const [node, other] = [...nodes.values()] as [SimulatedNode, SimulatedNode];
-  const before = { linked: node.linked.size, requests: peak(node.requests, 0) };
+  const before = { linked: node.openChannels.size, requests: peak(node.requests, 0) };
   node.alive = false;
   node.disconnect();
   return { node, other, clients, learn, before };
 }
 
 it("staggers reconnects and uses other nodes meanwhile", () => {
-  const { node, other, clients, learn, before } = fleet(3, 1500);
-  time.passUntil(outageAt + 1500);
+  const { node, other, clients, learn, before } = startFleet(3, 1500);
+  time.advanceTo(outageAt + 1500);
   learn(mapOf(2, ["n2", "n2", "n3"], ["n1"]));
   const recoveryAt = outageAt + 4000;
-  time.passUntil(recoveryAt);
+  time.advanceTo(recoveryAt);
   node.alive = true;
-  time.passUntil(recoveryAt + 6000);
+  time.advanceTo(recoveryAt + 6000);
   learn(mapOf(3, names));
-  time.passUntil(recoveryAt + 10_000);
-  expect(node.linked.size).toBeGreaterThanOrEqual(before.linked);
+  time.advanceTo(recoveryAt + 10_000);
+  expect(node.openChannels.size).toBeGreaterThanOrEqual(before.linked);
   expect(peak(node.connections, outageAt)).toBeLessThan(250);
   expect(peak(node.requests, recoveryAt)).toBeLessThan(2 * before.requests);
   expect(peak(other.requests, outageAt)).toBeLessThan(4 * before.requests);
@@ -107,11 +107,11 @@ it("staggers reconnects and uses other nodes meanwhile", () => {
 });
 
 it("reconnects in little over two seconds if there is no other node", () => {
-  const { node, clients, before } = fleet(1, 6000);
+  const { node, clients, before } = startFleet(1, 6000);
   const recoveryAt = outageAt + 2000;
-  time.passUntil(recoveryAt);
+  time.advanceTo(recoveryAt);
   node.alive = true;
-  time.passUntil(recoveryAt + 2500);
+  time.advanceTo(recoveryAt + 2500);
   expect(peak(node.connections, outageAt)).toBeLessThan(clientCount / 8);
   expect(peak(node.requests, recoveryAt)).toBeLessThan(5 * before.requests);
   expect(clients.filter(({ waiting }) => waiting > 0).length).toBeLessThan(50);
@@ -119,13 +119,13 @@ it("reconnects in little over two seconds if there is no other node", () => {
 });
 
 it("reconnects soon after a partition that dropped packets silently", () => {
-  const { node, before } = fleet(1, 1500, 10);
+  const { node, before } = startFleet(1, 1500, 10);
   node.alive = true;
   node.partitioned = true;
-  time.passUntil(outageAt + 60_000);
+  time.advanceTo(outageAt + 60_000);
   node.partitioned = false;
-  time.passUntil(outageAt + 73_000);
-  expect(node.linked.size).toBe(before.linked);
+  time.advanceTo(outageAt + 73_000);
+  expect(node.openChannels.size).toBe(before.linked);
 });
 
 it("staggers topology subscriptions on the next node", () => {
@@ -146,15 +146,15 @@ it("staggers topology subscriptions on the next node", () => {
     const pool = {
       channel,
       trackCall: () => {},
-      ended: () => {},
+      untrackCall: () => {},
       isClosed: false,
       headers: new Metadata(),
     };
     new TopologyWatcher({ pool, router, backoff: slowBackoff, now, sleep }).watch();
   }
-  time.passUntil(outageAt);
+  time.advanceTo(outageAt);
   for (const stream of [...streams]) stream.emit("error", new Error("reset"));
-  time.passUntil(outageAt + 1100);
+  time.advanceTo(outageAt + 1100);
   expect(streams).toHaveLength(2 * clientCount);
   expect(peak(watches, outageAt)).toBeLessThan(clientCount / 8);
 });

@@ -49,15 +49,15 @@ class World {
   respond: (sent: SentRequest) => Reply = () => ({ get: { status: Status.MISS, loadStamp: 5 } });
   now = 1000;
   /** Whether an unresponsive primary responds to a presence check. */
-  isBack = false;
+  hasRecovered = false;
   /** Nodes that respond when the client probes for a route out of its region. */
   reachable: string[] = [];
   readonly items: NamespaceClient<string>;
 
-  /** @param more nodes without a replica, with their regions */
-  constructor(mode: ReadMode, more: Readonly<Record<string, string>> = {}) {
+  /** @param extraNodes nodes without a replica, with their regions */
+  constructor(mode: ReadMode, extraNodes: Readonly<Record<string, string>> = {}) {
     const { router, fallback, health } = this;
-    const regions = { eu1: "eu", us1: "us", ...more };
+    const regions = { eu1: "eu", us1: "us", ...extraNodes };
     const nodes = Object.entries(regions).map(([id, region]) => {
       const address = { address: `${id}:1`, httpAddress: "", zone: id };
       const state = "ACTIVE" as const;
@@ -78,10 +78,10 @@ class World {
     };
     const readPolicies = new Map([["users", { mode, maxStalenessMs: 1000 }]]);
     const parts = { clusterId: "c", mapVersion: mapVersion(7), shards: [shard], nodes };
-    router.learn(clusterMapOf({ ...parts, readPolicies }), 0);
+    router.updateMap(clusterMapOf({ ...parts, readPolicies }), 0);
     const now = () => this.now;
-    const detours = new Detours({ now, answers: async () => this.isBack });
-    const answers = async (address: string) => this.reachable.includes(address);
+    const detours = new Detours({ now, ping: async () => this.hasRecovered });
+    const ping = async (address: string) => this.reachable.includes(address);
     this.items = new NamespaceClient("users", text, {
       router,
       streams: { submit: (attempt) => this.#submit(attempt), cancel: () => undefined },
@@ -92,7 +92,7 @@ class World {
         now,
         nodes: router,
         pingAny,
-        answers,
+        ping,
         detours,
       }),
       detours,
@@ -123,13 +123,13 @@ class World {
     queueMicrotask(() => {
       const reply = this.respond(sent);
       if (reply === "silent") {
-        this.health.silent(attempt.address, this.now, this.now);
-        attempt.owner.overdue(attempt);
+        this.health.recordTimeout(attempt.address, this.now, this.now);
+        attempt.owner.onOverdue(attempt);
       } else if (reply === "cut off") {
         const { Outcome } = cache.v1.Error;
         const refusal = { code: "NO_PRIMARY", outcome: Outcome.REFUSED, cutOff: true };
-        attempt.owner.failed(attempt, errorOfMessage(refusal));
-      } else attempt.owner.answered(attempt, read(attempt, reply));
+        attempt.owner.onFailure(attempt, errorOfMessage(refusal));
+      } else attempt.owner.onResponse(attempt, read(attempt, reply));
     });
   }
 }
@@ -199,9 +199,10 @@ it("takes a load lease from the primary only for keys that the local replica lac
 
 it("fails writes fast while its region is partitioned, and recovers afterwards", async () => {
   const world = new World("bounded");
-  let isCut = true;
+  let isPartitioned = true;
   world.respond = ({ at, operation }) => {
-    if (!isCut) return operation.set ? { set: { status: 1, version: 9, achieved: 1 } } : hit("v");
+    if (!isPartitioned)
+      return operation.set ? { set: { status: 1, version: 9, achieved: 1 } } : hit("v");
     return at === "us1:1" ? "cut off" : "silent";
   };
   await expect(world.items.set("k", "v")).rejects.toThrow();
@@ -211,7 +212,7 @@ it("fails writes fast while its region is partitioned, and recovers afterwards",
   }
   // One request each, to the nodes in the client's region.
   expect(world.destinations()).toEqual(Array.from({ length: 5 }, () => "us1:1"));
-  isCut = false;
+  isPartitioned = false;
   expect(await world.items.set("k", "v")).toMatchObject({ stored: true });
   expect(world.destinations()).toEqual(["us1:1"]);
 });
@@ -225,15 +226,15 @@ it("probes all other nodes in parallel once a node reports a partition", async (
       health: new NodeHealth(),
       now: () => 1000,
       nodes: { addresses: ["us1:1", ...others], nearby: [], elsewhere: others },
-      answers: async (address) => {
+      ping: async (address) => {
         sent.push(address);
         return reachable.includes(address);
       },
     });
-    expect(reachability.refused("us1:1")).toBe(false);
+    expect(reachability.recordPartition("us1:1")).toBe(false);
     expect(sent).toEqual(others);
     await vi.advanceTimersByTimeAsync(0);
-    expect(reachability.refused("us1:1")).toBe(reachable.length === 0);
+    expect(reachability.recordPartition("us1:1")).toBe(reachable.length === 0);
     reachability.close();
   }
 });
@@ -249,12 +250,12 @@ it("trusts its region's partition reports until a remote node responds", async (
         nearby: ["us1:1", "us2:1"],
         elsewhere: ["eu1:1"],
       },
-      answers: async () => isReachable,
+      ping: async () => isReachable,
     });
-    expect(reachability.refused("us1:1")).toBe(false);
-    expect(reachability.refused("us2:1")).toBe(true);
+    expect(reachability.recordPartition("us1:1")).toBe(false);
+    expect(reachability.recordPartition("us2:1")).toBe(true);
     await vi.advanceTimersByTimeAsync(0);
-    expect(reachability.refused("us1:1")).toBe(!isReachable);
+    expect(reachability.recordPartition("us1:1")).toBe(!isReachable);
     reachability.close();
   }
 });
@@ -267,16 +268,16 @@ it("does not mistake a local response for a remote one", async () => {
     health: new NodeHealth(),
     now: () => 1000,
     nodes: { addresses: [...nearby, "eu1:1"], nearby, elsewhere: ["eu1:1"] },
-    answers: async (address) => {
+    ping: async (address) => {
       sent.push(address);
       return address !== "eu1:1";
     },
   });
-  expect(reachability.refused("us1:1")).toBe(false);
-  expect(reachability.undecided).toBe("us2:1");
+  expect(reachability.recordPartition("us1:1")).toBe(false);
+  expect(reachability.nextLocalNode).toBe("us2:1");
   await vi.advanceTimersByTimeAsync(0);
-  expect(reachability.refused("us2:1")).toBe(false);
-  expect(reachability.refused("us3:1")).toBe(true);
+  expect(reachability.recordPartition("us2:1")).toBe(false);
+  expect(reachability.recordPartition("us3:1")).toBe(true);
   expect(sent).toEqual(["eu1:1"]);
   reachability.close();
 });
@@ -290,7 +291,7 @@ it("routes around a dead link until the primary responds again", async () => {
   for (let turn = 0; turn < 3; turn++) await world.items.set("k", "v");
   expect(world.destinations()).toEqual(["ap1:1", "ap1:1", "ap1:1"]);
   world.respond = () => stored;
-  world.isBack = true;
+  world.hasRecovered = true;
   world.now += 1500;
   await world.items.set("k", "v");
   await vi.advanceTimersByTimeAsync(0);
@@ -317,7 +318,7 @@ it("keeps the detour for infrequent calls, and drops it once the link is back", 
     expect(world.destinations()).toEqual(["us1:1", "ap1:1", "ap1:1"]);
   }
   // The link recovers, and only local reads follow. Then the whole region is partitioned.
-  [world.isBack, world.reachable, world.respond] = [true, [], () => hit("v")];
+  [world.hasRecovered, world.reachable, world.respond] = [true, [], () => hit("v")];
   world.now += 30_000;
   await world.items.get("k");
   await vi.advanceTimersByTimeAsync(0);
@@ -350,8 +351,8 @@ it("stops waiting for a remote read once its region is known to be partitioned",
   const reachability = { entry: undefined as string | undefined };
   const failedAttempt = (address: string, anyReplica: boolean) => {
     const parts = { router, reachability, settings: { timeoutMs: 5000 }, now: () => 0 };
-    const silent = () => undefined;
-    const run = new OperationRun(parts as never, { anyReplica } as never, {}, silent, silent);
+    const noop = () => undefined;
+    const run = new OperationRun(parts as never, { anyReplica } as never, {}, noop, noop);
     return run.isUnreachable({ address } as Attempt);
   };
   expect(failedAttempt("eu1:1", true)).toBe(false);
@@ -367,7 +368,7 @@ it("stops waiting for a remote read once its region is known to be partitioned",
 it("keeps fallback-loaded values only for the staleness that readers accept", async () => {
   const world = new World("bounded");
   world.respond = () => "cut off";
-  world.health.silent("eu1:1", world.now, world.now);
+  world.health.recordTimeout("eu1:1", world.now, world.now);
   const loader = vi.fn(() => "loaded");
   await world.items.getOrLoad("k", loader);
   world.now += 900;
@@ -393,9 +394,9 @@ it("sends hot key reads to the local replica, not to a node that would forward t
     now: () => now,
   };
   const operation = { kind: "get", slot: slot(0), requestSeq: 0, anyReplica: true, spreads: true };
-  const silent = () => undefined;
+  const noop = () => undefined;
   for (let read = 0; read < 8; read++) {
-    new OperationRun(parts as never, operation as never, {}, silent, silent).begin();
+    new OperationRun(parts as never, operation as never, {}, noop, noop).begin();
   }
   expect(new Set(tried)).toEqual(new Set(["us1:1"]));
 });

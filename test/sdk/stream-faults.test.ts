@@ -26,11 +26,11 @@ it("settles every operation once, by its deadline, with an accurate outcome", as
     { length: counters },
     (): Tally => ({ done: 0, unknown: 0, sums: [] }),
   );
-  let over = false;
+  let isStopped = false;
   let longestMs = 0;
   const work = async (_: unknown, worker: number): Promise<void> => {
     const tally = tallies[worker % counters] as Tally;
-    while (!over) {
+    while (!isStopped) {
       const startedAt = performance.now();
       try {
         const { value } = await items.increment(`n${worker % counters}`);
@@ -56,7 +56,7 @@ it("settles every operation once, by its deadline, with an accurate outcome", as
     if (kills) await node.start();
     node.hung = false;
   }
-  over = true;
+  isStopped = true;
   await load;
   expect(longestMs).toBeLessThanOrEqual(timeoutMs + 100);
   for (const [at, { done, unknown, sums }] of tallies.entries()) {

@@ -13,13 +13,13 @@ import {
 } from "../../src/server/certificates/certificate-files.js";
 import { MixedCluster } from "../compat/upgrade/mixed-cluster.js";
 import { removeOnExit } from "../support/command-line.js";
-import { home } from "../support/machine.js";
+import { repoRoot } from "../support/machine.js";
 
 const nodes = ["n1", "n2", "n3"];
 const days = 10;
 const workers = 16;
 /** Long enough for nodes to reload their TLS files, which they check once a second. */
-const readMs = 2500;
+const reloadMs = 2500;
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
@@ -29,7 +29,7 @@ class Application {
   readonly #client: CacheClient;
   readonly #errors: string[] = [];
   #operations = 0;
-  #isOver = false;
+  #isStopped = false;
   readonly #work: Promise<unknown>;
 
   private constructor(name: string, client: CacheClient) {
@@ -44,7 +44,7 @@ class Application {
 
   async #run(worker: number): Promise<void> {
     const items = this.#client.namespace("default");
-    for (let turn = 0; !this.#isOver; turn++) {
+    for (let turn = 0; !this.#isStopped; turn++) {
       const key = `${this.#name}.${worker}.${turn % 500}`;
       try {
         await items.set(key, Buffer.from(`${turn}`), { writeConcern: "insync" });
@@ -59,7 +59,7 @@ class Application {
 
   /** Stops the load and returns the number of failed operations. */
   async stop(): Promise<number> {
-    this.#isOver = true;
+    this.#isStopped = true;
     await this.#work;
     await this.#client.close();
     print(`${this.#name}: ${this.#operations} operations, ${this.#errors.length} errors`);
@@ -86,17 +86,17 @@ async function main(): Promise<number> {
   };
   const [cert, key] = [join(folder, "admin.pem"), join(folder, "admin.key")];
 
-  await using cluster = await MixedCluster.start({ build: home, shards: 16 });
+  await using cluster = await MixedCluster.start({ build: repoRoot, shards: 16 });
   await cluster.untilHealthy();
   const { endpoints } = cluster;
   print("without security");
   const old = await Application.start("plain", { endpoints, tls: false });
 
   for (const node of nodes) {
-    await cluster.replace(node, home, [...flagsOf(node), "--tls-optional"]);
+    await cluster.replace(node, repoRoot, [...flagsOf(node), "--tls-optional"]);
     print(`${node} takes both`);
   }
-  await cluster.use(new CacheClient({ endpoints, tls: { ca, cert, key } }));
+  await cluster.useClient(new CacheClient({ endpoints, tls: { ca, cert, key } }));
   const { users } = cluster.client.admin;
   await users.create("shop", [{ role: "writer", namespaces: "*" }]);
   let { id, token } = await users.newToken("shop");
@@ -104,22 +104,22 @@ async function main(): Promise<number> {
   let errors = await old.stop();
 
   for (const node of nodes) {
-    await cluster.replace(node, home, flagsOf(node));
+    await cluster.replace(node, repoRoot, flagsOf(node));
     print(`${node} demands credentials`);
   }
 
   await renewAuthority(folder, days);
-  await delay(readMs);
+  await delay(reloadMs);
   await issueAll();
-  await delay(readMs);
+  await delay(reloadMs);
   const before = id;
   ({ id, token } = await users.newToken("shop"));
   await users.revoke("shop", { tokens: [before] });
   print(`token ${id} replaces ${before}`);
   retireAuthorities(folder);
-  await delay(readMs);
+  await delay(reloadMs);
   for (const node of nodes) {
-    await cluster.replace(node, home, flagsOf(node));
+    await cluster.replace(node, repoRoot, flagsOf(node));
     print(`${node} has only the new authority`);
   }
   errors += await shop.stop();

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runCertificates } from "../../src/server/certificates/program.js";
 import { cachectl, type Run } from "../cli/run-cachectl.js";
-import { pageAs, type SecureNode, startSecureNode } from "./secure-node.js";
+import { httpGetAs, type SecureNode, startSecureNode } from "./secure-node.js";
 
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8);
 
@@ -72,8 +72,8 @@ describe("cachectl", () => {
     secure = await startSecureNode();
     home = mkdtempSync(join(tmpdir(), "holdfast-home-"));
     const { cert, key } = await secure.authority.issue({ kind: "user", name: "admin" });
-    const where = `--endpoints ${secure.node.address} --ca ${secure.authority.ca}`;
-    await run(`profile add admin ${where} --cert ${cert} --key ${key}`);
+    const connectFlags = `--endpoints ${secure.node.address} --ca ${secure.authority.ca}`;
+    await run(`profile add admin ${connectFlags} --cert ${cert} --key ${key}`);
   });
 
   afterAll(async () => {
@@ -85,8 +85,8 @@ describe("cachectl", () => {
     expect((await run("--profile admin user create ana writer default")).code).toBe(0);
     expect((await run("--profile admin user list")).out).toMatch(/\nadmin +admin .*\nana +writer/);
     const token = (await run("--profile admin user token ana --expires 1d")).out;
-    const where = `--endpoints ${secure.node.address} --ca ${secure.authority.ca}`;
-    await run(`profile add ana ${where} --token-file -`, token);
+    const connectFlags = `--endpoints ${secure.node.address} --ca ${secure.authority.ca}`;
+    await run(`profile add ana ${connectFlags} --token-file -`, token);
     expect(modeOf(join(home, "holdfast", "profiles.json"))).toBe("600");
     expect(await run("--profile ana set greeting -", "hello")).toMatchObject({ code: 0 });
     expect(await run("--profile ana get greeting")).toMatchObject({ code: 0, out: "hello" });
@@ -103,7 +103,7 @@ describe("cachectl", () => {
     await run("--profile admin user create eve reader default");
     const issue = () => authority.issue({ kind: "user", name: "eve" });
     const pageOf = async (cert: Awaited<ReturnType<typeof issue>>) =>
-      pageAs(node.httpAddress, authority.ca, "/metrics", { cert });
+      httpGetAs(node.httpAddress, authority.ca, "/metrics", { cert });
     const old = await issue();
     expect(await pageOf(old)).toMatchObject({ status: 200 });
     await run("--profile admin user revoke eve --certificates");
@@ -120,8 +120,8 @@ describe("cachectl", () => {
     const token = (await run("--profile admin user token admin")).out;
     writeFileSync(join(home, "token"), Buffer.from(`\ufeff${token}`, "utf16le"));
     const { node, authority } = secure;
-    const where = `--endpoints ${node.address} --ca ${authority.ca}`;
-    await run(`profile add saved ${where} --token-file ${join(home, "token")}`);
+    const connectFlags = `--endpoints ${node.address} --ca ${authority.ca}`;
+    await run(`profile add saved ${connectFlags} --token-file ${join(home, "token")}`);
     writeFileSync(file, `\ufeff${readFileSync(file, "utf8").replaceAll("\n", "\r\n")}`);
     expect(await run("--profile saved health")).toMatchObject({ code: 0 });
     writeFileSync(file, before);
@@ -138,8 +138,8 @@ describe("cachectl", () => {
     const token = (await run("--profile admin user token ben")).out.trim();
     const { node, authority } = secure;
     const wrong = `${token.slice(0, -1)}${token.endsWith("A") ? "B" : "A"}`;
-    await pageAs(node.httpAddress, authority.ca, "/metrics", { token: wrong });
-    const metrics = await pageAs(node.httpAddress, authority.ca, "/metrics", { token });
+    await httpGetAs(node.httpAddress, authority.ca, "/metrics", { token: wrong });
+    const metrics = await httpGetAs(node.httpAddress, authority.ca, "/metrics", { token });
     const { logger, node: driver } = node.running;
     logger.flush();
     const history = JSON.stringify(driver.state.history);

@@ -7,7 +7,7 @@ import type { RequestSender } from "../../src/sdk/coordination/request-sender.js
 import { connect as connectByFetch, text as fetchText } from "../../src/sdk/fetch.js";
 import { type ConnectOptions, connect, type NamespaceClient, text } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
-import { postAs, type SecureNode, startSecureNode } from "./secure-node.js";
+import { fetchTrusting, type SecureNode, startSecureNode } from "./secure-node.js";
 
 let secure: SecureNode;
 let users = 0;
@@ -20,13 +20,17 @@ beforeAll(async () => {
 afterEach(() => void vi.restoreAllMocks());
 afterAll(() => secure?.[Symbol.asyncDispose]());
 
-async function userWith(role: "reader" | "writer", namespaces: string, more: ConnectOptions = {}) {
+async function createUser(
+  role: "reader" | "writer",
+  namespaces: string,
+  overrides: ConnectOptions = {},
+) {
   const name = `user${++users}`;
   const admin = secure.admin.admin.users;
   await admin.create(name, [{ role, namespaces }]);
   const { id, token } = await admin.newToken(name);
   const tls = { ca: secure.authority.ca };
-  const client = await connect({ endpoints: [secure.node.address], tls, token, ...more });
+  const client = await connect({ endpoints: [secure.node.address], tls, token, ...overrides });
   const warnings: string[] = [];
   vi.spyOn(process, "emitWarning").mockImplementation((one) => void warnings.push(String(one)));
   return {
@@ -51,7 +55,7 @@ const rounds = 8;
 
 describe.each(Object.entries(loads))("%s", (method, load) => {
   it("serves cached values to a read-only user, and reports denied fills", async () => {
-    await using user = await userWith("reader", "default");
+    await using user = await createUser("reader", "default");
     const problems: unknown[] = [];
     user.client.on("loadTrouble", (event) => void problems.push(event));
     for (let round = 0; round < rounds; round++) {
@@ -66,7 +70,7 @@ describe.each(Object.entries(loads))("%s", (method, load) => {
   });
 
   it("stores again once the user gains the writer role", async () => {
-    await using user = await userWith("reader", "default");
+    await using user = await createUser("reader", "default");
     await load(user.items, method);
     await secure.admin.admin.users.grant(user.name, [{ role: "writer", namespaces: "default" }]);
     await eventually(async () => {
@@ -76,7 +80,7 @@ describe.each(Object.entries(loads))("%s", (method, load) => {
   });
 
   it.each(["PERMISSION_DENIED", "UNAUTHENTICATED"])("rejects with %s", async (code) => {
-    await using user = await userWith("writer", "other");
+    await using user = await createUser("writer", "other");
     await user.client.namespace("other").get("opens the stream");
     if (code === "UNAUTHENTICATED") await user.revoke();
     for (let round = 0; round < rounds; round++) {
@@ -86,12 +90,12 @@ describe.each(Object.entries(loads))("%s", (method, load) => {
 });
 
 it("the fetch client serves hits to a read-only user, and denies a miss", async () => {
-  await using user = await userWith("reader", "default");
+  await using user = await createUser("reader", "default");
   const endpoints = [`https://${secure.node.httpAddress}`];
   const client = connectByFetch({
     endpoints,
     token: user.token,
-    fetch: postAs(secure.authority.ca),
+    fetch: fetchTrusting(secure.authority.ca),
   });
   const items = client.namespace("default", { codec: fetchText });
   expect(await items.getOrLoad("cached", async () => "loaded")).toBe("from the cache");
@@ -102,7 +106,7 @@ it("the fetch client serves hits to a read-only user, and denies a miss", async 
 
 it("a near cache reports a denied subscription", async () => {
   const near = { maxBytes: "1mb", namespaces: ["default", "other"] };
-  await using user = await userWith("reader", "default", { near });
+  await using user = await createUser("reader", "default", { near });
   await eventually(() => expect(user.warnings).toEqual([expect.stringMatching(/near .* other/)]));
 });
 

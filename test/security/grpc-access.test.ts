@@ -20,13 +20,13 @@ import { SecureChannels } from "../../src/sdk/call/secure-channel.js";
 import { connect } from "../../src/sdk/index.js";
 import { DialedStream } from "../../src/stream/dialed-stream.js";
 import { eventually } from "../eventually.js";
-import { FuzzClients } from "../fuzz/doors/fuzz-clients.js";
+import { FuzzClients } from "../fuzz/listeners/fuzz-clients.js";
 import {
   Authority,
-  clientAs,
-  pageAs,
-  type SecureNode,
   type ClientAuth,
+  clientAs,
+  httpGetAs,
+  type SecureNode,
   startSecureNode,
 } from "./secure-node.js";
 
@@ -40,7 +40,7 @@ const { "grpc.health.v1.Health": health } = loadSync(healthProto);
 for (const method of Object.values(health as ServiceDefinition)) methods.set(method.path, method);
 
 /** The methods that each row of the documented table covers. */
-const listeners: Readonly<Record<string, readonly string[]>> = {
+const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
   "health checks, `/livez`, `/readyz`, `/readyz/copies`": [
     "Health/Check",
     "Health/Watch",
@@ -111,7 +111,7 @@ const pathOf = (name: string): string => {
 };
 
 /** Parses the documented table of which callers have each kind of access. */
-function documented(): { access: string; allowed: Record<string, boolean> }[] {
+function documentedAccess(): { access: string; allowed: Record<string, boolean> }[] {
   const page = readFileSync(new URL("../../docs/operations/security.md", import.meta.url), "utf8");
   const lines = page.split("\n");
   const first = lines.findIndex((line) => line.startsWith("| Access |"));
@@ -160,8 +160,8 @@ beforeAll(async () => {
   callers.set("a revoked token", { column, auth: { token: revoked.token } });
   const foreignUser = await foreign.issue({ kind: "user", name: "admin" });
   callers.set("a certificate of another authority", { column, auth: { cert: foreignUser } });
-  const admins = await authority.issue({ kind: "user", name: "admin" });
-  callers.set("admin", { column: "admin", auth: { cert: admins } });
+  const adminCert = await authority.issue({ kind: "user", name: "admin" });
+  callers.set("admin", { column: "admin", auth: { cert: adminCert } });
   const node = await authority.issue({ kind: "node", name: "n2", hosts: [] });
   callers.set("the certificate of another node", { column: "node", auth: { cert: node } });
 });
@@ -190,7 +190,7 @@ function requestOf({ path, requestSerialize }: Method): Buffer {
 }
 
 /** Whether the node authorizes a caller for a method, regardless of the result. */
-function passes(client: Client, method: Method): Promise<boolean> {
+function isAuthorized(client: Client, method: Method): Promise<boolean> {
   const { path, requestStream, responseStream } = method;
   const identity = (bytes: Buffer): Buffer => bytes;
   const request = requestOf(method);
@@ -217,7 +217,7 @@ function passes(client: Client, method: Method): Promise<boolean> {
 }
 
 /** The same check for a raw socket stream. */
-function passesAsFrames({ token, cert }: ClientAuth, method: Method): Promise<boolean> {
+function isAuthorizedOverFrames({ token, cert }: ClientAuth, method: Method): Promise<boolean> {
   const { address } = secure.node;
   const channels = new SecureChannels({ tls: { ca: secure.authority.ca, ...cert }, token });
   return new Promise((resolve, reject) => {
@@ -244,7 +244,7 @@ it("commands over HTTP need the same permissions as elsewhere", async () => {
   const { node, authority } = secure;
   const send = async (name: string, command: string) => {
     const { auth } = callers.get(name) ?? { auth: {} };
-    return (await pageAs(node.httpAddress, authority.ca, `/db/30/${command}`, auth)).status;
+    return (await httpGetAs(node.httpAddress, authority.ca, `/db/30/${command}`, auth)).status;
   };
   expect([await send("writer", "set/k/v"), await send("writer", "get/k")]).toEqual([200, 200]);
   expect([await send("reader", "get/k"), await send("reader", "set/k/w")]).toEqual([200, 403]);
@@ -254,8 +254,10 @@ it("commands over HTTP need the same permissions as elsewhere", async () => {
   // A browser would also send the client certificate on cross-site requests.
   expect(await send("admin", "set/k/w")).toBe(401);
   const { token = "" } = callers.get("writer")?.auth ?? {};
-  const inAddress = `/db/30/get/k?_token=${token}`;
-  expect((await pageAs(node.httpAddress, authority.ca, inAddress, {})).text).toBe('{"result":"v"}');
+  const tokenInUrl = `/db/30/get/k?_token=${token}`;
+  expect((await httpGetAs(node.httpAddress, authority.ca, tokenInUrl, {})).text).toBe(
+    '{"result":"v"}',
+  );
 });
 
 it("a memory report shows only the keys and namespaces that the user may see", async () => {
@@ -270,7 +272,7 @@ it("a memory report shows only the keys and namespaces that the user may see", a
       token: credentials.token,
     });
     const path = `/console/memory?${new URLSearchParams(request)}`;
-    const page = await pageAs(node.httpAddress, authority.ca, path, credentials);
+    const page = await httpGetAs(node.httpAddress, authority.ca, path, credentials);
     const report = await client.admin.memory.report(request).catch(() => undefined);
     expect(page.status).toBe(report === undefined ? 403 : 200);
     const orders = report?.namespaces.find(({ namespace }) => namespace === "orders");
@@ -292,37 +294,44 @@ it("a memory report shows only the keys and namespaces that the user may see", a
 
 describe("every gRPC method", () => {
   it("has an access rule and a row in the documentation", () => {
-    const listed = Object.values(listeners).flat().map(pathOf);
+    const listed = Object.values(methodsByAccess).flat().map(pathOf);
     expect([...methods.keys()].filter((path) => !listed.includes(path))).toEqual([]);
     expect(listed.filter((path) => accessRuleOf(path) === undefined)).toEqual([]);
   });
 
-  it.each(documented())("admits only authorized callers: $access", async ({ access, allowed }) => {
-    const paths = (listeners[access] ?? []).map(pathOf).filter((path) => methods.has(path));
-    expect(paths.length).toBeGreaterThan(0);
-    const results: string[] = [];
-    for (const [name, { column, auth }] of callers) {
-      const client = clientAs(secure.node.address, secure.authority.ca, auth);
-      for (const path of paths) {
-        const method = methods.get(path);
-        if (method === undefined) continue;
-        const isAccepted = await passes(client, method);
-        if (isAccepted !== allowed[column]) results.push(`${path} by ${name}: ${isAccepted}`);
+  it.each(documentedAccess())(
+    "admits only authorized callers: $access",
+    async ({ access, allowed }) => {
+      const paths = (methodsByAccess[access] ?? []).map(pathOf).filter((path) => methods.has(path));
+      expect(paths.length).toBeGreaterThan(0);
+      const results: string[] = [];
+      for (const [name, { column, auth }] of callers) {
+        const client = clientAs(secure.node.address, secure.authority.ca, auth);
+        for (const path of paths) {
+          const method = methods.get(path);
+          if (method === undefined) continue;
+          const isAccepted = await isAuthorized(client, method);
+          if (isAccepted !== allowed[column]) results.push(`${path} by ${name}: ${isAccepted}`);
+        }
+        client.close();
       }
-      client.close();
-    }
-    expect(results).toEqual([]);
-  });
+      expect(results).toEqual([]);
+    },
+  );
 });
 
 it("the frame protocol admits the same callers as gRPC, and only to its two streams", async () => {
-  const rows = documented();
+  const rows = documentedAccess();
   for (const name of ["CacheService/Session", "PeerService/Exchange", "CacheService/Get"]) {
     const method = methods.get(pathOf(name)) as Method;
-    const row = rows.find(({ access }) => listeners[access]?.includes(name));
+    const row = rows.find(({ access }) => methodsByAccess[access]?.includes(name));
     for (const [caller, { column, auth }] of callers) {
       const isAllowed = method.requestStream && row?.allowed[column];
-      expect([name, caller, await passesAsFrames(auth, method)]).toEqual([name, caller, isAllowed]);
+      expect([name, caller, await isAuthorizedOverFrames(auth, method)]).toEqual([
+        name,
+        caller,
+        isAllowed,
+      ]);
     }
   }
 });
@@ -350,11 +359,11 @@ it("a request stream denies a reader's writes on every code path", async () => {
 });
 
 it("every HTTP route admits only authorized callers", async () => {
-  const rows = documented();
+  const rows = documentedAccess();
   for (const path of Object.keys(pages)) {
     const row = rows.find(({ access }) => access.includes(`\`${path}\``));
     for (const [name, { column, auth }] of callers) {
-      const { status: code } = await pageAs(
+      const { status: code } = await httpGetAs(
         secure.node.httpAddress,
         secure.authority.ca,
         path,
@@ -384,7 +393,7 @@ it(`keeps serving after 100 unauthenticated clients send garbage (seed ${seed})`
 it("lists, topology and metrics name only the namespaces that a user may see", async () => {
   const { node, authority } = secure;
   const credentials = callers.get("other reader")?.auth ?? {};
-  const { text } = await pageAs(node.httpAddress, authority.ca, "/metrics", credentials);
+  const { text } = await httpGetAs(node.httpAddress, authority.ca, "/metrics", credentials);
   expect(text).toContain("holdfast_raft_term");
   expect(text).not.toContain('namespace="');
   const client = clientAs(node.address, authority.ca, credentials);

@@ -16,7 +16,7 @@ beforeAll(async () => {
   cluster = await startSharedCluster();
   using root = await cluster.redis(cluster.root);
   await root.call("CONFIG", "SET", "notify-keyspace-events", "E$");
-  await cluster.settled();
+  await cluster.untilApplied();
 });
 afterEach(() => vi.restoreAllMocks());
 afterAll(() => cluster?.[Symbol.asyncDispose]());
@@ -144,15 +144,15 @@ async function triggerEvents(database: number, name: string, mark: string): Prom
   ]);
 }
 
-const kindsWhere = (all: Map<string, Listener>, holds: (one: Listener) => boolean): string[] =>
-  [...all].filter(([, one]) => holds(one)).map(([kind]) => kind);
+const kindsWhere = (all: Map<string, Listener>, predicate: (one: Listener) => boolean): string[] =>
+  [...all].filter(([, one]) => predicate(one)).map(([kind]) => kind);
 
 it("delivers messages only from databases that the user may read", async () => {
-  const all = await subscribers(await cluster.user("report", ["reader shop"]), "orders");
-  const witnesses = await subscribers(cluster.root, "orders");
+  const all = await subscribers(await cluster.createUser("report", ["reader shop"]), "orders");
+  const rootSubscribers = await subscribers(cluster.root, "orders");
   await triggerEvents(databases.pay, "orders", "of-pay");
   // The default mode of tracking concerns only the key that was read.
-  const unnotified = () => kindsWhere(witnesses, (one) => !one.received().includes("of-pay"));
+  const unnotified = () => kindsWhere(rootSubscribers, (one) => !one.received().includes("of-pay"));
   await eventually(() => expect(unnotified()).toEqual(["TRACKING at proxy", "TRACKING at second"]));
   await triggerEvents(databases.shop, "orders", "of-shop");
   await eventually(() =>
@@ -163,15 +163,15 @@ it("delivers messages only from databases that the user may read", async () => {
 
 it("keeps tracking a key when another team's database is flushed", async () => {
   using reader = await cluster.redis(
-    await cluster.user("tracker", ["reader shop"]),
+    await cluster.createUser("tracker", ["reader shop"]),
     databases.shop,
   );
-  using witness = await cluster.redis(cluster.root);
-  for (const client of [reader, witness])
+  using rootClient = await cluster.redis(cluster.root);
+  for (const client of [reader, rootClient])
     await client.pipeline(subscriptions("price")["TRACKING"] ?? []);
   using writer = await cluster.redis(cluster.root, databases.pay);
   await writer.call("FLUSHDB");
-  await eventually(() => expect(witness.pushed).toContainEqual(["invalidate", null]));
+  await eventually(() => expect(rootClient.pushed).toContainEqual(["invalidate", null]));
   await writer.pipeline([
     ["SELECT", databases.shop],
     ["SET", "price", 2],
@@ -181,7 +181,7 @@ it("keeps tracking a key when another team's database is flushed", async () => {
 
 it("does not let a reader publish from a read-only script", async () => {
   using reader = await cluster.redis(
-    await cluster.user("scripter", ["reader shop"]),
+    await cluster.createUser("scripter", ["reader shop"]),
     databases.shop,
   );
   using subscriber = await cluster.redis(cluster.root);
@@ -194,8 +194,8 @@ it("does not let a reader publish from a read-only script", async () => {
 
 it("makes a client drop its cache when only one of its two connections has changed its user", async () => {
   const [before, after] = [
-    await cluster.user("blue", ["reader shop"]),
-    await cluster.user("green", ["reader shop"]),
+    await cluster.createUser("blue", ["reader shop"]),
+    await cluster.createUser("green", ["reader shop"]),
   ];
   using source = await cluster.redis(before, databases.shop);
   using target = await cluster.redis(before);
@@ -215,7 +215,7 @@ it("makes a client drop its cache when only one of its two connections has chang
 
 it("denies a waiting load a value written after its user was deleted", async () => {
   const { node, authority, admin } = cluster.first;
-  const token = await cluster.user("waiter", ["writer shop"]);
+  const token = await cluster.createUser("waiter", ["writer shop"]);
   await using client = await connect({
     endpoints: [node.address],
     tls: { ca: authority.ca },
@@ -237,14 +237,14 @@ it("denies a waiting load a value written after its user was deleted", async () 
   // Requests of one client on one key arrive in order.
   await client.namespace("shop").get("awaited");
   await cluster.admin.users.delete("waiter");
-  await cluster.settled();
+  await cluster.untilApplied();
   fill?.(Buffer.from("secret"));
   await loaded;
   expect(await waiting).toBe("UNAUTHENTICATED");
 });
 
 const hourMs = 3_600_000;
-const losses: Record<string, (user: string) => unknown> = {
+const revocations: Record<string, (user: string) => unknown> = {
   revoked: (user) => cluster.admin.users.revoke(user, { tokens: "all" }),
   deleted: (user) => cluster.admin.users.delete(user),
   ungranted: (user) => cluster.admin.users.ungrant(user, [grantOf("writer shop")]),
@@ -254,10 +254,10 @@ const losses: Record<string, (user: string) => unknown> = {
   },
 };
 
-it.each(Object.keys(losses))("ends every subscription of a user who is %s", async (name) => {
-  const token = await cluster.user(name, ["writer shop"], Date.now() + hourMs);
+it.each(Object.keys(revocations))("ends every subscription of a user who is %s", async (name) => {
+  const token = await cluster.createUser(name, ["writer shop"], Date.now() + hourMs);
   const all = new Map([...(await subscribers(token, name)), ...(await waiters(token, name))]);
-  await losses[name]?.(name);
+  await revocations[name]?.(name);
   await eventually(() => expect(kindsWhere(all, (one) => !one.hasEnded())).toEqual([]));
   await triggerEvents(databases.shop, name, "later");
   expect(kindsWhere(all, (one) => one.received().includes("later"))).toEqual([]);
@@ -267,11 +267,11 @@ it.each(Object.keys(losses))("ends every subscription of a user who is %s", asyn
 
 it("keeps delivering from other databases when a user loses one role", async () => {
   const all = await subscribers(
-    await cluster.user("moved", ["reader shop", "reader pay"]),
+    await cluster.createUser("moved", ["reader shop", "reader pay"]),
     "moved",
   );
   await cluster.admin.users.ungrant("moved", [grantOf("reader shop")]);
-  await cluster.settled();
+  await cluster.untilApplied();
   await triggerEvents(databases.shop, "moved", "hidden");
   await triggerEvents(databases.pay, "moved", "shown");
   const unnotified = () => kindsWhere(all, (one) => !one.received().includes("shown"));

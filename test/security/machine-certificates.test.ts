@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { certifiedNameOf, certifies } from "../../src/model/certified-name.js";
+import { coversNodeId, parseCertificateIdentity } from "../../src/model/certificate-identity.js";
 import { runCertificates } from "../../src/server/certificates/program.js";
 import { Authority } from "./secure-node.js";
 
@@ -16,7 +16,7 @@ it.each([
   using authority = await Authority.make();
   await runCertificates(["node", "a", "--dir", authority.folder, ...flags]);
   const certificate = new X509Certificate(readFileSync(`${authority.folder}/node-a.pem`));
-  const name = certifiedNameOf(certificate.subjectAltName ?? "", 0);
+  const name = parseCertificateIdentity(certificate.subjectAltName ?? "", 0);
   const ids = ["a", "a-1", "a-2", "a-3", "a-4", "a-02", "a-2-2", "a2", "b-2"];
-  expect(ids.filter((id) => name?.kind === "node" && certifies(name, id))).toEqual(covered);
+  expect(ids.filter((id) => name?.kind === "node" && coversNodeId(name, id))).toEqual(covered);
 });

@@ -77,18 +77,25 @@ const users = {
 type UserName = keyof typeof users | "anonymous" | "revoked";
 const allUsers = [...Object.keys(users), "anonymous", "revoked"] as UserName[];
 
-function isAllowed(who: UserName, { scope, action, databases: which }: CommandPermission): boolean {
+function isAllowed(
+  user: UserName,
+  { scope, action, databases: databaseScope }: CommandPermission,
+): boolean {
   if (action === "none") return true;
-  if (who === "anonymous" || who === "revoked") return false;
+  if (user === "anonymous" || user === "revoked") return false;
   const where =
-    scope === "namespace" ? "here" : which === "any" || which === "every" ? which : "cluster";
-  return users[who][where].split(" ").includes(action);
+    scope === "namespace"
+      ? "here"
+      : databaseScope === "any" || databaseScope === "every"
+        ? databaseScope
+        : "cluster";
+  return users[user][where].split(" ").includes(action);
 }
 
-function expected(who: UserName, { name, needs }: Case): boolean {
+function expected(user: UserName, { name, needs }: Case): boolean {
   // Each setting is checked separately, and writers may not change this one.
   return isAllowed(
-    who,
+    user,
     name === "config|set" ? { scope: "node", action: "operate" } : (needs as Permission),
   );
 }
@@ -102,9 +109,12 @@ const tokens = new Map<UserName, string>();
 beforeAll(async () => {
   cluster = await startSharedCluster();
   for (const [name, { grant }] of Object.entries(users)) {
-    tokens.set(name as UserName, await cluster.user(name, grant === undefined ? [] : [grant]));
+    tokens.set(
+      name as UserName,
+      await cluster.createUser(name, grant === undefined ? [] : [grant]),
+    );
   }
-  tokens.set("revoked", await cluster.user("revoked", ["admin *"]));
+  tokens.set("revoked", await cluster.createUser("revoked", ["admin *"]));
   await cluster.admin.users.revoke("revoked", { tokens: "all" });
 });
 
@@ -119,8 +129,8 @@ it("declares a permission for every command, and for nothing else", () => {
 });
 
 describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
-  async function connectAs(who: UserName): Promise<PlainClient> {
-    if (who !== "revoked") return cluster.redis(tokens.get(who), 0, port);
+  async function connectAs(user: UserName): Promise<PlainClient> {
+    if (user !== "revoked") return cluster.redis(tokens.get(user), 0, port);
     const { token } = await cluster.admin.users.newToken("revoked");
     const client = await cluster.redis(token, 0, port);
     await cluster.admin.users.revoke("revoked", { tokens: "all" });
@@ -128,49 +138,54 @@ describe.each(["proxy", "cluster"] as const)("over the %s port", (port) => {
   }
 
   /** Resets any connection state that the command changed. */
-  async function reset(client: PlainClient, who: UserName, { name, command }: Case): Promise<void> {
-    if (!tokens.has(who) || who === "revoked") return;
+  async function reset(
+    client: PlainClient,
+    user: UserName,
+    { name, command }: Case,
+  ): Promise<void> {
+    if (!tokens.has(user) || user === "revoked") return;
     if (command.group !== "pubsub" && !["reset", "multi", "monitor"].includes(name)) return;
-    await client.pipeline([["RESET"], ["AUTH", tokens.get(who) ?? ""]]);
+    await client.pipeline([["RESET"], ["AUTH", tokens.get(user) ?? ""]]);
   }
 
-  it.each(allUsers)("serves %s exactly the commands of its role", async (who) => {
-    let client = await connectAs(who);
-    const wrong: string[] = [];
+  it.each(allUsers)("serves %s exactly the commands of its role", async (user) => {
+    let client = await connectAs(user);
+    const mismatches: string[] = [];
     // QUIT comes last.
     for (const one of cases.toSorted((a, b) => +(a.name === "quit") - +(b.name === "quit"))) {
       // Without arguments HELLO reports the missing credentials itself.
-      if (one.name === "hello" && !tokens.has(who)) continue;
+      if (one.name === "hello" && !tokens.has(user)) continue;
       const reply = await client.call(...one.argv);
-      if (isDenial(reply) === expected(who, one) && one.name !== "hello")
-        wrong.push(`${one.name}: ${reply}`);
-      await reset(client, who, one);
+      if (isDenial(reply) === expected(user, one) && one.name !== "hello")
+        mismatches.push(`${one.name}: ${reply}`);
+      await reset(client, user, one);
       // A scan closes a cluster client's connection if the leader has moved a primary meanwhile.
       if (port === "cluster" && (await client.call("ECHO", "open")) === "-CLOSED") {
         expect(["scan", "keys", "quit"]).toContain(one.name);
-        if (one.name !== "quit") client = await connectAs(who);
+        if (one.name !== "quit") client = await connectAs(user);
       }
     }
-    expect(wrong).toEqual([]);
+    expect(mismatches).toEqual([]);
   });
 
   it.each(Object.keys(users) as UserName[])(
     "aborts a transaction of %s at a denial",
-    async (who) => {
-      using client = await connectAs(who);
-      const wrong: string[] = [];
+    async (user) => {
+      using client = await connectAs(user);
+      const mismatches: string[] = [];
       for (const one of cases) {
         if (isClientCommand(one.command) && one.command.isImmediate) continue;
-        const isDenied = !expected(who, one);
+        const isDenied = !expected(user, one);
         const end = isDenied ? "EXEC" : "DISCARD";
-        const [, queued, ended] = await client
+        const [, queued, finalReply] = await client
           .pipeline([["MULTI"], ["PING"], one.argv, [end]])
           .then((all) => all.slice(1));
         const isCorrect =
-          isDenial(queued) === isDenied && `${ended}`.startsWith(isDenied ? "-EXECABORT" : "OK");
-        if (!isCorrect) wrong.push(`${one.name}: ${queued}, ${ended}`);
+          isDenial(queued) === isDenied &&
+          `${finalReply}`.startsWith(isDenied ? "-EXECABORT" : "OK");
+        if (!isCorrect) mismatches.push(`${one.name}: ${queued}, ${finalReply}`);
       }
-      expect(wrong).toEqual([]);
+      expect(mismatches).toEqual([]);
     },
   );
 });
@@ -185,15 +200,15 @@ describe("over HTTP", () => {
     );
   });
 
-  it.each(allUsers)("serves %s exactly the commands of its role", async (who) => {
-    const token = tokens.get(who);
+  it.each(allUsers)("serves %s exactly the commands of its role", async (user) => {
+    const token = tokens.get(user);
     const all = await cluster.http(
       token,
       "/pipeline",
       supported.map(({ argv }) => argv),
     );
     const replies = (await json(all)) as { error?: string }[];
-    const wrong: string[] = [];
+    const mismatches: string[] = [];
     for (const [at, one] of supported.entries()) {
       const denied = [all.statusCode === 401 || isDenial(replies[at]?.error)];
       // Data commands share two permissions, so one of each is enough for the other forms.
@@ -207,9 +222,9 @@ describe("over HTTP", () => {
           denied.push([401, 403].includes(response.statusCode ?? 0));
         }
       }
-      if (denied.includes(expected(who, one))) wrong.push(`${one.name}: ${denied}`);
+      if (denied.includes(expected(user, one))) mismatches.push(`${one.name}: ${denied}`);
     }
-    expect(wrong).toEqual([]);
+    expect(mismatches).toEqual([]);
   });
 
   const action = { requestId: "0123456789abcdef", shard: 9999, to: "n9", node: "n9", from: "n9" };
@@ -225,33 +240,33 @@ describe("over HTTP", () => {
       return { path: "/console/action", needs, body: { ...fields, kind, target: "AAAA" } };
     }),
     ...Object.values(cacheServiceDefinition)
-      .filter(({ path }) => accessRuleOf(path)?.needs !== "each part")
+      .filter(({ path }) => accessRuleOf(path)?.requirement !== "each part")
       .map(({ path, requestSerialize }) => {
         const body = requestSerialize({ namespace: "default" } as never);
         return { path, needs: accessRuleOf(path), body };
       }),
   ];
 
-  it.each(allUsers)("serves %s exactly the routes of its role", async (who) => {
-    const wrong: string[] = [];
+  it.each(allUsers)("serves %s exactly the routes of its role", async (user) => {
+    const mismatches: string[] = [];
     for (const { path, needs, body } of routes) {
       const origin = `https://${cluster.first.node.httpAddress}`;
       const type = { "content-type": "application/json", origin };
-      const response = await cluster.http(tokens.get(who), path, body, type);
+      const response = await cluster.http(tokens.get(user), path, body, type);
       if (path === "/console/stream") response.destroy();
       else await text(response);
       const isDenied = [401, 403].includes(response.statusCode ?? 0);
-      if (needs === undefined || isDenied === isAllowed(who, needs)) {
-        wrong.push(`${path} ${JSON.stringify(body)}: ${response.statusCode}`);
+      if (needs === undefined || isDenied === isAllowed(user, needs)) {
+        mismatches.push(`${path} ${JSON.stringify(body)}: ${response.statusCode}`);
       }
     }
-    expect(wrong).toEqual([]);
+    expect(mismatches).toEqual([]);
   });
 });
 
 it("lets no command of one tenant read or change another tenant's state", async () => {
   const secret = "secret-of-shop";
-  const token = await cluster.user(secret, ["writer shop"]);
+  const token = await cluster.createUser(secret, ["writer shop"]);
   const root = await cluster.redis(cluster.root);
   await root.call("CONFIG", "SET", "slowlog-log-slower-than", 0, "slowlog-max-len", 4000);
   const victims: PlainClient[] = [];
@@ -299,9 +314,9 @@ it("lets no command of one tenant read or change another tenant's state", async 
       ["CONFIG", "SET", "slowlog-max-len", "0"],
     ],
   ];
-  for (const who of ["none", "other-writer", "writer"] as const) {
+  for (const user of ["none", "other-writer", "writer"] as const) {
     for (const port of ["proxy", "cluster"] as const) {
-      using client = await cluster.redis(tokens.get(who), 0, port);
+      using client = await cluster.redis(tokens.get(user), 0, port);
       const usual = cases.filter(
         ({ command }) => !(isClientCommand(command) && (command.pushes || command.isImmediate)),
       );
@@ -316,7 +331,7 @@ it("lets no command of one tenant read or change another tenant's state", async 
     }
   }
   const colleague = await cluster.redis(
-    await cluster.user("colleague", ["writer shop"]),
+    await cluster.createUser("colleague", ["writer shop"]),
     databases.shop,
   );
   expect(await colleague.call("PUBSUB", "NUMSUB", secret)).toEqual([secret, 2]);
@@ -362,15 +377,17 @@ it("lets only a database's operator change its maxmemory-policy", async () => {
     await root.call("SELECT", database);
     return await root.call("CONFIG", "GET", setting);
   };
-  const set = async (who: UserName, policy: string) => {
-    using client = await cluster.redis(tokens.get(who));
+  const set = async (user: UserName, policy: string) => {
+    using client = await cluster.redis(tokens.get(user));
     return await client.call("CONFIG", "SET", setting, policy);
   };
-  for (const who of ["reader", "writer", "all-writer"] as const) {
-    expect(await set(who, "volatile-lru"), who).toMatch(/^-NOPERM/);
+  for (const user of ["reader", "writer", "all-writer"] as const) {
+    expect(await set(user, "volatile-lru"), user).toMatch(/^-NOPERM/);
   }
   expect(await set("writer", "ALLKEYS-LFU")).toBe("OK");
-  using other = await cluster.redis(await cluster.user("two", ["operator default", "writer shop"]));
+  using other = await cluster.redis(
+    await cluster.createUser("two", ["operator default", "writer shop"]),
+  );
   expect(await other.call("SELECT", databases.shop)).toBe("OK");
   expect(await other.call("CONFIG", "SET", setting, "volatile-lru")).toMatch(/^-NOPERM/);
   expect(await policyOf(0)).toEqual([setting, "allkeys-lfu"]);
@@ -381,7 +398,7 @@ it("lets only a database's operator change its maxmemory-policy", async () => {
 });
 
 it("checks all databases of a request before its first effect", async () => {
-  const token = await cluster.user("two-roles", ["writer default", "reader shop"]);
+  const token = await cluster.createUser("two-roles", ["writer default", "reader shop"]);
   using client = await cluster.redis(token);
   const [remove, shop] = [
     ["DEL", "kept"],

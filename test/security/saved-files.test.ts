@@ -35,7 +35,7 @@ afterAll(() => {
 });
 
 let files = 0;
-function saved(content: string | Uint8Array): string {
+function saveFile(content: string | Uint8Array): string {
   const path = join(folder, `${++files}.pem`);
   writeFileSync(path, content);
   return path;
@@ -48,8 +48,8 @@ function keyAs(type: "sec1" | "pkcs8", cipher?: string): string {
 }
 
 describe("a node reads", () => {
-  const opened = async (changed: Partial<TlsPaths>): Promise<string | undefined> => {
-    using material = await TlsMaterial.open({ ...pair, ...changed });
+  const opened = async (overrides: Partial<TlsPaths>): Promise<string | undefined> => {
+    using material = await TlsMaterial.open({ ...pair, ...overrides });
     return material.name?.name;
   };
 
@@ -63,20 +63,20 @@ describe("a node reads", () => {
     ["beside its key", () => key + cert],
     ["with notes around it", () => `subject=CN=n1\nissuer=CN=ca\n${cert}\nend\n`],
   ])("a certificate %s", async (_, content) => {
-    expect(await opened({ cert: saved(content()) })).toBe("n1");
+    expect(await opened({ cert: saveFile(content()) })).toBe("n1");
   });
 
   it("a legacy key preceded by its parameters", async () => {
     const parameters =
       "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n";
     const older = keyAs("sec1");
-    expect(await opened({ key: saved(parameters + older) })).toBe("n1");
+    expect(await opened({ key: saveFile(parameters + older) })).toBe("n1");
   });
 });
 
 describe("a node refuses", () => {
-  const refusal = async (changed: Partial<TlsPaths>): Promise<string> => {
-    const opened = TlsMaterial.open({ ...pair, ...changed });
+  const openErrorOf = async (overrides: Partial<TlsPaths>): Promise<string> => {
+    const opened = TlsMaterial.open({ ...pair, ...overrides });
     return opened.then(
       () => "accepted",
       (error: Error) => error.message,
@@ -87,44 +87,48 @@ describe("a node refuses", () => {
     ["of another kind", () => generateKeyPairSync("rsa", { modulusLength: 2048 })],
     ["of the same kind", () => generateKeyPairSync("ec", { namedCurve: "P-256" })],
   ])("a key %s that is not the certificate's", async (_, make) => {
-    const other = saved(make().privateKey.export({ type: "pkcs8", format: "pem" }) as string);
+    const other = saveFile(make().privateKey.export({ type: "pkcs8", format: "pem" }) as string);
     const text = `the private key in ${other} does not match the certificate in ${pair.cert}`;
-    expect(await refusal({ key: other })).toBe(text);
+    expect(await openErrorOf({ key: other })).toBe(text);
   });
 
   it("an encrypted key in either format", async () => {
-    const modern = saved(keyAs("pkcs8", "aes-256-cbc"));
-    const older = saved(keyAs("sec1", "aes-128-cbc"));
+    const modern = saveFile(keyAs("pkcs8", "aes-256-cbc"));
+    const older = saveFile(keyAs("sec1", "aes-128-cbc"));
     for (const path of [modern, older]) {
-      expect(await refusal({ key: path })).toContain(`${path} is encrypted; remove the passphrase`);
+      expect(await openErrorOf({ key: path })).toContain(
+        `${path} is encrypted; remove the passphrase`,
+      );
     }
   });
 
   it("swapped files", async () => {
-    expect(await refusal({ cert: pair.key })).toContain("no PEM certificate, only a private");
-    expect(await refusal({ key: pair.cert })).toContain("no PEM private key, only a cert");
+    expect(await openErrorOf({ cert: pair.key })).toContain("no PEM certificate, only a private");
+    expect(await openErrorOf({ key: pair.cert })).toContain("no PEM private key, only a cert");
   });
 
   it("a certificate from another CA", async () => {
     using other = await Authority.make();
     const text = `${pair.cert} is not signed by a CA in ${other.ca}`;
-    expect(await refusal({ ca: other.ca })).toBe(text);
+    expect(await openErrorOf({ ca: other.ca })).toBe(text);
   });
 });
 
 describe("a node detects that peers could not connect", () => {
   it("with a client-only or server-only certificate", async () => {
     using valid = await TlsMaterial.open(pair);
-    expect(valid.defect).toBeUndefined();
-    const own = await authority.issue({ kind: "user", name: "ann" });
-    using material = await TlsMaterial.open({ ...pair, ...own });
-    expect(material.defect).toContain(`${own.cert} lacks the extended key usage serverAuth`);
+    expect(valid.peerProblem).toBeUndefined();
+    const userCert = await authority.issue({ kind: "user", name: "ann" });
+    using material = await TlsMaterial.open({ ...pair, ...userCert });
+    expect(material.peerProblem).toContain(
+      `${userCert.cert} lacks the extended key usage serverAuth`,
+    );
   });
 
   it("with a CA file that lacks the root", async () => {
     // A certificate that ends its chain, but is not self-signed.
     using material = await TlsMaterial.open({ ...pair, ca: pair.cert });
-    expect(material.defect).toContain(`${pair.cert} has only an intermediate CA`);
+    expect(material.peerProblem).toContain(`${pair.cert} has only an intermediate CA`);
   });
 });
 
@@ -132,17 +136,17 @@ describe("the importer", () => {
   const url = "rediss://127.0.0.1:6379";
 
   it("reads files as nodes do, and names what is wrong with them", () => {
-    const marked = saved(Buffer.from(`\ufeff${ca}${cert}`, "utf16le"));
-    expect(sourceAddressOf({ url, cert: marked, key: pair.key }).tls?.cert).toBe(cert + ca);
-    const locked = saved(keyAs("pkcs8", "aes-256-cbc"));
-    expect(() => sourceAddressOf({ url, cert: pair.cert, key: locked })).toThrow("is encrypted");
+    const withBom = saveFile(Buffer.from(`\ufeff${ca}${cert}`, "utf16le"));
+    expect(sourceAddressOf({ url, cert: withBom, key: pair.key }).tls?.cert).toBe(cert + ca);
+    const encrypted = saveFile(keyAs("pkcs8", "aes-256-cbc"));
+    expect(() => sourceAddressOf({ url, cert: pair.cert, key: encrypted })).toThrow("is encrypted");
     expect(() => sourceAddressOf({ url, cert: pair.cert })).toThrow("must be given together");
   });
 });
 
 describe("a client", () => {
   it("keeps its certificate while a new one is not valid yet", async () => {
-    const files = { ca: pair.ca, cert: saved(cert), key: saved(key) };
+    const files = { ca: pair.ca, cert: saveFile(cert), key: saveFile(key) };
     const channels = new SecureChannels({ tls: files, token: undefined });
     const contextNow = () => channels.securityFor("127.0.0.1:1").secureContext;
     const first = contextNow();

@@ -102,15 +102,21 @@ export function clientAs(address: string, ca: string, { token, cert }: ClientAut
 }
 
 /** Sends an HTTPS GET with these credentials. */
-export function pageAs(
+export function httpGetAs(
   address: string,
   ca: string,
   path: string,
   { token, cert }: ClientAuth,
 ): Promise<{ status: number; text: string }> {
   const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
-  const own = cert && { cert: readFileSync(cert.cert), key: readFileSync(cert.key) };
-  const options = { ca: readFileSync(ca), headers, servername: "localhost", agent: false, ...own };
+  const clientCert = cert && { cert: readFileSync(cert.cert), key: readFileSync(cert.key) };
+  const options = {
+    ca: readFileSync(ca),
+    headers,
+    servername: "localhost",
+    agent: false,
+    ...clientCert,
+  };
   return new Promise((resolve, reject) => {
     request(`https://${address}${path}`, options, (response) => {
       let text = "";
@@ -125,7 +131,7 @@ export function pageAs(
 }
 
 /** A `fetch` for POST requests that trusts this authority. */
-export function postAs(ca: string): typeof fetch {
+export function fetchTrusting(ca: string): typeof fetch {
   return (url, init) =>
     new Promise((resolve, reject) => {
       const headers = init?.headers as Record<string, string>;

@@ -28,15 +28,18 @@ export const grantOf = (text: string) => {
 
 async function startNodes() {
   const ports = { proxy: await freePort(), second: await freePort(), cluster: await freePort() };
-  const at = (port: number) => `127.0.0.1:${port}`;
-  const first = await startSecureNode({ "redis-proxy": at(ports.proxy), redis: at(ports.cluster) });
+  const addressOf = (port: number) => `127.0.0.1:${port}`;
+  const first = await startSecureNode({
+    "redis-proxy": addressOf(ports.proxy),
+    redis: addressOf(ports.cluster),
+  });
   const data = mkdtempSync(join(tmpdir(), "holdfast-shared-"));
   const flags = {
     ...(await first.authority.flagsOf("n2")),
     ...{ id: "n2", data, log: join(data, "node.log"), join: first.node.address },
-    listen: at(await freePort()),
-    http: at(await freePort()),
-    "redis-proxy": at(ports.second),
+    listen: addressOf(await freePort()),
+    http: addressOf(await freePort()),
+    "redis-proxy": addressOf(ports.second),
   };
   const config = await withClusterVoters(readNodeConfig(new Map(Object.entries(flags)), "/"));
   const second = await startNode(config, (reason) => {
@@ -61,7 +64,7 @@ export async function startSharedCluster() {
   const agent = new Agent({ ca, servername: "localhost", keepAlive: true });
   const clients: PlainClient[] = [];
   /** Resolves once both nodes have applied every change so far. */
-  const settled = async () => {
+  const untilApplied = async () => {
     const index = Math.max(...nodes.map(({ state }) => state.appliedIndex));
     await until("both nodes", () => nodes.every(({ state }) => state.appliedIndex >= index));
   };
@@ -71,17 +74,17 @@ export async function startSharedCluster() {
     );
   }
   const root = (await admin.users.newToken("admin")).token;
-  await settled();
+  await untilApplied();
   return {
     first,
     admin,
     root,
-    settled,
+    untilApplied,
     /** Creates a user, and returns a token. */
-    async user(name: string, grants: readonly string[], expiresAt?: number): Promise<string> {
+    async createUser(name: string, grants: readonly string[], expiresAt?: number): Promise<string> {
       await admin.users.create(name, grants.map(grantOf));
       const { token } = await admin.users.newToken(name, { expiresAt });
-      await settled();
+      await untilApplied();
       return token;
     },
     async redis(token?: string, database = 0, port: keyof typeof ports = "proxy") {
@@ -96,8 +99,8 @@ export async function startSharedCluster() {
       return client;
     },
     /** Resolves once the response headers arrive. Sends a GET if there is no body. */
-    http(token: string | undefined, path: string, body?: unknown, more = {}) {
-      const headers = { ...(token && { authorization: `Bearer ${token}` }), ...more };
+    http(token: string | undefined, path: string, body?: unknown, extraHeaders = {}) {
+      const headers = { ...(token && { authorization: `Bearer ${token}` }), ...extraHeaders };
       const options = { agent, headers, method: body === undefined ? "GET" : "POST" };
       return new Promise<IncomingMessage>((resolve, reject) => {
         request(`https://${first.node.httpAddress}${path}`, options, resolve)

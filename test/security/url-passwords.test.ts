@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { inspect } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
-import { redacted } from "../../src/base/redaction.js";
+import { redactUrl } from "../../src/base/redaction.js";
 import { type OriginOptions, originSettings } from "../../src/origin/origin-options.js";
 import { sourcesOf } from "../../src/origin/sources/sources.js";
 import {
@@ -21,7 +21,7 @@ import { address } from "../../src/server/config/address.js";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { readWorkerFile } from "../../src/server/config/worker-file.js";
 import { readYaml } from "../../src/server/config/yaml-file.js";
-import { endOf, launch, programs } from "../built-programs.js";
+import { exitStatusOf, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 
 const cache = "127.0.0.1:7401";
@@ -65,7 +65,7 @@ const targetOf = (target: TargetOptions) => purgeSettings({ cache, purge: [targe
 const signal = new AbortController().signal;
 
 describe("a password in an HTTP URL", () => {
-  const users: Readonly<Record<string, (url: string) => unknown>> = {
+  const consumers: Readonly<Record<string, (url: string) => unknown>> = {
     "a service": (url) => {
       const settings = origin({ services: { shop: { url: `${url}/{key}` } } });
       return sourcesOf(settings, undefined).get("shop")?.load("k", signal);
@@ -88,7 +88,7 @@ describe("a password in an HTTP URL", () => {
     ["kiwi%C3%A4ö", "kiwiäö"],
   ];
 
-  it.each(Object.entries(users))("authenticates at %s, and is not shown", async (_, use) => {
+  it.each(Object.entries(consumers))("authenticates at %s, and is not shown", async (_, use) => {
     for (const [at, [written, expected]] of passwords.entries()) {
       status = [200, 401, 0][at % 3] ?? 200;
       authorization = undefined;
@@ -127,7 +127,7 @@ describe("a mistyped URL", () => {
     `${scheme}127.0.0.1:port/db?password=kiwi@plum`,
     ...(scheme.endsWith("://") ? [`${scheme}user:kiwi`, `${scheme}:kiwi/0`] : []),
   ]);
-  const inFile = (line: string): unknown => {
+  const readFromFile = (line: string): unknown => {
     const path = join(folder, "origin.yaml");
     writeFileSync(path, `cache: ${cache}\n${line}\n`);
     return readWorkerFile(path, {}, originSettings);
@@ -148,14 +148,16 @@ describe("a mistyped URL", () => {
     varnish: (varnish) => targetOf({ varnish })?.name,
     "a CDN's API": (api) => targetOf({ fastly: "s", token: "t", api }),
     "a list instead of a purge target": (url) => targetOf({ varnish: [url] as never }),
-    "a value in YAML": (url) => inFile(`postgres: ${url}`),
-    "a service in braces": (url) => inFile(`services: { shop: { url: ${url} } }`),
+    "a value in YAML": (url) => readFromFile(`postgres: ${url}`),
+    "a service in braces": (url) => readFromFile(`services: { shop: { url: ${url} } }`),
     "a list in brackets": (url) =>
-      inFile(`postgres: postgres://db\ntables: ${JSON.stringify(tables)}\nreplicas: [${url}]`),
-    "an open quotation in YAML": (url) => inFile(`postgres: "${url}`),
-    "a tag in YAML": (url) => inFile(`postgres: !${url} x`),
-    "an alias in YAML": (url) => inFile(`postgres: *${url}`),
-    "a block header in YAML": (url) => inFile(`postgres: |${url}`),
+      readFromFile(
+        `postgres: postgres://db\ntables: ${JSON.stringify(tables)}\nreplicas: [${url}]`,
+      ),
+    "an open quotation in YAML": (url) => readFromFile(`postgres: "${url}`),
+    "a tag in YAML": (url) => readFromFile(`postgres: !${url} x`),
+    "an alias in YAML": (url) => readFromFile(`postgres: *${url}`),
+    "a block header in YAML": (url) => readFromFile(`postgres: |${url}`),
     "the SDK's endpoints": (url) => resolveOptions({ endpoints: [url] }),
     "the SDK's options": (url) => resolveOptions(url as never),
     "the environment": (url) => vi.stubEnv("HOLDFAST_ENDPOINTS", url) && resolveOptions({}),
@@ -207,7 +209,7 @@ describe("a mistyped URL", () => {
       programs.node,
       line.replace("URL", url).replace("FOLDER", folder).split(" "),
     );
-    expect(await endOf(run)).toBe(2);
+    expect(await exitStatusOf(run)).toBe(2);
     expect(run.errors()).toContain("***");
     expect(run.errors()).not.toMatch(/kiwi|plum|\bfig/);
   });
@@ -218,7 +220,7 @@ describe("a mistyped URL", () => {
     ["http://[::1]:6081/path?q=1", "http://[::1]:6081/path?q=1"],
     ["localhost:port", "localhost:port"],
     ["/backups/dump.rdb", "/backups/dump.rdb"],
-  ])("keeps the non-secret parts of %s", (given, expected) => {
-    expect(redacted(given)).toBe(expected);
+  ])("keeps the non-secret parts of %s", (input, expected) => {
+    expect(redactUrl(input)).toBe(expected);
   });
 });

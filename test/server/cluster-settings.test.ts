@@ -22,11 +22,11 @@ import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "./one-node.js";
 
 let node: OneNode;
-let at: readonly string[];
+let baseArgs: readonly string[];
 const folder = mkdtempSync(join(tmpdir(), "holdfast-backup-"));
 beforeAll(async () => {
   node = await startOneNode({ leaseMs: 1000 });
-  at = ["--endpoints", node.address, "cluster"];
+  baseArgs = ["--endpoints", node.address, "cluster"];
 });
 afterAll(async () => {
   await node[Symbol.asyncDispose]();
@@ -39,7 +39,7 @@ describe("cachectl cluster", () => {
   it("gets all settings and the value of one", async () => {
     // A new cluster upgrades to the latest version shortly after startup.
     await eventually(async () => {
-      const { json } = await cachectlJson([...at, "get"]);
+      const { json } = await cachectlJson([...baseArgs, "get"]);
       expect(json).toEqual({
         version: supportedVersions.newest,
         nextVersion: null,
@@ -59,23 +59,23 @@ describe("cachectl cluster", () => {
         },
       });
     });
-    expect((await cachectl([...at, "get", "lease"])).out).toBe("1s\n");
-    expect(await cachectl([...at, "get", "lese"])).toMatchObject({ code: 2, out: "" });
+    expect((await cachectl([...baseArgs, "get", "lease"])).out).toBe("1s\n");
+    expect(await cachectl([...baseArgs, "get", "lese"])).toMatchObject({ code: 2, out: "" });
   });
 
   it("sets some of them, and checks all before anything changes", async () => {
-    const { json } = await cachectlJson([...at, "set", "lease=2s", "copies=1"]);
+    const { json } = await cachectlJson([...baseArgs, "set", "lease=2s", "copies=1"]);
     expect(json).toMatchObject({ settings: { lease: 2000, copies: 1, auto_upgrade: true } });
     await eventually(() => expect(settings().leaseMs).toBe(2000));
-    const wrong = await cachectl([...at, "set", "lease=1s", "copies=none", "size=3"]);
+    const wrong = await cachectl([...baseArgs, "set", "lease=1s", "copies=none", "size=3"]);
     expect(wrong.code).toBe(2);
     expect(wrong.err).toMatch(/copies: "none" is not a whole number.*unknown setting "size"/);
-    expect((await cachectl([...at, "set", "lease=1s", "--dry-run"])).code).toBe(0);
+    expect((await cachectl([...baseArgs, "set", "lease=1s", "--dry-run"])).code).toBe(0);
     expect(settings().leaseGoalMs ?? settings().leaseMs).toBe(2000);
   });
 
   it("reports that no upgrade is available", async () => {
-    const { code, out } = await cachectl([...at, "upgrade"]);
+    const { code, out } = await cachectl([...baseArgs, "upgrade"]);
     expect([code, out]).toEqual([
       0,
       `The cluster is at version ${supportedVersions.newest}, the newest its nodes support.\n`,
@@ -92,7 +92,7 @@ describe("a backup", () => {
     });
     const file = join(folder, "backup");
     writeFileSync(file, "an older one");
-    const { code, json } = await cachectlJson([...at, "backup", file]);
+    const { code, json } = await cachectlJson([...baseArgs, "backup", file]);
     expect([code, json]).toEqual([0, { file, bytes: statSync(file).size }]);
     expect(existsSync(`${file}.new`)).toBe(false);
     const recovered = await recoverStore(file, join(folder, "new"), nodeId("n1"));
@@ -104,11 +104,11 @@ describe("a backup", () => {
     const [file, link, pipe] = [join(folder, "target"), join(folder, "link"), join(folder, "pipe")];
     writeFileSync(file, "an older one");
     symlinkSync(file, link);
-    expect((await cachectl([...at, "backup", link])).code).toBe(0);
+    expect((await cachectl([...baseArgs, "backup", link])).code).toBe(0);
     expect(lstatSync(link).isSymbolicLink()).toBe(true);
     execFileSync("mkfifo", [pipe]);
     const reader = promisify(execFile)("cat", [pipe], { encoding: "buffer", timeout: 30_000 });
-    expect((await cachectl([...at, "backup", pipe])).code).toBe(0);
+    expect((await cachectl([...baseArgs, "backup", pipe])).code).toBe(0);
     const piped = (await reader).stdout;
     // On a busy machine the leader may change the lease between two backups, so only their
     // beginnings are definitely equal.
@@ -116,7 +116,7 @@ describe("a backup", () => {
     writeFileSync(file, piped);
     await recoverStore(file, join(folder, "from-the-pipe"), nodeId("n1"));
     expect(lstatSync(pipe).isFIFO()).toBe(true);
-    const { code, err } = await cachectl([...at, "backup", join(folder, "nowhere", "file")]);
+    const { code, err } = await cachectl([...baseArgs, "backup", join(folder, "nowhere", "file")]);
     expect([code, err]).toEqual([1, expect.stringMatching(/cannot write .*nowhere\/file: ENOENT/)]);
   });
 

@@ -5,7 +5,7 @@ import { ExclusionDetector } from "../../src/server/node/exclusion-detector.js";
 import { freePort } from "../support/port-block.js";
 
 /** A stub node for `ExclusionDetector`, which ticks once per simulated second. */
-function nodeWith(facts: object) {
+function nodeWith(overrides: object) {
   let now = 1000;
   let tick = (_now: number): void => undefined;
   const state = {
@@ -16,7 +16,7 @@ function nodeWith(facts: object) {
     voters: { votes: false },
     reached: [] as string[],
     lease: false,
-    ...facts,
+    ...overrides,
   };
   const { leader: _, ...fixed } = state;
   const detector = new ExclusionDetector({
@@ -30,35 +30,35 @@ function nodeWith(facts: object) {
       firstAddresses: new Map([["n1", "n1:7401"]]),
       ports: {
         clock: { now: () => now },
-        transport: { factsOf: (id: string) => (state.reached.includes(id) ? {} : undefined) },
+        transport: { peerInfo: (id: string) => (state.reached.includes(id) ? {} : undefined) },
       },
     },
     onTick: (receive: typeof tick) => {
       tick = receive;
     },
   } as never);
-  const pass = (seconds: number): boolean => {
+  const advance = (seconds: number): boolean => {
     for (let i = 0; i < seconds; i++) {
       now += 1000;
       tick(now);
     }
     return detector.isExcluded;
   };
-  return { state, pass };
+  return { state, advance };
 }
 
 it("is excluded when the cluster has a leader that grants it no lease", () => {
-  const { state, pass } = nodeWith({ leader: "n1" });
-  expect(pass(2)).toBe(false);
-  expect(pass(2)).toBe(true);
+  const { state, advance } = nodeWith({ leader: "n1" });
+  expect(advance(2)).toBe(false);
+  expect(advance(2)).toBe(true);
   state.lease = true;
-  expect(pass(1)).toBe(false);
+  expect(advance(1)).toBe(false);
   // A node that has served may just be overloaded.
   state.lease = false;
-  expect(pass(14)).toBe(false);
+  expect(advance(14)).toBe(false);
   // The leader may be briefly unknown.
   state.leader = undefined;
-  expect(pass(1)).toBe(true);
+  expect(advance(1)).toBe(true);
 });
 
 it.each([
@@ -68,12 +68,12 @@ it.each([
   ["is a voter that may be the last one", { voters: { votes: true } }],
   ["reaches peers that also have no leader", { reached: ["n1"] }],
   ["is shutting down", { leader: "n1", leaving: true }],
-])("is not excluded while it %s", (_what, facts) => {
-  expect(nodeWith(facts).pass(60)).toBe(false);
+])("is not excluded while it %s", (_what, overrides) => {
+  expect(nodeWith(overrides).advance(60)).toBe(false);
 });
 
 it("is excluded if it is a non-voter that has reached no peer since startup", () => {
-  expect(nodeWith({}).pass(20)).toBe(true);
+  expect(nodeWith({}).advance(20)).toBe(true);
 });
 
 it("fails the scrape of an excluded node, unless the request has ?always", async () => {

@@ -33,14 +33,14 @@ async function makeHot(): Promise<void> {
 }
 
 it("is listed, counted without its name, and hinted to clients that opt in", async () => {
-  const at = ["--endpoints", node.address];
-  expect((await cachectl([...at, "hotkeys"])).out).toBe("no hot keys\n");
+  const endpointFlags = ["--endpoints", node.address];
+  expect((await cachectl([...endpointFlags, "hotkeys"])).out).toBe("no hot keys\n");
   await makeHot();
 
-  const { json } = await cachectlJson([...at, "hotkeys"]);
+  const { json } = await cachectlJson([...endpointFlags, "hotkeys"]);
   const row = { namespace: "default", key: name, encoding: "utf8", node: "n1", keptNear: true };
   expect(json).toMatchObject({ keys: [row], silentNodes: [] });
-  const { out } = await cachectl([...at, "hotkeys"]);
+  const { out } = await cachectl([...endpointFlags, "hotkeys"]);
   expect(out).toMatch(/^KEY +NAMESPACE +NODE +SHARD +NODE LOAD/);
   expect(out).toContain("front\\u001bpage");
   const metrics = await (await fetch(`http://${node.httpAddress}/metrics`)).text();

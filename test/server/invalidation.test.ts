@@ -99,7 +99,7 @@ it("waits until a silent near cache can no longer serve, or reports it", async (
   silent.write({ client_id: "silent", positions: [{ shard: 0 }] });
   let probe = 0;
   /** Sends a probe and returns its start time, from which the client may serve for a second. */
-  const probed = async (): Promise<number> => {
+  const sendProbe = async (): Promise<number> => {
     const startedAt = performance.now();
     silent.write({ probe: ++probe });
     await eventually(() => expect(responses).toBe(probe));
@@ -107,23 +107,23 @@ it("waits until a silent near cache can no longer serve, or reports it", async (
   };
   // On a busy machine the probe alone may take the whole second, so retry it.
   await eventually(async () => {
-    await probed();
+    await sendProbe();
     const short = items().invalidateTags(["red"], { wait: "all", timeoutMs: 400 });
     await expect(short).rejects.toMatchObject({
       code: "INDETERMINATE",
       message: expect.stringContaining("silent"),
     });
   });
-  const began = await probed();
+  const probedAt = await sendProbe();
   await node.call("CacheService.Invalidate", { namespace: "default", tags: ["red"], wait: "ALL" });
-  expect(performance.now() - began).toBeGreaterThan(limits.nearStalenessMs);
+  expect(performance.now() - probedAt).toBeGreaterThan(limits.nearStalenessMs);
   silent.cancel();
 });
 
 it("does not wait for near caches when waiting only for a region", async () => {
   const receipt = await items().invalidateKeys(["a"], { wait: "region" });
   expect(receipt.shards).toMatchObject([{ outcome: "DONE", missing: [] }]);
-  const { status: code } = await node.refused("CacheService.Invalidate", { wait: "ALL" });
+  const { status: code } = await node.expectError("CacheService.Invalidate", { wait: "ALL" });
   expect(code).toBe(status.INVALID_ARGUMENT);
 });
 

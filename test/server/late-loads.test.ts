@@ -32,20 +32,20 @@ type Gate<Value> = {
   readonly reject: (error: Error) => void;
 };
 
-function gateOf<Value>(): Gate<Value> {
-  let ends: Omit<Gate<Value>, "promise"> | undefined;
+function createGate<Value>(): Gate<Value> {
+  let resolvers: Omit<Gate<Value>, "promise"> | undefined;
   const promise = new Promise<Value>((resolve, reject) => {
-    ends = { resolve, reject };
+    resolvers = { resolve, reject };
   });
-  if (ends === undefined) throw new Error("a promise begins at once");
-  return { promise, ...(ends as Omit<Gate<Value>, "promise">) };
+  if (resolvers === undefined) throw new Error("a promise begins at once");
+  return { promise, ...(resolvers as Omit<Gate<Value>, "promise">) };
 }
 
 it("a write is not overwritten by an earlier load without the lease", async () => {
   // Two loads fail in a row; then others load without a lease of their own.
   const gates: Gate<string>[] = [];
   const load = vi.fn(() => {
-    const gate = gateOf<string>();
+    const gate = createGate<string>();
     gates.push(gate);
     return gate.promise;
   });
@@ -75,7 +75,7 @@ describe("a caller after an invalidation gets no earlier negative result", () =>
     ["rows", "all", (one: NamespaceClient<string>) => one.invalidateAll()],
   ])("namespace %s, %s", async (name, what, change) => {
     const one = client.namespace(name, { codec: text });
-    const gate = gateOf<undefined>();
+    const gate = createGate<undefined>();
     const load = vi.fn(() => gate.promise);
     const options = { tags: ["t"] };
     const before = one.getOrLoad(`row of ${what}`, load, options);
@@ -91,16 +91,16 @@ describe("a caller after an invalidation gets no earlier negative result", () =>
 
 it.each(["set", "delete", "invalidateTags", "invalidateKeys"] as const)(
   "a client's near cache drops a value that its own session changed by %s",
-  async (how) => {
+  async (method) => {
     const session = items(near.session());
     for (let at = 0; at < 20; at++) {
       await items(client).set("s", `${at}`, { tags: ["s"] });
       await eventually(async () => expect(await items(near).get("s")).toBe(`${at}`));
-      if (how === "set") await session.set("s", "new");
-      else if (how === "delete") await session.delete("s");
-      else if (how === "invalidateTags") await session.invalidateTags(["s"]);
+      if (method === "set") await session.set("s", "new");
+      else if (method === "delete") await session.delete("s");
+      else if (method === "invalidateTags") await session.invalidateTags(["s"]);
       else await session.invalidateKeys(["s"]);
-      expect(await items(near).get("s")).toBe(how === "set" ? "new" : undefined);
+      expect(await items(near).get("s")).toBe(method === "set" ? "new" : undefined);
     }
   },
 );

@@ -6,9 +6,9 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { build, type CapturedProcess, endOf, launch, programs } from "../built-programs.js";
+import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { PortBlock } from "../support/port-block.js";
 
 /** The largest cluster here. */
@@ -48,9 +48,13 @@ function scratch(): string {
 let portsTaken = 0;
 const basePort = (): number => ports.base + nodesMax * portsTaken++;
 
-function startCluster(data: string, port: number, more: readonly string[] = []): CapturedProcess {
+function startCluster(
+  data: string,
+  port: number,
+  extraArgs: readonly string[] = [],
+): CapturedProcess {
   const args = ["--data", data, "--base-port", String(port), "--shards", "8"];
-  return run(programs.starter, [...args, ...more]);
+  return run(programs.starter, [...args, ...extraArgs]);
 }
 
 const untilUp = (cluster: CapturedProcess): Promise<unknown> =>
@@ -85,16 +89,16 @@ describe("the launcher", () => {
     await eventually(() => expect(cluster.output()).toContain("n2 has ended"));
     expect(cluster.output()).toContain(`npx holdfast --config ${join(data, "n2", "config.json")}`);
 
-    const again = run(programs.node, ["--config", join(data, "n2", "config.json")]);
+    const restarted = run(programs.node, ["--config", join(data, "n2", "config.json")]);
     await eventually(async () => expect(await statusOf(port + 101, "readyz")).toBe(200));
-    expect(again.output()).toContain(`n2: listening on 127.0.0.1:${port + 1}`);
+    expect(restarted.output()).toContain(`n2: listening on 127.0.0.1:${port + 1}`);
 
     cluster.child.kill("SIGTERM");
     cluster.child.kill("SIGINT");
-    expect(await endOf(cluster)).toBe(0);
+    expect(await exitStatusOf(cluster)).toBe(0);
     expect(await isReachable(port + 100)).toBe(false);
-    again.child.kill("SIGTERM");
-    expect(await endOf(again)).toBe(0);
+    restarted.child.kill("SIGTERM");
+    expect(await exitStatusOf(restarted)).toBe(0);
     expect(cluster.errors()).toBe("");
   });
 
@@ -104,7 +108,7 @@ describe("the launcher", () => {
     const first = startCluster(data, port, ["--nodes", "1"]);
     await untilUp(first);
     first.child.kill("SIGINT");
-    expect(await endOf(first)).toBe(0);
+    expect(await exitStatusOf(first)).toBe(0);
     const path = join(data, "n1", "config.json");
     const before = JSON.parse(readFileSync(path, "utf8"));
     const peers = { n2: "127.0.0.1:9102" };
@@ -128,7 +132,7 @@ describe("the launcher", () => {
     const data = scratch();
     const port = basePort();
     const args = [programs.starter, "--data", data, "--base-port", String(port)];
-    const more = ["--nodes", "1", "--shards", "8"];
+    const extraArgs = ["--nodes", "1", "--shards", "8"];
     const parent = spawn(
       process.execPath,
       [
@@ -136,9 +140,9 @@ describe("the launcher", () => {
         "require('node:child_process').spawn(process.execPath, process.argv.slice(1))",
         "--",
         ...args,
-        ...more,
+        ...extraArgs,
       ],
-      { cwd: home, stdio: "ignore" },
+      { cwd: repoRoot, stdio: "ignore" },
     );
     started.push(parent);
     await eventually(async () => expect(await isReachable(port + 100)).toBe(true));
@@ -152,7 +156,7 @@ describe("the launcher", () => {
     const other = createServer().listen(port + 1, "127.0.0.1");
     await once(other, "listening");
     const cluster = startCluster(data, port);
-    expect(await endOf(cluster)).toBe(1);
+    expect(await exitStatusOf(cluster)).toBe(1);
     expect(cluster.errors()).toMatch(
       new RegExp(`^holdfast: 127.0.0.1:${port + 1} is in use; .*--base-port\n$`),
     );
@@ -163,14 +167,14 @@ describe("the launcher", () => {
   it("writes nothing when its options are rejected", async () => {
     const data = join(scratch(), "new");
     const cluster = startCluster(data, basePort(), ["--memory", "1gigabyte"]);
-    expect(await endOf(cluster)).toBe(2);
+    expect(await exitStatusOf(cluster)).toBe(2);
     expect(cluster.errors()).toMatch(/^holdfast: --memory is "1gigabyte"; it must be a size.*\n$/);
     expect(existsSync(data)).toBe(false);
   });
 
   it("refuses a bad flag with one line and exit 2", async () => {
     const cluster = run(programs.starter, ["--nodes", "many"]);
-    expect(await endOf(cluster)).toBe(2);
+    expect(await exitStatusOf(cluster)).toBe(2);
     expect(cluster.errors()).toBe(
       'holdfast: --nodes is "many"; it must be an integer from 1 to 64\n',
     );
@@ -180,7 +184,7 @@ describe("the launcher", () => {
 describe("one node", () => {
   it("refuses a bad flag with one line and exit 2", async () => {
     const node = run(programs.node, ["--id", "n1"]);
-    expect(await endOf(node)).toBe(2);
+    expect(await exitStatusOf(node)).toBe(2);
     expect(node.errors()).toBe("holdfast: a data directory is required: --data DIR\n");
   });
 
@@ -188,17 +192,17 @@ describe("one node", () => {
     const voters = ["n1", "n2", "n3"].map((id, at) => `${id}=${String(at).repeat(32)}@127.0.0.1:9`);
     const [port, other] = [basePort(), basePort()];
     const args = (id: string, listen: number) => {
-      const listens = ["--listen", `127.0.0.1:${listen}`, "--http", "none"];
-      return ["--id", id, "--data", join(scratch(), id), ...listens];
+      const listenFlags = ["--listen", `127.0.0.1:${listen}`, "--http", "none"];
+      return ["--id", id, "--data", join(scratch(), id), ...listenFlags];
     };
     run(programs.node, [...args("n1", port), "--voters", voters.join(",")]);
     const joining = run(programs.node, [...args("j1", other), "--join", `127.0.0.1:${port}`]);
-    const lacks = "its cluster has no Raft leader; it needs a majority of its voters n1, n2, n3";
-    const output = `j1 is waiting to join: n1 at 127.0.0.1:${port} answers, but ${lacks}\n`;
+    const reason = "its cluster has no Raft leader; it needs a majority of its voters n1, n2, n3";
+    const output = `j1 is waiting to join: n1 at 127.0.0.1:${port} answers, but ${reason}\n`;
     await eventually(() => expect(joining.errors()).toContain(output));
     joining.child.kill("SIGTERM");
     // As a container's PID 1, the process would keep running unless it handled the signal.
-    expect(await endOf(joining)).toBe(0);
+    expect(await exitStatusOf(joining)).toBe(0);
   });
 
   it("exits if its launcher died during startup", async () => {
@@ -220,13 +224,13 @@ describe("one node", () => {
     const first = run(programs.node, [...args, `127.0.0.1:${port}`]);
     await eventually(() => expect(first.output()).toContain("node started"));
     const second = run(programs.node, [...args, `127.0.0.1:${port + 1}`]);
-    expect(await endOf(second)).toBe(1);
+    expect(await exitStatusOf(second)).toBe(1);
     expect(second.errors()).toBe(`holdfast: ${data} is in use by another process\n`);
     first.child.kill("SIGTERM");
-    expect(await endOf(first)).toBe(0);
+    expect(await exitStatusOf(first)).toBe(0);
     writeFileSync(join(data, "raft", "CURRENT"), "nonsense");
     const third = run(programs.node, [...args, `127.0.0.1:${port}`]);
-    expect(await endOf(third)).toBe(1);
+    expect(await exitStatusOf(third)).toBe(1);
     expect(third.errors()).toMatch(/^holdfast: .*CURRENT is damaged: .*\n$/);
   });
 
@@ -237,22 +241,22 @@ describe("one node", () => {
     await once(other, "listening");
     const args = ["--id", "n1", "--http", "none", "--listen", `127.0.0.1:${port}`, "--data"];
     const first = run(programs.node, [...args, data]);
-    expect(await endOf(first)).toBe(1);
+    expect(await exitStatusOf(first)).toBe(1);
     const output = `cannot listen on 127.0.0.1:${port}: in use, or not a local address`;
     expect(first.errors()).toBe(`holdfast: ${output}\n`);
     other.close();
     writeFileSync(join(data, "file"), "");
     const second = run(programs.node, [...args, join(data, "file", "below")]);
-    expect(await endOf(second)).toBe(2);
+    expect(await exitStatusOf(second)).toBe(2);
     expect(second.errors()).toMatch(/^holdfast: cannot create .*below: .*\n$/);
   });
 
   it("prints its store id with --format, the same each time", async () => {
     const data = scratch();
     const first = run(programs.node, ["--id", "n1", "--data", data, "--format"]);
-    expect(await endOf(first)).toBe(0);
+    expect(await exitStatusOf(first)).toBe(0);
     const second = run(programs.node, ["--id", "n1", "--data", data, "--format"]);
-    expect(await endOf(second)).toBe(0);
+    expect(await exitStatusOf(second)).toBe(0);
     expect(first.output()).toMatch(/^[0-9a-f]{32}\n$/);
     expect(second.output()).toBe(first.output());
   });

@@ -102,7 +102,7 @@ it("recommends a memory move that reduces misses, and prints its command", async
   const random = new Random(1);
   const value = "x".repeat(460);
   /** The fraction of reads that needed a load. */
-  const loads = async (): Promise<number> => {
+  const missRatio = async (): Promise<number> => {
     let loaded = 0;
     const load = () => (++loaded > 0 ? value : "");
     for (let round = 0; round < 100; round++) {
@@ -111,7 +111,7 @@ it("recommends a memory move that reduces misses, and prints its command", async
     return loaded / 1200;
   };
   await pages.set("home", value);
-  const before = await loads();
+  const before = await missRatio();
   const [{ curve } = { curve: [] }] = (await client.admin.memory.report({ namespace: "users" }))
     .namespaces;
   expect(Math.abs(1 - before - (curve[1]?.hitRatio ?? 0))).toBeLessThan(0.05);
@@ -120,7 +120,7 @@ it("recommends a memory move that reduces misses, and prints its command", async
     out,
   );
   expect((await memory(...(command?.[1] ?? out).split(" "))).out).toMatch(/^moved /);
-  await eventually(async () => expect(await loads()).toBeLessThan(before / 3));
+  await eventually(async () => expect(await missRatio()).toBeLessThan(before / 3));
 });
 
 it("rebalances memory in small steps among opted-in namespaces whose data is evictable", async () => {

@@ -17,7 +17,7 @@ import { cacheServiceDefinition } from "../../src/gen/services.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { freePort } from "../support/port-block.js";
 
 /** A message as proto-loader gives it: names as in the .proto, enums as text, longs as numbers. */
@@ -47,7 +47,7 @@ export type OneNode = AsyncDisposable & {
   /** Calls a unary method, for example "CacheService.Get". */
   call(method: string, request: Message): Promise<Message>;
   /** Calls a method that must be refused. */
-  refused(method: string, request: Message): Promise<Refusal>;
+  expectError(method: string, request: Message): Promise<Refusal>;
   /** Opens a bidirectional stream. */
   duplex(method: string): ClientDuplexStream<Message, Message>;
   /** Opens a Session whose messages are bytes. */
@@ -64,15 +64,15 @@ export type OneNode = AsyncDisposable & {
 export async function startOneNode({
   leaseMs = 10_000,
   /** Additional node flags. */
-  flags: given = {} as Readonly<Record<string, string>>,
+  flags: extraFlags = {} as Readonly<Record<string, string>>,
 } = {}): Promise<OneNode> {
   const data = mkdtempSync(join(tmpdir(), "holdfast-node-"));
   const [grpcPort, httpPort] = [await freePort(), await freePort()];
   const address = `127.0.0.1:${grpcPort}`;
   const httpAddress = `127.0.0.1:${httpPort}`;
   const flags = { id: "n1", data, listen: address, http: httpAddress, shards: "8" };
-  const more = { log: join(data, "node.log"), "lease-ms": `${leaseMs}`, ...given };
-  const config = readNodeConfig(new Map(Object.entries({ ...flags, ...more })), "/");
+  const overrides = { log: join(data, "node.log"), "lease-ms": `${leaseMs}`, ...extraFlags };
+  const config = readNodeConfig(new Map(Object.entries({ ...flags, ...overrides })), "/");
   const running = await startNode(config, (reason) => {
     throw new Error(reason);
   });
@@ -104,7 +104,7 @@ export async function startOneNode({
     httpAddress,
     running,
     call,
-    refused: async (method, request) => {
+    expectError: async (method, request) => {
       const error: unknown = await call(method, request).then(
         (reply) => new Error(`answered: ${JSON.stringify(reply)}`),
         (reason: unknown) => reason,
@@ -117,9 +117,9 @@ export async function startOneNode({
       return (stub[name] as () => ClientDuplexStream<Message, Message>).call(stub);
     },
     rawSession: () => {
-      const asIs = (bytes: Buffer): Buffer => bytes;
+      const identity = (bytes: Buffer): Buffer => bytes;
       const { path } = cacheServiceDefinition.session;
-      return stubOf("CacheService").makeBidiStreamRequest(path, asIs, asIs);
+      return stubOf("CacheService").makeBidiStreamRequest(path, identity, identity);
     },
     stream: (method, request) => {
       const [service = "", name = ""] = method.split(".");
@@ -145,7 +145,7 @@ function refusalOf(error: unknown): Refusal {
 function makeStub(service: string, address: string): Stub {
   const files = ["cache/v1/cache.proto", "cache/v1/admin.proto"];
   const options = { keepCase: true, enums: String, longs: Number, defaults: true, oneofs: true };
-  const loaded = loadSync(files, { ...options, includeDirs: [join(home, "proto")] });
+  const loaded = loadSync(files, { ...options, includeDirs: [join(repoRoot, "proto")] });
   const { v1 } = loadPackageDefinition(loaded)["cache"] as unknown as {
     v1: Record<string, new (address: string, secret: typeof insecure) => Stub>;
   };

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { CacheClient } from "../../src/sdk/index.js";
-import { endOf, launch, programs } from "../built-programs.js";
+import { exitStatusOf, launch, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { PortBlock } from "../support/port-block.js";
 
@@ -26,7 +26,7 @@ it("applies a new log level, lists changes that need a restart, and ignores a ba
     configure({ logLevel: "info", memory: "32mb" });
     const args = ["--endpoints", address, "node", "reload", "a"];
     const command = launch(programs.cachectl, args);
-    expect([await endOf(command), command.errors()]).toEqual([0, ""]);
+    expect([await exitStatusOf(command), command.errors()]).toEqual([0, ""]);
     expect(command.output()).toBe("a: applied logLevel; restart required for memory\n");
     await eventually(() => expect(node.output()).toContain('"msg":"configuration reloaded"'));
 
@@ -38,7 +38,7 @@ it("applies a new log level, lists changes that need a restart, and ignores a ba
   } finally {
     await client.close();
     node.child.kill("SIGTERM");
-    await endOf(node);
+    await exitStatusOf(node);
     await ports[Symbol.asyncDispose]();
     rmSync(folder, { recursive: true, force: true });
   }

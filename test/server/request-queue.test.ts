@@ -15,18 +15,18 @@ function goodput(
   hasDeadline: boolean,
 ): number {
   const turns: (() => void)[] = [];
-  const share = { isSpent: true, await: (resume: () => void) => void turns.push(resume) };
+  const share = { isSpent: true, enqueue: (resume: () => void) => void turns.push(resume) };
   let [now, timely] = [0, 0];
   const clock = { now: () => instant(now) };
   const queue = new RequestQueue({ share, clock, delays: new DelayMeter() });
   for (; now < 10_000; now += 10) {
     const deadline = now + timeoutMs;
-    const isWanted = () => now < deadline;
+    const isAwaited = () => now < deadline;
     const run = (): void => {
       share.isSpent = true;
-      if (isWanted()) timely++;
+      if (isAwaited()) timely++;
     };
-    const request = { bytes: 0, isSheddable: true, isWanted, run, reject: () => undefined };
+    const request = { bytes: 0, isSheddable: true, isAwaited, run, reject: () => undefined };
     for (let count = arrivals(now / 10); count > 0; count--) {
       queue.add({ ...request, timeoutMs: hasDeadline ? timeoutMs : undefined });
     }
@@ -38,17 +38,17 @@ function goodput(
 
 it.each([true, false])(
   "serves an overload at capacity, and a whole burst (deadline: %s)",
-  (has) => {
-    expect(goodput(() => 5, 500, has)).toBeGreaterThan(900);
-    expect(goodput((turn) => (turn === 0 ? 450 : 0), 5000, has)).toBe(450);
+  (hasDeadline) => {
+    expect(goodput(() => 5, 500, hasDeadline)).toBeGreaterThan(900);
+    expect(goodput((turn) => (turn === 0 ? 450 : 0), 5000, hasDeadline)).toBe(450);
   },
 );
 
 it("serves the oldest requests at once when the queue is full", () => {
-  const share = { isSpent: true, await: () => undefined };
+  const share = { isSpent: true, enqueue: () => undefined };
   const clock = { now: () => instant(0) };
   const queue = new RequestQueue({ share, clock, delays: new DelayMeter() });
-  const request = { bytes: 30e6, timeoutMs: 1000, isSheddable: true, isWanted: () => true };
+  const request = { bytes: 30e6, timeoutMs: 1000, isSheddable: true, isAwaited: () => true };
   const served: number[] = [];
   for (const at of [1, 2, 3, 4])
     queue.add({ ...request, run: () => served.push(at), reject: () => expect.unreachable() });
@@ -68,7 +68,9 @@ it("sheds reads and writes of both protocols without effect, but no deletes", as
   vi.spyOn(LoadShedder.prototype, "sheds").mockReturnValue(true);
   const calls = { Get: item, Set: item, Batch: { items: [{ set: item }] } };
   for (const [method, request] of Object.entries(calls)) {
-    expect((await node.refused(`CacheService.${method}`, request)).error.code).toBe("OVERLOADED");
+    expect((await node.expectError(`CacheService.${method}`, request)).error.code).toBe(
+      "OVERLOADED",
+    );
   }
   expect(await http("set/k/v")).toMatch(/^429 .*BUSY/);
   expect(await http("del/k")).toBe('200 {"result":0}');

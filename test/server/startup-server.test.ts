@@ -11,19 +11,19 @@ it("closes even while a probe's handshake is pending", async () => {
     onHandshake = resolve;
   });
   const server = await StartupServer.open(`127.0.0.1:${port}`, {
-    secured: (receive) => (socket) => onHandshake(() => receive(socket)),
+    wrap: (receive) => (socket) => onHandshake(() => receive(socket)),
   });
   const prober = connect(port, "127.0.0.1").on("error", () => undefined);
   let response = "";
   prober.on("data", (part) => {
     response += part;
   });
-  const gone = new Promise((resolve) => prober.once("close", resolve));
+  const disconnected = new Promise((resolve) => prober.once("close", resolve));
   const endHandshake = await handshake;
   const closed = server[Symbol.asyncDispose]();
   await new Promise((resolve) => setImmediate(resolve));
   endHandshake();
   prober.write("GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n");
-  await Promise.all([closed, gone]);
+  await Promise.all([closed, disconnected]);
   expect(response).toBe("");
 });

@@ -7,7 +7,7 @@ import { FastPath, type FastPathRoute } from "../../src/service/fast-path.js";
 import { RequestMeter } from "../../src/service/traffic/request-meter.js";
 import { primary, state } from "../driver/shard/single-primary.js";
 
-export function listener() {
+export function fastPathClient() {
   const { driver } = primary();
   const shards = { fastPath: () => driver.fastPath };
   const node = {
@@ -16,26 +16,27 @@ export function listener() {
     state,
     clock: { now: () => node.now },
     map: () => ({ mapVersion: 5, shards: [], slotTable: new Uint16Array(16_384) }),
-    leased: (now: number, forMs: number) => (now + forMs < node.leaseEnd ? shards : undefined),
+    leasedShards: (now: number, forMs: number) =>
+      now + forMs < node.leaseEnd ? shards : undefined,
   };
   const meter = new RequestMeter(() => true);
-  const plain = new FastPath(node as never, meter.door("redis"));
-  const { item, result } = plain;
+  const fastPath = new FastPath(node as never, meter.forListener("redis"));
+  const { item, result } = fastPath;
   const routeFor = (namespace: string, value = "") => {
-    item.point(viewOf(utf8(`k${value}`)), 0, 1);
+    item.setKeyRange(viewOf(utf8(`k${value}`)), 0, 1);
     Object.assign(item, { valueAt: 1, valueEnd: 1 + value.length });
-    return plain.routeOf(namespace) as FastPathRoute;
+    return fastPath.routeOf(namespace) as FastPathRoute;
   };
   return {
     node,
     driver,
-    plain,
+    fastPath,
     meter,
     get: (namespace = "loose", at = 0) =>
-      plain.read(routeFor(namespace), at, false) &&
+      fastPath.read(routeFor(namespace), at, false) &&
       (result.isHit ? fromUtf8(result.value) : "miss"),
     set: (value: string, namespace = "loose", mayWait = false) =>
-      plain.write(routeFor(namespace, value), 0, mayWait) !== undefined,
+      fastPath.write(routeFor(namespace, value), 0, mayWait) !== undefined,
     configure: (config: Partial<NamespaceConfig>) => {
       const namespaces = [...state.namespaces].map(
         ([name, one]) => [name, { ...one, config: { ...one.config, ...config } }] as const,

@@ -3,15 +3,15 @@ import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
 import { epoch } from "../../src/model/ids.js";
 import { backup, self, shard, state } from "../driver/shard/single-primary.js";
-import { listener } from "./fast-path-client.js";
+import { fastPathClient } from "./fast-path-client.js";
 
 it("serves a batch in order, and counts its requests", () => {
-  const { plain, get, set, meter } = listener();
-  expect(plain.begin()).toBe(true);
+  const { fastPath, get, set, meter } = fastPathClient();
+  expect(fastPath.begin()).toBe(true);
   expect([get(), set("a"), get(), set("b"), set("long"), get()].join()).toBe(
     "miss,true,a,true,true,long",
   );
-  expect(plain.end()).toBe(true);
+  expect(fastPath.end()).toBe(true);
   const counts = [...meter.rows()].map(({ operation, latencies }) => {
     return [operation, latencies.counts.reduce((sum, count) => sum + count)];
   });
@@ -19,28 +19,28 @@ it("serves a batch in order, and counts its requests", () => {
 });
 
 it("releases no reply if the lease expired during the batch", () => {
-  const { plain, node, get } = listener();
-  plain.begin();
+  const { fastPath, node, get } = fastPathClient();
+  fastPath.begin();
   expect(get()).toBe("miss");
   node.now = 1000;
-  expect(plain.end()).toBe(false);
+  expect(fastPath.end()).toBe(false);
 });
 
 it("begins no batch at the very end of a lease", () => {
-  const { plain, node } = listener();
+  const { fastPath, node } = fastPathClient();
   node.now = 998;
-  expect(plain.begin()).toBe(false);
+  expect(fastPath.begin()).toBe(false);
 });
 
 it("declines a request with another epoch", () => {
-  const { plain, get } = listener();
-  plain.begin();
+  const { fastPath, get } = fastPathClient();
+  fastPath.begin();
   expect([4, 5, 6].map((at) => get("loose", at))).toEqual([undefined, "miss", undefined]);
 });
 
 it.each(["release", "new primary", "seal"])("stops serving after a %s", (change) => {
-  const { plain, driver, get, set } = listener();
-  plain.begin();
+  const { fastPath, driver, get, set } = fastPathClient();
+  fastPath.begin();
   expect(set("a")).toBe(true);
   const next = shard(9, [backup], { epoch: epoch(9), ordinal: 2, primary: backup });
   if (change === "release") driver.beginRelease(1, instant(10));
@@ -50,13 +50,13 @@ it.each(["release", "new primary", "seal"])("stops serving after a %s", (change)
 });
 
 it("neither acknowledges nor exposes an insync set before it is replicated", () => {
-  const { plain, driver, get, set } = listener();
+  const { fastPath, driver, get, set } = fastPathClient();
   const responses: object[] = [];
-  plain.begin();
+  fastPath.begin();
   const before = driver.replica.last();
   expect([set("a", "strict"), driver.replica.last()]).toEqual([false, before]);
   expect(set("a", "strict", true)).toBe(true);
-  driver.fastPath.awaitReplicas(plain.item, instant(99), {
+  driver.fastPath.awaitReplicas(fastPath.item, instant(99), {
     release: (version) => responses.push({ version }),
     fail: (error) => responses.push({ error }),
   });
@@ -75,18 +75,18 @@ it.each([
   [{ writePolicy: "write_through" }, "a", false],
   [{ origin: "read_through" }, "a", true],
 ] as const)("adapts when the namespace changes to %j", (config, read, isWritten) => {
-  const { plain, configure, get, set } = listener();
-  plain.begin();
+  const { fastPath, configure, get, set } = fastPathClient();
+  fastPath.begin();
   set("a");
-  plain.end();
+  fastPath.end();
   configure(config);
-  plain.begin();
+  fastPath.begin();
   expect([get(), set("b")]).toEqual([read, isWritten]);
 });
 
 it("leaves a miss to the origin", () => {
-  const { plain, configure, get } = listener();
+  const { fastPath, configure, get } = fastPathClient();
   configure({ origin: "read_through" });
-  plain.begin();
+  fastPath.begin();
   expect(get()).toBeUndefined();
 });

@@ -46,17 +46,17 @@ function pair(padding = "") {
     });
     return { calls, batches };
   };
-  const near: ReturnType<typeof start> = start(sender, () => far.calls);
-  const far = start(primary, () => near.calls);
+  const local: ReturnType<typeof start> = start(sender, () => remote.calls);
+  const remote = start(primary, () => local.calls);
   const add = (key: string, epoch = 1): void => {
     const request = { kind: "get", namespace: "n", key: utf8(key), readMode: undefined } as const;
-    near.batches.add(primary, epoch, request, instant(1000), key);
+    local.batches.add(primary, epoch, request, instant(1000), key);
   };
   const settle = (): string[] => {
     while (turns.length > 0) turns.shift()?.();
     return outcomes.splice(0);
   };
-  return { turns, add, settle, messages, waiting, calls: near.calls };
+  return { turns, add, settle, messages, waiting, calls: local.calls };
 }
 
 describe("a batch of forwards", () => {
@@ -66,7 +66,7 @@ describe("a batch of forwards", () => {
     for (const [at, key] of keys.entries()) add(key, at);
     expect(settle()).toEqual(keys.map((key, at) => `${key}: ${key} at ${at}`));
     expect(messages).toEqual(["call", "call", "answer", "answer"]);
-    expect(calls.isAwaited).toBe(false);
+    expect(calls.hasPendingCalls).toBe(false);
   });
 
   it("serves reads with large responses over several turns", () => {

@@ -17,9 +17,9 @@ it.each([setRequest("k", "v"), step("LPOP k")])("omits no field of a $kind reque
 it.each([
   [3, undefined],
   [4, true],
-])("forwards ignoreDeletes in version %i as %s", (version, wanted) => {
-  const { question } = forwardFormatOf(version);
+])("forwards ignoreDeletes in version %i as %s", (version, expected) => {
+  const { requestCodec } = forwardFormatOf(version);
   const request = setRequest("k", "v", { loadStamp: 1, ignoreDeletes: true });
-  const decoded = question.decode(question.encode({ epoch: epoch(1), request })).request;
-  expect(decoded.kind === "set" && decoded.ignoreDeletes).toBe(wanted);
+  const decoded = requestCodec.decode(requestCodec.encode({ epoch: epoch(1), request })).request;
+  expect(decoded.kind === "set" && decoded.ignoreDeletes).toBe(expected);
 });

@@ -20,12 +20,12 @@ beforeEach(() => {
 
 const shard = { id: 1, epoch: 7, primary: { node: "n1", incarnation: 1 } } as unknown as Shard;
 
-function read(more: Partial<GetRequest> = {}, key = "k"): GetRequest {
+function read(overrides: Partial<GetRequest> = {}, key = "k"): GetRequest {
   const bounded = { readMode: "bounded", maxStalenessMs: 500 } as const;
-  return { kind: "get", namespace: "default", key: utf8(key), ...bounded, ...more };
+  return { kind: "get", namespace: "default", key: utf8(key), ...bounded, ...overrides };
 }
 
-function replyOf(more: Partial<GetReply> = {}): GetReply {
+function replyOf(overrides: Partial<GetReply> = {}): GetReply {
   return {
     kind: "get",
     status: "HIT",
@@ -36,34 +36,34 @@ function replyOf(more: Partial<GetReply> = {}): GetReply {
     loadStamp: 0,
     servedBy: { node: "n1", role: "primary", lagMs: 0 },
     fence: { shard: 1, epoch: 7, mapVersion: 9, sequence: 40 },
-    ...more,
+    ...overrides,
   } as GetReply;
 }
 
-function remember(request = read(), reply = replyOf()): void {
+function storeReply(request = read(), reply = replyOf()): void {
   reads.store(request, reply, { requestedAt: now as Instant, sentWall: wall });
 }
 
 it("serves a cached response within the staleness bound and the item's TTL", () => {
-  remember();
+  storeReply();
   now += 200;
   wall += 200;
-  const remembered = reads.find(read(), shard, "n2");
-  expect(remembered).toMatchObject({ ttlMs: 100, ageMs: 205 });
-  expect(remembered?.servedBy).toEqual({ node: "n2", role: "backup", lagMs: 200 });
+  const cached = reads.find(read(), shard, "n2");
+  expect(cached).toMatchObject({ ttlMs: 100, ageMs: 205 });
+  expect(cached?.servedBy).toEqual({ node: "n2", role: "backup", lagMs: 200 });
   expect(reads.find(read({ maxStalenessMs: 150 }), shard, "n2")).toBeUndefined();
   now += 100;
   expect(reads.find(read(), shard, "n2")).toBeUndefined();
 });
 
 it("counts time during which the machine was suspended", () => {
-  remember(read(), replyOf({ ttlMs: undefined }));
+  storeReply(read(), replyOf({ ttlMs: undefined }));
   wall += 600;
   expect(reads.find(read(), shard, "n2")).toBeUndefined();
 });
 
 it("is bypassed for linearizable and near cache reads, own writes and another epoch", () => {
-  remember();
+  storeReply();
   expect(reads.find(read(), shard, "n2")).toBeDefined();
   expect(reads.find(read({ readMode: "linearizable" }), shard, "n2")).toBeUndefined();
   expect(reads.find(read({ near: true }), shard, "n2")).toBeUndefined();
@@ -73,7 +73,7 @@ it("is bypassed for linearizable and near cache reads, own writes and another ep
 });
 
 it("is bounded and evicts the oldest response", () => {
-  for (let at = 0; at <= limits.rememberedReadsMax; at++) remember(read({}, `k${at}`));
+  for (let at = 0; at <= limits.rememberedReadsMax; at++) storeReply(read({}, `k${at}`));
   expect(reads.find(read({}, "k0"), shard, "n2")).toBeUndefined();
   expect(reads.find(read({}, "k1"), shard, "n2")).toBeDefined();
 });

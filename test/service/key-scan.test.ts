@@ -9,12 +9,12 @@ import { CacheError } from "../../src/model/cache-error.js";
 import type { DataRequest } from "../../src/model/data-request.js";
 import { epoch, mapVersion, shardId, slot } from "../../src/model/ids.js";
 import type { Shard, ShardMap } from "../../src/model/shard-map.js";
-import { walkEnd } from "../../src/model/shard-store.js";
+import { scanEnd } from "../../src/model/shard-store.js";
 import { slotCount, slotOf } from "../../src/model/slot.js";
 import type { CacheService } from "../../src/service/cache-service.js";
 import { cursorAt, KeyScan, type ScannedKeys } from "../../src/service/key-scan.js";
 
-const nothing = new Uint8Array(0);
+const noBytes = new Uint8Array(0);
 const template = {
   epoch: epoch(1),
   coldEpoch: epoch(1),
@@ -53,7 +53,7 @@ class Shards {
     this.#mapStarts = this.#starts;
     this.items = Array.from({ length: keys }, (_, at) => {
       const key = Buffer.from(`key:${at}`);
-      return { key, slot: slotOf(key), hash: this.random.between(0, walkEnd - 1) };
+      return { key, slot: slotOf(key), hash: this.random.between(0, scanEnd - 1) };
     });
   }
 
@@ -61,7 +61,7 @@ class Shards {
   split(): void {
     const cut = this.random.between(1, slotCount - 1);
     this.#starts = [...new Set([...this.#starts, cut])].sort((a, b) => a - b);
-    if (!this.random.chance(0.5)) this.learn();
+    if (!this.random.chance(0.5)) this.refreshMap();
   }
 
   /** Merges two random neighbours. This node learns of it now, or at the next change. */
@@ -72,10 +72,10 @@ class Shards {
     const count = Math.max(this.#merges.get(lo) ?? 0, this.#merges.get(other) ?? 0) + 1;
     this.#starts = this.#starts.toSpliced(at, 1);
     this.#merges = new Map(this.#merges).set(lo, count);
-    if (this.random.chance(0.5)) this.learn();
+    if (this.random.chance(0.5)) this.refreshMap();
   }
 
-  learn(): void {
+  refreshMap(): void {
     [this.#mapStarts, this.#mapMerges, this.#map] = [this.#starts, this.#merges, undefined];
   }
 
@@ -112,8 +112,8 @@ class Shards {
       .filter((one) => one.slot >= slots.lo && one.slot <= slots.hi)
       .filter(({ hash }) => hash >= request.cursor)
       .sort((a, b) => a.hash - b.hash);
-    const entries = left.slice(0, request.looks).map(({ key }) => ({ key, head: nothing }));
-    const cursor = left[request.looks]?.hash ?? walkEnd;
+    const entries = left.slice(0, request.looks).map(({ key }) => ({ key, head: noBytes }));
+    const cursor = left[request.looks]?.hash ?? scanEnd;
     return { kind: "scan", entries, cursor, slots, fence: { epoch: 1 } };
   }
 }
@@ -125,26 +125,26 @@ function scanOf(shards: Shards): KeyScan {
   return new KeyScan({ cache, clock, map: () => shards.map(), clusterVersion: () => 2 });
 }
 
-/** Lists all pages. `meanwhile` may change the shards between responses. */
-function listAll(shards: Shards, count: number, meanwhile: () => void): string[] {
+/** Lists all pages. `betweenResponses` may change the shards between responses. */
+function listAll(shards: Shards, count: number, betweenResponses: () => void): string[] {
   const scan = scanOf(shards);
   const keys: string[] = [];
   let cursor = 0;
   do {
     let page: ScannedKeys | CacheError | undefined;
-    const query = { namespace: "default", cursor, count, prefix: nothing, pattern: nothing };
+    const query = { namespace: "default", cursor, count, prefix: noBytes, pattern: noBytes };
     scan.scan({ ...query, headBytes: 0 }, instant(1e9), (response) => {
       page = response;
     });
     while (page === undefined) {
-      meanwhile();
+      betweenResponses();
       const next = shards.random.between(0, shards.waiting.length - 1);
       shards.waiting.splice(next, 1)[0]?.();
     }
     if (page instanceof CacheError) throw page;
     for (const { key } of page.entries) keys.push(Buffer.from(key).toString());
     ({ cursor } = page);
-    meanwhile();
+    betweenResponses();
   } while (cursor !== 0);
   return keys;
 }
@@ -164,7 +164,7 @@ it("returns every key while shards are merged", () => {
     const shards = new Shards(seed, { shards: 6, keys: 1500 });
     const keys = listAll(shards, shards.random.between(1, 300), () => {
       if (shards.random.chance(0.2)) shards.merge();
-      else if (shards.random.chance(0.3)) shards.learn();
+      else if (shards.random.chance(0.3)) shards.refreshMap();
     });
     expect(new Set(keys).size, `seed ${seed}`).toBe(shards.items.length);
   }
@@ -173,9 +173,9 @@ it("returns every key while shards are merged", () => {
 it("can start anywhere in a merged shard to find a random key", () => {
   const shards = new Shards(1, { shards: 2, keys: 500 });
   shards.merge();
-  shards.learn();
+  shards.refreshMap();
   shards.isSynchronous = true;
-  const query = { namespace: "default", count: 1, prefix: nothing, pattern: nothing, headBytes: 0 };
+  const query = { namespace: "default", count: 1, prefix: noBytes, pattern: noBytes, headBytes: 0 };
   const firstKeys = new Set<string>();
   for (let turn = 0; turn < 20; turn++) {
     scanOf(shards).scan(

@@ -12,7 +12,7 @@ import { NearbyReads } from "../../src/service/nearby-reads.js";
 import type { ReplicaReads } from "../../src/service/replica-reads.js";
 import { backup, self, shard } from "../driver/shard/single-primary.js";
 
-const old: GetReply = {
+const staleReply: GetReply = {
   kind: "get",
   fence: { shard: shardId(0), epoch: epoch(5), mapVersion: mapVersion(5), sequence: 7 },
   status: "STALE",
@@ -39,11 +39,14 @@ function region() {
   });
   const cutOff = { asking: false, asked: false };
   let respond = (_question: Query): void => undefined;
-  const node = (who: keyof typeof cutOff, calls: object): DataNode => {
+  const node = (side: keyof typeof cutOff, calls: object): DataNode => {
     const clock = { now: () => instant(0) };
-    return { clock, calls, map: () => map, isCutOff: () => cutOff[who], copyReads: 0 } as never;
+    return { clock, calls, map: () => map, isCutOff: () => cutOff[side], copyReads: 0 } as never;
   };
-  const replicas = { read: () => undefined, readStale: () => old } as unknown as ReplicaReads;
+  const replicas = {
+    read: () => undefined,
+    readStale: () => staleReply,
+  } as unknown as ReplicaReads;
   const serve = (_method: string, handler: typeof respond): void => {
     respond = handler;
   };
@@ -52,29 +55,29 @@ function region() {
     respond({ payload, reply: (bytes) => done({ kind: "answered", answer: decode(bytes) }) });
   const requester = new NearbyReads(node("asking", { serve: () => undefined, call }), replicas);
   const request: GetRequest = { kind: "get", namespace: "n", key: utf8("k"), readMode: "bounded" };
-  const ask = (): string | undefined => {
-    let answered: GetReply | undefined;
+  const readStatus = (): string | undefined => {
+    let response: GetReply | undefined;
     requester.read(nodeId("n2"), request, instant(100), (reply) => {
-      if (reply?.kind === "get") answered = reply;
+      if (reply?.kind === "get") response = reply;
     });
-    return answered?.status;
+    return response?.status;
   };
-  return { cutOff, ask };
+  return { cutOff, readStatus };
 }
 
 it("accepts unbounded staleness only when the whole region is partitioned", () => {
-  const { cutOff, ask } = region();
-  expect(ask()).toBeUndefined();
+  const { cutOff, readStatus } = region();
+  expect(readStatus()).toBeUndefined();
   cutOff.asked = true;
-  expect(ask(), "the requester still reaches the primary").toBeUndefined();
+  expect(readStatus(), "the requester still reaches the primary").toBeUndefined();
   cutOff.asking = true;
-  expect(ask()).toBe("STALE");
+  expect(readStatus()).toBe("STALE");
 });
 
 it("tries another local node while the first is unresponsive", () => {
   const [first, second] = [self, backup];
-  const far = { ...backup, node: nodeId("n3") };
-  const held = shard(5, [], { primary: far, backups: [first, second] });
+  const remote = { ...backup, node: nodeId("n3") };
+  const record = shard(5, [], { primary: remote, backups: [first, second] });
   const regions = { n1: "us", n2: "us", n3: "eu", n4: "us" };
   const nodes = new Map(Object.entries(regions).map(([id, region]) => [id, { region }]));
   let now = 0;
@@ -92,13 +95,13 @@ it("tries another local node while the first is unresponsive", () => {
   };
   const reads = new NearbyReads(node as never, {} as ReplicaReads);
   const request: GetRequest = { kind: "get", namespace: "n", key: utf8("k"), readMode: "any" };
-  expect(reads.neighbourFor(request, held)).toBe("n1");
+  expect(reads.neighbourFor(request, record)).toBe("n1");
   reads.read(first.node, request, instant(100), () => undefined);
-  expect(reads.neighbourFor(request, held)).toBe("n2");
+  expect(reads.neighbourFor(request, record)).toBe("n2");
   reads.read(second.node, request, instant(100), () => undefined);
-  expect(reads.neighbourFor(request, held), "the primary responds").toBeUndefined();
+  expect(reads.neighbourFor(request, record), "the primary responds").toBeUndefined();
   now = 1000;
-  expect(reads.neighbourFor(request, held)).toBe("n1");
+  expect(reads.neighbourFor(request, record)).toBe("n1");
 });
 
 it.each([
@@ -107,15 +110,15 @@ it.each([
   { routedBy: 5, servedAt: 6, outcome: "forwarded" },
   { routedBy: 5, servedAt: 4, outcome: "forwarded" },
 ])("a read routed by epoch $routedBy and served nearby at $servedAt is $outcome", (row) => {
-  const far = { ...backup, node: nodeId("n3") };
-  const shards = [shard(5, [], { primary: far, backups: [backup] })];
+  const remote = { ...backup, node: nodeId("n3") };
+  const shards = [shard(5, [], { primary: remote, backups: [backup] })];
   const regions = { n1: "us", n2: "us", n3: "eu" };
   const nodes = new Map(Object.entries(regions).map(([id, region]) => [id, { region }]));
   const map = { ...shardMapOf({ ...initialControlState, shards }), nodes };
-  const answer = { ...old, fence: { ...old.fence, epoch: epoch(row.servedAt) } };
+  const answer = { ...staleReply, fence: { ...staleReply.fence, epoch: epoch(row.servedAt) } };
   const events: string[] = [];
   const call = ({ to }: { to: string }, done: (outcome: object) => void): void => {
-    events.push(to === far.node ? "forwarded" : "asked nearby");
+    events.push(to === remote.node ? "forwarded" : "asked nearby");
     if (to === backup.node) done({ kind: "answered", answer });
   };
   const ignore = () => undefined;

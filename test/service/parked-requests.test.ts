@@ -7,7 +7,7 @@ import { type Instant, instant } from "../../src/base/time.js";
 import { initialControlState } from "../../src/control/state/control-state.js";
 import { shardMapOf } from "../../src/control/state/shard-map-view.js";
 import { PeerCalls } from "../../src/driver/peer-calls.js";
-import type { Executed } from "../../src/driver/shard/shard-call.js";
+import type { ShardResult } from "../../src/driver/shard/shard-call.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import {
   configVersion,
@@ -48,7 +48,7 @@ function setUp() {
   let now: Instant = instant(0);
   let tick = (): void => undefined;
   const link = { isUp: false, calls: 0 };
-  const results: Executed[] = [];
+  const results: ShardResult[] = [];
   const clock = { now: () => now, wall: () => 0 };
   const identity = { unique: () => "0".repeat(32) };
   const calls: PeerCalls = new PeerCalls({
@@ -56,7 +56,7 @@ function setUp() {
     identity,
     transport: {
       onLoss: () => undefined,
-      factsOf: () => undefined,
+      peerInfo: () => undefined,
       send: (to, _lane, { payload }: PeerMessage) => {
         link.calls++;
         if (!link.isUp) return false;
@@ -121,7 +121,7 @@ it("does not forward a request whose caller left while there was no owner", asyn
   const caller = new Caller();
   get("k", caller);
   await ticks(2);
-  caller.leave();
+  caller.disconnect();
   link.isUp = true;
   link.calls = 0;
   await ticks(4);

@@ -19,8 +19,8 @@ describe("a connection's read-your-writes state", () => {
     readYourWrites.recordReply(write("a"), reply(7));
     readYourWrites.recordReply(write("a"), reply(5));
     readYourWrites.recordReply(read("a"), reply(99));
-    expect(readYourWrites.of(slotOfKey("a"))).toBe(7);
-    expect(readYourWrites.of(slotOfKey("b"))).toBe(0);
+    expect(readYourWrites.requiredFor(slotOfKey("a"))).toBe(7);
+    expect(readYourWrites.requiredFor(slotOfKey("b"))).toBe(0);
   });
 
   it("contains invalidations of all slots that they hit", () => {
@@ -28,9 +28,9 @@ describe("a connection's read-your-writes state", () => {
     const slots = { lo: 0 as Slot, hi: 8191 as Slot };
     readYourWrites.recordAll([{ slots, sequence: 12 }]);
     expect([
-      readYourWrites.of(0 as Slot),
-      readYourWrites.of(8191 as Slot),
-      readYourWrites.of(8192 as Slot),
+      readYourWrites.requiredFor(0 as Slot),
+      readYourWrites.requiredFor(8191 as Slot),
+      readYourWrites.requiredFor(8192 as Slot),
     ]).toEqual([12, 12, 0]);
   });
 
@@ -38,7 +38,7 @@ describe("a connection's read-your-writes state", () => {
     const readYourWrites = new ReadYourWrites();
     for (let at = 1; at <= 2000; at++) readYourWrites.recordReply(write(`key-${at}`), reply(at));
     for (let at = 1; at <= 2000; at++) {
-      expect(readYourWrites.of(slotOfKey(`key-${at}`))).toBeGreaterThanOrEqual(at);
+      expect(readYourWrites.requiredFor(slotOfKey(`key-${at}`))).toBeGreaterThanOrEqual(at);
     }
   });
 
@@ -49,7 +49,10 @@ describe("a connection's read-your-writes state", () => {
     readYourWrites.recordAll([{ slots: all, sequence: 12 }]);
     readYourWrites.recordAll([{ slots: one, sequence: 13 }]);
     readYourWrites.recordAll([{ slots: all, sequence: 0 }]);
-    expect([readYourWrites.of(0 as Slot), readYourWrites.of(5000 as Slot)]).toEqual([13, 12]);
+    expect([
+      readYourWrites.requiredFor(0 as Slot),
+      readYourWrites.requiredFor(5000 as Slot),
+    ]).toEqual([13, 12]);
   });
 
   it("stays separate per shard, however much was written", () => {
@@ -58,6 +61,6 @@ describe("a connection's read-your-writes state", () => {
       const slots = { lo: slot as Slot, hi: slot as Slot };
       readYourWrites.recordAll([{ slots, sequence: 1000 + slot }]);
     }
-    expect(readYourWrites.of(8192 as Slot)).toBe(0);
+    expect(readYourWrites.requiredFor(8192 as Slot)).toBe(0);
   });
 });

@@ -5,12 +5,12 @@ import { Rounds } from "../../src/service/invalidation/rounds.js";
 
 function fixture() {
   const soon: (() => void)[] = [];
-  const later = new Set<() => void>();
+  const delayed = new Set<() => void>();
   const started: { tags: string; deadline: number; end: () => void }[] = [];
   const results: string[] = [];
   const after = (_ms: number, work: () => void) => {
-    later.add(work);
-    return { cancel: () => later.delete(work) };
+    delayed.add(work);
+    return { cancel: () => delayed.delete(work) };
   };
   const rounds = new Rounds<{ tags: readonly string[]; deadline: Instant }, number>(
     { soon: (work) => soon.push(work), after },
@@ -24,7 +24,7 @@ function fixture() {
   const turn = () => {
     for (const work of soon.splice(0)) work();
   };
-  return { add, turn, later, started, results };
+  return { add, turn, later: delayed, started, results };
 }
 
 it("puts calls that arrive during a round into the next one, even for the same tag", () => {

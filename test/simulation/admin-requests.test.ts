@@ -8,18 +8,18 @@ import { instant } from "../../src/base/time.js";
 import type {
   AdminChangeOptions,
   AdminService,
-  Changed,
+  ChangeResult,
 } from "../../src/service/admin/admin-service.js";
 
 type AdminCall = (
   admin: AdminService,
   options: AdminChangeOptions,
-  done: (changed: Changed) => void,
+  done: (changed: ChangeResult) => void,
 ) => void;
 
 /** Runs one request, with its id, at a node. */
-function request(stage: Stage, node: SimNode, call: AdminCall): Changed | undefined {
-  let changed: Changed | undefined;
+function request(stage: Stage, node: SimNode, call: AdminCall): ChangeResult | undefined {
+  let changed: ChangeResult | undefined;
   const { process, clock, admin } = stage.running(node);
   process.run("client", () => {
     const deadline = instant(clock.now() + 3000);
@@ -51,8 +51,8 @@ it("returns a retried handover's original result although its target is now prim
   const stage = bootCluster();
   const shard = stage.shard(0);
   const to = stage.others(stage.primary(0))[0]?.id ?? "";
-  const wanted = { shard: shard.id, to, reason: "the test asks" };
-  const call: AdminCall = (admin, options, done) => admin.failoverShard(wanted, options, done);
+  const handover = { shard: shard.id, to, reason: "the test asks" };
+  const call: AdminCall = (admin, options, done) => admin.failoverShard(handover, options, done);
   const first = request(stage, stage.node(1), call);
   expect(first?.ok).toBe(true);
   expect(request(stage, stage.node(2), call)).toEqual(first);
@@ -62,8 +62,8 @@ it("hands a shard over although its in-sync set changes during the request", () 
   const stage = bootCluster();
   const [leader, target, spare] = [stage.leader(), stage.node(2), stage.node(3)];
   const shard = stage.shardWhere(({ primary }) => primary?.node === leader.id);
-  const wanted = { shard: shard.id, to: target.id, reason: "the test asks" };
-  let changed: Changed | undefined;
+  const handover = { shard: shard.id, to: target.id, reason: "the test asks" };
+  let changed: ChangeResult | undefined;
   const inFlight = stage.hold({ from: target, to: leader, kind: "call" });
   const { process, clock, admin } = stage.running(target);
   process.run("client", () => {
@@ -72,7 +72,7 @@ it("hands a shard over although its in-sync set changes during the request", () 
       basisIndex: 0,
       deadline: instant(clock.now() + 9000),
     };
-    admin.failoverShard(wanted, options, (response) => {
+    admin.failoverShard(handover, options, (response) => {
       changed = response;
     });
   });

@@ -8,7 +8,7 @@ import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 
 const shards = [0, 1, 2];
 
-function booted(nodes: number): Stage {
+function bootCluster(nodes: number): Stage {
   const knobs = directedKnobs(1);
   const settings = { ...knobs.settings, copies: nodes };
   const stage = new Stage({ seed: 1, knobs: { ...knobs, nodes, voters: nodes, settings } });
@@ -17,8 +17,8 @@ function booted(nodes: number): Stage {
 }
 
 /** Sets max_items=30: a share of about ten items per shard, and nine for the first. */
-function limit(stage: Stage, more: Record<string, string> = {}): void {
-  const request = { name: "strict", config: { max_items: "30", ...more }, expectVersion: 0 };
+function setLimit(stage: Stage, overrides: Record<string, string> = {}): void {
+  const request = { name: "strict", config: { max_items: "30", ...overrides }, expectVersion: 0 };
   const isDone = stage.admin(stage.leader(), "the limit", (admin, options, done) => {
     admin.setNamespace(request, options, done);
   });
@@ -40,21 +40,21 @@ function handOver(stage: Stage, shard: number, to: SimNode): void {
 }
 
 /** A single node with one full shard, which is starting to restore its replicas. */
-function restartingNode(partMs: number, more: Record<string, string> = {}) {
-  const stage = booted(1);
-  limit(stage, { max_bytes: "16mb", trusted_outage: "1h", ...more });
-  const left = fill(stage);
+function restartingNode(partMs: number, overrides: Record<string, string> = {}) {
+  const stage = bootCluster(1);
+  setLimit(stage, { max_bytes: "16mb", trusted_outage: "1h", ...overrides });
+  const countLeft = fill(stage);
   stopAll(stage);
   stage.node(1).disk.partMsMax = partMs;
   stage.cluster.bootAll();
-  return { stage, left };
+  return { stage, left: countLeft };
 }
 
 it("evicts nothing that fits a new limit", () => {
-  const stage = booted(1);
-  const left = fill(stage);
-  limit(stage);
-  expect(left()).toBe(25);
+  const stage = bootCluster(1);
+  const countLeft = fill(stage);
+  setLimit(stage);
+  expect(countLeft()).toBe(25);
 });
 
 it.each([1, 1000, 20_000])("evicts nothing during a restore at %i ms per part", (partMs) => {
@@ -72,7 +72,7 @@ it.each([
 ])("shrinks an overdraft as far as %j shrinks the limit", (lower, remaining) => {
   const { stage, left } = restartingNode(2000);
   stage.until("the full shard", () => stage.serves(stage.node(1), 0));
-  limit(stage, lower);
+  setLimit(stage, lower);
   stage.assume(!stage.serves(stage.node(1), 2), "copies are still read");
   expect(left()).toBe(remaining);
 });
@@ -80,41 +80,41 @@ it.each([
 it.each([[shards], [shards.toReversed()]])(
   "keeps a full shard's items while shards %j are handed over, but not indefinitely",
   (order) => {
-    const stage = booted(3);
-    limit(stage);
+    const stage = bootCluster(3);
+    setLimit(stage);
     const [from, to] = [stage.node(2), stage.node(3)];
     for (const shard of shards) handOver(stage, shard, from);
-    const left = fill(stage);
+    const countLeft = fill(stage);
     for (const shard of order) handOver(stage, shard, to);
-    expect(left()).toBe(25);
+    expect(countLeft()).toBe(25);
     handOver(stage, 1, from);
     handOver(stage, 2, stage.node(1));
     // Meanwhile, writes may add another eighth, which is three items.
     for (const at of [1, 2, 3, 4]) stage.set(stage.keyIn(0, `more${at}`));
-    expect(left()).toBe(24);
+    expect(countLeft()).toBe(24);
     stage.runFor(32_000);
     // The leader may have rebalanced the primaries.
     const primaryShards = shards.filter((shard) => stage.serves(stage.primary(0), shard));
     expect(primaryShards.length).toBeLessThan(3);
-    expect(left()).toBeLessThanOrEqual(10 * primaryShards.length);
-    expect(left()).toBeGreaterThanOrEqual(10 * primaryShards.length - 4);
+    expect(countLeft()).toBeLessThanOrEqual(10 * primaryShards.length);
+    expect(countLeft()).toBeGreaterThanOrEqual(10 * primaryShards.length - 4);
   },
 );
 
 /** One node is primary for all shards, and hands the full one over to a node without primaries. */
-function overdrawn(stage: Stage): () => number {
+function overdraw(stage: Stage): () => number {
   for (const shard of shards) handOver(stage, shard, stage.node(2));
-  const left = fill(stage);
+  const countLeft = fill(stage);
   handOver(stage, 0, stage.node(3));
-  return left;
+  return countLeft;
 }
 
 it("accepts writes meanwhile in a no-eviction namespace", () => {
-  const stage = booted(3);
-  limit(stage, { eviction: "none" });
-  const left = overdrawn(stage);
+  const stage = bootCluster(3);
+  setLimit(stage, { eviction: "none" });
+  const countLeft = overdraw(stage);
   stage.set(stage.keyIn(0, "one more"));
-  expect(left()).toBe(25);
+  expect(countLeft()).toBe(25);
 });
 
 it("accepts no-eviction writes while a restarted node loads its other replicas", () => {
@@ -127,24 +127,24 @@ it("accepts no-eviction writes while a restarted node loads its other replicas",
 });
 
 it("enforces a no-eviction limit however often the full shard is handed over", () => {
-  const stage = booted(3);
-  limit(stage, { eviction: "none" });
-  overdrawn(stage);
-  let taken = 25;
+  const stage = bootCluster(3);
+  setLimit(stage, { eviction: "none" });
+  overdraw(stage);
+  let accepted = 25;
   const acceptsWrite = () => {
-    const key = stage.keyIn(0, `more${taken}`);
+    const key = stage.keyIn(0, `more${accepted}`);
     return stage.perform({ key, action: { f: "set", value: stage.value() } }).ending === "ok";
   };
   for (let turn = 0; turn < 6; turn++) {
-    while (acceptsWrite()) taken++;
+    while (acceptsWrite()) accepted++;
     handOver(stage, 0, stage.primary(0) === stage.node(3) ? stage.node(1) : stage.node(3));
   }
-  expect(taken).toBe(30);
+  expect(accepted).toBe(30);
 });
 
 it("does not delay a new limit", () => {
-  const stage = booted(3);
-  const left = overdrawn(stage);
-  limit(stage);
-  expect(left()).toBe(9);
+  const stage = bootCluster(3);
+  const countLeft = overdraw(stage);
+  setLimit(stage);
+  expect(countLeft()).toBe(9);
 });

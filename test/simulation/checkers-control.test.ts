@@ -54,7 +54,7 @@ function violationOf(check: () => void): string | undefined {
 
 function checkEntries(
   lines: readonly Entry[],
-  end?: ObservedNamespace,
+  finalState?: ObservedNamespace,
   seen: readonly ObservedNamespace[] = [],
 ) {
   const history = new AdminHistory();
@@ -66,7 +66,7 @@ function checkEntries(
     operation.endedAt = operation.ending === "info" ? never : at[1];
   }
   for (const version of seen) history.recordVersion({ name, ...version });
-  return violationOf(() => checkAdminHistory(history, { namespace: () => end, handOvers }));
+  return violationOf(() => checkAdminHistory(history, { namespace: () => finalState, handOvers }));
 }
 
 it("requires an acknowledged handover to have happened on the requested shard", () => {
@@ -110,9 +110,9 @@ describe("a namespace's admin history", () => {
       { action: set(2), at: [2, 3], replies: [11] },
       { action: set(3, expectVersion), at: [4, 5], replies: [12] },
     ];
-    const end = { version: 12, generation: 1, mark: 3 };
-    expect(checkEntries(lines(11), end)).toBeUndefined();
-    expect(checkEntries(lines(10), end)).toContain("illegal");
+    const finalState = { version: 12, generation: 1, mark: 3 };
+    expect(checkEntries(lines(11), finalState)).toBeUndefined();
+    expect(checkEntries(lines(10), finalState)).toContain("illegal");
   });
 
   it("is illegal when log indexes contradict real-time order, or a change is lost", () => {
@@ -147,12 +147,12 @@ describe("a namespace's admin history", () => {
       { action: create(1), at: [0, 1], replies: [10] },
       { action: set(2, 9), at: [2, 3], code: "CONFLICT", ending: "fail" },
     ];
-    const end = { version: 10, generation: 1, mark: 1 };
-    expect(checkEntries(lines, end, [end])).toBeUndefined();
-    expect(checkEntries(lines, end, [{ version: 11, generation: 1, mark: 2 }])).toContain(
+    const finalState = { version: 10, generation: 1, mark: 1 };
+    expect(checkEntries(lines, finalState, [finalState])).toBeUndefined();
+    expect(checkEntries(lines, finalState, [{ version: 11, generation: 1, mark: 2 }])).toContain(
       "refused",
     );
-    expect(checkEntries(lines, end, [{ version: 11, generation: 1, mark: 7 }])).toContain(
+    expect(checkEntries(lines, finalState, [{ version: 11, generation: 1, mark: 7 }])).toContain(
       "nobody asked",
     );
   });
@@ -174,9 +174,9 @@ describe("watched maps", () => {
       takeover: "clean",
     })),
   });
-  const message = (map: WatchedMap, more: Partial<MapMessage> = {}): MapMessage => {
+  const message = (map: WatchedMap, overrides: Partial<MapMessage> = {}): MapMessage => {
     const { mapVersion } = map;
-    return { full: false, mapVersion, sent: mapText(map), before: 0, map, ...more };
+    return { full: false, mapVersion, sent: mapText(map), before: 0, map, ...overrides };
   };
   const watch = (...messages: readonly MapMessage[]) => {
     const streams = new MapStreams();

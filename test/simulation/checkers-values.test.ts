@@ -79,9 +79,12 @@ function violationOf(check: () => void): string | undefined {
 }
 
 describe("members that are added once", () => {
-  const check = (lines: readonly Entry[], more: Partial<Parameters<typeof checkMember>[1]> = {}) =>
+  const check = (
+    lines: readonly Entry[],
+    overrides: Partial<Parameters<typeof checkMember>[1]> = {},
+  ) =>
     violationOf(() =>
-      checkMember(operations(lines), { coldStarts: [], losses: undefined, ...more }),
+      checkMember(operations(lines), { coldStarts: [], losses: undefined, ...overrides }),
     );
   const added = add(1, [0, 1], { value: "1", version: 7 });
 
@@ -115,8 +118,8 @@ describe("members that are added once", () => {
 });
 
 describe("the bounds of a counter", () => {
-  const check = (lines: readonly Entry[], kept: readonly number[] | undefined = []) =>
-    violationOf(() => checkCounterBounds(operations(lines), kept));
+  const check = (lines: readonly Entry[], coldStarts: readonly number[] | undefined = []) =>
+    violationOf(() => checkCounterBounds(operations(lines), coldStarts));
   const three = add(3, [0, 1], { value: "3" });
 
   it("allow any subset of indeterminate increments", () => {

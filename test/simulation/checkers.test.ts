@@ -37,7 +37,7 @@ const set = (value: string, at: Entry["at"], version = 0): Entry => ({
   at,
   answer: { stored: true, version },
 });
-const unknown = (action: Action, begin: number): Entry => ({
+const indeterminate = (action: Action, begin: number): Entry => ({
   action,
   at: [begin, Number.POSITIVE_INFINITY],
   ending: "info",
@@ -96,7 +96,7 @@ describe("the register linearizability checker", () => {
   });
 
   it("lets an indeterminate write take effect late, once, or never", () => {
-    const write = unknown({ f: "set", value: "b" }, 2);
+    const write = indeterminate({ f: "set", value: "b" }, 2);
     const base = [set("a", [0, 1]), write];
     expect(register([...base, get("a", [3, 4])])).toBe("linearizable");
     expect(register([...base, get("a", [3, 4]), get("b", [5, 6])])).toBe("linearizable");
@@ -219,7 +219,7 @@ describe("the register linearizability checker", () => {
     fc.assert(
       fc.property(fc.array(operation, { maxLength: 6 }), (drawn) => {
         const lines = drawn.map(({ begin, length, write, value, hasEnded }): Entry => {
-          if (write && !hasEnded) return unknown({ f: "set", value }, begin);
+          if (write && !hasEnded) return indeterminate({ f: "set", value }, begin);
           const at = [begin, begin + length + 0.5] as const;
           return write ? set(value, at) : get(value, at);
         });
@@ -258,8 +258,8 @@ describe("the order of versions", () => {
   it("accepts concurrent responses in any order, and independent groups", () => {
     const overlapping = historyOf([set("a", [0, 9], 9), get("b", [1, 2], 5)]);
     expect(checkVersionOrder(overlapping.operations, () => "")).toBeUndefined();
-    const apart = historyOf([set("a", [0, 1], 9), get("b", [2, 3], 5)]);
-    expect(checkVersionOrder(apart.operations, ({ id }) => String(id))).toBeUndefined();
+    const independent = historyOf([set("a", [0, 1], 9), get("b", [2, 3], 5)]);
+    expect(checkVersionOrder(independent.operations, ({ id }) => String(id))).toBeUndefined();
   });
 });
 
@@ -275,7 +275,7 @@ describe("the history checks", () => {
   });
 
   it("finds a counter that shows an increment twice", () => {
-    const once = unknown({ f: "increment", delta: 3 }, 0);
+    const once = indeterminate({ f: "increment", delta: 3 }, 0);
     expect(() => checkHistory(historyOf([once, get("6", [5, 6], 2)]), counter, facts)).toThrow(
       /counter/,
     );
@@ -433,9 +433,9 @@ describe("the record ledger", () => {
     const twice = withTwoRecords();
     twice.epochBegan(epochStart(2, at(1, 2)));
     expect(() => twice.applied(0, at(2, 1), record("b", 2), 21)).toThrow(/I16/);
-    const again = withTwoRecords();
-    again.epochBegan(epochStart(2, at(1, 1)));
-    expect(() => again.applied(0, at(2, 1), record("b", 2), 21)).not.toThrow();
+    const retried = withTwoRecords();
+    retried.epochBegan(epochStart(2, at(1, 1)));
+    expect(() => retried.applied(0, at(2, 1), record("b", 2), 21)).not.toThrow();
   });
 
   it("finds a silent loss, and a loss record that claims too much was kept", () => {
@@ -457,7 +457,7 @@ describe("the record ledger", () => {
   });
 
   it("tracks the history of a replica whose primary started too late to serve", () => {
-    const past = (inherited: number) => {
+    const ledgerWith = (inherited: number) => {
       const ledger = withTwoRecords();
       ledger.acked({ shard: 0, sequence: at(1, 2), insync: true });
       ledger.epochBegan({ ...epochStart(3, at(1, 2)), parent: 10 });
@@ -465,8 +465,8 @@ describe("the record ledger", () => {
       return ledger;
     };
     const next = { ...epochStart(4, at(2, 1)), parent: 20 };
-    expect(() => past(at(1, 2)).epochBegan(next)).not.toThrow();
-    expect(() => past(at(1, 1)).epochBegan(next)).toThrow(/I10/);
+    expect(() => ledgerWith(at(1, 2)).epochBegan(next)).not.toThrow();
+    expect(() => ledgerWith(at(1, 1)).epochBegan(next)).toThrow(/I10/);
   });
 
   it("treats a deposed primary's further records as lost immediately", () => {

@@ -22,7 +22,7 @@ function populatedCluster(): Stage {
 }
 
 /** The shards whose value is missed once the cluster is healthy. */
-function missed(stage: Stage): number[] {
+function missedShards(stage: Stage): number[] {
   stage.eventually("a healthy cluster", () => stage.isHealthy());
   for (const shard of shards) stage.get(stage.keyIn(shard), expiring);
   return shards.filter((shard) => stage.get(stage.keyIn(shard)) === undefined);
@@ -50,7 +50,7 @@ it.each(["before its start", "after its start"] as const)(
   (jump) => {
     const stage = populatedCluster();
     restartAll(stage, stage.primary(1), jump);
-    expect(missed(stage)).toEqual([1]);
+    expect(missedShards(stage)).toEqual([1]);
     stage.finish();
   },
 );
@@ -62,17 +62,17 @@ it.each([
   const stage = populatedCluster();
   restartAll(stage, stage.primary(1), "before its start");
   stage.eventually("a healthy cluster", () => stage.isHealthy());
-  if (when === "after") expect(missed(stage)).toEqual([1]);
+  if (when === "after") expect(missedShards(stage)).toEqual([1]);
   forgeLoss(stage, shard, when);
   expect(() => stage.finish()).toThrow(/no order explains/);
 });
 
 /** The primary of shard 1 restarts alone, and is handed the shard again. */
-function restartOne(stage: Stage, meanwhile: (node: SimNode) => void): void {
+function restartOne(stage: Stage, whileDown: (node: SimNode) => void): void {
   const node = stage.primary(1);
   node.terminate();
   stage.until("its exit", () => node.running === undefined);
-  meanwhile(node);
+  whileDown(node);
   node.boot();
   stage.eventually("a healthy cluster", () => stage.isHealthy());
   stage.runFor(1000);
@@ -93,14 +93,14 @@ it("keeps the items of a written shard when one node alone had its clock set bac
     node.jumpWall(-15_000);
     stage.set(stage.keyIn(1, "other"), { at: stage.others(node) });
   });
-  expect(missed(stage)).toEqual([]);
+  expect(missedShards(stage)).toEqual([]);
   stage.finish();
 });
 
 it("keeps an unwritten shard's items after one node's long outage", () => {
   const stage = populatedCluster();
   restartOne(stage, () => stage.runFor(70_000));
-  expect(missed(stage)).toEqual([]);
+  expect(missedShards(stage)).toEqual([]);
 });
 
 it("keeps those items if the primary changes before that node's report arrives", () => {
@@ -125,7 +125,7 @@ it("keeps those items if the primary changes before that node's report arrives",
   stage.runFor(1000);
   stage.handOver(1, node);
   stage.until("it is primary", () => stage.serves(node, 1));
-  expect(missed(stage)).toEqual([]);
+  expect(missedShards(stage)).toEqual([]);
 });
 
 it("does not permit stale items if the clock was not set back", () => {
@@ -133,6 +133,6 @@ it("does not permit stale items if the clock was not set back", () => {
   stopAll(stage);
   stage.primary(1).jumpWall(120_000);
   stage.cluster.bootAll();
-  expect(missed(stage)).toEqual([1]);
+  expect(missedShards(stage)).toEqual([1]);
   expect(() => stage.finish()).toThrow(/no order explains/);
 });

@@ -100,7 +100,7 @@ describe("the options", () => {
 });
 
 describe("the coverage gate", () => {
-  const bit = Object.fromEntries(Object.keys(noCoverage).map((key) => [key, 1]));
+  const fullCoverage = Object.fromEntries(Object.keys(noCoverage).map((key) => [key, 1]));
   const report = {
     seed: 1,
     failure: undefined,
@@ -109,7 +109,7 @@ describe("the coverage gate", () => {
     steps: 1,
     operations: 1,
     faults: Object.fromEntries(faultNames.map((name) => [name, 1])),
-    coverage: bit,
+    coverage: fullCoverage,
     availability: noAvailability,
     lastEvents: [],
     milliseconds: 1,
@@ -122,14 +122,14 @@ describe("the coverage gate", () => {
   }
 
   it("names coverage keys and faults that stayed at 0 in 150 seeds of the swarm", () => {
-    const lacking = {
-      coverage: { ...bit, rewind: 0 } as never,
+    const withGaps = {
+      coverage: { ...fullCoverage, rewind: 0 } as never,
       faults: { ...report.faults, kill: 0 },
     };
     expect(totalsOf("swarm", 150, {}).missing()).toEqual([]);
-    expect(totalsOf("swarm", 150, lacking).missing()).toEqual(["rewind", "kill"]);
-    expect(totalsOf("swarm", 149, lacking).missing()).toEqual([]);
-    expect(totalsOf("counter", 150, lacking).missing()).toEqual([]);
+    expect(totalsOf("swarm", 150, withGaps).missing()).toEqual(["rewind", "kill"]);
+    expect(totalsOf("swarm", 149, withGaps).missing()).toEqual([]);
+    expect(totalsOf("counter", 150, withGaps).missing()).toEqual([]);
   });
 });
 

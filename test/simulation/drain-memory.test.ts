@@ -3,13 +3,13 @@ import { expect, it, vi } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import { instant } from "../../src/base/time.js";
-import type { Changed } from "../../src/service/admin/admin-service.js";
+import type { ChangeResult } from "../../src/service/admin/admin-service.js";
 
 const mib = 1024 ** 2;
 const nothing = { bytes: 0, hot: 0 };
 
 /** Three nodes of 1 GiB with two replicas. Each of the three shards reports the given usage. */
-function drain(pinnedMib: number, evictableMib: number): Changed | undefined {
+function drain(pinnedMib: number, evictableMib: number): ChangeResult | undefined {
   const knobs = directedKnobs(1);
   const stage = new Stage({
     seed: 1,
@@ -27,7 +27,7 @@ function drain(pinnedMib: number, evictableMib: number): Changed | undefined {
       vi.spyOn(store, "usage").mockReturnValue(usage);
     }
   }
-  let changed: Changed | undefined;
+  let changed: ChangeResult | undefined;
   const { process, clock, resharding } = stage.running(stage.leader());
   process.run("client", () => {
     const options = { requestId: "", basisIndex: 0, deadline: instant(clock.now() + 5000) };

@@ -48,7 +48,7 @@ async function stopAndCopyData({ stage, node }: ReturnType<typeof singleNode>): 
   return data;
 }
 
-async function exported(data: string, allowsDamage: boolean) {
+async function runExport(data: string, allowsDamage: boolean) {
   using target = new RdbExport(join(folder, "dump.rdb"), {
     namespaces: [jobs],
     dialect: "Redis",
@@ -60,7 +60,7 @@ async function exported(data: string, allowsDamage: boolean) {
 }
 
 it("reads the checkpoint of an open shard", async () => {
-  expect(await exported(await stopAndCopyData(singleNode()), false)).toEqual({
+  expect(await runExport(await stopAndCopyData(singleNode()), false)).toEqual({
     keys: 25,
     warnings: [],
   });
@@ -74,6 +74,6 @@ it("reads the journal of a shard that awaited recovery at the shutdown", async (
   stage.runFor(8000);
   expect(stage.shard(0).recovery).toBeDefined();
   const data = await stopAndCopyData({ stage, node });
-  await expect(exported(data, false)).rejects.toThrow(/corrupt at byte/);
-  expect((await exported(data, true)).keys).toBe(24);
+  await expect(runExport(data, false)).rejects.toThrow(/corrupt at byte/);
+  expect((await runExport(data, true)).keys).toBe(24);
 });

@@ -10,12 +10,12 @@ function downtimeMs(seed: number, pick: (stage: Stage) => SimNode): number {
   const stage = new Stage({ seed, knobs: directedKnobs(seed), print: undefined });
   stage.boot();
   stage.runFor(2 * stage.fullLeaseMs);
-  const died = pick(stage);
-  stage.kill(died);
+  const victim = pick(stage);
+  stage.kill(victim);
   const since = stage.now;
   stage.eventually("a cluster that serves", () =>
     stage.cluster.control.newest.shards.every(({ id, primary }) => {
-      return primary?.node !== died.id && stage.serves(stage.primary(id), id);
+      return primary?.node !== victim.id && stage.serves(stage.primary(id), id);
     }),
   );
   return stage.now - since;

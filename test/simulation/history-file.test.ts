@@ -92,15 +92,15 @@ describe("a history file", () => {
   it("gives each process one operation at a time, and a new one to a client that gave up", () => {
     const lines = linesOf(historyText(historyOf(allKinds)));
     const busy = new Set<number>();
-    const gone = new Set<number>();
+    const retired = new Set<number>();
     for (const { process, type } of lines) {
-      expect(gone).not.toContain(process);
+      expect(retired).not.toContain(process);
       if (type === "invoke") expect(busy.has(process)).toBe(false);
       if (type === "invoke") busy.add(process);
       else busy.delete(process);
-      if (type === "info") gone.add(process);
+      if (type === "info") retired.add(process);
     }
-    expect(gone.size).toBe(1);
+    expect(retired.size).toBe(1);
   });
 
   it("records a failed condition as a failure, as other checkers do", () => {
@@ -118,14 +118,14 @@ describe("a history file for external checkers", () => {
   const noFacts = { coldStarts: () => [], clockSlackMs: 0 };
   const check = (text: string) => () => checkHistory(readHistory(text, "file"), registers, noFacts);
   const answer = { version: Number.NaN, sequence: Number.NaN };
-  const isSetGone: readonly OperationSpec[] = [
+  const lostSet: readonly OperationSpec[] = [
     { action: { f: "delete" }, at: [0, 1], answer },
     { action: { f: "set", value: "a" }, at: [2, 3], answer },
     { action: { f: "get" }, at: [9, 10], answer },
   ];
 
   it("records the second effect of a delete that was sent twice", () => {
-    const history = historyOf(isSetGone);
+    const history = historyOf(lostSet);
     expect(check(historyText(history))).toThrow(/no order explains/);
     for (const one of history.operations) if (one.action.f === "delete") one.attempts = 2;
     const text = historyText(history, impliedIn(history, [], ["strict"]));
@@ -138,7 +138,7 @@ describe("a history file for external checkers", () => {
   });
 
   it("records the data lost in a cold start", () => {
-    const history = historyOf(isSetGone);
+    const history = historyOf(lostSet);
     const cold = (at: number): RunEvent[] => {
       const shard = { shard: 0, slots: [0, 16_383], epoch: 9, primary: "n1" } as const;
       return [{ kind: "epoch", at, how: "cold-start", ...shard }];

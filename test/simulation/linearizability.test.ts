@@ -18,16 +18,16 @@ import { publishedHistories } from "./published-histories.js";
 
 /** Whether any order of all completed and some indeterminate operations is legal. */
 function bruteForce(model: Model<string, KeyEvent>, events: readonly Timed<KeyEvent>[]): boolean {
-  const linearize = (state: string, left: readonly Timed<KeyEvent>[]): boolean => {
-    if (left.every(({ endedAt }) => !Number.isFinite(endedAt))) return true;
-    return left.some((event) => {
-      if (left.some(({ endedAt }) => endedAt < event.invokedAt)) return false;
+  const linearize = (state: string, remaining: readonly Timed<KeyEvent>[]): boolean => {
+    if (remaining.every(({ endedAt }) => !Number.isFinite(endedAt))) return true;
+    return remaining.some((event) => {
+      if (remaining.some(({ endedAt }) => endedAt < event.invokedAt)) return false;
       const next = model.step(state, event.operation);
       return (
         next !== undefined &&
         linearize(
           next,
-          left.filter((other) => other !== event),
+          remaining.filter((other) => other !== event),
         )
       );
     });
@@ -163,16 +163,16 @@ describe("the search in long histories", () => {
   function longHistory(operations: number, seed: number): Timed<KeyEvent>[] {
     const random = new Random(seed);
     const events: Timed<KeyEvent>[] = [];
-    const free = Array.from({ length: 10 }, () => 0);
+    const idleAt = Array.from({ length: 10 }, () => 0);
     let state = "";
-    const takesEffect: { at: number; does: () => void }[] = [];
+    const effects: { at: number; does: () => void }[] = [];
     for (let i = 0; i < operations; i++) {
-      const client = free.indexOf(Math.min(...free));
-      const invokedAt = (free[client] ?? 0) + random.float();
+      const client = idleAt.indexOf(Math.min(...idleAt));
+      const invokedAt = (idleAt[client] ?? 0) + random.float();
       const at = invokedAt + 1 + random.float() * 5;
       const endedAt = at + 0.1 + random.float() * 5;
-      free[client] = endedAt;
-      takesEffect.push({ at, does: () => effect(i, invokedAt, endedAt) });
+      idleAt[client] = endedAt;
+      effects.push({ at, does: () => effect(i, invokedAt, endedAt) });
     }
     function effect(i: number, invokedAt: number, endedAt: number): void {
       const reply = { version: 0, sequence: 0, shard: 0, epoch: 0 };
@@ -188,15 +188,15 @@ describe("the search in long histories", () => {
           ? { f: "set", value: `v${i}` }
           : { f: "cas", from: state === "" ? "none" : state, value: `v${i}` };
       const isKnown = !random.chance(0.02);
-      const isDone = isKnown || random.chance(0.5);
+      const isApplied = isKnown || random.chance(0.5);
       const stored = action.f === "set" || state !== "";
-      if (isDone && stored) state = `v${i}`;
+      if (isApplied && stored) state = `v${i}`;
       const operation: KeyEvent = isKnown
         ? { action, ending: "ok", answer: { ...reply, stored } }
         : { action, ending: "info", answer: undefined };
       events.push({ operation, invokedAt, endedAt: isKnown ? endedAt : Number.POSITIVE_INFINITY });
     }
-    for (const { does } of takesEffect.sort((a, b) => a.at - b.at)) does();
+    for (const { does } of effects.sort((a, b) => a.at - b.at)) does();
     return events.sort((a, b) => a.invokedAt - b.invokedAt);
   }
 

@@ -13,10 +13,10 @@ import { ReservedPorts } from "../../jepsen-like/world/live/reserved-ports.js";
 const leaseMs = 1000;
 
 /** A history of responses `[invoked, ended, epoch]` of shard 3. */
-function historyOf(...given: readonly (readonly [number, number, number])[]): History {
+function historyOf(...responses: readonly (readonly [number, number, number])[]): History {
   const history = new History();
   const action: Action = { f: "get" };
-  for (const [invokedAt, endedAt, epoch] of given) {
+  for (const [invokedAt, endedAt, epoch] of responses) {
     const common = { namespace: "strict", key: "k", action, insync: true, linearizable: true };
     const operation = history.begin({ client: 1, ...common, invokedAt });
     const answer = { value: "v", version: 1, sequence: 1, shard: 3, epoch };

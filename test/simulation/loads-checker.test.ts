@@ -10,7 +10,7 @@ function historyWithChange(): LoadHistory {
   return history;
 }
 
-function read(at: number, more: Partial<LoadRead> = {}): LoadRead {
+function read(at: number, overrides: Partial<LoadRead> = {}): LoadRead {
   const times = { invokedAt: at, endedAt: at + 1 };
   return {
     client: 1,
@@ -19,7 +19,7 @@ function read(at: number, more: Partial<LoadRead> = {}): LoadRead {
     row: undefined,
     lease: undefined,
     ...times,
-    ...more,
+    ...overrides,
   };
 }
 

@@ -6,10 +6,10 @@ import { checkNearHits } from "../../jepsen-like/invariants/near-reads.js";
 
 /** A history of one key, `n/k`, in shard 0. */
 function historyOf(
-  ...done: readonly (readonly [action: Action, at: number, answer: Partial<Result>])[]
+  ...operations: readonly (readonly [action: Action, at: number, answer: Partial<Result>])[]
 ): History {
   const history = new History();
-  for (const [action, at, response] of done) {
+  for (const [action, at, response] of operations) {
     const key = action.f === "invalidate" ? "" : "k";
     const common = { client: 1, namespace: "n", insync: true, linearizable: true };
     const operation = history.begin({ ...common, key, action, invokedAt: at - 1 });
@@ -25,8 +25,8 @@ const put = (value: string, at: number, version: number) =>
 
 function check(history: History, version: number, at: number): () => void {
   const response = { client: 1, namespace: "n", key: "k", value: `red:${version}`, tags: ["red"] };
-  const facts = { stalenessMs: 1000, shardOf: () => 0 };
-  return () => checkNearHits([{ ...response, version, at }], history, facts);
+  const options = { stalenessMs: 1000, shardOf: () => 0 };
+  return () => checkNearHits([{ ...response, version, at }], history, options);
 }
 
 describe("a near cache read", () => {
@@ -43,12 +43,16 @@ describe("a near cache read", () => {
   });
 
   it("may not return a value after an invalidation that waited for that cache", () => {
-    const killed = { parts: [{ shard: 0, sequence: 5 }] };
-    const some = historyOf(put("red:1", 10, 1), [{ f: "invalidate", tag: "red" }, 100, killed]);
+    const invalidated = { parts: [{ shard: 0, sequence: 5 }] };
+    const some = historyOf(put("red:1", 10, 1), [
+      { f: "invalidate", tag: "red" },
+      100,
+      invalidated,
+    ]);
     expect(check(some, 1, 1099)).not.toThrow();
     expect(check(some, 1, 1101)).toThrow(/I23/);
     const action = { f: "invalidate", tag: "red", everywhere: true } as const;
-    const all = historyOf(put("red:1", 10, 1), [action, 100, killed]);
+    const all = historyOf(put("red:1", 10, 1), [action, 100, invalidated]);
     expect(check(all, 1, 101)).toThrow(/I23/);
     expect(check(all, 9, 101)).not.toThrow();
   });

@@ -16,9 +16,9 @@ async function reportsOf(...args: [jobs: Parameters<typeof runJobs>[0], workers?
 it("runs a seed identically twice in one process and in another", async () => {
   const { plan } = shortPlan(3);
   const first = runPlan(plan);
-  const again = runPlan(plan);
-  expect(again.traceHash).toBe(first.traceHash);
-  expect(again.steps).toBe(first.steps);
+  const second = runPlan(plan);
+  expect(second.traceHash).toBe(first.traceHash);
+  expect(second.steps).toBe(first.steps);
   const [other, different] = await reportsOf([{ plan }, shortPlan(4)], 1);
   expect(other?.traceHash).toBe(first.traceHash);
   expect(other?.operations).toBe(first.operations);

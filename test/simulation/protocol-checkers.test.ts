@@ -22,13 +22,13 @@ import {
 } from "../../jepsen-like/protocols/checkers/recovery.js";
 import type { Reply } from "../../jepsen-like/protocols/ports.js";
 
-const unknown = { error: "INDETERMINATE timed out" };
+const indeterminate = { error: "INDETERMINATE timed out" };
 const rejected = { error: "CLUSTERDOWN no primary" };
 
-function call(text: string, reply: Reply, sentAt = 0, more: Partial<Call> = {}): Call {
+function call(text: string, reply: Reply, sentAt = 0, overrides: Partial<Call> = {}): Call {
   const target = { protocol: "proxy", node: "n1", namespace: "jobs" } as const;
   const command = text.split(" ");
-  return { id: 0, client: 1, command, reply, sentAt, endedAt: sentAt + 1, ...target, ...more };
+  return { id: 0, client: 1, command, reply, sentAt, endedAt: sentAt + 1, ...target, ...overrides };
 }
 
 /** A request every 500 ms in this interval. */
@@ -43,25 +43,32 @@ function checksOf(findings: readonly Finding[]): string {
 }
 
 describe("conservation", () => {
-  const check = (jobs: Record<string, Reply>, popped: Reply[], left: string[], errorsForMs = 1) => {
+  const check = (
+    jobs: Record<string, Reply>,
+    popped: Reply[],
+    queued: string[],
+    errorsForMs = 1,
+  ) => {
     const pushes = Object.entries(jobs).map(([job, reply]) => call(`RPUSH q ${job}`, reply));
     const pops = popped.map((reply) => call("LPOP q", reply));
-    const remaining = call("LRANGE q 0 -1", left);
+    const remaining = call("LRANGE q 0 -1", queued);
     return checksOf(checkConservation({ pushes, pops, remaining }, { errorsForMs, from: 0 }));
   };
 
   it("accepts delivered and queued jobs, and either outcome of an indeterminate push", () => {
-    expect(check({ a: 1, b: 2, c: unknown, d: unknown }, ["a", null, ["q", "b"]], ["c"])).toBe("");
+    expect(
+      check({ a: 1, b: 2, c: indeterminate, d: indeterminate }, ["a", null, ["q", "b"]], ["c"]),
+    ).toBe("");
   });
 
   it("excuses one job for each pop without a known outcome", () => {
-    expect(check({ a: 1, b: 2 }, [unknown, { error: "CLOSED by the node" }], [])).toBe("");
-    expect(check({ a: 1, b: 2 }, [unknown, rejected], [])).toBe("conservation/job-lost");
+    expect(check({ a: 1, b: 2 }, [indeterminate, { error: "CLOSED by the node" }], [])).toBe("");
+    expect(check({ a: 1, b: 2 }, [indeterminate, rejected], [])).toBe("conservation/job-lost");
   });
 
   it("excuses nothing under a harmless delay", () => {
-    expect(check({ a: 1 }, [unknown], [], 0)).toBe("conservation/job-lost");
-    expect(check({ "a*5000": 1 }, [unknown], [], 0)).toBe("conservation/large-job-lost");
+    expect(check({ a: 1 }, [indeterminate], [], 0)).toBe("conservation/job-lost");
+    expect(check({ "a*5000": 1 }, [indeterminate], [], 0)).toBe("conservation/large-job-lost");
   });
 
   it("rejects duplicates, and jobs that were not accepted", () => {
@@ -74,7 +81,7 @@ describe("conservation", () => {
 describe("order", () => {
   it.each<[string, Reply[], string]>([
     ["SET k a,GETSET k b,GETDEL k,DEL k,INCR n", ["OK", "a", "b", 0, 1], ""],
-    ["SET k a,GET k,GET k", [unknown, null, "a"], ""],
+    ["SET k a,GET k,GET k", [indeterminate, null, "a"], ""],
     ["SET k a,GET k", [rejected, "a"], "order/wrong-result"],
     ["SET k a,DEL k", ["OK", 0], "order/delete-repeated"],
     ["DEL k,SET k a,GET k", [0, "OK", null], "order/delete-repeated"],
@@ -100,7 +107,7 @@ describe("order", () => {
     const good = [
       update("a", ["OK"]),
       update("a", null),
-      update("a", unknown),
+      update("a", indeterminate),
       update("b", ["OK"]),
     ];
     expect(checkUpdates("plain", good)).toEqual([]);
@@ -110,7 +117,7 @@ describe("order", () => {
 
   it("counts the commands that a client sent before it closed", () => {
     const check = (count: Reply, mustRun: boolean) =>
-      checksOf(checkDisconnect([call("INCR n", unknown)], call("GET n", count), mustRun));
+      checksOf(checkDisconnect([call("INCR n", indeterminate)], call("GET n", count), mustRun));
     expect([check("1", true), check(null, false)]).toEqual(["", ""]);
     expect(check(null, true)).toBe("order/dropped-at-close");
     expect(check("2", false)).toBe("order/repeated-at-close");
@@ -130,7 +137,7 @@ describe("convergence", () => {
       const removal = { form: "delete", calls: [call("DEL k", removed)] };
       return checksOf(checkRemoval(removal, call("EXISTS k", exists)));
     };
-    expect([check(1, 0), check(unknown, 1)]).toEqual(["", ""]);
+    expect([check(1, 0), check(indeterminate, 1)]).toEqual(["", ""]);
     expect(check(1, 1)).toBe("convergence/survives-delete");
   });
 });

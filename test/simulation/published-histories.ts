@@ -18,7 +18,11 @@ export type PublishedHistory = {
 const never = Number.POSITIVE_INFINITY;
 type Times = readonly [begin: number, end: number];
 
-function done(action: Action, [invokedAt, endedAt]: Times, details: object = {}): Timed<KeyEvent> {
+function completed(
+  action: Action,
+  [invokedAt, endedAt]: Times,
+  details: object = {},
+): Timed<KeyEvent> {
   const answer = { version: 0, sequence: 0, shard: 0, epoch: 0, ...details };
   return { operation: { action, ending: "ok", answer }, invokedAt, endedAt };
 }
@@ -28,14 +32,15 @@ function indeterminate(action: Action, invokedAt: number): Timed<KeyEvent> {
   return { operation: { action, ending: "info", answer: undefined }, invokedAt, endedAt: never };
 }
 
-const get = (value: string | undefined, at: Times) => done({ f: "get" }, at, { value });
-const set = (value: string, at: Times) => done({ f: "set", value }, at, { stored: true });
+const get = (value: string | undefined, at: Times) => completed({ f: "get" }, at, { value });
+const set = (value: string, at: Times) => completed({ f: "set", value }, at, { stored: true });
 const cas = (from: string, value: string, at: Times, stored = true) =>
-  done({ f: "cas", from, value }, at, { stored });
-const add = (value: string, at: Times, stored = true) => done({ f: "add", value }, at, { stored });
-const remove = (at: Times) => done({ f: "delete" }, at);
+  completed({ f: "cas", from, value }, at, { stored });
+const add = (value: string, at: Times, stored = true) =>
+  completed({ f: "add", value }, at, { stored });
+const remove = (at: Times) => completed({ f: "delete" }, at);
 const increment = (delta: number, sum: string, at: Times) =>
-  done({ f: "increment", delta }, at, { value: sum });
+  completed({ f: "increment", delta }, at, { value: sum });
 
 const course = "MIT 6.824, quiz 2 of 2017, section VII; a test of Porcupine";
 const instant = "Porcupine, test of operations without duration";

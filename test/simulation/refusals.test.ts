@@ -32,9 +32,9 @@ it.each([
     // A handler reserves part of the caller's timeout for the response.
     send(stage, local, { kind: "data", request, epoch: 0 }, testCase.timeoutMs),
   );
-  stage.until("responses", () => requests.every(({ answer }) => answer !== undefined));
-  for (const { answer } of requests) {
-    expect(answer).toMatchObject({
+  stage.until("responses", () => requests.every(({ response }) => response !== undefined));
+  for (const { response } of requests) {
+    expect(response).toMatchObject({
       kind: "error",
       error: { code: "NO_PRIMARY", outcome: "refused" },
     });

@@ -26,13 +26,13 @@ const limits = { runsMax: 2000, millisecondsMax: 20_000 };
 
 it("finds the two faults, in their order, that a failure needs", () => {
   const plan = planWith(["kill", "pause", "isolate", "kill-leader"]);
-  const needs = (faults: Plan["faults"]): boolean => {
+  const triggersFailure = (faults: Plan["faults"]): boolean => {
     const pause = faults.find(({ name }) => name === "pause");
     return faults.some(
       ({ name, at }) => name === "kill-leader" && at > (pause?.at ?? Number.POSITIVE_INFINITY),
     );
   };
-  const run = ({ faults }: Plan): Outcome => (needs(faults) ? failing("I7") : clean);
+  const run = ({ faults }: Plan): Outcome => (triggersFailure(faults) ? failing("I7") : clean);
   const shrunk = shrinkPlan(plan, "I7", { ...limits, run });
   expect(shrunk.plan.faults.map(({ name }) => name)).toEqual(["pause", "kill-leader"]);
   expect(shrunk.complete).toBe(true);
@@ -70,7 +70,7 @@ it("shrinks a real run to a plan that fails the same way after saving and loadin
   expect(run(plan)).toEqual(failing("planted"));
   const shrunk = shrinkPlan(plan, "planted", { runsMax: 25, millisecondsMax: 60_000, run });
   expect(shrunk.plan.faults.length).toBeLessThan(plan.faults.length);
-  const again = JSON.parse(JSON.stringify(shrunk.plan)) as Plan;
-  expect(runPlan(again).traceHash).toBe(runPlan(shrunk.plan).traceHash);
-  expect(run(again)).toEqual(failing("planted"));
+  const reloaded = JSON.parse(JSON.stringify(shrunk.plan)) as Plan;
+  expect(runPlan(reloaded).traceHash).toBe(runPlan(shrunk.plan).traceHash);
+  expect(run(reloaded)).toEqual(failing("planted"));
 });

@@ -4,7 +4,7 @@ import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js"
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import { statusMessage } from "../../src/api/grpc/admin/admin-messages.js";
 import { instant } from "../../src/base/time.js";
-import type { Changed, StatusReport } from "../../src/service/admin/admin-service.js";
+import type { ChangeResult, StatusReport } from "../../src/service/admin/admin-service.js";
 
 const version = { version: 2, next: undefined, waitsFor: [] };
 
@@ -42,8 +42,8 @@ it("is confirmed by the leader, and unconfirmed in a minority", () => {
 it("refuses permanently only on leader-confirmed state", () => {
   const stage = new Stage({ seed: 1, knobs: directedKnobs(1) });
   stage.boot();
-  const send = (): Changed | undefined => {
-    let changed: Changed | undefined;
+  const send = (): ChangeResult | undefined => {
+    let changed: ChangeResult | undefined;
     const { process, clock, admin } = stage.running(stage.node(1));
     process.run("client", () => {
       const options = { requestId: "", basisIndex: 0, deadline: instant(clock.now() + 3000) };

@@ -178,8 +178,8 @@ describe("network", () => {
     const { scheduler, random, observer } = world();
     const network = quietNetwork(scheduler);
     const received: string[] = [];
-    const make = () => new SimProcess({ scheduler, random, observer });
-    const processes = { a: make(), b: make() };
+    const newProcess = () => new SimProcess({ scheduler, random, observer });
+    const processes = { a: newProcess(), b: newProcess() };
     const sender = network.connect(n1, processes.a, { address: "a:1" });
     sender.setAddress(n2, "b:1");
     const attach = (process: SimProcess): void => {
@@ -188,7 +188,7 @@ describe("network", () => {
       });
     };
     attach(processes.b);
-    return { scheduler, network, received, processes, sender, attach, make };
+    return { scheduler, network, received, processes, sender, attach, make: newProcess };
   }
 
   it("delivers in order within a lane", () => {

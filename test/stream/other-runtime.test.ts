@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, it } from "vitest";
-import { home } from "../house/scratch.js";
+import { repoRoot } from "../house/scratch.js";
 import { startOneNode } from "../server/one-node.js";
 
 const application = `
@@ -24,7 +24,7 @@ const application = `
 it("lets a client write and read small and large values with plain sockets", async () => {
   await using node = await startOneNode();
   const args = ["--input-type=module", "--eval", application, node.address];
-  const options = { cwd: home, timeout: 60_000 };
+  const options = { cwd: repoRoot, timeout: 60_000 };
   const { stdout } = await promisify(execFile)(process.execPath, args, options);
   expect(JSON.parse(stdout)).toEqual({ isNode: false, same: [true, true, true] });
 });

@@ -10,7 +10,7 @@ import {
   preface,
 } from "../../src/stream/packets.js";
 
-const ignored = (): void => undefined;
+const noop = (): void => undefined;
 
 it("reads the same packets from chunks of any size", () => {
   for (let seed = 1; seed <= 100; seed++) {
@@ -62,8 +62,8 @@ it("reassembles long packets in a bounded pool of reused buffers", () => {
 });
 
 it("refuses another protocol at its first wrong byte, and a long packet at its header", () => {
-  expect(new PacketReader(10, ignored).read(Buffer.from("HT"))).toBe("foreign");
-  const reader = new PacketReader(10, ignored);
+  expect(new PacketReader(10, noop).read(Buffer.from("HT"))).toBe("foreign");
+  const reader = new PacketReader(10, noop);
   expect(reader.read(Buffer.concat([preface, Buffer.of(0, 0, 0)]))).toBeUndefined();
   expect(reader.read(Buffer.of(0, 11))).toBe("too-large");
 });
@@ -76,8 +76,8 @@ it("keeps the encoding of open and close packets, and skips unknown fields", () 
     authorization: "Bearer t",
   });
   expect(decodeOpening(opening.subarray(0, 9))).toBeUndefined();
-  const ending = { code: 16, details: "no", error: Buffer.of(1) };
-  expect(encodeCloseStatus(ending).toString("hex")).toBe("081012026e6f1a0101");
-  expect(decodeCloseStatus(encodeCloseStatus(ending))).toEqual(ending);
+  const closeStatus = { code: 16, details: "no", error: Buffer.of(1) };
+  expect(encodeCloseStatus(closeStatus).toString("hex")).toBe("081012026e6f1a0101");
+  expect(decodeCloseStatus(encodeCloseStatus(closeStatus))).toEqual(closeStatus);
   expect(decodeCloseStatus(Buffer.of(0x08))).toBeUndefined();
 });

@@ -13,17 +13,17 @@ class End extends Duplex {
   /** Whether writes are silently dropped. */
   isCut = false;
   writes = 0;
-  #takenBytes = 0;
+  #acceptedBytes = 0;
   #blocked: (() => void) | undefined;
 
   get bytesWritten(): number {
-    return this.#takenBytes + this.writableLength;
+    return this.#acceptedBytes + this.writableLength;
   }
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
     this.writes++;
     const accept = (): void => {
-      this.#takenBytes += chunk.length;
+      this.#acceptedBytes += chunk.length;
       done();
     };
     process.nextTick(() => {
@@ -67,11 +67,11 @@ async function pair(): Promise<{ client: Side; server: Side }> {
 }
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-const ignored = (): void => undefined;
+const noop = (): void => undefined;
 
-async function pass(seconds: number, each: () => void = ignored): Promise<void> {
+async function advance(seconds: number, onTick: () => void = noop): Promise<void> {
   for (let second = 0; second < seconds; second++) {
-    each();
+    onTick();
     await settled();
     vi.advanceTimersByTime(1000);
     await settled();
@@ -87,7 +87,7 @@ afterEach(() => {
 
 it("keeps an idle connection with one ping in two seconds", async () => {
   const { client, server } = await pair();
-  await pass(60);
+  await advance(60);
   expect([client.ending, server.ending]).toEqual([undefined, undefined]);
   expect([client.end.writes, server.end.writes]).toEqual([31, 31]);
 });
@@ -96,7 +96,7 @@ it.each(["client", "server"] as const)(
   "keeps a connection on which only the %s sends",
   async (name) => {
     const sides = await pair();
-    await pass(30, () => sides[name].stream.write(Buffer.of(1), ignored));
+    await advance(30, () => sides[name].stream.write(Buffer.of(1), noop));
     expect([sides.client.ending, sides.server.ending]).toEqual([undefined, undefined]);
   },
 );
@@ -104,12 +104,12 @@ it.each(["client", "server"] as const)(
 it("closes a silent connection: the client after 4 seconds, the node after 8", async () => {
   const { client, server } = await pair();
   client.end.isCut = true;
-  await pass(3);
+  await advance(3);
   expect(client.ending).toBeUndefined();
-  await pass(1);
+  await advance(1);
   expect(client.ending).toMatchObject({ code: status.UNAVAILABLE, loss: "silent" });
   expect(server.ending).toBeUndefined();
-  await pass(4);
+  await advance(4);
   expect(server.ending).toMatchObject({ loss: "silent" });
 });
 
@@ -118,32 +118,32 @@ it("makes the writer wait during a pause, stays alive, and then delivers all in 
   server.stream.pause();
   let taken = 0;
   for (let at = 0; at < 100; at++) client.stream.write(Buffer.alloc(10_000, at), () => taken++);
-  await pass(20);
+  await advance(20);
   expect(taken).toBeLessThan(20);
   expect([server.frames, client.ending, server.ending]).toEqual([[], undefined, undefined]);
   server.stream.resume();
   expect(server.frames).toEqual([]);
-  await pass(1);
+  await advance(1);
   expect(server.frames.map((frame) => frame[0])).toEqual([...Array(100).keys()]);
 });
 
 it("disconnects a client that sends but does not read for a minute", async () => {
   const { client, server } = await pair();
   client.end.removeAllListeners("data").pause();
-  server.stream.write(Buffer.alloc(500_000), ignored);
+  server.stream.write(Buffer.alloc(500_000), noop);
   server.stream.pause();
-  for (let at = 0; at < 100; at++) client.stream.write(Buffer.alloc(10_000), ignored);
-  await pass(55);
+  for (let at = 0; at < 100; at++) client.stream.write(Buffer.alloc(10_000), noop);
+  await advance(55);
   expect(server.ending).toBeUndefined();
-  await pass(10);
+  await advance(10);
   expect(server.ending).toMatchObject({ loss: "silent" });
 });
 
 it("delivers the close after the last frame, even if the other side stays open", async () => {
   const { client, server } = await pair();
-  server.stream.write(Buffer.alloc(100_000), ignored);
+  server.stream.write(Buffer.alloc(100_000), noop);
   server.stream.end({ code: status.ABORTED, details: "later" });
-  await pass(5);
+  await advance(5);
   expect(client.frames).toHaveLength(1);
   expect(client.ending).toEqual({ code: status.ABORTED, details: "later" });
   expect(server.end.destroyed).toBe(true);
@@ -152,7 +152,7 @@ it("delivers the close after the last frame, even if the other side stays open",
 it("closes a stream with an error on an oversized frame", async () => {
   const { client, server } = await pair();
   server.stream.frameBytesMax = 10;
-  client.stream.write(Buffer.alloc(11), ignored);
+  client.stream.write(Buffer.alloc(11), noop);
   await settled();
   expect(server.frames).toEqual([]);
   expect(client.ending?.code).toBe(status.RESOURCE_EXHAUSTED);

@@ -36,19 +36,19 @@ async function addressOf(server: Server): Promise<string> {
  * transports used.
  */
 async function gateway(onFrames?: (socket: Socket) => void) {
-  const passed: string[] = [];
+  const transports: string[] = [];
   const server = createServer((inner) => {
     inner.once("data", (first) => {
       const transport = first.toString("latin1").startsWith("PRI") ? "grpc" : "socket";
       if (transport === "socket" && onFrames !== undefined) return onFrames(inner);
-      passed.push(transport);
+      transports.push(transport);
       const outer = connect(Number(node.address.split(":")[1]), "127.0.0.1");
       outer.on("error", () => undefined).write(first);
       inner.pipe(outer).pipe(inner);
       cleanUps.push(() => outer.destroy());
     });
   });
-  return { address: await addressOf(server), passed };
+  return { address: await addressOf(server), transports };
 }
 
 const get = { namespace: "default", key: Buffer.from("k") };
@@ -71,9 +71,9 @@ function send(address: string): Promise<readonly number[] | CloseStatus> {
 }
 
 it("uses only a raw socket on a direct connection", async () => {
-  const { address, passed } = await gateway();
+  const { address, transports } = await gateway();
   expect(await send(address)).toEqual([7]);
-  expect(passed).toEqual(["socket"]);
+  expect(transports).toEqual(["socket"]);
 });
 
 it.each<[string, (socket: Socket) => void]>([
@@ -82,9 +82,9 @@ it.each<[string, (socket: Socket) => void]>([
   ["resets the connection", (socket) => socket.resetAndDestroy()],
   ["never responds", () => undefined],
 ])("falls back to gRPC behind a proxy that %s", async (_name, onFrames) => {
-  const { address, passed } = await gateway(onFrames);
+  const { address, transports } = await gateway(onFrames);
   expect(await send(address)).toEqual([7]);
-  expect(passed).toEqual(["grpc"]);
+  expect(transports).toEqual(["grpc"]);
 });
 
 it("falls back to gRPC behind a proxy that speaks HTTP/2 itself", async () => {

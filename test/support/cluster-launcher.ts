@@ -5,11 +5,11 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { votersFor } from "../../src/control/leader/voters.js";
+import { targetVoterCount } from "../../src/control/leader/voters.js";
 import { formatStore } from "../../src/platform/level-log-store.js";
 import { type PlannedNode, planNode } from "../../src/server/local/cluster-plan.js";
 import { removeOnExit } from "./command-line.js";
-import { home } from "./machine.js";
+import { repoRoot } from "./machine.js";
 import { mainModuleOf, NodeProgram } from "./node-program.js";
 
 export type LauncherOptions = {
@@ -54,7 +54,7 @@ export class ClusterLauncher implements AsyncDisposable {
 
   /** Formats the voters' stores, and writes each node's file with the given fields added. */
   async configure(fieldsOf: (node: PlannedNode, at: number) => object): Promise<void> {
-    const { nodes, voters: count = votersFor(nodes) } = this.#options;
+    const { nodes, voters: count = targetVoterCount(nodes) } = this.#options;
     const voters: object[] = [];
     for (const node of this.planned.slice(0, count)) {
       voters.push({ id: node.id, storeId: await this.#format(node), address: node.address });
@@ -93,14 +93,14 @@ export class ClusterLauncher implements AsyncDisposable {
   }
 
   #add(at: number): NodeProgram {
-    const { basePort, build = home } = this.#options;
+    const { basePort, build = repoRoot } = this.#options;
     const program = new NodeProgram(planNode({ data: this.data, basePort }, at), build);
     this.programs.push(program);
     return program;
   }
 
   async #format({ id, directory }: PlannedNode): Promise<string> {
-    const { build = home, isRelease } = this.#options;
+    const { build = repoRoot, isRelease } = this.#options;
     mkdirSync(directory, { recursive: true });
     if (!isRelease) return await formatStore(directory);
     const args = [mainModuleOf(build), "--format", "--id", id, "--data", directory];
@@ -111,7 +111,7 @@ export class ClusterLauncher implements AsyncDisposable {
 /** Writes a node's configuration. The defaults use only fields that every release supports. */
 function writeConfig(node: PlannedNode, fields: object): void {
   const { id, directory: data, address: listen, httpAddress: http } = node;
-  const usual = { id, data, listen, http, memory: "256mb", log: join(data, "node.log") };
+  const defaults = { id, data, listen, http, memory: "256mb", log: join(data, "node.log") };
   mkdirSync(data, { recursive: true });
-  writeFileSync(node.config, JSON.stringify({ ...usual, ...fields }));
+  writeFileSync(node.config, JSON.stringify({ ...defaults, ...fields }));
 }

@@ -178,12 +178,15 @@ async function connectTo(
 }
 
 /** Retries while allowed, so that a failover on an overloaded machine does not end the run. */
-export async function withRetries<T>(mayTry: () => boolean, act: () => Promise<T>): Promise<T> {
+export async function withRetries<T>(
+  shouldRetry: () => boolean,
+  action: () => Promise<T>,
+): Promise<T> {
   for (;;) {
     try {
-      return await act();
+      return await action();
     } catch (error) {
-      if (!(error instanceof CacheError) || !mayTry()) throw error;
+      if (!(error instanceof CacheError) || !shouldRetry()) throw error;
     }
   }
 }

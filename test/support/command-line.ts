@@ -4,8 +4,8 @@
 import { rmSync } from "node:fs";
 import { loadavg } from "node:os";
 import { parseArgs } from "node:util";
-import { UsageError, wholeNumberFlag } from "../../src/server/config/flags.js";
-import { type Machine, machineFacts, machineText } from "./machine.js";
+import { integerFlag, UsageError } from "../../src/server/config/flags.js";
+import { type Machine, machineInfo, machineText } from "./machine.js";
 import { rounded } from "./samples.js";
 
 /** The options of the command line. */
@@ -92,11 +92,11 @@ export function readFlags<Flags extends object>(defaults: Flags): Flags {
     ),
   );
   try {
-    const given = Object.entries(parseArgs({ options }).values).map(([name, value]) => [
+    const parsed = Object.entries(parseArgs({ options }).values).map(([name, value]) => [
       name,
-      types.get(name) === "number" ? wholeNumberFlag(`--${name}`, `${value}`, 0, 1e9) : value,
+      types.get(name) === "number" ? integerFlag(`--${name}`, `${value}`, 0, 1e9) : value,
     ]);
-    return { ...defaults, ...Object.fromEntries(given) };
+    return { ...defaults, ...Object.fromEntries(parsed) };
   } catch (error) {
     process.stderr.write(`${(error as Error).message}\n`);
     process.exit(2);
@@ -117,7 +117,7 @@ async function run(
   request: BenchOptions,
   bench: (request: BenchOptions, budget: TimeBudget) => Promise<BenchResult>,
 ): Promise<void> {
-  const machine = machineFacts();
+  const machine = machineInfo();
   const startedAt = performance.now();
   const result = await bench(request, new TimeBudget(request.quick ? quickMs : fullMs));
   const seconds = Math.round((performance.now() - startedAt) / 1000);
@@ -174,9 +174,9 @@ function benchOptions(parts: readonly string[]): BenchOptions {
   });
   return {
     ...flags,
-    processes: wholeNumberFlag("--processes", flags.processes, 1, 16),
-    idle: wholeNumberFlag("--idle", flags.idle, 0, 50_000),
-    megabytes: wholeNumberFlag("--megabytes", flags.megabytes, 0, 4000),
+    processes: integerFlag("--processes", flags.processes, 1, 16),
+    idle: integerFlag("--idle", flags.idle, 0, 50_000),
+    megabytes: integerFlag("--megabytes", flags.megabytes, 0, 4000),
     basePort: flags["base-port"],
     only: chosenParts(flags.only, parts),
   };

@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 /** The checkout that the benchmark runs in. */
-export const home = resolve(dirname(), "../..");
+export const repoRoot = resolve(dirname(), "../..");
 
 /** The machine a benchmark ran on. */
 export type Machine = {
@@ -24,7 +24,7 @@ export type Machine = {
 };
 
 /** Describes the current machine. */
-export function machineFacts(): Machine {
+export function machineInfo(): Machine {
   const cores = cpus();
   return {
     cores: cores.length,
@@ -57,10 +57,10 @@ export function threadCpuUs(pid: number, thread = pid): number {
 
 /** Version and revision of this checkout. */
 export function holdfastVersion(): string {
-  const { version } = JSON.parse(readFileSync(join(home, "package.json"), "utf8")) as {
+  const { version } = JSON.parse(readFileSync(join(repoRoot, "package.json"), "utf8")) as {
     version: string;
   };
-  const revision = firstLineOf("git", ["-C", home, "rev-parse", "--short", "HEAD"]);
+  const revision = firstLineOf("git", ["-C", repoRoot, "rev-parse", "--short", "HEAD"]);
   return revision === undefined ? version : `${version} (${revision})`;
 }
 

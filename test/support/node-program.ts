@@ -17,7 +17,7 @@ export function mainModuleOf(build: string): string {
 export class NodeProgram {
   readonly planned: PlannedNode;
   /** Called with the signal or exit code whenever the process exits. */
-  onExit: (how: string) => void = () => undefined;
+  onExit: (reason: string) => void = () => undefined;
   /** Options for Node.js itself. */
   execArgv: string[] = [];
   readonly #build: string;

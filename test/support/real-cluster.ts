@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect } from "vitest";
 import { type CacheClient, type ClusterStatus, connect } from "../../src/sdk/index.js";
-import { build, type CapturedProcess, endOf, launch, programs } from "../built-programs.js";
+import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { eventually } from "../eventually.js";
 import { untilHealthy } from "./cluster-health.js";
 import { PortBlock } from "./port-block.js";
@@ -157,7 +157,7 @@ export class RealCluster implements AsyncDisposable {
     const { child } = this.#starter;
     if (child.exitCode !== null || child.signalCode !== null) return;
     child.kill("SIGTERM");
-    await endOf(this.#starter).catch(() => child.kill("SIGKILL"));
+    await exitStatusOf(this.#starter).catch(() => child.kill("SIGKILL"));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

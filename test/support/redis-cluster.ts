@@ -38,9 +38,9 @@ export class RedisCluster implements AsyncDisposable {
   /** Moves this many slots from one master to another. */
   async reshard(from: number, to: number, slots: number): Promise<void> {
     const [source, target] = [this.#ids[from], this.#ids[to]];
-    const ends = ["--cluster-from", `${source}`, "--cluster-to", `${target}`];
-    const how = ["--cluster-slots", `${slots}`, "--cluster-pipeline", `${keysPerMigrate}`];
-    await this.#runCli("reshard", `127.0.0.1:${this.masters[0]?.port}`, ...ends, ...how);
+    const nodeFlags = ["--cluster-from", `${source}`, "--cluster-to", `${target}`];
+    const sizeFlags = ["--cluster-slots", `${slots}`, "--cluster-pipeline", `${keysPerMigrate}`];
+    await this.#runCli("reshard", `127.0.0.1:${this.masters[0]?.port}`, ...nodeFlags, ...sizeFlags);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -67,8 +67,8 @@ export class RedisCluster implements AsyncDisposable {
     const max = { maxBuffer: 2 ** 28 };
     const all = ["--cluster", verb, ...args, "--cluster-yes"];
     await run("redis-cli", all, max).catch(({ stdout }: { readonly stdout?: string }) => {
-      const why = stdout?.split("\n").find((line) => line.includes("ERR"));
-      throw new Error(`redis-cli --cluster ${verb} failed: ${why}`);
+      const reason = stdout?.split("\n").find((line) => line.includes("ERR"));
+      throw new Error(`redis-cli --cluster ${verb} failed: ${reason}`);
     });
   }
 }

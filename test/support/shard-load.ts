@@ -37,10 +37,10 @@ export class ShardLoad {
       readonly readPauseMs?: number | undefined;
     },
   ): Promise<ShardLoad> {
-    const { shards: wanted, writePauseMs, readPauseMs } = options;
-    if (wanted?.length === 0) throw new Error("no shard to write to");
+    const { shards: shardIds, writePauseMs, readPauseMs } = options;
+    if (shardIds?.length === 0) throw new Error("no shard to write to");
     const cache = cluster.client.namespace("default", { codec: text });
-    const records = (await cluster.client.admin.shards(wanted)).map(({ record }) => record);
+    const records = (await cluster.client.admin.shards(shardIds)).map(({ record }) => record);
     const writers = records.map(
       ({ id, slots }) =>
         new ShardWriter({ cache, shard: Number(id), slots, writePauseMs, readPauseMs }),
@@ -83,10 +83,10 @@ export class ShardLoad {
     return { errors, lost, writes, reads };
   }
 
-  async #until(what: string, holds: (writer: ShardWriter) => boolean): Promise<void> {
+  async #until(what: string, predicate: (writer: ShardWriter) => boolean): Promise<void> {
     const deadline = performance.now() + servedMsMax;
     for (;;) {
-      const waiting = this.writers.filter((writer) => !holds(writer));
+      const waiting = this.writers.filter((writer) => !predicate(writer));
       if (waiting.length === 0) return;
       if (performance.now() > deadline) {
         const ids = waiting.map((writer) => writer.shard).join(", ");

@@ -3,7 +3,7 @@
 
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { home } from "./machine.js";
+import { repoRoot } from "./machine.js";
 
 /** The functions that one side offers. Arguments and results are sent as JSON. */
 export type Handlers = Readonly<Record<string, (...args: never[]) => unknown>>;
@@ -94,7 +94,7 @@ export class Subprocess<Remote extends Handlers> extends Channel<Remote> {
     { args = [], env, execArgv = [], handlers = {} }: SubprocessOptions = {},
   ): Promise<Subprocess<Remote>> {
     const child = fork(program, args, {
-      cwd: home,
+      cwd: repoRoot,
       env: { ...process.env, ...env },
       execArgv: [...execArgv, ...(program.endsWith(".ts") ? ["--import", "tsx"] : [])],
       stdio: ["ignore", "ignore", "inherit", "ipc"],

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { leaseMessage } from "../../src/api/grpc/load-translation.js";
 import { batchItem } from "../../src/api/grpc/request-translation.js";
-import { plainDelete, plainFill } from "../../src/api/grpc/session/frame-fields.js";
+import { decodeDelete, decodeFill } from "../../src/api/grpc/session/frame-fields.js";
 import { cache } from "../../src/gen/messages.js";
 import { commonFields } from "../../src/sdk/call/item-bytes.js";
 import { FrameError, FrameReader } from "../../src/wire/frame-reader.js";
@@ -132,10 +132,10 @@ describe("operations", () => {
           const complete = { ...written, ...ttl, ...others };
           operations.push({ tag: setTag, deadlineMs: setDeadlineMs, set: complete });
         }
-        const wanted = SessionRequest.encode({ operations }).finish();
+        const expectedBytes = SessionRequest.encode({ operations }).finish();
         // Fields are in another order, and lengths may take more bytes than they need.
         const output = SessionRequest.encode(SessionRequest.decode(writer.written)).finish();
-        expect(Buffer.compare(output, wanted)).toBe(0);
+        expect(Buffer.compare(output, expectedBytes)).toBe(0);
       }),
     );
   });
@@ -336,11 +336,11 @@ describe("deletes, fills and leases", () => {
         let reader = readerOf(FillRequest.encode(fill).finish());
         expect(item.readFill(reader, reader.buffer.length)).toBe(true);
         const client = reader.buffer.toString("utf8", item.clientIdAt, item.clientIdEnd);
-        const filled = plainFill(reader, item, "n", client);
+        const filled = decodeFill(reader, item, "n", client);
         expect({ request: filled, epoch: item.epoch }).toEqual(expected({ fill }));
         reader = readerOf(DeleteRequest.encode(named).finish());
         expect(item.readDelete(reader, reader.buffer.length)).toBe(true);
-        const deleted = plainDelete(reader, item, "n");
+        const deleted = decodeDelete(reader, item, "n");
         expect({ request: deleted, epoch: item.epoch }).toEqual(expected({ delete: named }));
       }),
     );

@@ -12,7 +12,7 @@ import { RemoteCommand } from "../../../src/service/batch/run-frames.js";
 import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { call, pickRoles, settle } from "./parts.js";
+import { awaitOldLeases, call, pickRoles } from "./parts.js";
 import type { Stage } from "./stage.js";
 import { pairIn, step } from "./steps.js";
 import type { Rule } from "./wire.js";
@@ -76,7 +76,7 @@ const unanswered: Directed = {
     const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
-    settle(stage);
+    awaitOldLeases(stage);
     serveRuns(stage, primary);
     stage.drop({ from: primary, to: proxy, kind: "answer" });
     const commands = [`PEXPIRE ${key} 90000`, `DECRBY ${key} 7`, `PEXPIRE ${key} 90000 NX`];
@@ -99,7 +99,7 @@ const late: Directed = {
     const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
-    settle(stage);
+    awaitOldLeases(stage);
     serveRuns(stage, primary);
     // A batch only takes a command that extends the TTL.
     run(stage, primary, `SET ${key} 1 PX 60000`);

@@ -4,11 +4,11 @@
 import { instant } from "../../../src/base/time.js";
 import type { Command } from "../../../src/control/commands/command.js";
 import type { NamespaceRecord } from "../../../src/control/state/control-state.js";
-import type { Changed } from "../../../src/service/admin/admin-service.js";
+import type { ChangeResult } from "../../../src/service/admin/admin-service.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { SimWatcher } from "../../world/sim/sim-watcher.js";
 import type { Directed } from "./directed.js";
-import { call, pickRoles, send, setRequest, settle, statusText } from "./parts.js";
+import { awaitOldLeases, call, pickRoles, send, setRequest, statusText } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 function strict(stage: Stage): NamespaceRecord {
@@ -25,7 +25,7 @@ function effectiveTooSoon(stage: Stage): void {
   const { shard, primary, leader } = pickRoles(stage);
   const key = stage.keyIn(shard);
   stage.set(key);
-  settle(stage);
+  awaitOldLeases(stage);
   stage.cut([primary], [leader]);
   const changed = stage.admin(leader, "a change of policy", (admin, options, done) => {
     const change = { name: "strict", config: { eviction: "lfu" }, expectVersion: 0 };
@@ -46,8 +46,8 @@ function effectiveTooSoon(stage: Stage): void {
 }
 
 /** Sends a command under a request id through a node, and waits for the response. */
-function request(stage: Stage, node: SimNode, requestId: string, command: Command): Changed {
-  let changed: Changed | undefined;
+function request(stage: Stage, node: SimNode, requestId: string, command: Command): ChangeResult {
+  let changed: ChangeResult | undefined;
   const { process, clock, admin, driver } = stage.running(node);
   process.run("client", () => {
     const deadline = instant(clock.now() + 4000);
@@ -81,7 +81,7 @@ function requestRepeated(stage: Stage): void {
  */
 function createdElsewhere(stage: Stage): void {
   const { shard, primary, leader } = pickRoles(stage);
-  settle(stage);
+  awaitOldLeases(stage);
   const late = stage.hold({ to: primary, raft: ({ kind }) => kind === "append" });
   const created = stage.admin(leader, "a namespace", (admin, options, done) => {
     admin.createNamespace({ name: "fresh", config: {} }, options, done);
@@ -101,11 +101,11 @@ function createdElsewhere(stage: Stage): void {
   const write = send(stage, primary, { kind: "data", request, epoch: 0 });
   stage.runFor(50);
   late.release();
-  stage.until("both responses", () => write.answer !== undefined && wasEffective !== undefined);
+  stage.until("both responses", () => write.response !== undefined && wasEffective !== undefined);
   stage.demand(
-    statusText(write.answer) === "STORED",
+    statusText(write.response) === "STORED",
     "admin",
-    `the write got ${statusText(write.answer)}`,
+    `the write got ${statusText(write.response)}`,
   );
   stage.demand(wasEffective === true, "admin", "no version is effective before it is known");
   const unknown = call(stage, primary, setRequest("k", "1", { namespace: "none" }));

@@ -11,15 +11,15 @@ import type { DataRequest } from "../../../src/model/data-request.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
+  awaitOldLeases,
+  awaitSuccessor,
   call,
   depose,
   type PendingCall,
   pickRoles,
   rejoin,
   send,
-  settle,
   statusText,
-  successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -47,8 +47,8 @@ function lockRequest(key: string, owner: string, want: LockAction): DataRequest 
   return coordinationStep({ namespace, key: utf8(key) }, request);
 }
 
-function responseOf({ answer }: PendingCall): CoordinationResponse | undefined {
-  const reply = answer?.kind === "reply" ? answer.reply : undefined;
+function responseOf({ response }: PendingCall): CoordinationResponse | undefined {
+  const reply = response?.kind === "reply" ? response.reply : undefined;
   return reply?.kind === "step" ? decodeResponse(reply.result) : undefined;
 }
 
@@ -62,7 +62,7 @@ function lock(
   owner: string,
   want: LockAction = "take",
 ): number {
-  const answer = responseOf({ answer: call(stage, node, lockRequest(key, owner, want)) });
+  const answer = responseOf({ response: call(stage, node, lockRequest(key, owner, want)) });
   stage.assume(answer?.kind === "lock", `${owner} gets a lock response`);
   return answer?.kind === "lock" ? answer.fenceToken : 0;
 }
@@ -84,10 +84,10 @@ const fences: Directed = {
     const cast = pickRoles(stage);
     const { shard, primary } = cast;
     const key = stage.keyIn(shard, "lock");
-    settle(stage);
+    awaitOldLeases(stage);
     let fence = cycleLock(stage, primary, key, 0);
     fence = cycleLock(stage, primary, key, fence);
-    let lost: PendingCall = { answer: undefined };
+    let lost: PendingCall = { response: undefined };
     // These records reach no replica, so no client may receive their tokens.
     const next = depose(stage, cast, () => {
       for (let at = 0; at < 20; at++) {
@@ -96,7 +96,7 @@ const fences: Directed = {
       }
     });
     const hasReply = responseOf(lost) !== undefined;
-    stage.demand(!hasReply, "I11", `${statusText(lost.answer)} revealed an unreplicated lock`);
+    stage.demand(!hasReply, "I11", `${statusText(lost.response)} revealed an unreplicated lock`);
     fence = cycleLock(stage, next, key, fence);
     rejoin(stage, cast, next);
     cycleLock(stage, stage.primary(shard), key, fence);
@@ -110,11 +110,11 @@ const survivesFailover: Directed = {
     prepare(stage, forLocks);
     const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "lock");
-    settle(stage);
+    awaitOldLeases(stage);
     const fence = lock(stage, primary, key, "first");
     stage.assume(fence > 0, "the lock is free");
     stage.kill(primary);
-    const next = successor(stage, shard, primary);
+    const next = awaitSuccessor(stage, shard, primary);
     const other = lock(stage, next, key, "second");
     stage.demand(other === 0, "I32", `two callers hold the lock, with ${fence} and ${other}`);
     const again = lock(stage, next, key, "first", "renew");
@@ -129,7 +129,7 @@ const coldStart: Directed = {
     prepare(stage, forLocks);
     const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "lock");
-    settle(stage);
+    awaitOldLeases(stage);
     const requestedAt = stage.now;
     const fence = lock(stage, primary, key, "first");
     stage.assume(fence > 0, "the lock is free");
@@ -158,7 +158,7 @@ function countAllowed(stage: Stage, node: SimNode, key: string): number {
   for (let at = 0; at < 3 * max; at++) {
     const query = { kind: "limit", max, periodMs: ttlMs, cost: 1 } as const;
     const request = coordinationStep({ namespace, key: utf8(key) }, query);
-    const answer = responseOf({ answer: call(stage, node, request) });
+    const answer = responseOf({ response: call(stage, node, request) });
     if (answer?.kind === "limit" && answer.allowed) count++;
   }
   return count;
@@ -171,7 +171,7 @@ const limited: Directed = {
     prepare(stage, { write_concern: "async" });
     const cast = pickRoles(stage);
     const key = stage.keyIn(cast.shard, "limit");
-    settle(stage);
+    awaitOldLeases(stage);
     let before = 0;
     const next = depose(stage, cast, () => {
       before = countAllowed(stage, cast.primary, key);

@@ -72,12 +72,12 @@ export function runDirected(
     directed.script(stage);
     stage.finish();
   } catch (error) {
-    failure = describe(error);
+    failure = toFailure(error);
   }
   return stage.report(failure);
 }
 
-export function describe(error: unknown): SeedReport["failure"] {
+export function toFailure(error: unknown): SeedReport["failure"] {
   if (error instanceof Violation) return { by: error.invariant, message: error.message };
   if (error instanceof NotReached) return { by: "stage", message: error.message };
   if (!(error instanceof Error)) return { by: "error", message: String(error) };

@@ -42,8 +42,8 @@ export function beginPut(stage: Stage, to: SimNode, key: string, value: string):
   return send(stage, to, { kind: "data", request: writeOf(key, value), epoch: 0 });
 }
 
-export function isStored({ answer }: PendingCall): boolean {
-  return statusText(answer) === "STORED";
+export function isStored({ response }: PendingCall): boolean {
+  return statusText(response) === "STORED";
 }
 
 /** Retries a request until it gets a reply. */

@@ -22,13 +22,13 @@ import {
   retry,
 } from "./durable-parts.js";
 import {
+  awaitOldLeases,
   call,
   getRequest,
   isInSync,
   recordsOf,
   rolesOfShard,
   setRequest,
-  settle,
   statusText,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -190,7 +190,7 @@ const departed: Directed = {
   knobs: knobsWith(2),
   script(stage) {
     prepare(stage);
-    settle(stage);
+    awaitOldLeases(stage);
     const { primary, backups } = rolesOfShard(stage, 0);
     const { incarnation } = stage.running(backups[0]).driver.member ?? {};
     const isMember = (): boolean =>
@@ -198,13 +198,13 @@ const departed: Directed = {
     stage.kill(backups[0]);
     backups[0].boot();
     // Its removal takes longer than the write.
-    for (const node of stage.others()) node.disk.slow(20);
+    for (const node of stage.others()) node.disk.setLatency(20);
     const { driver } = stage.running(primary);
     stage.eventually("a smaller in-sync set", () => driver.state.shards[0]?.inSync.length === 1);
     const asking = beginPut(stage, primary, "alone", "");
-    stage.eventually("a response", () => asking.answer !== undefined);
+    stage.eventually("a response", () => asking.response !== undefined);
     stage.demand(!isStored(asking) || !isMember(), "I44", "a member lacks an acknowledged write");
-    for (const node of stage.others()) node.disk.slow(0);
+    for (const node of stage.others()) node.disk.setLatency(0);
   },
 };
 

@@ -5,13 +5,13 @@ import type { Directed } from "./directed.js";
 import { displace } from "./lease-steps.js";
 import {
   aboutShard,
+  awaitOldLeases,
+  awaitSuccessor,
   pickRoles,
   recordsOf,
   rolesOffLeader,
   send,
   setRequest,
-  settle,
-  successor,
 } from "./parts.js";
 
 /** The leader survives every fault and has no replica of some shard. */
@@ -22,9 +22,9 @@ const replaced: Directed = {
   rule: "§6.4 a fenced takeover serves nothing until the old primary's lease expires",
   script(stage) {
     const { shard, primary } = pickRoles(stage);
-    settle(stage);
+    awaitOldLeases(stage);
     displace(stage, primary);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     stage.runFor(300);
   },
 };
@@ -61,7 +61,7 @@ const duringHandOver: Directed = {
     stage.handOver(shard, target);
     stage.until("a handover", () => stage.shard(shard).pendingOp !== undefined);
     stage.cut([primary], stage.others(primary));
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
   },
 };
 
@@ -76,7 +76,7 @@ const losesAsync: Directed = {
     stage.set(stage.keyIn(shard), { namespace: "loose", at: [primary] });
     stage.runFor(50);
     stage.kill(primary);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
   },
 };
 
@@ -87,7 +87,7 @@ const cold: Directed = {
   script(stage) {
     const { shard, primary, backups } = rolesOffLeader(stage);
     stage.set(stage.keyIn(shard));
-    settle(stage);
+    awaitOldLeases(stage);
     for (const node of [primary, ...backups]) stage.kill(node);
     stage.runFor(100);
     for (const node of [primary, ...backups]) node.boot();
@@ -104,7 +104,7 @@ const awaitsReplicas: Directed = {
     const { shard, primary, backups } = rolesOffLeader(stage);
     const key = stage.keyIn(shard);
     const value = stage.set(key);
-    settle(stage);
+    awaitOldLeases(stage);
     for (const node of [primary, ...backups]) stage.pause(node);
     stage.runFor(stage.settings.coldAfterMs - 1500);
     for (const node of [primary, ...backups]) stage.resume(node);
@@ -121,7 +121,7 @@ const longestLog: Directed = {
   script(stage) {
     const { shard, primary, backups } = rolesOffLeader(stage);
     const loose = { namespace: "loose", key: stage.keyIn(shard) };
-    settle(stage);
+    awaitOldLeases(stage);
     // The choice is random, so that no tie-breaking rule can find the longer replica by chance.
     const longer = stage.cluster.random.pick(backups);
     for (const to of backups.filter((node) => node !== longer)) {
@@ -130,7 +130,7 @@ const longestLog: Directed = {
     const value = stage.set(loose.key, { ...loose, at: [primary] });
     stage.runFor(50);
     stage.kill(primary);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     const actual = stage.get(loose.key, loose);
     stage.demand(actual === value, "I20", `a lagging replica won: ${actual}, not ${value}`);
   },

@@ -4,17 +4,20 @@
 import { bytesEqual, utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
 import { settingsForLease } from "../../../src/model/settings.js";
-import type { Invalidated, Invalidation } from "../../../src/service/invalidation/invalidation.js";
+import type {
+  Invalidation,
+  InvalidationResult,
+} from "../../../src/service/invalidation/invalidation.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  awaitOldLeases,
   call,
   getRequest,
   isInSync,
   pickRoles,
   setRequest,
-  settle,
   statusText,
 } from "./parts.js";
 import { keyOf } from "./splits.js";
@@ -29,8 +32,8 @@ export function beginInvalidation(
   at: SimNode,
   timeoutMs: number,
   more: Partial<Invalidation> = {},
-): Invalidated[] {
-  const results: Invalidated[] = [];
+): InvalidationResult[] {
+  const results: InvalidationResult[] = [];
   const { process, clock, invalidation } = stage.running(at);
   process.run("client", () => {
     const deadline = instant(clock.now() + timeoutMs);
@@ -42,7 +45,7 @@ export function beginInvalidation(
 }
 
 /** Invalidates a whole namespace through a node, and returns the caller's response. */
-function invalidate(stage: Stage, at: SimNode, timeoutMs: number): Invalidated {
+function invalidate(stage: Stage, at: SimNode, timeoutMs: number): InvalidationResult {
   const results = beginInvalidation(stage, at, timeoutMs);
   stage.eventually("a response to an invalidation", () => results.length > 0, 2 * timeoutMs);
   const [first] = results;
@@ -54,7 +57,7 @@ const lostResponses: Directed = {
   name: "fan-out-late-answers",
   rule: "§9 unacknowledged parts are indeterminate, since they may have been applied",
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     const leader = stage.leader();
     const [successor] = stage.others(leader);
     stage.assume(successor !== undefined, "there is another node");
@@ -80,7 +83,7 @@ const oneStuck: Directed = {
   knobs: { shards: 12 },
   script(stage) {
     const { shard, primary, leader } = pickRoles(stage);
-    settle(stage);
+    awaitOldLeases(stage);
     const acks = stage.drop({ to: primary, replication: aboutShard(shard, "ack") });
     const results = invalidate(stage, leader, 450);
     acks.discard();
@@ -98,10 +101,10 @@ const duringSplit: Directed = {
   rule: "§9 an invalidation that races a split gets one response covering both halves",
   knobs: { nodes: 1, voters: 1, shards: 1, settings: { ...settingsForLease(1000), copies: 1 } },
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     const node = stage.primary(0);
     stage.split(0);
-    const all: Invalidated[][] = [];
+    const all: InvalidationResult[][] = [];
     while (stage.cluster.control.newest.shards.length === 1) {
       all.push(beginInvalidation(stage, node, 1000));
       stage.runFor(0.5);
@@ -122,7 +125,7 @@ const refusedFirst: Directed = {
   rule: "§9 unacknowledged parts are indeterminate, even if another shard refused",
   knobs: { shards: 2 },
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     const leader = stage.leader();
     const namespace = "guarded";
     stage.admin(leader, "a namespace", (admin, options, done) => {
@@ -160,7 +163,7 @@ const manyTraces: Directed = {
   rule: "§9 invalidations tracked only for tracing do not block wait=all callers",
   knobs: { shards: 2 },
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     const leader = stage.leader();
     const [behind] = stage.others(stage.primary(0));
     stage.assume(behind !== undefined, "there is another replica");
@@ -168,7 +171,7 @@ const manyTraces: Directed = {
     // One replica of shard 0 lags for a while, like one that is catching up.
     const lag = stage.drop({ from: behind, replication: aboutShard(0, "ack", "resume") });
     stage.until("a replica that lags", () => stage.shard(0).inSync.length === 2);
-    const traced: Invalidated[][] = [];
+    const traced: InvalidationResult[][] = [];
     for (let i = 0; i < 300; i++) {
       traced.push(beginInvalidation(stage, leader, 1000));
       stage.runFor(10);
@@ -197,7 +200,7 @@ const manyTraces: Directed = {
 };
 
 /** The nodes that an invalidation's trace lists as having applied it to the shard. */
-function reachedIn(stage: Stage, at: SimNode, result: Invalidated, shard: number): string[] {
+function reachedIn(stage: Stage, at: SimNode, result: InvalidationResult, shard: number): string[] {
   const { clock, invalidation } = stage.running(at);
   const reached: string[] = [];
   if (!result.ok) return reached;
@@ -216,7 +219,7 @@ const traceOfReplicas: Directed = {
   name: "fan-out-traced",
   rule: "§9 a trace lists a replica as reached only once it has applied the invalidation",
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     // By then primaries are balanced, and near caches of former primaries have expired.
     stage.runFor(8000);
     const { shard, leader, primary, backups } = pickRoles(stage);
@@ -238,7 +241,7 @@ const splitWhileOneLags: Directed = {
   name: "fan-out-split-while-one-lags",
   rule: "§9 wait=all waits for the replicas of both halves of a split",
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     const {
       shard,
       primary,
@@ -274,7 +277,7 @@ const twoKeysOfOneShard: Directed = {
   name: "fan-out-two-keys-of-a-shard",
   rule: "§9 wait=all waits for the last of several keys of a shard",
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     const {
       shard,
       leader,

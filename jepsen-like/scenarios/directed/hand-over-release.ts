@@ -6,6 +6,8 @@ import type { Directed } from "./directed.js";
 import { displace, untilGranted } from "./lease-steps.js";
 import {
   aboutShard,
+  awaitOldLeases,
+  awaitSuccessor,
   getRequest,
   isInSync,
   pickRoles,
@@ -13,8 +15,6 @@ import {
   type ShardRoles,
   send,
   setRequest,
-  settle,
-  successor,
   waitFor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -200,7 +200,7 @@ const whileWaiting: Directed = {
   rule: "§6.4 a primary that waits for a deposed lease to end does not release",
   script(stage) {
     const { shard, primary, backups } = pickRoles(stage);
-    settle(stage);
+    awaitOldLeases(stage);
     untilGranted(stage, primary);
     displace(stage, primary);
     stage.until("a new primary", () => {
@@ -228,7 +228,7 @@ const gracefulStop: Directed = {
     const loose = { namespace: "loose", key: stage.keyIn(shard) };
     const value = stage.set(loose.key, loose);
     primary.terminate();
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     stage.eventually("the end of a process", () => primary.running === undefined);
     const { history } = stage.cluster.control.newest;
     const isClean = !history.some(({ kind }) => kind === "failover");

@@ -1,7 +1,7 @@
 // Scenarios for changing the home region, which hosts the primaries (PROTOCOL §13). The Raft voters
 // must be redistributed first, even if a node fails in between.
 
-import { spreadProblem } from "../../../src/control/leader/vote-spread.js";
+import { voterSpreadProblem } from "../../../src/control/leader/vote-spread.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
@@ -32,7 +32,7 @@ function problem(stage: Stage): string | undefined {
   const { newest } = stage.cluster.control;
   const voters = votersOf(stage) as readonly NodeId[];
   if (voters.length === 0) return "nobody leads";
-  return spreadProblem(newest.nodes, newest.settings.home, voters);
+  return voterSpreadProblem(newest.nodes, newest.settings.home, voters);
 }
 
 /** Requests another home region, as an operator would. Returns the response once it arrives. */

@@ -7,7 +7,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import { SimHot } from "../../world/sim/sim-hot.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { call, successor } from "./parts.js";
+import { awaitSuccessor, call } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 /** Each node serves 500 requests per second and holds only some of the shards. */
@@ -23,8 +23,8 @@ const detectionMs = 2100;
 
 /** Clients that read the same key, at the given combined rate. */
 function fleet(stage: Stage, key: () => string, perSecond: number): readonly SimHot[] {
-  const { scheduler, random, listener, nodes, facts, nearHits: answers } = stage.cluster;
-  const common = { scheduler, listener, nodes, facts, answers, key, namespace: "strict" };
+  const { scheduler, random, listener, nodes, facts, nearHits: hits } = stage.cluster;
+  const common = { scheduler, listener, nodes, facts, hits, key, namespace: "strict" };
   const everyMs = 4000 / perSecond;
   const clients = [1, 2, 3, 4].map((id) => {
     return new SimHot({ ...common, id, random: random.fork(), everyMs });
@@ -132,7 +132,7 @@ const orphaned: Directed = {
     untilHot(stage, shard, key);
     stage.runFor(3000);
     stage.kill(primary);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     stage.set(key);
     const before = sum(clients, "nodeReads");
     untilHot(stage, shard, key);

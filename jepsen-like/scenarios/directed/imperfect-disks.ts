@@ -201,7 +201,7 @@ const full: Directed = {
     for (const key of ["key-0", "key-1"]) {
       stage.runFor(1500);
       const asking = beginPut(stage, node, "growth", "");
-      stage.until("a response", () => asking.answer !== undefined);
+      stage.until("a response", () => asking.response !== undefined);
       stage.demand(!isStored(asking), "I22", "a nearly full disk took more data");
       retry(stage, { kind: "delete", namespace: jobs, key: utf8(key) });
       written.values.set(key, undefined);

@@ -19,6 +19,7 @@ import {
   retry,
 } from "./durable-parts.js";
 import {
+  awaitOldLeases,
   depose,
   isInSync,
   recordsOf,
@@ -26,7 +27,6 @@ import {
   restart,
   rolesOfShard,
   setRequest,
-  settle,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -71,7 +71,7 @@ const refilled: Directed = {
     written.check();
 
     awaitHealthy(stage);
-    settle(stage);
+    awaitOldLeases(stage);
     const cast = rolesOfShard(stage, 0);
     const next = depose(stage, cast, () => beginPut(stage, cast.primary, "diverged", "lost"));
     // The request is not retried after its deadline.
@@ -335,7 +335,7 @@ const fullLast: Directed = {
       node.disk.journal.fault = fault;
       for (const key of ["first", "second"]) {
         const asking = beginPut(stage, node, key, "unwritten");
-        stage.until("a response", () => asking.answer !== undefined);
+        stage.until("a response", () => asking.response !== undefined);
         stage.demand(!isStored(asking), "I44", `a ${fault} disk took the ${key} write`);
       }
       stage.set("cache");

@@ -5,7 +5,7 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";
 import { displace } from "./lease-steps.js";
-import { pickRoles, settle, successor } from "./parts.js";
+import { awaitOldLeases, awaitSuccessor, pickRoles } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 function changeLease(stage: Stage, leaseMs: number): void {
@@ -27,7 +27,7 @@ function replacePrimary(stage: Stage): void {
   const key = stage.keyIn(shard);
   stage.set(key);
   displace(stage, primary);
-  successor(stage, shard, primary);
+  awaitSuccessor(stage, shard, primary);
   stage.set(key, { at: stage.others(primary) });
 }
 
@@ -35,7 +35,7 @@ const raised: Directed = {
   name: "lease-raised",
   rule: "§4 the takeover wait grows before a longer lease is granted",
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     changeLease(stage, 4000);
     stage.eventually("leases of four seconds", () => current(stage).leaseMs === 4000);
     stage.runFor(1000);
@@ -48,7 +48,7 @@ const lowered: Directed = {
   rule: "§4 a shorter lease is granted before the takeover wait shrinks",
   knobs: { settings: { ...settingsForLease(4000), copies: 3 } },
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     changeLease(stage, 500);
     replacePrimary(stage);
     const reached = () => current(stage).leaseWaitMs === 500;
@@ -64,7 +64,7 @@ const healthy: Directed = {
   rule: "§4 failure detection uses a new lease duration only once the node has received it",
   knobs: { settings: { ...settingsForLease(10_000), copies: 3 } },
   script(stage) {
-    settle(stage);
+    awaitOldLeases(stage);
     const { history } = stage.cluster.control.newest;
     for (let i = 1; i <= 4; i++) {
       stage.runFor(430 * i);

@@ -11,7 +11,7 @@ import { checkHistory } from "../../invariants/history-checks.js";
 import { Violation } from "../../invariants/violation.js";
 import { workloadNamespaces } from "../workload.js";
 import type { Directed } from "./directed.js";
-import { pickRoles, rolesOffLeader, settle } from "./parts.js";
+import { awaitOldLeases, pickRoles, rolesOffLeader } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 /** The interval between probes of the partitioned node, in virtual milliseconds. */
@@ -26,7 +26,7 @@ function splitBrain(stage: Stage): void {
   const { leaseMs } = stage.settings;
   const key = stage.keyIn(shard);
   stage.set(key);
-  settle(stage);
+  awaitOldLeases(stage);
   const { epoch } = stage.shard(shard);
   const from = stage.now;
   stage.cut([primary], [leader]);
@@ -63,7 +63,7 @@ function asyncLoss(stage: Stage): void {
   const { shard, primary } = pickRoles(stage);
   const key = stage.keyIn(shard);
   const previous = stage.set(key, { namespace: "loose" });
-  settle(stage);
+  awaitOldLeases(stage);
   stage.cut([primary], stage.others(primary));
   const acked = stage.set(key, { namespace: "loose", at: [primary] });
   stage.kill(primary);
@@ -104,7 +104,7 @@ function lastInSyncLost(stage: Stage): void {
   const { shard, primary, backups } = rolesOffLeader(stage);
   const key = stage.keyIn(shard);
   stage.set(key);
-  settle(stage);
+  awaitOldLeases(stage);
   stage.cut([primary], backups);
   stage.eventually("the primary is alone in sync", () => stage.shard(shard).inSync.length === 1);
   stage.set(key, { at: [primary] });

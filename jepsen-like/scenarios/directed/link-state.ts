@@ -210,7 +210,7 @@ export const linkStateScenarios: readonly Directed[] = [
         const found = [source, target]
           .flatMap(({ stage: its }) => {
             return linkProblems(
-              its.others().flatMap((node) => its.running(node).admin.ownReport().links ?? []),
+              its.others().flatMap((node) => its.running(node).admin.localReport().links ?? []),
             );
           })
           .map((text) => /link (\w+ \w+)/.exec(text)?.[1])

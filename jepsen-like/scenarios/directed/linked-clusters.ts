@@ -111,7 +111,7 @@ function run(stage: Stage): void {
   };
   repeat(12, (region) => links.read(region, random.pick(keys)));
   repeat(random.pick([60, 250]), (region) => {
-    if (!links.world.reaches(region, links.world.home)) return;
+    if (!links.world.canReach(region, links.world.home)) return;
     links.change(region, random.pick(keys), announcement(stage, link));
   });
   const busy = new Set<Region>();

@@ -6,6 +6,7 @@ import type { DataRequest, FillRequest, LoadRequest } from "../../../src/model/d
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
+  awaitSuccessor,
   call,
   getRequest,
   isInSync,
@@ -14,7 +15,6 @@ import {
   send,
   setRequest,
   statusText,
-  successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -144,15 +144,15 @@ const namespaceFreed: Directed = {
       epoch: 0,
     });
     stage.runFor(20);
-    stage.assume(waiting.answer === undefined, "the second caller waits");
+    stage.assume(waiting.response === undefined, "the second caller waits");
     const { slots } = stage.shard(shard);
     const all = { kind: "invalidate", slots, tags: [], wait: "IN_SYNC" } as const;
     call(stage, primary, { ...all, namespace: item.namespace });
     stage.runFor(100);
     stage.demand(
-      statusText(waiting.answer) === "MISS",
+      statusText(waiting.response) === "MISS",
       "load",
-      `the caller got ${statusText(waiting.answer)}`,
+      `the caller got ${statusText(waiting.response)}`,
     );
   },
 };
@@ -195,7 +195,7 @@ const failedOver: Directed = {
     const set = call(stage, primary, setRequest(item.key, "new", { namespace: item.namespace }));
     stage.assume(statusText(set) === "STORED", "an asynchronous set succeeds");
     stage.kill(primary);
-    requireLateFill(stage, successor(stage, shard, primary), item, stamp);
+    requireLateFill(stage, awaitSuccessor(stage, shard, primary), item, stamp);
   },
 };
 
@@ -214,16 +214,16 @@ const unacked: Directed = {
     send(stage, primary, { kind: "data", request: fillRequest(item, stamp), epoch: 0 });
     stage.runFor(60);
     stage.demand(
-      waiting.answer === undefined,
+      waiting.response === undefined,
       "I11",
-      `the caller got ${statusText(waiting.answer)}`,
+      `the caller got ${statusText(waiting.response)}`,
     );
     acks.release();
     stage.runFor(100);
     stage.demand(
-      statusText(waiting.answer) === "HIT",
+      statusText(waiting.response) === "HIT",
       "load",
-      `the caller got ${statusText(waiting.answer)}`,
+      `the caller got ${statusText(waiting.response)}`,
     );
   },
 };
@@ -241,7 +241,7 @@ const softened: Directed = {
     const soft = { kind: "invalidate", namespace, slots, tags: ["red"], soft: true } as const;
     call(stage, primary, { ...soft, wait: "IN_SYNC" });
     stage.kill(primary);
-    const next = successor(stage, shard, primary);
+    const next = awaitSuccessor(stage, shard, primary);
     const read = statusText(call(stage, next, getRequest(item.key, "linearizable", namespace)));
     stage.demand(read === "MISS", "I23", `a plain reader got ${read}`);
     const more = { lease: "if-miss-or-stale", acceptStale: true } as const;

@@ -13,7 +13,7 @@ import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { simSlice } from "../../world/sim/sim-step-runner.js";
 import type { Directed } from "./directed.js";
-import { call, pickRoles, recordsOf, settle, successor } from "./parts.js";
+import { awaitOldLeases, awaitSuccessor, call, pickRoles, recordsOf } from "./parts.js";
 import type { Stage } from "./stage.js";
 import { pairIn, run, step } from "./steps.js";
 
@@ -144,7 +144,7 @@ const split: Directed = {
   script(stage) {
     const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
-    settle(stage);
+    awaitOldLeases(stage);
     primary.longStepMs = 4000;
     const firstAttemptEnds = stage.now + primary.longStepMs;
     const replies = start(stage, primary, [longIncrement(key)]);
@@ -163,7 +163,7 @@ const lateSplit: Directed = {
   script(stage) {
     const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
-    settle(stage);
+    awaitOldLeases(stage);
     primary.longStepMs = 15_000;
     const replies = start(stage, primary, [longIncrement(key)]);
     stage.runFor(6000);
@@ -180,7 +180,7 @@ const ordered: Directed = {
     const { shard, primary } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
-    settle(stage);
+    awaitOldLeases(stage);
     const short = Array.from({ length: 4 }, () => step(`INCR ${key}`));
     const mixed = start(stage, proxy, [...short, longIncrement(key), ...short], new RequestQueue());
     stage.demand(mixed() === "1 2 3 4 5 0 6 7 8 9", "I16", `a pipeline gave ${mixed()}`);
@@ -208,12 +208,12 @@ const large: Directed = {
     const requests = [`MSET ${pairs}`, `INCR ${key}${last}`, read].map((commands) =>
       step(commands, { writeConcern: "async" }),
     );
-    settle(stage);
+    awaitOldLeases(stage);
     const seen = start(stage, primary, requests, new RequestQueue())();
     stage.demand(seen === "OK 2 1 1 2", "I29", `a large write and what followed gave ${seen}`);
-    settle(stage);
+    awaitOldLeases(stage);
     stage.kill(primary);
-    const later = run(stage, successor(stage, shard, primary), read);
+    const later = run(stage, awaitSuccessor(stage, shard, primary), read);
     stage.demand(later === "1 1 2", "I29", `the next primary has ${later}`);
     primary.boot();
   },
@@ -227,7 +227,7 @@ const replyLost: Directed = {
     const [key, other] = pairIn(stage, shard);
     const [proxy = primary] = stage.others(primary);
     run(stage, primary, `SET ${other} ${"v".repeat(limits.stepResultBytesMax)}`);
-    settle(stage);
+    awaitOldLeases(stage);
     const begun = stage.now;
     const lost = stage.drop({ from: primary, to: proxy, kind: "answer" });
     const replies = start(stage, proxy, [step(`INCR ${key}; GET ${other}`)]);
@@ -250,7 +250,7 @@ const withoutEffect = (name: string, waitMs: number): Directed => ({
   script(stage) {
     const { shard, primary, backups } = pickRoles(stage);
     const [key] = pairIn(stage, shard);
-    settle(stage);
+    awaitOldLeases(stage);
     const identity = { clientId: clientId("worker"), requestSeq: 1, ackedUpTo: 0 };
     const pop = { ...step(`BLPOP ${key} 0`), waitMs, identity };
     const lost = backups.map((to) =>

@@ -3,7 +3,7 @@
 // may reappear.
 
 import { utf8 } from "../../../src/base/bytes.js";
-import { mergeOf, movesByShard } from "../../../src/control/state/operation.js";
+import { activeMerge, movesByShard } from "../../../src/control/state/operation.js";
 import { coordinationStep, decodeResponse } from "../../../src/model/coordination/coordinate.js";
 import type { DataRequest, GetReply } from "../../../src/model/data-request.js";
 import { epoch, type Sequence, sequence, shardId } from "../../../src/model/ids.js";
@@ -15,6 +15,7 @@ import { SimWatcher } from "../../world/sim/sim-watcher.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  awaitOldLeases,
   call,
   depose,
   getRequest,
@@ -24,7 +25,6 @@ import {
   rolesOfShard,
   send,
   setRequest,
-  settle,
   statusText,
 } from "./parts.js";
 import { threeRegions } from "./regions.js";
@@ -50,7 +50,7 @@ function requireAll(stage: Stage, values: Values): void {
   }
 }
 
-const operationOf = (stage: Stage) => mergeOf(stage.cluster.control.newest.inProgress);
+const operationOf = (stage: Stage) => activeMerge(stage.cluster.control.newest.inProgress);
 
 /** Asks for the merge of shards 0 and 1, and waits until it is in the log. */
 function beginMerge(stage: Stage): void {
@@ -220,7 +220,7 @@ const sessions: Directed = {
     const loose = { namespace: "loose" };
     const cast = rolesOfShard(stage, 1);
     if (stage.primary(0) === cast.primary) handTo(stage, 0, cast.backups[0]);
-    settle(stage);
+    awaitOldLeases(stage);
     let lost = sequence(0);
     const next = depose(stage, cast, () => {
       lost = versionOf(stage, setRequest(key, "lost", loose), cast.primary);
@@ -272,8 +272,10 @@ const waiting: Directed = {
     });
     stage.runFor(20);
     late.release();
-    stage.eventually("all responses", () => pending.every(({ answer }) => answer !== undefined));
-    const output = pending.map(({ answer }) => statusText(answer));
+    stage.eventually("all responses", () =>
+      pending.every(({ response }) => response !== undefined),
+    );
+    const output = pending.map(({ response }) => statusText(response));
     const isStored = output.every((one) => one === "STORED");
     stage.demand(isStored, "I22", `sets during a merge ended ${output}`);
   },

@@ -8,7 +8,14 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { beginInvalidation } from "./fan-outs.js";
 import { merge } from "./merges.js";
-import { aboutShard, call, pickRoles, setRequest, settle, successor } from "./parts.js";
+import {
+  aboutShard,
+  awaitOldLeases,
+  awaitSuccessor,
+  call,
+  pickRoles,
+  setRequest,
+} from "./parts.js";
 import { keyOf } from "./splits.js";
 import type { Stage } from "./stage.js";
 
@@ -23,7 +30,7 @@ export function nearClient(
   asked: readonly SimNode[] = stage.others(),
   more: Pick<SimNearOptions, "readMode"> = {},
 ): SimNear {
-  const { scheduler, random, listener, nodes, facts, nearHits: answers } = stage.cluster;
+  const { scheduler, random, listener, nodes, facts, nearHits: hits } = stage.cluster;
   const near = new SimNear({
     id: 1,
     scheduler,
@@ -31,7 +38,7 @@ export function nearClient(
     listener,
     nodes,
     facts,
-    answers,
+    hits,
     clockRate: 1,
     asked: asked.map(({ id }) => id),
     next: () => ({ namespace: "strict", key: "" }),
@@ -73,12 +80,12 @@ const deposed: Directed = {
     const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
-    settle(stage);
+    awaitOldLeases(stage);
     // The client knows only the map of the deposed primary.
     const near = nearClient(stage, [primary]);
     warm(stage, near, ["strict", key, old]);
     stage.cut([primary], stage.others(primary));
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     stage.set(key, { at: stage.others(primary) });
     stage.runFor(stalenessMs);
     neverCached(stage, near, ["strict", key, old]);
@@ -228,7 +235,7 @@ const handedOver: Directed = {
     warm(stage, near, ["tagged", key, old]);
     near.setPaused(true);
     stage.handOver(shard, next);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     invalidateEverywhere(stage);
     near.setPaused(false);
     neverCached(stage, near, ["tagged", key, old]);
@@ -253,11 +260,11 @@ const confirmsSkipped: Directed = {
     stage.runFor(20);
     // The map comes before the updates, so the client no longer expects any from the first primary.
     stage.handOver(0, next);
-    successor(stage, 0, primary);
+    awaitSuccessor(stage, 0, primary);
     stage.runFor(mapMs);
     near.receivesMaps = false;
     stage.handOver(0, primary);
-    successor(stage, 0, next);
+    awaitSuccessor(stage, 0, next);
     near.blocked.delete(primary.id);
     stage.eventually("the invalidation has ended", () => asked.done);
     neverCached(stage, near, ["tagged", key, old]);
@@ -275,14 +282,14 @@ const lost: Directed = {
     const write = (value: string): unknown =>
       call(stage, primary, setRequest(key, value, { namespace }));
     write("first");
-    settle(stage);
+    awaitOldLeases(stage);
     const near = nearClient(stage);
     warm(stage, near, [namespace, key, "first"]);
     stage.drop({ from: primary, replication: aboutShard(shard) });
     write("second");
     warm(stage, near, [namespace, key, "second"]);
     stage.kill(primary);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     stage.runFor(stalenessMs);
     neverCached(stage, near, [namespace, key, "second"]);
     near.stop();

@@ -90,7 +90,7 @@ const splitsFew: Directed = {
     stage.until("version 3", () => control.newest.clusterVersion >= 3);
     const keys = control.newest.shards.map(({ id }) => stage.keyIn(id));
     const values = keys.map((key) => stage.set(key));
-    const newcomers = [stage.cluster.grow(), stage.cluster.grow()];
+    const newcomers = [stage.cluster.addNode(), stage.cluster.addNode()];
     const load = loadOn(stage);
     load.start();
 

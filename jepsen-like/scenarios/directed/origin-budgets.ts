@@ -3,7 +3,7 @@
 
 import type { NamespaceRecord } from "../../../src/control/state/control-state.js";
 import type { Shard } from "../../../src/model/shard-map.js";
-import { type CallEnd, SimCaller } from "../../world/sim/sim-caller.js";
+import { type LoadCallResult, SimCaller } from "../../world/sim/sim-caller.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { merge } from "./merges.js";
@@ -46,7 +46,13 @@ function runningAt({ running }: SimNode): number {
 class Callers {
   readonly #stage: Stage;
   readonly callers: readonly SimCaller[];
-  readonly ends: Record<CallEnd, number> = { cached: 0, loaded: 0, absent: 0, failed: 0, busy: 0 };
+  readonly ends: Record<LoadCallResult, number> = {
+    cached: 0,
+    loaded: 0,
+    absent: 0,
+    failed: 0,
+    busy: 0,
+  };
   open = 0;
 
   constructor(stage: Stage, count: number) {
@@ -76,10 +82,10 @@ class Callers {
   }
 
   /** Waits for all calls to finish, and returns their outcome counts. */
-  finish(): Readonly<Record<CallEnd, number>> {
+  finish(): Readonly<Record<LoadCallResult, number>> {
     this.#stage.eventually("the end of all calls", () => this.open === 0);
     const ends = { ...this.ends };
-    for (const end of Object.keys(ends) as CallEnd[]) this.ends[end] = 0;
+    for (const end of Object.keys(ends) as LoadCallResult[]) this.ends[end] = 0;
     return ends;
   }
 }

@@ -3,14 +3,22 @@
 
 import { fromUtf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
-import type { Executed } from "../../../src/driver/shard/shard-call.js";
+import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest, GetReply, SetRequest } from "../../../src/model/data-request.js";
 import { SimDatabase } from "../../world/sim/sim-database.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { SimOrigin, type SimOriginOptions } from "../../world/sim/sim-origin.js";
 import type { Directed } from "./directed.js";
 import { fillRequest, loadRequest } from "./load-leases.js";
-import { call, getRequest, identityOf, pickRoles, setRequest, settle, successor } from "./parts.js";
+import {
+  awaitOldLeases,
+  awaitSuccessor,
+  call,
+  getRequest,
+  identityOf,
+  pickRoles,
+  setRequest,
+} from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const namespace = "loose";
@@ -37,7 +45,7 @@ class OriginFixture {
       admin.setNamespace({ name: namespace, config, expectVersion: 0 }, options, done);
     });
     stage.assume(isSet, "the namespace writes through");
-    settle(stage);
+    awaitOldLeases(stage);
     return this;
   }
 
@@ -158,11 +166,11 @@ class WriteListener {
       const isCommitted = fate !== "dies before the commit";
       if (isCommitted) database.commit(fromUtf8(task.key), fromUtf8(task.value), lateMs);
       const end = { kind: "item", value: task.value, tags: [], ttlMs: undefined } as const;
-      const finish = () => (fate === "answers" ? worker.ended(id, end) : worker.close());
+      const finish = () => (fate === "answers" ? worker.complete(id, end) : worker.close());
       const afterMs = fate === "answers" ? lateMs + 1 : 1;
       scheduler.after(afterMs, () => process.run("client", finish));
     });
-    worker.show({ name: "sim", loadsFor: [], writesFor: [namespace], flushesFor: [] });
+    worker.updateView({ name: "sim", loadsFor: [], writesFor: [namespace], flushesFor: [] });
     this.close = () => process.run("client", () => worker.close());
   }
 
@@ -172,8 +180,8 @@ class WriteListener {
   }
 
   /** Starts a write. The returned object receives the response. */
-  begin(request: SetRequest): { answer: Executed | undefined } {
-    const pending: { answer: Executed | undefined } = { answer: undefined };
+  begin(request: SetRequest): { answer: ShardResult | undefined } {
+    const pending: { answer: ShardResult | undefined } = { answer: undefined };
     const { cache, clock, process } = this.#stage.running(this.#node);
     process.run("client", () => {
       const options = { deadline: after(clock.now(), 20_000), mayForward: true, epoch: 0 };
@@ -184,7 +192,7 @@ class WriteListener {
     return pending;
   }
 
-  write(request: SetRequest): Executed | undefined {
+  write(request: SetRequest): ShardResult | undefined {
     const pending = this.begin(request);
     this.#stage.eventually("the end of a write", () => pending.answer !== undefined);
     return pending.answer;
@@ -199,13 +207,13 @@ const overtakenWrite: Directed = {
     const { shard, primary, backups } = pickRoles(stage);
     const key = stage.keyIn(shard);
     fixture.database.commit(key, "old");
-    settle(stage);
+    awaitOldLeases(stage);
     const listener = new WriteListener(stage, fixture.database, backups[0], { lateMs: 6000 });
     const written = listener.begin(setRequest(key, "new", { namespace }));
     stage.runFor(100);
     // The lease ends with its primary, and a reader loads the old row.
     stage.kill(primary);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     fixture.warm(key);
     stage.assume(written.answer === undefined, "the write goes on");
     stage.eventually("the end of the write", () => written.answer !== undefined);
@@ -477,7 +485,7 @@ const leftTooSoon: Directed = {
     for (const id of nodes.keys()) listener.setCut(id, true);
     fixture.database.replaceTable(new Map([["row", "new"]]));
     stage.runFor(100);
-    first.leave();
+    first.shutDown();
     for (const id of nodes.keys()) listener.setCut(id, false);
     fixture.check(fixture.follow(fixture.worker({ mayBeKept: false })), ["row"]);
   },
@@ -513,7 +521,7 @@ const storm: Directed = {
       stage.runFor(random.float() * 120);
       const outcome = random.float();
       if (outcome < 0.15) {
-        if (outcome < 0.1) worker.leave();
+        if (outcome < 0.1) worker.shutDown();
         else worker.disconnect();
         worker = fixture.worker(options);
       } else if (outcome < 0.25) {

@@ -46,7 +46,7 @@ export function rolesOfShard(stage: Stage, shard: number): ShardRoles {
 }
 
 /** Waits until the leader may replace a missing primary: older leases must end first. */
-export function settle(stage: Stage): void {
+export function awaitOldLeases(stage: Stage): void {
   stage.runFor(stage.fullLeaseMs + 100);
 }
 
@@ -67,7 +67,7 @@ export function waitFor(stage: Stage, holds: () => boolean, withinMs: number): b
 }
 
 /** Waits until a node other than `from` serves the shard; returns that node. */
-export function successor(stage: Stage, shard: number, from: SimNode): SimNode {
+export function awaitSuccessor(stage: Stage, shard: number, from: SimNode): SimNode {
   stage.eventually(`a successor of ${from.id}`, () => {
     const next = stage.cluster.primaryOf(shard);
     return next !== undefined && next !== from && stage.serves(next, shard);
@@ -99,7 +99,7 @@ export function depose(stage: Stage, { shard, primary }: ShardRoles, act: () => 
   act();
   stage.runFor(40);
   stage.cut([primary], others);
-  return successor(stage, shard, primary);
+  return awaitSuccessor(stage, shard, primary);
 }
 
 /** Waits until the deposed primary has rejoined and caught up. */
@@ -125,7 +125,7 @@ export function aboutShard(
 }
 
 /** Holds the response to an unrecorded request once it arrives. */
-export type PendingCall = { answer: Attempt | undefined };
+export type PendingCall = { response: Attempt | undefined };
 
 /** Sends a request that is not recorded in the history. */
 export function send(
@@ -134,9 +134,9 @@ export function send(
   request: SimRequest,
   timeoutMs = 2500,
 ): PendingCall {
-  const pending: PendingCall = { answer: undefined };
+  const pending: PendingCall = { response: undefined };
   stage.cluster.listener.ask(to.id, request, timeoutMs, (attempt) => {
-    pending.answer = attempt;
+    pending.response = attempt;
   });
   return pending;
 }
@@ -144,8 +144,8 @@ export function send(
 /** Sends an unrecorded request to one shard, and waits for its result. */
 export function call(stage: Stage, to: SimNode, request: DataRequest, epoch = 0): Attempt {
   const pending = send(stage, to, { kind: "data", request, epoch });
-  stage.until("a response", () => pending.answer !== undefined);
-  return pending.answer ?? { kind: "lost" };
+  stage.until("a response", () => pending.response !== undefined);
+  return pending.response ?? { kind: "lost" };
 }
 
 /** An attempt's response in one word: a reply's status, or the error's code. */
@@ -158,7 +158,7 @@ export function statusText(attempt: Attempt | undefined): string {
 export function setRequest(
   key: string,
   value: string,
-  more: Partial<Omit<SetRequest, "kind" | "key" | "value">> = {},
+  overrides: Partial<Omit<SetRequest, "kind" | "key" | "value">> = {},
 ): SetRequest {
   return {
     kind: "set",
@@ -173,7 +173,7 @@ export function setRequest(
     writeConcern: undefined,
     loadStamp: undefined,
     identity: undefined,
-    ...more,
+    ...overrides,
   };
 }
 

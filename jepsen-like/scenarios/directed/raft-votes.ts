@@ -10,7 +10,7 @@ import type { Rule } from "./wire.js";
 function slowVoter(stage: Stage): void {
   const leader = stage.leader();
   const [slow, quick] = stage.others(leader) as [SimNode, SimNode];
-  slow.disk.slow(2000);
+  slow.disk.setLatency(2000);
   stage.kill(leader);
   stage.eventually("another leader", () => stage.cluster.leader() === quick);
   stage.eventually("all shards", () => {
@@ -19,7 +19,7 @@ function slowVoter(stage: Stage): void {
   });
   stage.runFor(10_000);
   stage.demand(stage.cluster.leader() === quick, "I22", "the leader did not stay");
-  slow.disk.slow(0);
+  slow.disk.setLatency(0);
 }
 
 /**
@@ -29,7 +29,7 @@ function slowVoterIsAsked(stage: Stage): void {
   const leader = stage.leader();
   const [slow, quick] = stage.others(leader) as [SimNode, SimNode];
   const syncMs = 2000;
-  slow.disk.slow(syncMs);
+  slow.disk.setLatency(syncMs);
   const term = raftTerm(leader);
   const own = stage.drop({ from: slow, raft: isVote });
   stage.kill(leader);
@@ -37,7 +37,7 @@ function slowVoterIsAsked(stage: Stage): void {
   own.discard();
   // The candidate's first campaigns are too short for such a disk, and each costs it a sync.
   stage.eventually("another leader", () => stage.cluster.leader() === quick, 4 * syncMs);
-  slow.disk.slow(0);
+  slow.disk.setLatency(0);
 }
 
 /** n2 and n3 campaign in the same term; their requests to n1 are held, n2's first. */

@@ -3,7 +3,7 @@
 // disturb it.
 
 import { instant } from "../../../src/base/time.js";
-import type { Changed } from "../../../src/service/admin/admin-service.js";
+import type { ChangeResult } from "../../../src/service/admin/admin-service.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import type { Stage } from "./stage.js";
@@ -28,9 +28,9 @@ function create(
   stage: Stage,
   at: SimNode,
   { requestId, basisIndex }: { requestId: string; basisIndex: number },
-): Changed | undefined {
+): ChangeResult | undefined {
   const { process, clock, admin } = stage.running(at);
-  let result: Changed | undefined;
+  let result: ChangeResult | undefined;
   process.run("client", () => {
     const options = { requestId, basisIndex, deadline: instant(clock.now() + 2000) };
     const request = { name: "late", config: { max_bytes: "16mb" } };

@@ -5,7 +5,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { RedisLoad, redisNamespace, redisVersionNeeded } from "../redis-workload.js";
 import type { Directed } from "./directed.js";
-import { handTo, rolesOfShard, successor } from "./parts.js";
+import { awaitSuccessor, handTo, rolesOfShard } from "./parts.js";
 import { stopAll } from "./restarts.js";
 import type { Stage } from "./stage.js";
 
@@ -34,7 +34,7 @@ const throughChanges: Directed = {
     work();
     const { shard, primary } = rolesOfShard(stage, busyShard(stage));
     stage.kill(primary);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     primary.boot();
     work();
     handTo(stage, shard, rolesOfShard(stage, shard).backups[0]);

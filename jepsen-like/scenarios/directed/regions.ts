@@ -200,11 +200,11 @@ const cutOff: Directed = {
     stage.cut(local, stage.others(...local));
     const cutAt = stage.now;
     const first = send(stage, node, { kind: "data", request: write(), epoch: 0 });
-    stage.until("a response", () => first.answer !== undefined);
+    stage.until("a response", () => first.response !== undefined);
     const knownAfterMs = stage.now - cutAt;
     stage.demand(knownAfterMs < 1000, "I22", `a write waited ${knownAfterMs} ms for a lost region`);
     // It was in flight when the link was cut.
-    const answer = statusText(first.answer);
+    const answer = statusText(first.response);
     stage.demand(
       answer === "INDETERMINATE",
       "I10",
@@ -218,8 +218,8 @@ const cutOff: Directed = {
           ? { kind: "data", request: write(), epoch: 0 }
           : { ...byTag, wholeNamespace: false };
       const asking = send(stage, node, one);
-      stage.until("a response", () => asking.answer !== undefined);
-      const refusal = statusText(asking.answer);
+      stage.until("a response", () => asking.response !== undefined);
+      const refusal = statusText(asking.response);
       const tookMs = stage.now - started;
       stage.demand(refusal === "NO_PRIMARY", "I22", `a write of a lost region ended ${refusal}`);
       stage.demand(tookMs < 50, "I22", `a refusal took ${tookMs} ms`);
@@ -244,17 +244,17 @@ const namedReplicas: Directed = {
     stage.runFor(8000);
     const what = { kind: "invalidate", namespace: "strict", tags: [] } as const;
     const asking = send(stage, home, { ...what, wholeNamespace: true, wait: "ALL" });
-    stage.until("a response", () => asking.answer !== undefined);
-    const { answer } = asking;
-    const isComplete = answer?.kind === "receipt" && answer.complete;
+    stage.until("a response", () => asking.response !== undefined);
+    const { response } = asking;
+    const isComplete = response?.kind === "receipt" && response.complete;
     const any = { ...getRequest(key), readMode: "any" } as DataRequest;
     const answers = local.map((node) => statusText(call(stage, node, any)));
     stage.assume(answers.includes("HIT"), "the region still serves stale reads");
     const text = "wait=all completed while a partitioned region still has the items";
     stage.demand(!isComplete, "I23", text);
     const own = send(stage, home, { ...what, wholeNamespace: true, wait: "REGION", region: "us" });
-    stage.until("a response", () => own.answer !== undefined);
-    stage.demand(own.answer?.kind !== "receipt" || !own.answer.complete, "I23", text);
+    stage.until("a response", () => own.response !== undefined);
+    stage.demand(own.response?.kind !== "receipt" || !own.response.complete, "I23", text);
   },
 };
 
@@ -277,8 +277,8 @@ const namedWithoutHome: Directed = {
     const isComplete = (namespace: string): boolean => {
       const what = { kind: "invalidate", namespace, tags: [], wholeNamespace: true } as const;
       const asking = send(stage, leader, { ...what, wait: "ALL" });
-      stage.until("a response", () => asking.answer !== undefined);
-      return asking.answer?.kind === "receipt" && asking.answer.complete;
+      stage.until("a response", () => asking.response !== undefined);
+      return asking.response?.kind === "receipt" && asking.response.complete;
     };
     stage.demand(!isComplete("lax"), "I23", "it completed while a replica may serve stale values");
     stage.demand(isComplete("tagged"), "I22", "it waited for a replica that serves no reads");

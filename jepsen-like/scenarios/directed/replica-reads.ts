@@ -12,13 +12,13 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  awaitOldLeases,
+  awaitSuccessor,
   call,
   handTo,
   pickRoles,
   setRequest,
-  settle,
   statusText,
-  successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -184,11 +184,11 @@ const deposed: Directed = {
     const replica = stage.node(primary.id === "n4" ? 5 : 4);
     const key = stage.keyIn(shard);
     const old = stage.set(key, { at: [primary] });
-    settle(stage);
+    awaitOldLeases(stage);
     untilServedLocally(stage, replica, key);
     const inside = stage.others(primary, replica);
     stage.cut([primary, replica], inside);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     stage.set(key, { at: inside });
     stage.runFor(maxStalenessMs);
     requireNew(stage, replica, key, old);
@@ -226,11 +226,11 @@ const lost: Directed = {
     const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
     writeUnreplicated(stage, primary, key, "first");
-    settle(stage);
+    awaitOldLeases(stage);
     stage.drop({ from: primary, replication: aboutShard(shard) });
     const seen = writeUnreplicated(stage, primary, key, "second");
     stage.kill(primary);
-    const next = successor(stage, shard, primary);
+    const next = awaitSuccessor(stage, shard, primary);
     const status = statusText(call(stage, next, sessionGet(key, seen)));
     stage.demand(status === "WRITE_LOST", "I18", `a lost write is reported as ${status}`);
   },
@@ -244,13 +244,15 @@ const wroteSince: Directed = {
     const [key, other] = [stage.keyIn(shard, "bare"), stage.keyIn(shard, "other")];
     const { slots } = stage.shard(shard);
     const token = new SessionToken();
-    settle(stage);
+    awaitOldLeases(stage);
     stage.drop({ from: primary, replication: aboutShard(shard) });
-    token.note(slots, writeUnreplicated(stage, primary, key, "lost"));
+    token.observe(slots, writeUnreplicated(stage, primary, key, "lost"));
     stage.kill(primary);
-    const next = successor(stage, shard, primary);
-    token.note(slots, writeUnreplicated(stage, next, other, "there"));
-    const status = statusText(call(stage, next, sessionGet(key, ...token.all(slotOf(utf8(key))))));
+    const next = awaitSuccessor(stage, shard, primary);
+    token.observe(slots, writeUnreplicated(stage, next, other, "there"));
+    const status = statusText(
+      call(stage, next, sessionGet(key, ...token.sequencesFor(slotOf(utf8(key))))),
+    );
     stage.demand(status === "WRITE_LOST", "I18", `a lost write is reported as ${status}`);
   },
 };
@@ -261,9 +263,9 @@ const notYetLost: Directed = {
   script(stage) {
     const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
-    settle(stage);
+    awaitOldLeases(stage);
     stage.cut([primary], stage.others(primary));
-    const next = successor(stage, shard, primary);
+    const next = awaitSuccessor(stage, shard, primary);
     const seen = writeUnreplicated(stage, next, key, "there");
     const status = statusText(call(stage, primary, sessionGet(key, seen)));
     stage.demand(status !== "WRITE_LOST", "I18", "a deposed primary reported a lost write");

@@ -4,7 +4,7 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { aboutShard, isInSync, pickRoles, recordsOf, successor, waitFor } from "./parts.js";
+import { aboutShard, awaitSuccessor, isInSync, pickRoles, recordsOf, waitFor } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 /** Two replicas of every shard: a primary and one backup. */
@@ -22,7 +22,7 @@ function removeFromInSync(stage: Stage, shard: number, primary: SimNode, backup:
 function dieOnceInSync(stage: Stage, shard: number, primary: SimNode, backup: SimNode): void {
   if (!waitFor(stage, () => isInSync(stage, shard, backup), 1000)) return;
   stage.kill(primary);
-  successor(stage, shard, primary);
+  awaitSuccessor(stage, shard, primary);
 }
 
 const unresolved: Directed = {

@@ -5,6 +5,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  awaitSuccessor,
   depose,
   pickRoles,
   recordsOf,
@@ -12,7 +13,6 @@ import {
   rolesOffLeader,
   type ShardRoles,
   send,
-  successor,
   waitFor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
@@ -92,7 +92,7 @@ const interrupted: Directed = {
     stage.until("a rewind", () => isStaged(longer, shard));
     stage.runFor(20);
     stage.kill(shorter);
-    successor(stage, shard, shorter);
+    awaitSuccessor(stage, shard, shorter);
     stage.get(key);
   },
 };
@@ -110,7 +110,7 @@ const acks: Directed = {
     stage.begin({ key: other, action: { f: "set", value: stage.value() }, at: [shorter] });
     stage.runFor(50);
     stage.kill(shorter);
-    successor(stage, shard, shorter);
+    awaitSuccessor(stage, shard, shorter);
     stage.get(key);
   },
 };

@@ -35,7 +35,7 @@ function beginSet(
 }
 
 const lastAt = (stage: Stage, node: SimNode, shard: number): number =>
-  stage.running(node).driver.lastOf(shard as never);
+  stage.running(node).driver.lastSequenceOf(shard as never);
 
 /** Runs a while in which the backup lacks the shard's last record. */
 function requireUnacked(stage: Stage, { primary, backup, shard }: Pair): void {

@@ -5,6 +5,7 @@
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  awaitSuccessor,
   call,
   getRequest,
   identityOf,
@@ -15,7 +16,6 @@ import {
   send,
   setRequest,
   statusText,
-  successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -31,7 +31,7 @@ function loseSuffix(stage: Stage, { shard, primary }: ShardRoles, act: () => voi
   stage.runFor(60);
   stage.kill(primary);
   for (const rule of rules) rule.discard();
-  successor(stage, shard, primary);
+  awaitSuccessor(stage, shard, primary);
 }
 
 const write: Directed = {
@@ -145,7 +145,7 @@ const inherited: Directed = {
     stage.runFor(60);
     stage.kill(primary);
     const late = stage.drop({ from: ahead, to: behind, replication: aboutShard(shard) });
-    const next = successor(stage, shard, primary);
+    const next = awaitSuccessor(stage, shard, primary);
     stage.assume(next === ahead, "the most advanced replica is promoted");
     send(stage, next, { kind: "data", request: getRequest(key), epoch: 0 });
     stage.runFor(100);

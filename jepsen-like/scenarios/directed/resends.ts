@@ -7,7 +7,7 @@ import { thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { start } from "./long-steps.js";
-import { pickRoles, recordsOf, settle } from "./parts.js";
+import { awaitOldLeases, pickRoles, recordsOf } from "./parts.js";
 import type { Stage } from "./stage.js";
 import { pairIn, run, step } from "./steps.js";
 import type { Rule } from "./wire.js";
@@ -33,7 +33,7 @@ function popDuring(stage: Stage, path: (typeof paths)[number], fault: Fault): nu
   const proxy = stage.others(primary).find((node) => node !== stage.leader()) ?? primary;
   const jobs = Array.from({ length: jobCount }, (_, at) => `job${at}`.padEnd(fault.jobBytes, "x"));
   run(stage, primary, `DEL ${key}; RPUSH ${key} ${jobs.join(" ")} last`);
-  settle(stage);
+  awaitOldLeases(stage);
   const pop = path === "blocking" ? { ...step(`BLPOP ${key} 0`), waitMs: 50 } : step(`LPOP ${key}`);
   const [from, to] = fault.kind === "call" ? [proxy, primary] : [primary, proxy];
   const forwards = (): number => stage.cluster.metrics.value("holdfast_forwards_total");

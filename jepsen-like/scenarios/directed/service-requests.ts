@@ -11,15 +11,15 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  awaitOldLeases,
+  awaitSuccessor,
   call,
   getRequest,
   identityOf,
   pickRoles,
   send,
   setRequest,
-  settle,
   statusText,
-  successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -52,7 +52,7 @@ const retryAfterFailover: Directed = {
     };
     call(stage, primary, request);
     stage.kill(primary);
-    const next = successor(stage, shard, primary);
+    const next = awaitSuccessor(stage, shard, primary);
     const again = call(stage, next, request);
     const sum = again.kind === "reply" && again.reply.kind === "increment" ? again.reply.value : 0;
     stage.demand(sum === 3, "I16", `an increment by 3 and its retry came to ${sum}`);
@@ -65,7 +65,7 @@ const plainSetDeposed: Directed = {
   script(stage) {
     const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard, "bare");
-    settle(stage);
+    awaitOldLeases(stage);
     const rules = [stage.hold({ to: primary, replication: aboutShard(shard, "ack") })];
     for (const other of stage.others(primary)) {
       for (const kind of ["lease", "raft", "call"] as const) {
@@ -76,7 +76,7 @@ const plainSetDeposed: Directed = {
     // The lease ends soon; a request is not repeated for longer than a second.
     stage.runFor(550);
     send(stage, primary, { kind: "data", request: setRequest(key, "first"), epoch: 0 });
-    const next = successor(stage, shard, primary);
+    const next = awaitSuccessor(stage, shard, primary);
     const stored = valueAt(stage, next, key);
     stage.assume(stored === "first", `a replica has the first value, not ${stored}`);
     call(stage, next, setRequest(key, "second"));
@@ -99,7 +99,7 @@ const forwardRepeated: Directed = {
     stage.begin({ ...count, action, at: [leader], identified: false });
     stage.runFor(50);
     stage.handOver(shard, backups[0]);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     stage.runFor(100);
     answers.discard();
     stage.perform({ ...count, action: { f: "get" } });
@@ -119,12 +119,12 @@ const forwardPair: Directed = {
     answers.discard();
     call(stage, leader, second);
     stage.handOver(shard, backups[0]);
-    successor(stage, shard, primary);
-    stage.until("a response", () => open.answer !== undefined);
+    awaitSuccessor(stage, shard, primary);
+    stage.until("a response", () => open.response !== undefined);
     stage.demand(
-      statusText(open.answer) === "STORED",
+      statusText(open.response) === "STORED",
       "I16",
-      `a repeated set: ${statusText(open.answer)}`,
+      `a repeated set: ${statusText(open.response)}`,
     );
   },
 };

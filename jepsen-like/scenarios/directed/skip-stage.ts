@@ -4,7 +4,7 @@
 import type { SetRequest } from "../../../src/model/data-request.js";
 import { shardId } from "../../../src/model/ids.js";
 import { slotCount, slotOfText } from "../../../src/model/slot.js";
-import { tagHomeOf, tagSkipsSince } from "../../../src/model/tag-skips.js";
+import { tagLogSlotOf, tagSkipsSince } from "../../../src/model/tag-skips.js";
 import type { Invalidation } from "../../../src/service/invalidation/invalidation.js";
 import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
@@ -17,7 +17,7 @@ function nameWhere(prefix: string, fits: (name: string) => boolean): string {
   for (let at = 0; ; at++) if (fits(`${prefix}${at}`)) return `${prefix}${at}`;
 }
 
-export const namespace = nameWhere("skips-", (name) => tagHomeOf(name) < 64);
+export const namespace = nameWhere("skips-", (name) => tagLogSlotOf(name) < 64);
 const hashTag = nameWhere("slot-", (name) => slotOfText(name) >= slotCount - 32);
 
 export function keyOf(name: string): string {

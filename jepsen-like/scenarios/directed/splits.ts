@@ -11,6 +11,7 @@ import type { ClusterHotKeys, HotKeyReports } from "../../../src/service/admin/h
 import type { Directed } from "./directed.js";
 import {
   aboutShard,
+  awaitOldLeases,
   call,
   identityOf,
   isInSync,
@@ -18,7 +19,6 @@ import {
   recordsOf,
   type ShardRoles,
   setRequest,
-  settle,
   statusText,
 } from "./parts.js";
 import type { PendingOperation, Stage } from "./stage.js";
@@ -135,7 +135,7 @@ function withFault({ name: phase, hold, isReached }: Phase, { name, on }: Fault)
     knobs,
     script(stage) {
       const cast = setUp(stage);
-      settle(stage);
+      awaitOldLeases(stage);
       // Other nodes must know the commits, but the primary must not learn of them.
       const held = phase === "committed" ? undefined : hold(stage, cast);
       stage.split(cast.shard);
@@ -176,7 +176,7 @@ const notForked: Directed = {
   script(stage) {
     const cast = setUp(stage);
     const { shard, primary, backups, leader } = cast;
-    settle(stage);
+    awaitOldLeases(stage);
     stage.split(shard);
     stage.until("a release", () => replicaAt(stage, cast)?.released() !== undefined);
     const unaware = backups.filter((node) => node !== leader);
@@ -279,7 +279,7 @@ const returns: Directed = {
   script(stage) {
     const cast = setUp(stage);
     const { shard, primary } = cast;
-    settle(stage);
+    awaitOldLeases(stage);
     const others = stage.others(primary);
     for (const to of others) stage.drop({ from: primary, to, replication: recordsOf(shard) });
     stage.set(cast.upper, { namespace: "loose", at: [primary] });

@@ -7,7 +7,7 @@ import { movesByShard } from "../../../src/control/state/operation.js";
 import { memberOf } from "../../../src/control/state/registry.js";
 import type { SettingsChange } from "../../../src/model/cluster-settings.js";
 import type { Settings } from "../../../src/model/settings.js";
-import { fullLease } from "../../../src/model/settings.js";
+import { maxLeaseDuration } from "../../../src/model/settings.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import type { AdminChangeOptions, AdminService } from "../../../src/service/admin/admin-service.js";
@@ -88,7 +88,7 @@ export class Stage {
 
   /** The longest time that a granted lease can last by another node's clock. */
   get fullLeaseMs(): number {
-    return fullLease(this.cluster.control.newest.settings);
+    return maxLeaseDuration(this.cluster.control.newest.settings);
   }
 
   /** Boots a cluster led by n1, waits until it is healthy, and creates the namespaces. */
@@ -136,8 +136,8 @@ export class Stage {
     return required(`shard ${id}`, this.cluster.control.newest.shards[id]);
   }
 
-  shardWhere(fits: (shard: Shard) => boolean): Shard {
-    return required("such a shard", this.cluster.control.newest.shards.find(fits));
+  shardWhere(matches: (shard: Shard) => boolean): Shard {
+    return required("such a shard", this.cluster.control.newest.shards.find(matches));
   }
 
   /** A shard whose primary is not the Raft leader. */
@@ -185,12 +185,12 @@ export class Stage {
 
   /** Runs event by event until the condition holds; if it never does, the run is inconclusive. */
   until(what: string, holds: () => boolean, withinMs = limitMs): void {
-    if (!this.#reaches(holds, withinMs)) throw new NotReached(`never came: ${what}`);
+    if (!this.#runUntil(holds, withinMs)) throw new NotReached(`never came: ${what}`);
   }
 
   /** Runs event by event until the condition holds, as the protocol promises (I22). */
   eventually(what: string, holds: () => boolean, withinMs = limitMs): void {
-    if (this.#reaches(holds, withinMs)) return;
+    if (this.#runUntil(holds, withinMs)) return;
     const missing = missingForLiveness(this.cluster) ?? "nothing else";
     throw new Violation("I22", `never came: ${what}; missing: ${missing}`);
   }
@@ -310,7 +310,7 @@ export class Stage {
 
   /** Requests a move of the primary's replica to a node, and does not wait for it. */
   move(shard: number, to: SimNode): void {
-    this.#operate(({ resharding }, options) => {
+    this.#runOnLeader(({ resharding }, options) => {
       const request = { shard, from: "", to: to.id, reason: "the script asks" };
       resharding.moveShard(request, options, () => undefined);
     });
@@ -318,7 +318,7 @@ export class Stage {
 
   /** Drains a node, and does not wait for it. */
   drain(node: SimNode): void {
-    this.#operate(({ resharding }, options) => {
+    this.#runOnLeader(({ resharding }, options) => {
       const request = { node: node.id, reason: "the script asks" };
       resharding.drainNode(request, options, () => undefined);
     });
@@ -326,7 +326,7 @@ export class Stage {
 
   /** Ends a node's drain or removes the node permanently, and does not wait for it. */
   setNodeState(node: SimNode, state: "ACTIVE" | "GONE"): void {
-    this.#operate(({ admin }, options) => {
+    this.#runOnLeader(({ admin }, options) => {
       const record = this.cluster.control.newest.nodes.get(node.id);
       if (record === undefined) return;
       const spec = { node: memberOf(record), state, resting: false, reason: "the script asks" };
@@ -336,7 +336,7 @@ export class Stage {
 
   /** Requests a split of a shard, and does not wait for it. */
   split(shard: number, at?: number): void {
-    this.#operate(({ resharding }, options) => {
+    this.#runOnLeader(({ resharding }, options) => {
       const request = { shard, at, reason: "the script asks" };
       resharding.splitShard(request, options, () => undefined);
     });
@@ -344,14 +344,14 @@ export class Stage {
 
   /** Requests a merge of two shards, and does not wait for it. */
   merge(shard: number, other: number): void {
-    this.#operate(({ resharding }, options) => {
+    this.#runOnLeader(({ resharding }, options) => {
       resharding.mergeShards({ shard, other, reason: "the script asks" }, options, () => undefined);
     });
   }
 
   /** Cancels an operation, and does not wait for it. */
   cancel(id: number): void {
-    this.#operate(({ resharding }, options) => {
+    this.#runOnLeader(({ resharding }, options) => {
       resharding.cancel({ id, reason: "the script gives it up" }, options, () => undefined);
     });
   }
@@ -379,7 +379,7 @@ export class Stage {
 
   /** Cuts nodes off from others in both directions. */
   cut(some: readonly SimNode[], others: readonly SimNode[], mode: CutMode = "drop"): void {
-    for (const a of some) for (const b of others) this.#bothWays(a, b, mode);
+    for (const a of some) for (const b of others) this.#cutBothWays(a, b, mode);
   }
 
   /** Restores the links between two groups of nodes. */
@@ -466,7 +466,7 @@ export class Stage {
     };
   }
 
-  #operate(invoke: (running: RunningNode, options: AdminChangeOptions) => void): void {
+  #runOnLeader(invoke: (running: RunningNode, options: AdminChangeOptions) => void): void {
     const running = this.running(this.leader());
     running.process.run("client", () => {
       const deadline = instant(running.clock.now() + 5000);
@@ -489,12 +489,12 @@ export class Stage {
     cluster.bootAll();
   }
 
-  #bothWays(a: SimNode, b: SimNode, mode: CutMode): void {
+  #cutBothWays(a: SimNode, b: SimNode, mode: CutMode): void {
     this.cluster.network.cut(a.id, b.id, mode);
     this.cluster.network.cut(b.id, a.id, mode);
   }
 
-  #reaches(holds: () => boolean, withinMs: number): boolean {
+  #runUntil(holds: () => boolean, withinMs: number): boolean {
     const end = this.now + withinMs;
     while (!holds()) {
       if (!this.#step(end)) return holds();

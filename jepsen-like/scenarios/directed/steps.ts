@@ -3,12 +3,14 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { DataRequest, RequestIdentity, StepRequest } from "../../../src/model/data-request.js";
-import { walkEnd } from "../../../src/model/shard-store.js";
+import { scanEnd } from "../../../src/model/shard-store.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { redisRequest, repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import {
+  awaitOldLeases,
+  awaitSuccessor,
   call,
   depose,
   handTo,
@@ -18,9 +20,7 @@ import {
   recordsOf,
   rejoin,
   send,
-  settle,
   statusText,
-  successor,
 } from "./parts.js";
 import type { Stage } from "./stage.js";
 
@@ -42,12 +42,12 @@ export function run(
   commands: string,
   identity?: RequestIdentity,
 ): string {
-  return resultOf({ answer: call(stage, node, step(commands, { identity })) });
+  return resultOf({ response: call(stage, node, step(commands, { identity })) });
 }
 
-function resultOf({ answer }: PendingCall): string {
-  const reply = answer?.kind === "reply" ? answer.reply : undefined;
-  return reply?.kind === "step" ? repliesText(reply.result) : statusText(answer);
+function resultOf({ response }: PendingCall): string {
+  const reply = response?.kind === "reply" ? response.reply : undefined;
+  return reply?.kind === "step" ? repliesText(reply.result) : statusText(response);
 }
 
 const atomic: Directed = {
@@ -61,7 +61,7 @@ const atomic: Directed = {
       stage.demand(one === other, "I29", `a step wrote both, and a reader saw ${seen}`);
     };
     run(stage, primary, `SET ${a} 0; SET ${b} 0`);
-    settle(stage);
+    awaitOldLeases(stage);
     for (let round = 1; round < 4; round++) {
       const from = stage.primary(shard);
       for (let at = 0; at < 10; at++) {
@@ -71,9 +71,9 @@ const atomic: Directed = {
       }
       demandEqual(run(stage, from, `MGET ${a} ${b}`));
       stage.kill(from);
-      demandEqual(run(stage, successor(stage, shard, from), `MGET ${a} ${b}`));
+      demandEqual(run(stage, awaitSuccessor(stage, shard, from), `MGET ${a} ${b}`));
       from.boot();
-      settle(stage);
+      awaitOldLeases(stage);
     }
     const failed = run(stage, stage.primary(shard), `SET ${a} half; SETRANGE ${b} 9000000 x`);
     stage.demand(failed === "INVALID_ARGUMENT", "I29", `a failing step returned ${failed}`);
@@ -87,11 +87,11 @@ const repeated: Directed = {
   script(stage) {
     const { shard, primary } = pickRoles(stage);
     const [a, b] = pairIn(stage, shard);
-    settle(stage);
+    awaitOldLeases(stage);
     const identity = identityOf("steps", 1);
     const first = run(stage, primary, `INCR ${a}; INCR ${b}`, identity);
     stage.kill(primary);
-    const next = successor(stage, shard, primary);
+    const next = awaitSuccessor(stage, shard, primary);
     const again = run(stage, next, `INCR ${a}; INCR ${b}`, identity);
     stage.demand(first === "1 1" && again === first, "I16", `got ${first}, then ${again}`);
     const actual = run(stage, next, `MGET ${a} ${b}`);
@@ -132,7 +132,7 @@ function pagesReturn(name: string, rule: string, lostStep: (key: string) => stri
       const notes = Array.from({ length: 600 }, (_, at) => `note-${at}`.padEnd(20, "."));
       run(stage, primary, `RPUSH ${key} ${notes.join(" ")}`);
       run(stage, primary, `LSET ${key} 0 ${notes[0]}`);
-      settle(stage);
+      awaitOldLeases(stage);
       const next = depose(stage, cast, () => {
         const request = step(lostStep(key));
         send(stage, primary, { kind: "data", request, epoch: 0 }, 300);
@@ -162,18 +162,18 @@ const pagesKept = pagesReturn(
 function readUnacked(stage: Stage, requestOf: (a: string, b: string) => DataRequest): void {
   const { shard, primary } = pickRoles(stage);
   const [a, b] = pairIn(stage, shard);
-  settle(stage);
+  awaitOldLeases(stage);
   stage.drop({ from: primary, replication: recordsOf(shard) });
   stage.begin({ key: a, action: { f: "set", value: "v:new" }, at: [primary] });
   stage.runFor(20);
   const request = { kind: "data", request: requestOf(a, b), epoch: 0 } as const;
   const pending = send(stage, primary, request);
   stage.runFor(60);
-  const isHeld = pending.answer === undefined;
+  const isHeld = pending.response === undefined;
   stage.demand(
     isHeld,
     "I11",
-    `${statusText(pending.answer)} reveals a write that no other replica has`,
+    `${statusText(pending.response)} reveals a write that no other replica has`,
   );
 }
 
@@ -192,7 +192,7 @@ const scans: Directed = {
     readUnacked(stage, (a) => {
       const nothing = new Uint8Array(0);
       const where = { slot: slotOf(utf8(a)), cursor: 0, prefix: utf8(a), pattern: nothing };
-      return { kind: "scan", namespace: "strict", looks: walkEnd, headBytes: 0, ...where };
+      return { kind: "scan", namespace: "strict", looks: scanEnd, headBytes: 0, ...where };
     });
   },
 };
@@ -203,7 +203,7 @@ const waits: Directed = {
   script(stage) {
     const { shard, primary, backups } = pickRoles(stage);
     const key = stage.keyIn(shard, "awaited");
-    settle(stage);
+    awaitOldLeases(stage);
     const blockingPop = (node: SimNode, client: string): PendingCall => {
       const request = step(`BLPOP ${key} 0`, { identity: identityOf(client, 1), waitMs: 20_000 });
       return send(stage, node, { kind: "data", request, epoch: 0 }, 25_000);
@@ -218,7 +218,7 @@ const waits: Directed = {
     stage.runFor(200);
     const served = [first, second].map(resultOf);
     stage.demand(served[0] === `${key} one`, "I16", `after a handover the first got ${served[0]}`);
-    stage.demand(second.answer === undefined, "I16", `one item, and the second got ${served[1]}`);
+    stage.demand(second.response === undefined, "I16", `one item, and the second got ${served[1]}`);
     run(stage, next, `RPUSH ${key} two`);
     stage.runFor(200);
     stage.demand(resultOf(second) === `${key} two`, "I16", `the second got ${resultOf(second)}`);

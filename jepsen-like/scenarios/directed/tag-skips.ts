@@ -12,13 +12,13 @@ import { fillRequest, loadRequest } from "./load-leases.js";
 import { nearClient, neverCached, warm } from "./near-caches.js";
 import {
   aboutShard,
+  awaitOldLeases,
+  awaitSuccessor,
   call,
   getRequest,
   handTo,
   rolesOfShard,
-  settle,
   statusText,
-  successor,
 } from "./parts.js";
 import { threeRegions } from "./regions.js";
 import { stopAll } from "./restarts.js";
@@ -68,7 +68,7 @@ const changes: Readonly<Record<string, (stage: Stage, shard: number) => void>> =
   failover(stage, shard) {
     const primary = stage.primary(shard);
     stage.kill(primary);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     primary.boot();
   },
   split(stage, shard) {
@@ -112,7 +112,7 @@ const deposed: Directed = {
   rule: "C3 a primary skips only under its lease, which may outlast the start of the next epoch",
   script(stage) {
     const tags = new SkipStage(stage);
-    settle(stage);
+    awaitOldLeases(stage);
     tags.buildFilter();
     const { shard, primary } = tags;
     stage.cut([primary], stage.others(primary));
@@ -123,7 +123,7 @@ const deposed: Directed = {
     });
     const stamp = tags.beginLoad(tags.primary);
     const isEarly = !stage.serves(tags.primary, shard);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     if (isEarly) tags.endTooLate("early", stamp);
     tags.store("new");
     if (tags.invalidate("new", {}, primary) !== undefined) tags.demandGone("new");
@@ -135,14 +135,14 @@ const unreplicated: Directed = {
   rule: "C3 a filter is not used while a backup has an item that its scan did not see",
   script(stage) {
     const tags = new SkipStage(stage);
-    settle(stage);
+    awaitOldLeases(stage);
     const { shard, primary } = tags;
     tags.store("old");
     stage.drop({ from: primary, replication: aboutShard(shard) }, "strip");
     tags.store("old", { tags: [], writeConcern: "async" });
     const part = tags.invalidate("old");
     stage.kill(primary);
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     if (part === undefined) tags.invalidate("old");
     tags.demandGone("old");
   },
@@ -378,7 +378,7 @@ const cost: Directed = {
 
 function sequencesOf(stage: Stage): number[] {
   const { shards } = stage.cluster.control.newest;
-  return shards.map(({ id }) => stage.running(stage.primary(id)).driver.lastOf(id));
+  return shards.map(({ id }) => stage.running(stage.primary(id)).driver.lastSequenceOf(id));
 }
 
 function sequenceSum(stage: Stage): number {

@@ -4,7 +4,7 @@ import type { SimNode } from "../../world/sim/sim-node.js";
 import { SimTracker } from "../../world/sim/sim-tracker.js";
 import type { Directed } from "./directed.js";
 import { merge } from "./merges.js";
-import { handTo, pickRoles, successor } from "./parts.js";
+import { awaitSuccessor, handTo, pickRoles } from "./parts.js";
 import { keyOf } from "./splits.js";
 import type { Stage } from "./stage.js";
 
@@ -48,7 +48,7 @@ const deposed: Directed = {
     const key = stage.keyIn(shard);
     const tracker = track(stage, primary, key);
     stage.cut([primary], stage.others(primary));
-    successor(stage, shard, primary);
+    awaitSuccessor(stage, shard, primary);
     stage.set(key, { at: stage.others(primary) });
     stage.runFor(verdictMs);
     const { flushes } = tracker;

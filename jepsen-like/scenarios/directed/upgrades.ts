@@ -3,14 +3,14 @@
 
 import { instant } from "../../../src/base/time.js";
 import { decodeLoggedCommand } from "../../../src/control/codec.js";
-import type { PeerFacts } from "../../../src/ports/peer-transport.js";
+import type { PeerInfo } from "../../../src/ports/peer-transport.js";
 import type { RaftMessage } from "../../../src/raft/message.js";
 import { firstRelease, thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import type { Stage } from "./stage.js";
 
-const holding: PeerFacts = { ...thisRelease, holdsVersion: true };
+const holding: PeerInfo = { ...thisRelease, holdsVersion: true };
 /** Longer than the leader waits once every node supports the next version. */
 const raisedMsMax = 8000;
 
@@ -19,7 +19,7 @@ function version(stage: Stage): number {
 }
 
 /** Installs another release as an operator does: ends the process and starts another. */
-function install(stage: Stage, node: SimNode, release: PeerFacts): void {
+function install(stage: Stage, node: SimNode, release: PeerInfo): void {
   node.terminate();
   stage.eventually(`the end of ${node.id}'s process`, () => node.running === undefined);
   node.release = release;

@@ -3,14 +3,18 @@
 
 import type { LeaseMessage } from "../../../src/control/lease/message.js";
 import { decodeLeaseMessage } from "../../../src/control/lease/message.js";
-import { walkEnd } from "../../../src/model/shard-store.js";
+import { scanEnd } from "../../../src/model/shard-store.js";
 import type { PeerMessageKind } from "../../../src/ports/peer-transport.js";
 import { decodeMessage } from "../../../src/raft/codec.js";
 import type { RaftMessage } from "../../../src/raft/message.js";
 import { decodeFrame, type ReplicationFrame } from "../../../src/replication/codec.js";
-import { type Append, lastOf, type ReplicationMessage } from "../../../src/replication/message.js";
+import {
+  type Append,
+  lastSequenceOf,
+  type ReplicationMessage,
+} from "../../../src/replication/message.js";
 import { encodeFrame } from "../../world/encode-frame.js";
-import type { Sent, SimNetwork } from "../../world/sim/sim-network.js";
+import type { SentMessage, SimNetwork } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 
 /** The messages that a rule concerns: those that match all given conditions. */
@@ -31,7 +35,7 @@ export type Rule = {
   /** Messages that matched so far. */
   readonly seen: number;
   /** The held messages, oldest first. */
-  readonly held: readonly Sent[];
+  readonly held: readonly SentMessage[];
   /** Releases the oldest `count` messages, or all held ones; later ones are still held. */
   flush(count?: number): void;
   /** Ends the rule for later messages; held ones stay held. */
@@ -47,7 +51,7 @@ type Action = "drop" | "strip" | "hold" | "watch";
 /** All rules of one run; the first that matches a message decides. */
 export class Wire {
   readonly #network: SimNetwork;
-  readonly #rules: { match: Match; action: Action; seen: number; held: Sent[] }[] = [];
+  readonly #rules: { match: Match; action: Action; seen: number; held: SentMessage[] }[] = [];
 
   /** The appends of numbered frames, keyed by sender, receiver and frame number. */
   readonly #appends = new Map<string, readonly Append[]>();
@@ -59,7 +63,7 @@ export class Wire {
 
   /** Adds a rule before all others. */
   add(action: Action, match: Match): Rule {
-    const rule = { match, action, seen: 0, held: [] as Sent[] };
+    const rule = { match, action, seen: 0, held: [] as SentMessage[] };
     this.#rules.unshift(rule);
     const flush = (count = rule.held.length): void => {
       for (const sent of rule.held.splice(0, count)) this.#network.deliver(sent);
@@ -95,7 +99,7 @@ export class Wire {
     }
   }
 
-  #take(sent: Sent): boolean {
+  #take(sent: SentMessage): boolean {
     const { kind, payload } = sent.message;
     const messages = kind === "replication" ? this.#messagesIn(decodeFrame(payload)) : [];
     for (const rule of this.#rules) {
@@ -122,8 +126,8 @@ export class Wire {
       for (const [place, append] of (this.#appends.get(`${to} ${from} ${frame}`) ?? []).entries()) {
         if (frame === answer.last && answer.exceptions.includes(place)) continue;
         const { shard, epoch, round } = append;
-        const sequence = lastOf(append);
-        const ack = { shard, epoch, round, sequence, staged: sequence, cursor: walkEnd };
+        const sequence = lastSequenceOf(append);
+        const ack = { shard, epoch, round, sequence, staged: sequence, cursor: scanEnd };
         acks.push({ kind: "ack", ...ack });
       }
     }
@@ -133,10 +137,10 @@ export class Wire {
 
 /** The frame without the messages that match. It loses its number, since its contents changed. */
 function restOf(
-  sent: Sent,
+  sent: SentMessage,
   { replication: fitting }: Match,
   all: readonly ReplicationMessage[],
-): readonly Sent[] {
+): readonly SentMessage[] {
   const { from, to, allowance } = decodeFrame(sent.message.payload);
   const messages = all.filter((message) => fitting?.(message) !== true);
   if (messages.length === 0) return [];
@@ -146,7 +150,7 @@ function restOf(
 
 function fits(
   match: Match,
-  { from, to, message }: Sent,
+  { from, to, message }: SentMessage,
   replication: readonly ReplicationMessage[],
 ): boolean {
   const { kind, payload } = message;

@@ -3,14 +3,14 @@
 
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
-import type { Executed } from "../../../src/driver/shard/shard-call.js";
+import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import type { AssignedTask, OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { SimTable } from "../../world/sim/sim-table.js";
 import type { Directed } from "./directed.js";
 import { merge } from "./merges.js";
-import { depose, pickRoles, rejoin, rolesOffLeader, setRequest, settle } from "./parts.js";
+import { awaitOldLeases, depose, pickRoles, rejoin, rolesOffLeader, setRequest } from "./parts.js";
 import { stopAll } from "./restarts.js";
 import type { Stage } from "./stage.js";
 
@@ -49,8 +49,8 @@ class OriginFixture {
   }
 
   /** Starts a request at a node. The returned object receives the response. */
-  begin(request: DataRequest, at: SimNode): { answer: Executed | undefined } {
-    const pending: { answer: Executed | undefined } = { answer: undefined };
+  begin(request: DataRequest, at: SimNode): { answer: ShardResult | undefined } {
+    const pending: { answer: ShardResult | undefined } = { answer: undefined };
     const { cache, clock, process } = this.#stage.running(at);
     this.connect();
     process.run("client", () => {
@@ -63,7 +63,7 @@ class OriginFixture {
   }
 
   /** Runs a request. Returns undefined if its node died or did not respond in time. */
-  execute(request: DataRequest, at?: SimNode): Executed | undefined {
+  execute(request: DataRequest, at?: SimNode): ShardResult | undefined {
     const stage = this.#stage;
     const running = stage.others().filter((node) => node.running !== undefined);
     const pending = this.begin(request, at ?? stage.cluster.random.pick(running));
@@ -141,7 +141,7 @@ class OriginFixture {
       this.#perform(assigned, (end) => {
         if (isDead) return;
         isDead = random.chance(this.lossChance);
-        if (!isDead) run(() => link.ended(assigned.id, end));
+        if (!isDead) run(() => link.complete(assigned.id, end));
         else {
           run(() => link.close());
           scheduler.after(20, () => run(() => this.#join(workers, process)));
@@ -149,12 +149,12 @@ class OriginFixture {
       });
     });
     const all = [namespace];
-    link.show({ name: "sim", loadsFor: all, writesFor: [], flushesFor: all });
+    link.updateView({ name: "sim", loadsFor: all, writesFor: [], flushesFor: all });
   }
 
   #perform(
     assigned: AssignedTask,
-    done: (end: Parameters<ReturnType<OriginWorkers["join"]>["ended"]>[1]) => void,
+    done: (end: Parameters<ReturnType<OriginWorkers["join"]>["complete"]>[1]) => void,
   ): void {
     const { scheduler, random } = this.#stage.cluster;
     const { task } = assigned;
@@ -172,7 +172,7 @@ class OriginFixture {
   }
 }
 
-function outcomeText(executed: Executed | undefined): string {
+function outcomeText(executed: ShardResult | undefined): string {
   if (executed === undefined) return "no answer";
   return executed.ok ? executed.reply.kind : `${executed.error.code} ${executed.error.message}`;
 }
@@ -186,7 +186,7 @@ const lostWrite: Directed = {
     const key = stage.keyIn(cast.shard);
     db.write(key, "old");
     db.catchUp();
-    settle(stage);
+    awaitOldLeases(stage);
     const next = depose(stage, cast, () => {
       db.begin(setRequest(key, "lost", { namespace }), cast.primary);
     });
@@ -216,7 +216,7 @@ const lateTransaction: Directed = {
     const db = new OriginFixture(stage);
     const { shard, primary } = pickRoles(stage);
     const key = stage.keyIn(shard);
-    settle(stage);
+    awaitOldLeases(stage);
     db.table.lateMs = 6000;
     db.write(key, "first");
     stage.until("a transaction", () => db.table.running > 0);
@@ -270,7 +270,7 @@ const awaitedReplicas: Directed = {
     const key = stage.keyIn(shard);
     db.isOpen = false;
     db.write(key, "only here");
-    settle(stage);
+    awaitOldLeases(stage);
     for (const node of [primary, ...backups]) stage.pause(node);
     stage.runFor(stage.settings.coldAfterMs + 3000);
     for (const node of [primary, ...backups]) stage.resume(node);

@@ -14,18 +14,18 @@ export function hangDisk({ duration }: FaultContext, node: SimNode | undefined):
 export function slowDisk(context: FaultContext, node: SimNode | undefined): Injected {
   if (node === undefined) return undefined;
   const extraMs = context.random.pick([5, 40, 150]);
-  node.disk.slow(extraMs);
-  return { whom: `${node.id} by ${extraMs} ms`, undo: () => node.disk.slow(0) };
+  node.disk.setLatency(extraMs);
+  return { whom: `${node.id} by ${extraMs} ms`, undo: () => node.disk.setLatency(0) };
 }
 
 /** No write succeeds: the process must exit, and can restart only once there is free space. */
 export function fillDisk(_context: FaultContext, node: SimNode | undefined): Injected {
   if (node?.running === undefined) return undefined;
-  node.disk.fill(true);
+  node.disk.setFull(true);
   return {
     whom: node.id,
     undo: () => {
-      node.disk.fill(false);
+      node.disk.setFull(false);
       node.boot();
     },
   };

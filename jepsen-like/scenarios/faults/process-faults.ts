@@ -1,7 +1,7 @@
 // Faults of processes and their machines: kills, pauses, sleeps, replacements, rolling restarts.
 
-import { fullLease } from "../../../src/model/settings.js";
-import type { PeerFacts } from "../../../src/ports/peer-transport.js";
+import { maxLeaseDuration } from "../../../src/model/settings.js";
+import type { PeerInfo } from "../../../src/ports/peer-transport.js";
 import { firstRelease, thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import {
@@ -196,7 +196,7 @@ export function pauseForLeases(
 ): Injected {
   const fault = pause(context, node);
   if (fault === undefined || node === undefined) return undefined;
-  const lastsMs = leases * fullLease(context.cluster.knobs.settings);
+  const lastsMs = leases * maxLeaseDuration(context.cluster.knobs.settings);
   const callAt = (): number => context.random.float() * lastsMs;
   for (let i = 0; i < queuedCalls; i++) {
     context.cluster.scheduler.after(callAt(), () => context.load.call(node.id, "behind-pause"));
@@ -272,7 +272,7 @@ export function changeRelease({ cluster }: FaultContext, node: SimNode): Injecte
   const mayDowngrade = cluster.control.newest.clusterVersion === 1;
   if (node.running === undefined || node.isOnSpareDisk || !(isOld || mayDowngrade))
     return undefined;
-  const install = (release: PeerFacts): void => {
+  const install = (release: PeerInfo): void => {
     node.release = release;
     node.kill();
     node.boot();

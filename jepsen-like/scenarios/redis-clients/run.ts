@@ -4,7 +4,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Random } from "../../../src/base/random.js";
 import type { NamespaceId } from "../../../src/model/ids.js";
-import { homeSlotOf } from "../../../src/model/one-slot.js";
+import { namespaceSlotOf } from "../../../src/model/one-slot.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { Finding } from "../../protocols/checkers/finding.js";
 import { type Clock, sleep } from "../../protocols/ports.js";
@@ -18,7 +18,7 @@ import {
 import { renames } from "../../protocols/workloads/renames.js";
 import { AsyncRuntime } from "../../world/sim/async-runtime.js";
 import { SimRedis } from "../../world/sim/sim-redis.js";
-import { describe, directedKnobs } from "../directed/directed.js";
+import { directedKnobs, toFailure } from "../directed/directed.js";
 import { Stage } from "../directed/stage.js";
 import { hashTagIn } from "../live/live-workloads.js";
 import { protocolPlanOf, type Settings } from "../live/protocols/plan.js";
@@ -57,7 +57,7 @@ export async function runRedisClients(
     const failure = by === undefined ? undefined : { by, message: text.join("\n    ") };
     return { ...stage.report(failure), faults, operations: calls };
   } catch (error) {
-    return { ...stage.report(describe(error)), faults };
+    return { ...stage.report(toFailure(error)), faults };
   }
 }
 
@@ -77,7 +77,9 @@ function setUp(stage: Stage, settings: Settings): number {
     stage.assume(isDone, `namespace ${name} is configured`);
   }
   stage.runFor(500);
-  const slot = homeSlotOf(stage.cluster.control.newest.namespaces.get("jobs")?.id as NamespaceId);
+  const slot = namespaceSlotOf(
+    stage.cluster.control.newest.namespaces.get("jobs")?.id as NamespaceId,
+  );
   return stage.shardWhere(({ slots }) => slots.lo <= slot && slot <= slots.hi).id;
 }
 

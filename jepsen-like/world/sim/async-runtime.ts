@@ -28,24 +28,24 @@ export class AsyncRuntime implements Disposable {
   constructor(cluster: SimCluster) {
     this.#cluster = cluster;
     const clear = (_: RunningNode, timeout?: VirtualTimeout): void => timeout?.cancel();
-    this.#replace(globalThis, "setTimeout", start);
+    this.#replace(globalThis, "setTimeout", startTimer);
     this.#replace(globalThis, "setInterval", (node, fire: Callback, ms: number) =>
-      start(node, fire, ms, true),
+      startTimer(node, fire, ms, true),
     );
     this.#replace(globalThis, "clearTimeout", clear);
     this.#replace(globalThis, "clearInterval", clear);
-    const later = (node: RunningNode, fire: Callback): unknown =>
+    const defer = (node: RunningNode, fire: Callback): unknown =>
       cluster.scheduler.after(0.01, () => node.process.run("signal", fire));
-    this.#replace(globalThis, "setImmediate", later);
+    this.#replace(globalThis, "setImmediate", defer);
     this.#replace(
       timerPromises,
       "setImmediate",
-      (node) => new Promise<void>((fire) => later(node, fire)),
+      (node) => new Promise<void>((fire) => defer(node, fire)),
     );
     this.#replace(
       timerPromises,
       "setTimeout",
-      (node, ms: number) => new Promise<void>((fire) => start(node, fire, ms)),
+      (node, ms: number) => new Promise<void>((fire) => startTimer(node, fire, ms)),
     );
     this.#replace(
       process,
@@ -108,7 +108,7 @@ export class AsyncRuntime implements Disposable {
   }
 }
 
-function start(
+function startTimer(
   { driver }: RunningNode,
   fire: Callback,
   ms: number,

@@ -20,17 +20,17 @@ export class CheckpointAge {
   }
 
   /** Wraps the port to observe its calls. */
-  watch(port: Checkpoints, clock: SimClock, of: TappedDriver): Checkpoints {
+  watch(port: Checkpoints, clock: SimClock, getDriver: TappedDriver): Checkpoints {
     return {
       ...port,
-      read: (take, done) => {
+      read: (onPart, done) => {
         this.#isUnknown ||= clock.wall() < this.#writtenAt;
-        port.read(take, done);
+        port.read(onPart, done);
       },
       write: (parts, done) => {
         this.#writtenAt = clock.wall();
         // A replica that no primary has resumed carries its outage over to the next process.
-        this.#isUnknown &&= hasOutage(of());
+        this.#isUnknown &&= hasOutage(getDriver());
         port.write(parts, done);
       },
     };

@@ -2,7 +2,7 @@
 // suite can report which situations it has exercised.
 
 /** Counts since the world began. */
-export type Facts = {
+export type EventCounts = {
   /** Processes that came back with an empty disk under their old node id. */
   emptyRestarts: number;
   /** Restarts of all nodes in turn that were completed. */
@@ -45,7 +45,7 @@ export type Facts = {
   replicasCheckpointed: number;
 };
 
-export function noFacts(): Facts {
+export function zeroEventCounts(): EventCounts {
   return {
     emptyRestarts: 0,
     rollingRestarts: 0,

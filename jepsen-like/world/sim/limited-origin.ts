@@ -39,7 +39,7 @@ export class LimitedOrigin {
   }
 
   /** Records a permitted load of the given duration, and checks the limit. */
-  occupy(milliseconds: number): void {
+  recordLoad(milliseconds: number): void {
     const load = {};
     const running = this.#running;
     running.add(load);
@@ -54,9 +54,9 @@ export class LimitedOrigin {
   /** Loads a value with a timeout; `done` receives whether it succeeded. */
   load(timeoutMs: number, done: (succeeded: boolean) => void, isPermitted = true): void {
     const succeeds = this.loadMs <= timeoutMs;
-    const takesMs = Math.min(this.loadMs, timeoutMs);
+    const durationMs = Math.min(this.loadMs, timeoutMs);
     this.loads++;
-    if (isPermitted) this.occupy(takesMs);
-    this.#scheduler.after(takesMs, () => done(succeeds));
+    if (isPermitted) this.recordLoad(durationMs);
+    this.#scheduler.after(durationMs, () => done(succeeds));
   }
 }

@@ -3,7 +3,7 @@
 
 import { EventEmitter } from "node:events";
 import { openGuard } from "../../../src/api/admission/guard.js";
-import { guarded } from "../../../src/api/grpc/guarded.js";
+import { guardHandlers } from "../../../src/api/grpc/guarded.js";
 import {
   invalidationServiceWithFrames,
   SubscribeStreams,
@@ -12,7 +12,7 @@ import type { Random } from "../../../src/base/random.js";
 import { cache } from "../../../src/gen/messages.js";
 import { type NodeId, nodeId } from "../../../src/model/ids.js";
 import type { NearConnect } from "../../../src/near/invalidation-follower.js";
-import type { Facts } from "./facts.js";
+import type { EventCounts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimListener } from "./sim-listener.js";
 import type { RunningNode, SimNode } from "./sim-node.js";
@@ -22,7 +22,7 @@ export type NearLinkOptions = {
   readonly random: Random;
   readonly listener: SimListener;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
-  readonly facts: Facts;
+  readonly facts: EventCounts;
   /** Whether the client receives nothing from a node for now. Its own messages arrive. */
   readonly isBlocked: (node: NodeId) => boolean;
 };
@@ -68,11 +68,11 @@ export function nearLink(options: NearLinkOptions): NearConnect {
     const stallMs = breakMsMin + random.float() * (breakMsMax - breakMsMin);
     const isAlive = (): boolean => !isClosed && node?.process.alive === true;
     const link = { scheduler, random, isCut, isAlive, end, stallMs };
-    const up = new OneWay(link, (frame) => {
+    const up = new Channel(link, (frame) => {
       node?.process.run("client", () => call.emit("data", Buffer.from(frame)));
     });
     const isHeld = (): boolean => isCut() || options.isBlocked(id);
-    const down = new OneWay({ ...link, isCut: isHeld }, (frame) => {
+    const down = new Channel({ ...link, isCut: isHeld }, (frame) => {
       const response = cache.v1.SubscribeResponse.decode(frame);
       for (const { events, gap } of response.shards) {
         facts.nearEvents += events.length;
@@ -91,7 +91,9 @@ export function nearLink(options: NearLinkOptions): NearConnect {
     });
     if (node !== undefined) {
       const { accept } = streamsOf(node);
-      const handlers = guarded(openGuard, invalidationServiceWithFrames, { subscribe: accept });
+      const handlers = guardHandlers(openGuard, invalidationServiceWithFrames, {
+        subscribe: accept,
+      });
       const subscribe = handlers["subscribe"] as unknown as (call: unknown) => void;
       node.process.run("client", () => subscribe(call));
     }
@@ -113,7 +115,7 @@ type LinkOptions = {
 };
 
 /** One direction of a connection: ordered, delayed, and held back while the link is cut. */
-class OneWay {
+class Channel {
   readonly #link: LinkOptions;
   readonly #deliver: (frame: Uint8Array) => void;
   readonly #queue: { readonly frame: Uint8Array; at: number }[] = [];
@@ -133,10 +135,10 @@ class OneWay {
     const { scheduler, random } = this.#link;
     const delay = random.chance(0.05) ? random.float() * 100 : 0.05 + random.float() * 0.5;
     this.#queue.push({ frame, at: scheduler.now + delay });
-    this.#wait();
+    this.#schedule();
   }
 
-  #wait(): void {
+  #schedule(): void {
     const next = this.#queue[0];
     if (next === undefined || this.#isWaiting) return;
     this.#isWaiting = true;
@@ -144,12 +146,12 @@ class OneWay {
     const at = isCut() ? scheduler.now + pollMs : Math.max(next.at, scheduler.now);
     scheduler.at(at, () => {
       this.#isWaiting = false;
-      this.#pass();
-      this.#wait();
+      this.#deliverNext();
+      this.#schedule();
     });
   }
 
-  #pass(): void {
+  #deliverNext(): void {
     const { scheduler, isCut, isAlive, end, stallMs } = this.#link;
     if (isCut()) {
       this.#stalledSince ??= scheduler.now;

@@ -23,9 +23,9 @@ export type TapListener = {
     readonly sequence: number;
     readonly record: DataRecord;
   }): void;
-  dropped(of: TappedDriver, shard: ShardId): void;
+  dropped(getDriver: TappedDriver, shard: ShardId): void;
   /** An engine has created a separate store for a part of a shard. */
-  forked(of: TappedDriver, shard: ShardId, into: ShardId): void;
+  forked(getDriver: TappedDriver, shard: ShardId, into: ShardId): void;
   /** A mutation was deduplicated. */
   repeated(): void;
 };
@@ -33,28 +33,28 @@ export type TapListener = {
 /** Makes an engine report its calls; returns the same engine. */
 export function tapEngine(
   engine: CacheEngine,
-  of: TappedDriver,
+  getDriver: TappedDriver,
   listener: TapListener,
 ): CacheEngine {
   const open = engine.open.bind(engine);
   const drop = engine.drop.bind(engine);
   const fork = engine.fork.bind(engine);
   const merge = engine.merge.bind(engine);
-  engine.merge = (shard, parts, at) => tapStore(merge(shard, parts, at), of, listener);
+  engine.merge = (shard, parts, at) => tapStore(merge(shard, parts, at), getDriver, listener);
   // The scratch stores of a journal replay belong to no shard.
-  engine.open = (shard) => tapStore(open(shard), of, listener);
+  engine.open = (shard) => tapStore(open(shard), getDriver, listener);
   engine.fork = (shard, kept, parts) => {
-    for (const part of parts) listener.forked(of, shard, part.shard);
-    return fork(shard, kept, parts).map((store) => tapStore(store, of, listener));
+    for (const part of parts) listener.forked(getDriver, shard, part.shard);
+    return fork(shard, kept, parts).map((store) => tapStore(store, getDriver, listener));
   };
   engine.drop = (shard) => {
-    listener.dropped(of, shard);
+    listener.dropped(getDriver, shard);
     drop(shard);
   };
   return engine;
 }
 
-function tapStore(store: ShardStore, of: TappedDriver, listener: TapListener): ShardStore {
+function tapStore(store: ShardStore, getDriver: TappedDriver, listener: TapListener): ShardStore {
   const { shard } = store;
   if (shard >= limits.shardsMax) return store;
   const apply = store.apply.bind(store);
@@ -65,7 +65,7 @@ function tapStore(store: ShardStore, of: TappedDriver, listener: TapListener): S
     return evaluation;
   };
   store.apply = (sequence, record, now) => {
-    listener.applied({ of, shard, sequence, record });
+    listener.applied({ of: getDriver, shard, sequence, record });
     checkEviction(record);
     apply(sequence, record, now);
   };

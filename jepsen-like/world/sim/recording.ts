@@ -25,7 +25,7 @@ export class Recording {
   }
 
   /** Records the epochs that began with a change of the control state. */
-  moved(at: number, state: ControlState, before: ControlState): void {
+  recordEpochs(at: number, state: ControlState, before: ControlState): void {
     for (const shard of state.shards) {
       const { id, epoch, slots, primary } = shard;
       if (epoch === 0 || before.shards[id]?.epoch === epoch) continue;

@@ -16,7 +16,7 @@ import { type ParsedReply, parseReply, ServerError } from "../../../src/resp/rep
 export function redisRequest(
   namespace: string,
   lines: readonly string[],
-  more: Partial<StepRequest> = {},
+  overrides: Partial<StepRequest> = {},
   scripts: readonly { readonly sha: string; readonly source: Uint8Array }[] = [],
 ): StepRequest {
   const commands = lines.map((line) => line.split(" "));
@@ -32,7 +32,7 @@ export function redisRequest(
     supportedVersions.newest,
   );
   const key = utf8(commands[0]?.[1] ?? "");
-  const rest = { writeConcern: undefined, identity: undefined, ...more };
+  const rest = { writeConcern: undefined, identity: undefined, ...overrides };
   return { kind: "step", namespace, key, call, isRead, ...rest };
 }
 

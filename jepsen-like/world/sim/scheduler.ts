@@ -20,7 +20,7 @@ export class Scheduler {
   #now = 0;
   #order = 0;
   #steps = 0;
-  #burstBegan = 0;
+  #burstStartedAt = 0;
   readonly #heap = new MinHeap<ScheduledEvent>(
     (a, b) => a.at < b.at || (a.at === b.at && a.order < b.order),
   );
@@ -83,9 +83,9 @@ export class Scheduler {
     this.#now = Math.max(this.#now, event.at);
     event.work = undefined;
     if (++this.#steps % burstSteps === 0) {
-      if (this.#now - this.#burstBegan < 1)
+      if (this.#now - this.#burstStartedAt < 1)
         throw new Violation("livelock", `${burstSteps} events within a millisecond`);
-      this.#burstBegan = this.#now;
+      this.#burstStartedAt = this.#now;
     }
     work();
   }

@@ -22,22 +22,22 @@ export type SimCallerOptions = {
 };
 
 /** The result of a call. `busy` means that it could not start a load before its timeout. */
-export type CallEnd = "cached" | "loaded" | "absent" | "failed" | "busy";
+export type LoadCallResult = "cached" | "loaded" | "absent" | "failed" | "busy";
 
 const attemptMs = 1500;
 const pauseMs = 40;
 
 export class SimCaller {
   readonly #options: SimCallerOptions;
-  readonly pace: OriginRateLimiter;
+  readonly limiter: OriginRateLimiter;
 
   constructor(options: SimCallerOptions) {
     this.#options = options;
-    this.pace = new OriginRateLimiter(() => options.random.float());
+    this.limiter = new OriginRateLimiter(() => options.random.float());
   }
 
   /** @param timeoutMs for the whole call, and for a load */
-  getOrLoad(key: string, timeoutMs: number, done: (end: CallEnd) => void): void {
+  getOrLoad(key: string, timeoutMs: number, done: (end: LoadCallResult) => void): void {
     this.#request(
       { key, timeoutMs, until: this.#options.scheduler.now + timeoutMs, done },
       new Set(),
@@ -75,8 +75,8 @@ export class SimCaller {
         this.#onReply(call, reply);
         return;
       }
-      const without = attempt.kind === "error" ? new Set<NodeId>() : new Set([...failed, to]);
-      scheduler.after(random.float() * pauseMs, () => this.#request(call, without));
+      const excluded = attempt.kind === "error" ? new Set<NodeId>() : new Set([...failed, to]);
+      scheduler.after(random.float() * pauseMs, () => this.#request(call, excluded));
     });
   }
 
@@ -84,7 +84,7 @@ export class SimCaller {
   #updateRate(node: NodeId): void {
     const { nodes, namespace, scheduler } = this.#options;
     const rate = nodes.get(node)?.running?.services.shards.loadRate(this, namespace);
-    this.pace.setRate(node, rate ?? 0, scheduler.now);
+    this.limiter.setRate(node, rate ?? 0, scheduler.now);
   }
 
   #onReply(call: Call, { status, lease }: GetReply): void {
@@ -105,7 +105,7 @@ export class SimCaller {
 
   #loadUncached(call: Call, leftMs: number): void {
     const { scheduler, origin } = this.#options;
-    const waitMs = this.pace.take(scheduler.now, leftMs);
+    const waitMs = this.limiter.take(scheduler.now, leftMs);
     if (waitMs === undefined) {
       call.done("busy");
       return;
@@ -138,11 +138,11 @@ export class SimCaller {
       writeConcern: undefined,
       identity: undefined,
     };
-    const again = (attempt: Attempt): void => {
+    const retry = (attempt: Attempt): void => {
       if (attempt.kind !== "reply" && tries > 1) this.#fill(key, lease, loaded, tries - 1);
     };
     const to = random.pick([...nodes.keys()]);
-    listener.ask(to, { kind: "data", request, epoch: 0 }, attemptMs, again);
+    listener.ask(to, { kind: "data", request, epoch: 0 }, attemptMs, retry);
   }
 }
 
@@ -150,5 +150,5 @@ type Call = {
   readonly key: string;
   readonly timeoutMs: number;
   readonly until: number;
-  readonly done: (end: CallEnd) => void;
+  readonly done: (end: LoadCallResult) => void;
 };

@@ -9,7 +9,7 @@ import type { ShardMap } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part.js";
 import type { Action, Ending, History, Operation, Result } from "../../history.js";
-import type { Facts } from "./facts.js";
+import type { EventCounts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Attempt, SimListener, SimRequest } from "./sim-listener.js";
 
@@ -49,7 +49,7 @@ export type SimClientOptions = {
   readonly thinkMsMax: number;
   /** Whether it routes directly to primaries by its own map, which may be stale. */
   readonly routes: boolean;
-  readonly facts: Facts;
+  readonly facts: EventCounts;
 };
 
 const operationMs = 3000;
@@ -65,14 +65,14 @@ export class SimClient {
   #stopped = false;
   #busy = false;
   /** The first node to contact; the next ones follow in turn when one does not respond. */
-  #favourite = 0;
+  #preferredNode = 0;
   #map: ShardMap | undefined;
   /** The first map that it ever had. */
   #oldestMap: ShardMap | undefined;
 
   constructor(options: SimClientOptions) {
     this.#options = options;
-    this.#favourite = options.random.between(0, options.nodes.length - 1);
+    this.#preferredNode = options.random.between(0, options.nodes.length - 1);
   }
 
   /** Whether an operation is in progress. */
@@ -155,16 +155,16 @@ export class SimClient {
     const { scheduler, random, listener, nodes, routes } = this.#options;
     const { operation } = run;
     operation.attempts++;
-    if (random.chance(0.3)) this.#favourite = random.between(0, nodes.length - 1);
+    if (random.chance(0.3)) this.#preferredNode = random.between(0, nodes.length - 1);
     const owner = routes && run.only === undefined ? this.#ownerOf(run) : undefined;
-    const node = run.only ?? owner?.node ?? nodes[this.#favourite];
+    const node = run.only ?? owner?.node ?? nodes[this.#preferredNode];
     if (node === undefined) return;
     const left = run.deadline - scheduler.now;
     const hasShortTimeout = run.intent.hasty === true && operation.attempts <= hastyAttempts;
     const timeout = hasShortTimeout ? random.float() * hastyMsMax : 200 + random.float() * 1500;
     const timeoutMs = Math.min(left, timeout);
     listener.ask(node, queryOf(run, owner?.epoch ?? 0), timeoutMs, (attempt) => {
-      this.#ended(run, attempt);
+      this.#onAttemptEnd(run, attempt);
     });
   }
 
@@ -189,7 +189,7 @@ export class SimClient {
     });
   }
 
-  #ended(run: Run, attempt: Attempt): void {
+  #onAttemptEnd(run: Run, attempt: Attempt): void {
     switch (attempt.kind) {
       case "reply":
         this.#finish(run, "ok", responseOf(attempt.reply));
@@ -202,7 +202,7 @@ export class SimClient {
         run.operation.error = attempt.error.code;
         if (/^(?:WRONG_OWNER|STALE_EPOCH)$/.test(attempt.error.code))
           this.#options.facts.redirects++;
-        this.#refused(run, attempt.error.outcome === "indeterminate", attempt.error.retryable);
+        this.#onError(run, attempt.error.outcome === "indeterminate", attempt.error.retryable);
         return;
       case "unreachable":
         this.#retry(run, false, "unreachable");
@@ -219,7 +219,7 @@ export class SimClient {
     }
   }
 
-  #refused(run: Run, uncertain: boolean, retryable: boolean): void {
+  #onError(run: Run, uncertain: boolean, retryable: boolean): void {
     if (retryable) this.#retry(run, uncertain, run.operation.error);
     else this.#finish(run, uncertain || run.uncertain ? "info" : "fail", undefined);
   }
@@ -228,7 +228,7 @@ export class SimClient {
     const { scheduler, random, nodes } = this.#options;
     run.operation.error = reason;
     run.uncertain ||= uncertain;
-    this.#favourite = (this.#favourite + 1) % nodes.length;
+    this.#preferredNode = (this.#preferredNode + 1) % nodes.length;
     const pause = random.float() * retryPauseMs;
     const mayRepeat = !uncertain || isRepeatable(run);
     if (!mayRepeat || scheduler.now + pause >= run.deadline) {

@@ -57,7 +57,7 @@ export class SimClock implements Clock {
   }
 
   /** The true duration of `duration` by this clock. */
-  trueLength(duration: number): number {
+  toTrueDuration(duration: number): number {
     return duration / this.#rate;
   }
 

@@ -9,14 +9,14 @@ import { type NodeId, nodeId, type ShardId, type StoreId } from "../../../src/mo
 import { limits } from "../../../src/model/limits.js";
 import type { Settings } from "../../../src/model/settings.js";
 import {
+  allReplicasOf,
   hasMember,
-  holdersOf,
-  isReplaced,
+  isShardIdReused,
   type Shard,
   type SlotRange,
 } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
-import type { PeerFacts } from "../../../src/ports/peer-transport.js";
+import type { PeerInfo } from "../../../src/ports/peer-transport.js";
 import type { RaftConfig } from "../../../src/raft/config.js";
 import type { GroupMember } from "../../../src/raft/membership.js";
 import { AdminHistory, type ObservedNamespace, operatorNamespaces } from "../../admin-history.js";
@@ -34,7 +34,7 @@ import { ReplyChecker } from "../../invariants/reply-checker.js";
 import { ServingChecker } from "../../invariants/serving.js";
 import { demand, Violation } from "../../invariants/violation.js";
 import { LoadHistory } from "../../load-history.js";
-import { noFacts } from "./facts.js";
+import { zeroEventCounts } from "./facts.js";
 import { LimitedOrigin } from "./limited-origin.js";
 import { recordHash, tapEngine } from "./record-tap.js";
 import { type Recording, sampleMs } from "./recording.js";
@@ -43,7 +43,7 @@ import type { DiskConfig } from "./sim-disk.js";
 import { SimListener } from "./sim-listener.js";
 import { SimMetrics } from "./sim-metrics.js";
 import { type NetworkConfig, SimNetwork } from "./sim-network.js";
-import { firstAddressOf, type NodeSetting, type RunningNode, SimNode } from "./sim-node.js";
+import { firstAddressOf, type RunningNode, type SharedNodeOptions, SimNode } from "./sim-node.js";
 import type { ProcessObserver, WakeReason } from "./sim-process.js";
 import { distanceMs, type RegionKnobs } from "./sim-regions.js";
 import { Trace } from "./trace.js";
@@ -77,7 +77,7 @@ export type ClusterKnobs = {
   /** Keeps nodes out of idle mode, so that lease confirmations are not delayed. Default: false. */
   readonly isWatched?: boolean;
   /** The release with which all nodes begin; default: this one. */
-  readonly release?: PeerFacts;
+  readonly release?: PeerInfo;
   /** Default: all nodes are in one region. */
   readonly regions?: RegionKnobs;
 };
@@ -110,12 +110,12 @@ const wakeNumbers: Record<WakeReason, number> = {
 const clusterCheckMs = 2000;
 
 /** Kinds of work that may change a node's Raft core or control state. */
-const mayMoveRaft = new Set<WakeReason>(["raft", "timer", "disk", "signal"]);
+const raftWakeReasons = new Set<WakeReason>(["raft", "timer", "disk", "signal"]);
 
 export class SimCluster {
   readonly scheduler: Scheduler;
   readonly metrics = new SimMetrics();
-  readonly facts = noFacts();
+  readonly facts = zeroEventCounts();
   readonly history = new History();
   readonly adminHistory = new AdminHistory();
   readonly nearHits: NearHit[] = [];
@@ -145,7 +145,7 @@ export class SimCluster {
   /** The epochs of restored shards that have not been served yet. */
   readonly #restores = new Map<ShardId, number>();
   /** Each shard's record whenever it got other slots, the oldest first. */
-  readonly #extents: Shard[] = [];
+  readonly #slotHistory: Shard[] = [];
   /** What each process had applied before its current step. */
   readonly #appliedBefore = new WeakMap<NodeDriver, number>();
   /** Epochs in which read replicas were promoted. */
@@ -154,7 +154,7 @@ export class SimCluster {
    * Shards whose items may be missing from an epoch on, after unknown downtime or a partial
    * restore.
    */
-  readonly #distrusted: Loss[] = [];
+  readonly #possibleLosses: Loss[] = [];
   /** The voters in the nodes' configuration. Defaults to the first `knobs.voters` nodes. */
   #voters: readonly GroupMember[] | undefined;
   #replicasCompared = 0;
@@ -186,9 +186,9 @@ export class SimCluster {
     });
     for (let i = 1; i <= knobs.nodes; i++) this.#addNode(i);
     this.origin = new LimitedOrigin(scheduler, this.nodes.values());
-    this.control = new ControlChecker((state, before) => this.#stateChanged(state, before));
+    this.control = new ControlChecker((state, before) => this.#onStateChange(state, before));
     this.serving = new ServingChecker(this.nodes);
-    this.serving.onBegin = (shard, epoch) => this.#beginsToServe(shard, epoch);
+    this.serving.onBegin = (shard, epoch) => this.#onServingStart(shard, epoch);
     this.configs = new ConfigChecker(this.control);
     this.#replies = new ReplyChecker({
       ledger: this.ledger,
@@ -233,7 +233,7 @@ export class SimCluster {
   }
 
   /** Starts one more machine, under a name that is new to the cluster. */
-  grow(): SimNode {
+  addNode(): SimNode {
     const node = this.#addNode(this.nodes.size + 1);
     node.boot();
     return node;
@@ -250,8 +250,8 @@ export class SimCluster {
   bootstrapOther(ids: readonly NodeId[], { byName = true } = {}): readonly SimNode[] {
     const last = ids.at(-1);
     const addressOf = (id: NodeId) => (id === last ? firstAddressOf(id) : `${id}-other:7401`);
-    const setting = (): NodeSetting => ({
-      ...this.#setting(),
+    const setting = (): SharedNodeOptions => ({
+      ...this.#sharedOptions(),
       voters: byName ? [] : nodes.map(({ id, storeId }) => ({ id, storeId })),
       founders: byName ? ids : [],
       firstAddresses: new Map(ids.map((id) => [id, addressOf(id)])),
@@ -298,8 +298,8 @@ export class SimCluster {
     const processes = [...this.nodes.values()].flatMap((node) => node.processes());
     for (const running of processes) this.serving.check(running, true);
     // Checking one per round is enough, because engine corruption persists.
-    const inTurn = processes[this.#clusterChecks++ % processes.length];
-    if (inTurn !== undefined) checkEngine(inTurn);
+    const sampled = processes[this.#clusterChecks++ % processes.length];
+    if (sampled !== undefined) checkEngine(sampled);
   }
 
   /** I20, and other checks that need the finished run. */
@@ -321,7 +321,7 @@ export class SimCluster {
   }
 
   /** An operators' namespace in the newest control state. */
-  namespaceSeen(name: string): ObservedNamespace | undefined {
+  observedNamespace(name: string): ObservedNamespace | undefined {
     const record = this.control.newest.namespaces.get(name);
     if (record === undefined) return undefined;
     const { version, generation, config } = record;
@@ -338,19 +338,19 @@ export class SimCluster {
   }
 
   /** The losses as clients see them: by slots, since shards are split and merged. */
-  lossesSeen(): readonly Loss[] {
+  observedLosses(): readonly Loss[] {
     // After a read replica is promoted, all items are stale, so most reads miss.
     const seen: Loss[] = this.control.newest.losses.map((loss) => {
       return this.#promotions.has(loss.toEpoch) ? { ...loss, keptThrough: 0 } : loss;
     });
-    return [...seen, ...this.#distrusted].map((loss) => {
+    return [...seen, ...this.#possibleLosses].map((loss) => {
       return { ...loss, slots: this.#slotsAt(loss.shard, loss.toEpoch) };
     });
   }
 
   /** The slots that an id stood for at an index of the log. */
   #slotsAt(shard: number, index: number): SlotRange | undefined {
-    const matching = this.#extents.filter(({ id }) => id === shard);
+    const matching = this.#slotHistory.filter(({ id }) => id === shard);
     return (matching.findLast(({ epoch }) => epoch <= index) ?? matching[0])?.slots;
   }
 
@@ -371,7 +371,7 @@ export class SimCluster {
     return primary === undefined ? undefined : this.nodes.get(primary.node);
   }
 
-  #votes(store: StoreId): boolean {
+  #isVoter(store: StoreId): boolean {
     for (const { running } of this.nodes.values()) {
       const { voters = [], votersOutgoing = [] } = running?.driver.raftStatus().membership ?? {};
       if ([...voters, ...votersOutgoing].some(({ storeId }) => storeId === store)) return true;
@@ -403,7 +403,7 @@ export class SimCluster {
       metrics,
       facts,
       observer: (running) => this.#observerOf(number, running),
-      setting: () => this.#setting(),
+      setting: () => this.#sharedOptions(),
       disk: knobs.disk,
       clockRate: 1 + side * spread,
       timerLateMsMax: knobs.timerLateMsMax,
@@ -413,14 +413,14 @@ export class SimCluster {
       requestMs: knobs.requestMs,
       isWatched: knobs.isWatched === true,
       isRemoved: () => this.control.newest.nodes.get(id)?.state === "GONE",
-      votes: (store) => this.#votes(store),
+      isVoter: (store) => this.#isVoter(store),
       onFatal: (at, reason) => {
         throw new Violation("I5", `${at} stopped: ${reason}`);
       },
     };
   }
 
-  #setting(): NodeSetting {
+  #sharedOptions(): SharedNodeOptions {
     const { knobs } = this;
     const all = [...this.nodes.values()].map(({ id, storeId }) => ({ id, storeId }));
     const voters = this.#voters ?? all.slice(0, knobs.voters);
@@ -450,7 +450,7 @@ export class SimCluster {
         const node = this.nodes.get(current.driver.self);
         // The cluster no longer knows a replaced process, but it may still serve.
         if (node?.running === current) {
-          if (mayMoveRaft.has(reason)) this.#raft.check(node);
+          if (raftWakeReasons.has(reason)) this.#raft.check(node);
           this.control.check(node);
         } else this.control.checkReplaced(current);
         this.serving.check(current, reason === "timer");
@@ -464,15 +464,15 @@ export class SimCluster {
     return {
       applied: ({ of, shard, sequence, record }) => {
         if (record.kind === "evict") this.facts.evictions++;
-        const life = of()?.shard(shard)?.record ?? shard;
-        if (record.kind === "epoch" && this.ledger.record(life, sequence) === undefined) {
-          this.#epochBegins(of(), shard);
+        const identity = of()?.shard(shard)?.record ?? shard;
+        if (record.kind === "epoch" && this.ledger.record(identity, sequence) === undefined) {
+          this.#onEpochStart(of(), shard);
         }
         const isDistrust = record.kind === "distrust" && record.namespaces.length > 0;
-        if (isDistrust && this.ledger.record(life, sequence) === undefined) {
-          this.#distrusts(of(), shard);
+        if (isDistrust && this.ledger.record(identity, sequence) === undefined) {
+          this.#onDistrust(of(), shard);
         }
-        this.ledger.applied(life, sequence, record, recordHash(record));
+        this.ledger.applied(identity, sequence, record, recordHash(record));
       },
       dropped: (of, shard) => this.#checkDrop(of(), shard),
       forked: (of, shard, into) => {
@@ -484,7 +484,7 @@ export class SimCluster {
     };
   }
 
-  #epochBegins(driver: NodeDriver | undefined, shard: ShardId): void {
+  #onEpochStart(driver: NodeDriver | undefined, shard: ShardId): void {
     const hosted = driver?.shard(shard);
     const record = hosted?.record;
     if (driver === undefined || hosted === undefined || record === undefined) return;
@@ -505,20 +505,20 @@ export class SimCluster {
     // What an incomplete checkpoint lacks counts as evicted (§12).
     const kept = [...hosted.store.namespaces()].filter(({ config }) => config.eviction === "none");
     const names = kept.map(({ name }) => name);
-    this.#startedEmpty(shard, epoch, names);
-    this.#distrusted.push({ shard, toEpoch: epoch, keptThrough: 0, kept: names });
+    this.#recordColdStart(shard, epoch, names);
+    this.#possibleLosses.push({ shard, toEpoch: epoch, keptThrough: 0, kept: names });
   }
 
   /** A primary makes all items stale. That is allowed if it cannot tell how long it was down. */
-  #distrusts(driver: NodeDriver | undefined, shard: ShardId): void {
+  #onDistrust(driver: NodeDriver | undefined, shard: ShardId): void {
     const toEpoch = driver?.shard(shard)?.record?.epoch;
     if (driver === undefined || toEpoch === undefined) return;
     if (this.nodes.get(driver.self)?.checkpointAge.isUnknown !== true) return;
     // A handover from a live primary does not follow an outage.
     const { history } = driver.state;
     if (history.some(({ kind, index }) => kind === "hand-over" && index === toEpoch)) return;
-    this.#startedEmpty(shard, toEpoch);
-    this.#distrusted.push({ shard, toEpoch, keptThrough: 0 });
+    this.#recordColdStart(shard, toEpoch);
+    this.#possibleLosses.push({ shard, toEpoch, keptThrough: 0 });
   }
 
   /** I14: data is dropped only after the entry that removes the replica was applied here. */
@@ -529,13 +529,13 @@ export class SimCluster {
     if (driver?.leaving !== false || record === undefined || member === undefined) return;
     if (driver.stopped) return;
     // The replica belonged to an earlier shard with this id.
-    if (isReplaced(this.#appliedBefore.get(driver) ?? 0, record)) return;
+    if (isShardIdReused(this.#appliedBefore.get(driver) ?? 0, record)) return;
     // The recovered replica replaces the interim one.
     if ((record.restored?.epoch ?? 0) > (this.#appliedBefore.get(driver) ?? 0)) return;
     const processes = this.nodes.get(driver.self)?.processes() ?? [];
-    if (processes.find((one) => one.driver === driver)?.process.doomed === true) return;
-    const named = hasMember(holdersOf(record), member);
-    demand(!named, "I14", () => `${driver.self} drops shard ${shard} although it holds a copy`);
+    if (processes.find((one) => one.driver === driver)?.process.hasDiskFailed === true) return;
+    const isHolder = hasMember(allReplicasOf(record), member);
+    demand(!isHolder, "I14", () => `${driver.self} drops shard ${shard} although it holds a copy`);
   }
 
   /** The operators' namespaces, identified by the number in their config. */
@@ -547,13 +547,13 @@ export class SimCluster {
     }
   }
 
-  #stateChanged(state: ControlState, before: ControlState): void {
-    this.#recording?.moved(this.now, state, before);
+  #onStateChange(state: ControlState, before: ControlState): void {
+    this.#recording?.recordEpochs(this.now, state, before);
     if (state.namespaces !== before.namespaces) this.#recordNamespaces(state, before);
     this.#coldStartChecker.moved(state, before);
     for (const shard of state.shards === before.shards ? [] : state.shards) {
       const { lo, hi } = before.shards[shard.id]?.slots ?? {};
-      if (shard.slots.lo !== lo || shard.slots.hi !== hi) this.#extents.push(shard);
+      if (shard.slots.lo !== lo || shard.slots.hi !== hi) this.#slotHistory.push(shard);
     }
     for (const row of state.history) {
       if (row.index <= before.appliedIndex) continue;
@@ -564,20 +564,20 @@ export class SimCluster {
       if (row.kind === "restore") for (const id of row.shards) this.#restores.set(id, row.index);
       // Clients that accept no stale values find nothing there, either.
       if (!["cold-start", "promotion", "restore"].includes(row.kind)) continue;
-      for (const shard of row.shards) this.#startedEmpty(shard, row.index);
+      for (const shard of row.shards) this.#recordColdStart(shard, row.index);
     }
   }
 
   /** A restore also discards what the interim primary accepted until its lease ended (§21). */
-  #beginsToServe(shard: ShardId, epoch: number): void {
+  #onServingStart(shard: ShardId, epoch: number): void {
     const restored = this.#restores.get(shard);
     if (restored === undefined || epoch < restored) return;
     this.#restores.delete(shard);
-    this.#startedEmpty(shard, restored);
+    this.#recordColdStart(shard, restored);
   }
 
   /** Records that clients may miss the shard's earlier items from now on. */
-  #startedEmpty(shard: ShardId, index: number, kept: readonly string[] = []): void {
+  #recordColdStart(shard: ShardId, index: number, kept: readonly string[] = []): void {
     this.#coldStarts.push({ at: this.now, slots: this.#slotsAt(shard, index), kept });
   }
 }

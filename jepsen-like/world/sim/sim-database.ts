@@ -43,8 +43,8 @@ export class SimDatabase {
   readonly #replica = new Map<string, string>();
   readonly #log: LogEntry[] = [];
   readonly #running = new Set<number>();
-  #next = firstTransaction;
-  #tables = 0;
+  #nextXid = firstTransaction;
+  #tableVersion = 0;
   #replayed: LogPosition = entryBytes;
 
   constructor(scheduler: Scheduler) {
@@ -58,7 +58,7 @@ export class SimDatabase {
 
   /** The table's catalog entry. */
   get catalogue(): string {
-    return `${this.#tables}${this.isRenamed ? " is away" : ""}`;
+    return `${this.#tableVersion}${this.isRenamed ? " is away" : ""}`;
   }
 
   /** The replica's replay position. */
@@ -81,16 +81,16 @@ export class SimDatabase {
 
   /** Replaces the table with a new one of the same name. */
   replaceTable(rows: ReadonlyMap<string, string>): void {
-    this.#tables++;
+    this.#tableVersion++;
     this.#write(rows, { key: undefined, lateMs: 0, others: 0 });
   }
 
   #write(
     rows: ReadonlyMap<string, string>,
-    how: { readonly key: string | undefined; readonly lateMs: number; readonly others: number },
+    options: { readonly key: string | undefined; readonly lateMs: number; readonly others: number },
   ): void {
-    const { key, lateMs, others } = how;
-    const id = this.#next++;
+    const { key, lateMs, others } = options;
+    const id = this.#nextXid++;
     const end = this.end + entryBytes;
     const { timeline } = this;
     this.#running.add(id);
@@ -120,12 +120,12 @@ export class SimDatabase {
 
   snapshot(): Snapshot {
     const running = new Set([...this.#running].map(BigInt));
-    const next = BigInt(this.#next);
-    return { oldest: BigInt(Math.min(this.#next, ...this.#running)), next, running };
+    const next = BigInt(this.#nextXid);
+    return { oldest: BigInt(Math.min(this.#nextXid, ...this.#running)), next, running };
   }
 
   /** Committed changes after a position. */
-  since(position: LogPosition): readonly LogEntry[] {
+  entriesAfter(position: LogPosition): readonly LogEntry[] {
     return this.#log.filter(({ end }) => end > position);
   }
 
@@ -141,17 +141,17 @@ export class SimDatabase {
 
   backUp(): Backup {
     const [rows, log, slots] = [new Map(this.#rows), [...this.#log], new Map(this.slots)];
-    return { tables: this.#tables, rows, log, slots };
+    return { tables: this.#tableVersion, rows, log, slots };
   }
 
   /**
    * Restores a backup, slots included.
-   * @param asNew whether the server begins a new timeline, as after a promotion; a copy of its disk
-   * does not
+   * @param isNewTimeline whether the server begins a new timeline, as after a promotion; a copy of
+   * its disk does not
    */
-  restore({ tables, rows, log, slots }: Backup, asNew: boolean): void {
-    if (asNew) this.timeline++;
-    this.#tables = tables;
+  restore({ tables, rows, log, slots }: Backup, isNewTimeline: boolean): void {
+    if (isNewTimeline) this.timeline++;
+    this.#tableVersion = tables;
     this.#running.clear();
     for (const [current, old] of [
       [this.#rows, rows],

@@ -9,7 +9,7 @@ import type { StoreId } from "../../../src/model/ids.js";
 import type { Checkpoints } from "../../../src/ports/checkpoints.js";
 import type { LogStore, StoreBatch, StoredLog, StoreError } from "../../../src/ports/log-store.js";
 import { decodeSnapshot } from "../../../src/raft/record-codec.js";
-import { type Facts, noFacts } from "./facts.js";
+import { type EventCounts, zeroEventCounts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
 import { SimJournal } from "./sim-journal.js";
 import type { SimProcess } from "./sim-process.js";
@@ -76,7 +76,7 @@ export class SimDisk {
     parts: [],
     damagedAt: -1,
   };
-  readonly #facts: Facts;
+  readonly #facts: EventCounts;
 
   constructor(options: {
     readonly storeId: StoreId;
@@ -84,9 +84,9 @@ export class SimDisk {
     readonly random: Random;
     readonly config: DiskConfig;
     /** Counts crashes in the middle of a write. */
-    readonly facts?: Facts;
+    readonly facts?: EventCounts;
   }) {
-    this.#facts = options.facts ?? noFacts();
+    this.#facts = options.facts ?? zeroEventCounts();
     this.storeId = options.storeId;
     this.#scheduler = options.scheduler;
     this.#random = options.random;
@@ -150,12 +150,12 @@ export class SimDisk {
   }
 
   /** From now on every write takes this much longer. */
-  slow(extraMs: number): void {
+  setLatency(extraMs: number): void {
     this.#slowMs = extraMs;
   }
 
   /** While it is full no write succeeds. */
-  fill(full: boolean): void {
+  setFull(full: boolean): void {
     this.#full = full;
     this.journal.fault = full ? "full" : undefined;
   }
@@ -195,7 +195,7 @@ export class SimDisk {
         if (!process.alive) return;
         this.#enqueue(batch, (error) => {
           process.run("disk", () => {
-            if (error !== undefined) process.doom();
+            if (error !== undefined) process.markDiskFailed();
             done(error);
           });
         });
@@ -205,22 +205,22 @@ export class SimDisk {
 
   /** The checkpoint store, which holds the previous process's replicas and accepts new ones. */
   checkpoints(process: SimProcess): Checkpoints {
-    const left = this.#checkpoint;
-    const later = (step: () => void): void => {
-      const takes = this.#random.float() * this.partMsMax;
-      this.#scheduler.after(takes, () => process.run("disk", step));
+    const previous = this.#checkpoint;
+    const defer = (step: () => void): void => {
+      const durationMs = this.#random.float() * this.partMsMax;
+      this.#scheduler.after(durationMs, () => process.run("disk", step));
     };
     return {
-      summary: left.parts.at(-1),
-      read: (take, done) => {
+      summary: previous.parts.at(-1),
+      read: (onPart, done) => {
         const step = (at: number): void => {
-          const part = left.parts[at];
-          if (at === left.damagedAt) done({ message: "a part is damaged" });
-          else if (part === undefined || at === left.parts.length - 1 || !take(part)) {
+          const part = previous.parts[at];
+          if (at === previous.damagedAt) done({ message: "a part is damaged" });
+          else if (part === undefined || at === previous.parts.length - 1 || !onPart(part)) {
             done(undefined);
-          } else later(() => step(at + 1));
+          } else defer(() => step(at + 1));
         };
-        later(() => step(0));
+        defer(() => step(0));
       },
       write: (parts, done) => {
         const written: Uint8Array[] = [];
@@ -228,13 +228,13 @@ export class SimDisk {
           const next = parts.next();
           if (next.done !== true) {
             written.push(next.value.slice());
-            later(step);
+            defer(step);
             return;
           }
           if (!this.#full) this.#checkpoint = { parts: written, damagedAt: -1 };
           done(this.#full ? diskFull : undefined);
         };
-        later(step);
+        defer(step);
       },
     };
   }
@@ -268,14 +268,14 @@ export class SimDisk {
     this.#busyUntil = 0;
     if (pending.length > 0 && outcome === "lost") this.#facts.lostTails++;
     if (outcome === "torn")
-      this.#tear(pending.find(({ batch }) => batch.entries.length > 0)?.batch);
+      this.#tearWrite(pending.find(({ batch }) => batch.entries.length > 0)?.batch);
     if (outcome !== "usual") return;
     const survivors = this.#random.chance(0.5) ? this.#random.between(0, pending.length) : 0;
     for (const { batch } of pending.slice(0, survivors)) this.#apply(batch);
   }
 
   /** A part of the first record reaches the disk; the rest of the batch does not. */
-  #tear(batch: StoreBatch | undefined): void {
+  #tearWrite(batch: StoreBatch | undefined): void {
     const first = batch?.entries[0];
     if (batch === undefined || first === undefined || batch.truncateFrom !== undefined) return;
     const length = this.#random.between(0, first.bytes.length - 1);
@@ -309,17 +309,17 @@ export class SimDisk {
   }
 
   #enqueue(batch: StoreBatch, done: (error: StoreError | undefined) => void): void {
-    const write: PendingWrite = { batch, end: () => this.#end(write, done), overdue: false };
+    const write: PendingWrite = { batch, end: () => this.#complete(write, done), overdue: false };
     this.#pending.push(write);
     const { syncMsMin, syncMsMax, slowSyncMs, slowSyncChance } = this.#config;
     const chance = this.#random.chance(slowSyncChance) ? this.#random.float() * slowSyncMs : 0;
     const slow = chance + this.#slowMs;
-    const takes = syncMsMin + this.#random.float() * (syncMsMax - syncMsMin) + slow;
-    this.#busyUntil = Math.max(this.#busyUntil, this.#scheduler.now) + takes;
+    const durationMs = syncMsMin + this.#random.float() * (syncMsMax - syncMsMin) + slow;
+    this.#busyUntil = Math.max(this.#busyUntil, this.#scheduler.now) + durationMs;
     this.#scheduler.at(this.#busyUntil, write.end);
   }
 
-  #end(write: PendingWrite, done: (error: StoreError | undefined) => void): void {
+  #complete(write: PendingWrite, done: (error: StoreError | undefined) => void): void {
     // The crash has already determined the write's outcome.
     if (!this.#pending.includes(write)) return;
     if (this.#pending[0] !== write) {

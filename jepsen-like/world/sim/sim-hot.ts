@@ -20,7 +20,7 @@ import { learnMap } from "./sim-near.js";
 export type SimHotOptions = Omit<NearLinkOptions, "isBlocked"> & {
   readonly id: number;
   /** All of its reads, near-cached or not. None may be more than a second stale. */
-  readonly answers: NearHit[];
+  readonly hits: NearHit[];
   readonly namespace: string;
   /** The key that it reads now. */
   readonly key: () => string;
@@ -42,7 +42,7 @@ export class SimHot {
   readonly #options: SimHotOptions;
   readonly #router = new Router([], new NodeHealth(), { region: "local", zone: "none" });
   readonly #hot: HotKeys;
-  readonly #home: HotNamespace;
+  readonly #namespace: HotNamespace;
   #reader: NearReader<string> | undefined;
   #stopped = false;
 
@@ -72,7 +72,7 @@ export class SimHot {
       now,
       random: () => random.float(),
     });
-    this.#home = this.#hot.namespace(home);
+    this.#namespace = this.#hot.namespace(home);
   }
 
   start(): void {
@@ -91,14 +91,14 @@ export class SimHot {
    * @param age how old the response may be; undefined requires the latest value
    */
   read(age: number | undefined, done: (value: string) => void = () => undefined): void {
-    const { scheduler, random, listener, answers, namespace, id } = this.#options;
+    const { scheduler, random, listener, hits, namespace, id } = this.#options;
     const name = this.#options.key();
     const at = scheduler.now;
     const fresh = { maxStalenessMs: age };
     const nearValue = this.#near?.findBounded(name, fresh);
     const notify = (value: string, version: number, tags: readonly string[]): void => {
       if (age !== undefined)
-        answers.push({ client: id, namespace, key: name, value, version, tags, at });
+        hits.push({ client: id, namespace, key: name, value, version, tags, at });
       done(value);
     };
     if (nearValue !== undefined) {
@@ -108,18 +108,18 @@ export class SimHot {
     }
     const key = utf8(name);
     const slot = slotOf(key);
-    const hotKey = age === undefined ? undefined : this.#home.find(name);
-    const keep = hotKey?.isKept ? this.#near?.begin(name, slot) : undefined;
+    const hotKey = age === undefined ? undefined : this.#namespace.find(name);
+    const store = hotKey?.isKept ? this.#near?.begin(name, slot) : undefined;
     const float = (): number => random.float();
     const route =
-      hotKey !== undefined && keep === undefined
-        ? this.#router.lessBusy(slot, [], at, () => 0, float)
+      hotKey !== undefined && store === undefined
+        ? this.#router.pickLessBusy(slot, [], at, () => 0, float)
         : undefined;
     const { address, epoch } = route ?? this.#router.route(slot, [], at);
     const to = this.#nodeAt(address);
     if (to === undefined) return;
     const readMode = age === undefined ? undefined : "bounded";
-    const near = keep !== undefined;
+    const near = store !== undefined;
     const request = { kind: "get", namespace, key, readMode, maxStalenessMs: age, near } as const;
     listener.ask(to, { kind: "data", request, epoch }, timeoutMs, (attempt) => {
       const reply = attempt.kind === "reply" ? attempt.reply : undefined;
@@ -128,21 +128,26 @@ export class SimHot {
       const { hot, version, servedBy } = reply;
       if (hot !== undefined) {
         const isFromReplica = servedBy.role === "backup";
-        this.#home.learn(name, slot, { hotMs: hot.ms, hot: hot.keep, isFromReplica });
+        this.#namespace.recordHint(name, slot, { hotMs: hot.ms, hot: hot.keep, isFromReplica });
       }
       const message = GetResponse.decode(GetResponse.encode(getResponse(reply, "")).finish());
       const value = fromUtf8(reply.value);
-      keep?.(nearReplyOf(message), value, servedBy.node);
+      store?.(nearReplyOf(message), value, servedBy.node);
       notify(value, version, []);
     });
   }
 
   get #near(): NearReader<string> | undefined {
-    const { own } = this.#home;
-    if (own === undefined) return undefined;
-    this.#reader ??= new NearReader(own, own.table.namespace(this.#home.name), text, {
-      hot: this.#home,
-    });
+    const { hotCache } = this.#namespace;
+    if (hotCache === undefined) return undefined;
+    this.#reader ??= new NearReader(
+      hotCache,
+      hotCache.table.namespace(this.#namespace.name),
+      text,
+      {
+        hot: this.#namespace,
+      },
+    );
     return this.#reader;
   }
 

@@ -12,7 +12,7 @@ type File = {
   parts: Uint8Array[];
   length: number;
   synced: number;
-  mark: number;
+  syncMarker: number;
   isListed: boolean;
 };
 
@@ -53,7 +53,7 @@ export class SimJournal {
 
   /** The port for one process. @param run runs a callback in it, unless it has ended */
   open(run: (work: () => void) => void): JournalFiles {
-    const later = (work: () => void, notBefore = 0): void => {
+    const defer = (work: () => void, notBefore = 0): void => {
       const delay = this.#random.float() * this.delayMsMax;
       const at = Math.max(this.#scheduler.now, notBefore) + delay;
       this.#scheduler.at(at, () => run(work));
@@ -67,7 +67,13 @@ export class SimJournal {
       list: () => [...this.#files.keys()],
       create: () => {
         if (this.fault === "full") throw new Error("no space left on device");
-        this.#files.set(++newest, { parts: [], length: 0, synced: 0, mark: 0, isListed: false });
+        this.#files.set(++newest, {
+          parts: [],
+          length: 0,
+          synced: 0,
+          syncMarker: 0,
+          isListed: false,
+        });
         opened.add(newest);
         return newest;
       },
@@ -77,28 +83,28 @@ export class SimJournal {
         const length = file?.length ?? 0;
         const isOpen = opened.has(number);
         const end = (): void => {
-          if (this.#scheduler.now < this.hangsUntil) later(end, this.hangsUntil);
+          if (this.#scheduler.now < this.hangsUntil) defer(end, this.hangsUntil);
           else if (this.fault === "failing" || file === undefined) done({ message: "I/O error" });
           else {
             Object.assign(file, { synced: Math.max(file.synced, length), isListed: true });
-            if (isOpen) file.mark = file.synced;
+            if (isOpen) file.syncMarker = file.synced;
             done(undefined);
           }
         };
-        later(end);
+        defer(end);
       },
       close: (number) => void opened.delete(number),
       read: (number, { at, length }, done) => {
-        later(() => {
+        defer(() => {
           const file = this.#files.get(number);
           if (this.fault === "unreadable") done({ message: "permission denied" });
           else done(file ? contentsOf(file).slice(at, at + length) : { message: "no such file" });
         });
       },
       remove: (number) => void this.#files.delete(number),
-      syncedBytes: (number, done) => later(() => done(this.#files.get(number)?.mark ?? 0)),
+      syncedBytes: (number, done) => defer(() => done(this.#files.get(number)?.syncMarker ?? 0)),
       setAside: (numbers, name, done) => {
-        later(() => {
+        defer(() => {
           for (const [number, file] of this.#files) {
             if (numbers.includes(number)) this.setAside.set(`${name}/${number}`, contentsOf(file));
           }
@@ -117,9 +123,9 @@ export class SimJournal {
     this.hangsUntil = 0;
     const random = this.#random;
     for (const [number, file] of this.#files) {
-      const kept = cut === "lost" ? file.synced : random.between(file.synced, file.length);
-      const zeros = cut === "random" && random.chance(0.3) ? file.length - kept : 0;
-      const bytes = concatBytes([contentsOf(file).subarray(0, kept), new Uint8Array(zeros)]);
+      const survived = cut === "lost" ? file.synced : random.between(file.synced, file.length);
+      const zeros = cut === "random" && random.chance(0.3) ? file.length - survived : 0;
+      const bytes = concatBytes([contentsOf(file).subarray(0, survived), new Uint8Array(zeros)]);
       const { length } = bytes;
       if (!file.isListed && (cut === "lost" || random.chance(0.3))) this.#files.delete(number);
       else
@@ -190,7 +196,7 @@ export class SimJournal {
 }
 
 function contentsOf(file: File): Uint8Array {
-  const whole = (file.parts.length === 1 && file.parts[0]) || concatBytes(file.parts);
-  file.parts = [whole];
-  return whole;
+  const merged = (file.parts.length === 1 && file.parts[0]) || concatBytes(file.parts);
+  file.parts = [merged];
+  return merged;
 }

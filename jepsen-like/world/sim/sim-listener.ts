@@ -71,7 +71,7 @@ export class SimListener {
   readonly #nodes: ReadonlyMap<NodeId, SimNode>;
   readonly #observer: ResponseObserver;
   readonly #cut = new Set<NodeId>();
-  readonly #open = new Map<NodeId, Set<() => void>>();
+  readonly #pendingCalls = new Map<NodeId, Set<() => void>>();
   readonly #requests = new WeakMap<RunningNode, SessionRequests>();
   #invalidations = 0;
 
@@ -86,7 +86,7 @@ export class SimListener {
     this.#nodes = options.nodes;
     this.#observer = options.observer;
     for (const [id, node] of options.nodes) {
-      this.#open.set(id, new Set());
+      this.#pendingCalls.set(id, new Set());
       node.onEnd(() => this.#breakAll(id));
     }
   }
@@ -119,11 +119,11 @@ export class SimListener {
         finish({ kind: "unreachable" });
         return;
       }
-      this.#enter(to, running, { request, timeoutMs, finish });
+      this.#accept(to, running, { request, timeoutMs, finish });
     });
   }
 
-  #enter(
+  #accept(
     to: NodeId,
     running: RunningNode,
     call: {
@@ -132,15 +132,15 @@ export class SimListener {
       readonly finish: (attempt: Attempt) => void;
     },
   ): void {
-    const open = this.#open.get(to);
-    const broken = (): void => {
+    const open = this.#pendingCalls.get(to);
+    const onBreak = (): void => {
       this.#scheduler.after(this.#delay(), () => call.finish({ kind: "lost" }));
     };
-    open?.add(broken);
+    open?.add(onBreak);
     running.process.run("client", () => {
       this.#execute(running, call.request, call.timeoutMs, (attempt) => {
         this.#observer(running, call.request, attempt);
-        open?.delete(broken);
+        open?.delete(onBreak);
         if (this.#cut.has(to)) return;
         this.#scheduler.after(this.#delay(), () => call.finish(attempt));
       });
@@ -192,9 +192,9 @@ export class SimListener {
   }
 
   #breakAll(node: NodeId): void {
-    const open = this.#open.get(node);
+    const open = this.#pendingCalls.get(node);
     if (open === undefined) return;
-    for (const broken of open) broken();
+    for (const onBreak of open) onBreak();
     open.clear();
   }
 

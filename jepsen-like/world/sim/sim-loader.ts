@@ -6,7 +6,7 @@ import type { Random } from "../../../src/base/random.js";
 import type { DataRequest, GetReply } from "../../../src/model/data-request.js";
 import { clientId, type NodeId } from "../../../src/model/ids.js";
 import { isEmpty, type LoadHistory, loadedNamespace, type RowChange } from "../../load-history.js";
-import type { Facts } from "./facts.js";
+import type { EventCounts } from "./facts.js";
 import type { LimitedOrigin } from "./limited-origin.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Attempt, SimListener, SimRequest } from "./sim-listener.js";
@@ -18,7 +18,7 @@ export type SimLoaderOptions = {
   readonly listener: SimListener;
   readonly nodes: readonly NodeId[];
   readonly history: LoadHistory;
-  readonly facts: Facts;
+  readonly facts: EventCounts;
   readonly origin: LimitedOrigin;
   /** Longest pause between two loads, in true milliseconds. */
   readonly thinkMsMax: number;
@@ -105,7 +105,7 @@ export class SimLoader {
     }
     const takesMs = random.pick([1, 20, 200, 1500]);
     // Afterwards the value still arrives, but the origin has long ended the load.
-    this.#options.origin.occupy(Math.min(takesMs, leaseMs));
+    this.#options.origin.recordLoad(Math.min(takesMs, leaseMs));
     scheduler.after(takesMs, () => this.#fill(key, lease, row));
   }
 

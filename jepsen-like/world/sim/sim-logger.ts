@@ -13,13 +13,13 @@ type Line = {
 
 export class SimLogger implements Logger {
   readonly #scheduler: Scheduler;
-  readonly #keep: number;
+  readonly #linesMax: number;
   readonly #lines = new RingBuffer<Line>();
 
-  /** @param keep how many lines are kept */
-  constructor(scheduler: Scheduler, keep: number) {
+  /** @param linesMax how many lines are kept */
+  constructor(scheduler: Scheduler, linesMax: number) {
     this.#scheduler = scheduler;
-    this.#keep = keep;
+    this.#linesMax = linesMax;
   }
 
   debug(message: string, fields?: LogFields): void {
@@ -46,13 +46,13 @@ export class SimLogger implements Logger {
   /** The lines kept, oldest first, each with its true time. */
   lines(): { readonly at: number; readonly text: string }[] {
     return [...this.#lines].map(({ at, level, message, fields }) => {
-      const facts = Object.entries(fields ?? {}).map(([name, value]) => `${name}=${value}`);
-      return { at, text: [level, message, ...facts].join(" ") };
+      const pairs = Object.entries(fields ?? {}).map(([name, value]) => `${name}=${value}`);
+      return { at, text: [level, message, ...pairs].join(" ") };
     });
   }
 
   #add(level: string, message: string, fields: LogFields | undefined): void {
     this.#lines.push({ at: this.#scheduler.now, level, message, fields });
-    if (this.#lines.length > this.#keep) this.#lines.shift();
+    if (this.#lines.length > this.#linesMax) this.#lines.shift();
   }
 }

@@ -21,7 +21,7 @@ import type { Attempt } from "./sim-listener.js";
 
 export type SimNearOptions = Omit<NearLinkOptions, "isBlocked"> & {
   readonly id: number;
-  readonly answers: NearHit[];
+  readonly hits: NearHit[];
   /** The rate of its clock relative to true time. */
   readonly clockRate: number;
   /** The next key to read; for {@link SimNear.start}. */
@@ -47,7 +47,7 @@ export function learnMap(router: Router, map: ShardMap, now: number, id = cluste
   const { mapVersion, shards, nodes } = map;
   const views = shards.map((shard) => ({ ...shard, primaryAddress: "" }));
   const parts = { clusterId: id, mapVersion, shards: views };
-  router.learn(clusterMapOf({ ...parts, nodes: [...nodes.values()] }), now);
+  router.updateMap(clusterMapOf({ ...parts, nodes: [...nodes.values()] }), now);
 }
 
 export class SimNear {
@@ -110,13 +110,13 @@ export class SimNear {
    * contacted.
    */
   near(namespace: string, key: string, fresh: Freshness = {}): string | undefined {
-    const { scheduler, answers, facts, id } = this.#options;
+    const { scheduler, hits, facts, id } = this.#options;
     const item = this.#reader(namespace).find(key, fresh);
     if (item === undefined) return undefined;
     facts.nearHits++;
     const { value, version, tags } = item.fields;
     const hit = { value: value as string, version, tags, at: scheduler.now };
-    answers.push({ client: id, namespace, key, ...hit });
+    hits.push({ client: id, namespace, key, ...hit });
     return hit.value;
   }
 
@@ -131,14 +131,14 @@ export class SimNear {
     }
     const { listener, random, scheduler, readMode } = this.#options;
     const bytes = utf8(key);
-    const keep = this.#reader(namespace).begin(key, slotOf(bytes));
+    const store = this.#reader(namespace).begin(key, slotOf(bytes));
     const request = { kind: "get", namespace, key: bytes, readMode, near: true } as const;
     const to = random.pick(this.#contacts);
     const onResponse = (attempt: Attempt): void => {
       const reply = attempt.kind === "reply" ? attempt.reply : undefined;
       if (reply?.kind === "get" && reply.status === "HIT") {
         const message = GetResponse.decode(GetResponse.encode(getResponse(reply, "")).finish());
-        keep?.(nearReplyOf(message), fromUtf8(reply.value), reply.servedBy.node);
+        store?.(nearReplyOf(message), fromUtf8(reply.value), reply.servedBy.node);
       }
       done();
     };

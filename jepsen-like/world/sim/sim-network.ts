@@ -12,7 +12,7 @@ import { type ClusterId, isSuccessor, type NodeId } from "../../../src/model/ids
 import { limits } from "../../../src/model/limits.js";
 import type {
   Admission,
-  PeerFacts,
+  PeerInfo,
   PeerLane,
   PeerMessage,
   PeerProcess,
@@ -22,10 +22,10 @@ import type { Scheduler } from "./scheduler.js";
 import type { SimProcess } from "./sim-process.js";
 
 /** The facts that nodes send about themselves by default. */
-export const thisRelease: PeerFacts = { versions: supportedVersions, holdsVersion: false };
+export const thisRelease: PeerInfo = { versions: supportedVersions, holdsVersion: false };
 
 /** The facts about nodes of the first release. */
-export const firstRelease: PeerFacts = { versions: firstReleaseVersions, holdsVersion: false };
+export const firstRelease: PeerInfo = { versions: firstReleaseVersions, holdsVersion: false };
 
 /** How healthy links behave; milliseconds and probabilities. */
 export type NetworkConfig = {
@@ -50,14 +50,14 @@ type InFlight = {
   readonly message: PeerMessage;
   readonly target: Endpoint;
 };
-type Held = InFlight & { readonly source: Endpoint };
+type HeldMessage = InFlight & { readonly source: Endpoint };
 
 type Endpoint = {
   readonly node: NodeId;
   /** The name of its end of a link: the node's, or that of a second process of the node. */
   readonly end: NodeId;
   readonly process: SimProcess;
-  readonly facts: PeerFacts;
+  readonly facts: PeerInfo;
   /** The address for other nodes. */
   readonly address: string;
   /** The addresses that it dials for each peer. */
@@ -78,8 +78,8 @@ type Endpoint = {
   /** The processes that have connected here, and when a rejected one may retry. */
   readonly inbound: Map<Endpoint, "connected" | "asking" | number>;
   /** The processes that it has reached, and those that have reached it. */
-  readonly reached: Set<Endpoint>;
-  readonly met: Set<Endpoint>;
+  readonly outbound: Set<Endpoint>;
+  readonly announced: Set<Endpoint>;
 };
 
 type Link = {
@@ -89,7 +89,7 @@ type Link = {
   /** Since when it has been healthy. */
   openSince: number;
   readonly lastArrival: Record<PeerLane | "farCalls", number>;
-  held: Held[];
+  held: HeldMessage[];
   heldBytes: number;
 };
 
@@ -101,7 +101,7 @@ export type DeliveryObserver = (delivery: {
 }) => void;
 
 /** One message in flight, as a directed scenario sees it. */
-export type Sent = {
+export type SentMessage = {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly lane: PeerLane;
@@ -126,9 +126,9 @@ export class SimNetwork {
   readonly #links = new Map<string, Link>();
   #lost = 0;
   /** Disables random drops, duplicates and delays. */
-  calm = false;
+  faultsDisabled = false;
   /** Set by a directed scenario. If it returns true, the message is not delivered. */
-  intercept: ((sent: Sent) => boolean) | undefined;
+  intercept: ((sent: SentMessage) => boolean) | undefined;
 
   constructor(options: {
     readonly scheduler: Scheduler;
@@ -161,7 +161,7 @@ export class SimNetwork {
       address,
       facts = thisRelease,
       end = node,
-    }: { readonly address: string; readonly facts?: PeerFacts; readonly end?: NodeId },
+    }: { readonly address: string; readonly facts?: PeerInfo; readonly end?: NodeId },
   ): PeerTransport {
     const dialled = new Map<NodeId, readonly string[]>();
     const version = facts.versions.oldest;
@@ -181,8 +181,8 @@ export class SimNetwork {
       onPeerConnect: undefined,
       onAdmission: undefined,
       inbound: new Map(),
-      reached: new Set(),
-      met: new Set(),
+      outbound: new Set(),
+      announced: new Set(),
     };
     const elsewhere = this.#processesOf(node).filter((one) => {
       return one.process.alive && one.address !== address;
@@ -216,9 +216,9 @@ export class SimNetwork {
       onAdmission: (receive) => {
         endpoint.onAdmission = receive;
       },
-      factsOf: (peer) => {
+      peerInfo: (peer) => {
         if (peer === node) return facts;
-        const other = this.#connected(endpoint, peer);
+        const other = this.#connectedPeer(endpoint, peer);
         return other && { ...other.facts, address: other.address };
       },
       setVersion: (raised) => {
@@ -241,9 +241,9 @@ export class SimNetwork {
   }
 
   /** The process at the other end, if a connection to it is possible. */
-  #connected(source: Endpoint, to: NodeId): Endpoint | undefined {
+  #connectedPeer(source: Endpoint, to: NodeId): Endpoint | undefined {
     const target = this.#endpointOf(source, to);
-    if (target === undefined || !compatible(source, target)) return undefined;
+    if (target === undefined || !areCompatible(source, target)) return undefined;
     return this.#isOpenBetween(source, target) && this.#isAdmitted(source, target)
       ? target
       : undefined;
@@ -283,11 +283,11 @@ export class SimNetwork {
   #admit(source: Endpoint, target: Endpoint, others: readonly Endpoint[]): void {
     const { inbound } = target;
     const admission = target.onPeerConnect?.(peerOf(source), others.map(peerOf)) ?? "welcome";
-    const isIn = admission === "welcome" || admission === "beside";
+    const isAdmitted = admission === "welcome" || admission === "beside";
     if (admission === "welcome") for (const other of others) inbound.delete(other);
-    target.met.add(source);
+    target.announced.add(source);
     source.process.run("answer", () => {
-      if (isIn) this.#connect(source, target);
+      if (isAdmitted) this.#connect(source, target);
       else {
         inbound.set(source, this.#scheduler.now + retryMs);
         source.onAdmission?.(target.node, admission);
@@ -297,13 +297,13 @@ export class SimNetwork {
 
   #connect(source: Endpoint, target: Endpoint): void {
     target.inbound.set(source, "connected");
-    if (source.reached.has(target)) return;
-    source.reached.add(target);
+    if (source.outbound.has(target)) return;
+    source.outbound.add(target);
     source.onAdmission?.(target.node, "welcome");
   }
 
   /** Delivers an intercepted message to the current process of its target. */
-  deliver({ from, to, lane, message }: Sent): void {
+  deliver({ from, to, lane, message }: SentMessage): void {
     const target = this.#processesOf(to).at(-1);
     const source = this.#processesOf(from).at(-1);
     if (target === undefined || source === undefined) return;
@@ -311,7 +311,7 @@ export class SimNetwork {
   }
 
   /** Reports an intercepted message to its sender as lost. */
-  discard({ from, to, message }: Sent): void {
+  discard({ from, to, message }: SentMessage): void {
     if (!isCall(message)) return;
     for (const source of this.#processesOf(from)) this.#reportLoss(source, to, resetMs);
   }
@@ -386,7 +386,7 @@ export class SimNetwork {
     if (link.cut === "refuse" && message.kind === "answer") {
       this.#reportLoss(target, source.node, resetMs);
     }
-    if (link.cut === "refuse" || !compatible(source, target)) return false;
+    if (link.cut === "refuse" || !areCompatible(source, target)) return false;
     if (!this.#isAdmitted(source, target)) return false;
     if (this.intercept?.({ from: source.node, to, lane, message }) === true) return true;
     if (link.cut === "drop" || this.#shouldDrop(link)) {
@@ -406,7 +406,11 @@ export class SimNetwork {
     }
     this.#transmit(source, { link, lane, message, target });
     const { repeatLeaseChance } = this.#config;
-    if (!this.calm && message.kind === "lease" && this.#random.chance(repeatLeaseChance)) {
+    if (
+      !this.faultsDisabled &&
+      message.kind === "lease" &&
+      this.#random.chance(repeatLeaseChance)
+    ) {
       this.#transmit(source, { link, lane, message, target });
     }
     return true;
@@ -428,7 +432,7 @@ export class SimNetwork {
       }
       this.#observer({ from, to: target.node, message });
       target.process.run(message.kind, () => {
-        this.#meet(source, target);
+        this.#announce(source, target);
         const payload = new Uint8Array(message.payload);
         target.handler?.(from, { kind: message.kind, payload }, source.facts.process ?? "");
         // The bytes were only borrowed. Code that retained them now fails.
@@ -438,21 +442,22 @@ export class SimNetwork {
   }
 
   /** The first message of a process also contains its address. */
-  #meet(source: Endpoint, target: Endpoint): void {
-    if (target.met.has(source)) return;
-    target.met.add(source);
+  #announce(source: Endpoint, target: Endpoint): void {
+    if (target.announced.has(source)) return;
+    target.announced.add(source);
     target.onPeerConnect?.(peerOf(source), []);
   }
 
   #shouldDrop(link: Link): boolean {
-    const chance = (this.calm ? 0 : this.#config.dropChance) + link.extraDropChance;
+    const chance = (this.faultsDisabled ? 0 : this.#config.dropChance) + link.extraDropChance;
     return chance > 0 && this.#random.chance(chance);
   }
 
   #delay(link: Link): number {
     const { delayMsMin, delayMsMax, tailMs, tailChance } = this.#config;
     const usual = delayMsMin + this.#random.float() * (delayMsMax - delayMsMin);
-    const tail = !this.calm && this.#random.chance(tailChance) ? this.#random.float() * tailMs : 0;
+    const tail =
+      !this.faultsDisabled && this.#random.chance(tailChance) ? this.#random.float() * tailMs : 0;
     return usual + tail + link.extraDelayMs * (0.5 + this.#random.float());
   }
 
@@ -479,7 +484,7 @@ export class SimNetwork {
  * Whether two processes are compatible: they are not in different clusters, and each supports the
  * other's cluster version.
  */
-function compatible(one: Endpoint, other: Endpoint): boolean {
+function areCompatible(one: Endpoint, other: Endpoint): boolean {
   const [ours, theirs] = [one.cluster, other.cluster];
   if (ours !== undefined && theirs !== undefined && ours !== theirs) {
     if (isSuccessor(theirs, ours)) one.successor = theirs;

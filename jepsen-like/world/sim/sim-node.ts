@@ -1,7 +1,7 @@
 // One machine of the simulated cluster: a persistent disk, and one process after another on it,
 // each with the unchanged node driver and services.
 
-import { refusedInScripts } from "../../../src/api/resp/all-commands.js";
+import { scriptCommandError } from "../../../src/api/resp/all-commands.js";
 import { Random } from "../../../src/base/random.js";
 import { after } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
@@ -11,7 +11,7 @@ import { recoverCluster } from "../../../src/driver/raft/recover-cluster.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { type NodeId, nodeId, type StoreId, storeId } from "../../../src/model/ids.js";
 import type { CacheEngine } from "../../../src/model/shard-store.js";
-import type { PeerFacts } from "../../../src/ports/peer-transport.js";
+import type { PeerInfo } from "../../../src/ports/peer-transport.js";
 import type { GroupMember } from "../../../src/raft/membership.js";
 import { decodeSnapshot } from "../../../src/raft/record-codec.js";
 import { createStepProgram } from "../../../src/redis/executor.js";
@@ -23,7 +23,7 @@ import type { FastPath } from "../../../src/service/fast-path.js";
 import { createNodeServices, type NodeServices } from "../../../src/service/node-services.js";
 import { demand } from "../../invariants/violation.js";
 import { CheckpointAge } from "./checkpoint-age.js";
-import type { Facts } from "./facts.js";
+import type { EventCounts } from "./facts.js";
 import type { TappedDriver } from "./record-tap.js";
 import type { Scheduler } from "./scheduler.js";
 import { epochWallMs, SimClock } from "./sim-clock.js";
@@ -38,7 +38,7 @@ import { simSlice, simStepRunner } from "./sim-step-runner.js";
 import { SimTimers } from "./sim-timers.js";
 
 /** The parts that all nodes of a cluster share. */
-export type NodeSetting = Pick<
+export type SharedNodeOptions = Pick<
   NodeOptions,
   | "voters"
   | "firstAddresses"
@@ -84,10 +84,10 @@ export type SimNodeOptions = {
   readonly random: Random;
   readonly network: SimNetwork;
   readonly metrics: SimMetrics;
-  readonly facts: Facts;
+  readonly facts: EventCounts;
   /** The observer of a process; `running` returns its parts, once they exist. */
   readonly observer: (running: () => RunningNode | undefined) => ProcessObserver;
-  readonly setting: () => NodeSetting;
+  readonly setting: () => SharedNodeOptions;
   readonly disk: DiskConfig;
   /** The rate of this machine's clock relative to true time. */
   readonly clockRate: number;
@@ -104,7 +104,7 @@ export type SimNodeOptions = {
   /** Whether the cluster has removed this node, so that its process exits. */
   readonly isRemoved: () => boolean;
   /** Whether a store has a vote in the control plane. */
-  readonly votes: (store: StoreId) => boolean;
+  readonly isVoter: (store: StoreId) => boolean;
 };
 
 /** A machine's address when its cluster begins, as in all configuration files. */
@@ -147,7 +147,7 @@ export class SimNode {
   readonly logger: SimLogger;
   readonly checkpointAge = new CheckpointAge();
   /** The release of the next process here: operators may install another one. */
-  release: PeerFacts = thisRelease;
+  release: PeerInfo = thisRelease;
   /** The address of the next process here: machines may get another one. */
   address: string;
   /** The name of its end of a link; default: the node's. */
@@ -164,7 +164,7 @@ export class SimNode {
    * A second process with the same node id on a machine with an address of its own, and its disk.
    */
   #twin: { readonly running: RunningNode; readonly disk: SimDisk } | undefined;
-  #isStopRequested: RunningNode | undefined;
+  #stopping: RunningNode | undefined;
   #boots = 0;
   #wallOffset: number;
   #setBackAt = Number.NEGATIVE_INFINITY;
@@ -200,7 +200,7 @@ export class SimNode {
   /** Whether the process was asked to stop, even if it is paused and does not know yet. */
   get leaving(): boolean {
     const running = this.#running;
-    return running !== undefined && (running.driver.leaving || this.#isStopRequested === running);
+    return running !== undefined && (running.driver.leaving || this.#stopping === running);
   }
 
   /** Processes started here so far. */
@@ -296,12 +296,12 @@ export class SimNode {
   terminate(): void {
     const running = this.#running;
     if (running === undefined) return;
-    this.#isStopRequested = running;
+    this.#stopping = running;
     this.logger.note("asked to stop");
     running.process.run("signal", () => {
       const now = running.clock.now();
-      const [until, untilCopied] = [after(now, leaveMs), after(now, 3 * leaveMs)];
-      running.driver.leave({ until, untilCopied }, () => this.#seal(running));
+      const [until, untilReplicated] = [after(now, leaveMs), after(now, 3 * leaveMs)];
+      running.driver.leave({ until, untilReplicated }, () => this.#seal(running));
     });
   }
 
@@ -309,7 +309,7 @@ export class SimNode {
   close(): void {
     const running = this.#running;
     if (running === undefined) return;
-    this.#isStopRequested = running;
+    this.#stopping = running;
     this.logger.note("asked to stop with all others");
     running.process.run("signal", () => this.#seal(running));
   }
@@ -373,7 +373,7 @@ export class SimNode {
       twin.running.process.kill();
       twin.disk.crash();
       const { storeId: store } = twin.disk;
-      if (store !== this.#disk.storeId && this.#options.votes(store)) {
+      if (store !== this.#disk.storeId && this.#options.isVoter(store)) {
         this.kill();
         this.#disk = twin.disk;
       }
@@ -437,12 +437,12 @@ export class SimNode {
   restore(): void {
     const spare = this.#spare;
     if (spare === undefined) return;
-    const stays = this.#options.votes(spare.storeId);
+    const isVoter = this.#options.isVoter(spare.storeId);
     this.kill();
     this.#spare = undefined;
     this.#replaced?.process.kill();
     this.#replaced = undefined;
-    if (stays) this.#disk = spare;
+    if (isVoter) this.#disk = spare;
     else this.disk.crash();
   }
 
@@ -497,17 +497,17 @@ export class SimNode {
   }
 
   /** The process reports that it cannot continue. */
-  #failed(process: SimProcess, reason: string): void {
+  #onFatal(process: SimProcess, reason: string): void {
     const wasRemoved = this.#options.isRemoved();
     if (reason.startsWith("duplicate node id")) {
       this.#exitAsDuplicate(process);
       return;
     }
-    if (!process.doomed && !wasRemoved) {
+    if (!process.hasDiskFailed && !wasRemoved) {
       this.#options.onFatal(this.id, reason);
       return;
     }
-    if (process.doomed) this.#options.facts.diskFailures++;
+    if (process.hasDiskFailed) this.#options.facts.diskFailures++;
     else this.#options.facts.removals++;
     if (wasRemoved && this.#spare === undefined) this.#removed = true;
     this.#options.scheduler.after(lastOutputMs, () => {
@@ -578,7 +578,7 @@ export class SimNode {
       // Scripts take no simulated time, and a process never pauses inside a step.
       clock: { now: () => 0, cpuMs: () => 0, wall: () => Math.floor(epochWallMs + scheduler.now) },
       random: new Random(seed + 1),
-      refusal: refusedInScripts,
+      refusal: scriptCommandError,
     };
     const steps = createStepProgram({ ...world, thread: { slice: simSlice } });
     const background = createStepProgram({ ...world, thread: "background" });
@@ -610,7 +610,7 @@ export class SimNode {
         metrics,
         identity: new SimIdentity(random.fork()),
       },
-      onFatal: (reason) => this.#failed(process, reason),
+      onFatal: (reason) => this.#onFatal(process, reason),
     };
   }
 }

@@ -3,7 +3,7 @@
 
 import type { Random } from "../../../src/base/random.js";
 import type { NodeId } from "../../../src/model/ids.js";
-import type { AdminChangeOptions, Changed } from "../../../src/service/admin/admin-service.js";
+import type { AdminChangeOptions, ChangeResult } from "../../../src/service/admin/admin-service.js";
 import type { AdminAction, AdminHistory, AdminOperation } from "../../admin-history.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Attempt, OperatorReply, SimListener } from "./sim-listener.js";
@@ -27,7 +27,7 @@ const operationMs = 4000;
 const retryPauseMs = 80;
 
 /** Errors from the state machine, which reflect its state at that index. */
-const definite = /^(?:NAMESPACE_EXISTS|UNKNOWN_NAMESPACE)$/;
+const definiteErrors = /^(?:NAMESPACE_EXISTS|UNKNOWN_NAMESPACE)$/;
 
 export class SimOperator {
   readonly #options: SimOperatorOptions;
@@ -66,7 +66,14 @@ export class SimOperator {
     const operation = history.begin(started);
     this.#busy = true;
     const deadline = scheduler.now + operationMs;
-    this.#attempt({ operation, deadline, basisIndex: 0, uncertain: false, open: 0, over: false });
+    this.#attempt({
+      operation,
+      deadline,
+      basisIndex: 0,
+      uncertain: false,
+      pending: 0,
+      isDone: false,
+    });
   }
 
   #attempt(run: Run): void {
@@ -79,7 +86,7 @@ export class SimOperator {
     const targets = both ? [first, second] : [first];
     // The basis is what the first node had applied; a repeated request keeps it.
     run.basisIndex ||= nodes.get(first)?.running?.driver.state.appliedIndex ?? 0;
-    run.open += targets.length;
+    run.pending += targets.length;
     for (const node of targets) this.#send(run, node);
   }
 
@@ -96,7 +103,7 @@ export class SimOperator {
   }
 
   #onResponse(run: Run, attempt: Attempt): void {
-    run.open--;
+    run.pending--;
     const { operation } = run;
     if (attempt.kind === "replied") {
       const { reply } = attempt;
@@ -112,11 +119,11 @@ export class SimOperator {
     const { code, outcome, retryable } = attempt.error;
     if (retryable) {
       this.#retry(run, outcome === "indeterminate");
-    } else if (run.uncertain || run.open > 0) {
+    } else if (run.uncertain || run.pending > 0) {
       // Another attempt's effect may be the reason for this refusal.
       this.#retry(run, true);
     } else {
-      const isDefinite = definite.test(code) && operation.action.f !== "set";
+      const isDefinite = definiteErrors.test(code) && operation.action.f !== "set";
       this.#end(run, isDefinite ? "ok" : "fail", code);
     }
   }
@@ -124,7 +131,7 @@ export class SimOperator {
   #retry(run: Run, uncertain: boolean): void {
     const { scheduler, random } = this.#options;
     run.uncertain ||= uncertain;
-    if (run.over || run.open > 0) return;
+    if (run.isDone || run.pending > 0) return;
     const pause = random.float() * retryPauseMs;
     if (scheduler.now + pause >= run.deadline) {
       this.#end(run, run.uncertain ? "info" : "fail", "");
@@ -134,8 +141,8 @@ export class SimOperator {
   }
 
   #end(run: Run, ending: AdminOperation["ending"], code: string): void {
-    if (run.over) return;
-    run.over = true;
+    if (run.isDone) return;
+    run.isDone = true;
     const { operation } = run;
     operation.ending = ending;
     operation.code = code;
@@ -153,8 +160,8 @@ type Run = {
   /** Whether some attempt may have taken effect. */
   uncertain: boolean;
   /** Attempts that have not ended. */
-  open: number;
-  over: boolean;
+  pending: number;
+  isDone: boolean;
 };
 
 type AdminHandler = Extract<Parameters<SimListener["ask"]>[1], { kind: "admin" }>["ask"];
@@ -166,15 +173,23 @@ function adminCall(
 ): AdminHandler {
   return (node, deadline, respond) => {
     const options = { ...request, deadline };
-    const changed = (result: Changed): void => respond(attemptOf(result));
+    const changed = (result: ChangeResult): void => respond(attemptOf(result));
     const { admin } = node;
     switch (action.f) {
       case "create":
-        admin.createNamespace({ name: action.name, config: marked(action.mark) }, options, changed);
+        admin.createNamespace(
+          { name: action.name, config: configWithMark(action.mark) },
+          options,
+          changed,
+        );
         return;
       case "set": {
         const { name, expectVersion } = action;
-        admin.setNamespace({ name, config: marked(action.mark), expectVersion }, options, changed);
+        admin.setNamespace(
+          { name, config: configWithMark(action.mark), expectVersion },
+          options,
+          changed,
+        );
         return;
       }
       case "flush":
@@ -189,23 +204,25 @@ function adminCall(
         return;
       }
       case "read":
-        admin.read(deadline, () => respond({ kind: "replied", reply: seenAt(node, action.name) }));
+        admin.read(deadline, () =>
+          respond({ kind: "replied", reply: readNamespace(node, action.name) }),
+        );
         return;
     }
   };
 }
 
-function marked(mark: number): Record<string, string> {
+function configWithMark(mark: number): Record<string, string> {
   return { max_staleness_ms: String(mark), max_bytes: "1mb" };
 }
 
-function attemptOf(changed: Changed): Attempt {
+function attemptOf(changed: ChangeResult): Attempt {
   if (!changed.ok) return { kind: "error", error: changed.error };
   const { index, value } = changed.result;
   return { kind: "replied", reply: { kind: "changed", index, value } };
 }
 
-function seenAt({ driver }: RunningNode, name: string): OperatorReply {
+function readNamespace({ driver }: RunningNode, name: string): OperatorReply {
   const record = driver.state.namespaces.get(name);
   if (record === undefined) return { kind: "seen", namespace: undefined };
   const { version, generation, config } = record;

@@ -12,7 +12,7 @@ import {
   nextWatchStep,
   type Visibility,
   visibility,
-  type WatchFacts,
+  type WatchState,
 } from "../../../src/changes/table-watch.js";
 import { Targets } from "../../../src/changes/targets.js";
 import type { NodeId } from "../../../src/model/ids.js";
@@ -44,10 +44,10 @@ export class SimOrigin {
   #slot: string | undefined;
   /** The schema snapshot for decoding the log, and the commits that must be visible after it. */
   #catalogue = "";
-  #moment = { next: 0n, end: 0n };
-  #facts: WatchFacts | undefined;
+  #barrier = { next: 0n, end: 0n };
+  #facts: WatchState | undefined;
   #isFollowing = false;
-  #read: LogPosition = 0n;
+  #readPosition: LogPosition = 0n;
   #followed: LogPosition = 0n;
   /** The connection generation. Events of earlier connections are ignored. */
   #connection = 0;
@@ -75,7 +75,7 @@ export class SimOrigin {
   }
 
   /** Shuts down gracefully, and hands the WAL position to the next worker. */
-  leave(): void {
+  shutDown(): void {
     const { slots } = this.#options.database;
     const isTemporary = this.#slot === undefined;
     if (this.#feed !== undefined && this.#facts !== undefined && isTemporary) {
@@ -86,7 +86,7 @@ export class SimOrigin {
 
   /** Simulates a broken connection, or a crash if `connect` is never called again. */
   disconnect(): void {
-    this.#followed = this.#feed?.reached ?? this.#followed;
+    this.#followed = this.#feed?.readPosition ?? this.#followed;
     this.#connection++;
     this.#feed = undefined;
     this.#slot = undefined;
@@ -98,8 +98,8 @@ export class SimOrigin {
     const { database } = this.#options;
     const { slots, end } = database;
     const name = this.#nameFor(database.catalogue);
-    const line = historyPrefix("sim", this.#history());
-    const slotNames = [...slots.keys()].filter((one) => one.startsWith(line));
+    const prefix = historyPrefix("sim", this.#history());
+    const slotNames = [...slots.keys()].filter((one) => one.startsWith(prefix));
     const slot = slotNames.includes(name) ? name : slotNames[0];
     const isLost = slot !== undefined && database.lostSlots.has(slot);
     const existing = slot === undefined || created !== undefined ? undefined : { isLost };
@@ -108,14 +108,14 @@ export class SimOrigin {
       case "drop":
         database.dropSlot(slot ?? name);
         this.#followed = 0n;
-        this.#later(() => this.#begin(undefined));
+        this.#defer(() => this.#begin(undefined));
         return;
       case "create":
-        this.#later(() => this.#begin(end));
+        this.#defer(() => this.#begin(end));
         return;
       case "stream":
         // The database cannot stream removed WAL, so the worker starts over.
-        if (isLost) this.#later(() => this.connect());
+        if (isLost) this.#defer(() => this.connect());
         else this.#stream(existing && slot, slots.get(slot ?? "") ?? created ?? 0n);
     }
   }
@@ -132,9 +132,9 @@ export class SimOrigin {
   #stream(slot: string | undefined, from: LogPosition): void {
     const { hasReplica = false, database } = this.#options;
     this.#slot = slot;
-    this.#read = from;
+    this.#readPosition = from;
     this.#feed = new ChangeFeed({ from, replicas: hasReplica ? 2 : 0 });
-    this.#take();
+    this.#takeSchema();
     const isKnown = slot === this.#nameFor(database.catalogue);
     if (isKnown && this.#facts) this.#facts = { ...this.#facts, cleared: visibility.everywhere };
     this.#follow(this.#feed);
@@ -142,20 +142,20 @@ export class SimOrigin {
   }
 
   /** Decodes the log with the current schema snapshot from now on. */
-  #take(): void {
+  #takeSchema(): void {
     const { database, mayBeKept = true } = this.#options;
     // The rows of another table are not invalidated yet.
     this.#isFollowing = false;
     this.#catalogue = database.catalogue;
-    this.#moment = { next: database.snapshot().next, end: database.end };
+    this.#barrier = { next: database.snapshot().next, end: database.end };
     const isKept = this.#slot !== undefined || mayBeKept;
     const isNamed = !isKept || this.#slot === this.#nameFor(this.#catalogue);
-    this.#facts = { isChanged: false, reach: this.#reach(), cleared: undefined, isNamed };
+    this.#facts = { isChanged: false, reach: this.#visibility(), cleared: undefined, isNamed };
   }
 
-  #reach(): Visibility {
+  #visibility(): Visibility {
     const { database, hasReplica = false } = this.#options;
-    const { next, end } = this.#moment;
+    const { next, end } = this.#barrier;
     if (database.snapshot().oldest < next) return visibility.hidden;
     return hasReplica && database.replayed < end ? visibility.visible : visibility.everywhere;
   }
@@ -165,15 +165,15 @@ export class SimOrigin {
     const { database, namespace } = this.#options;
     if (this.#facts === undefined) return;
     const isChanged = this.#catalogue !== database.catalogue;
-    const facts = { ...this.#facts, isChanged, reach: this.#reach() };
+    const facts = { ...this.#facts, isChanged, reach: this.#visibility() };
     this.#facts = facts;
     switch (nextWatchStep(facts)) {
       case "read":
-        this.#take();
+        this.#takeSchema();
         break;
       case "clear": {
         const all = new Targets();
-        all.addWhole(namespace);
+        all.addNamespace(namespace);
         this.#invalidate(all, () => {
           if (this.#facts) this.#facts = { ...this.#facts, cleared: facts.reach };
           this.#watch(feed);
@@ -190,13 +190,13 @@ export class SimOrigin {
       case "rest":
         this.#isFollowing = true;
     }
-    this.#later(() => this.#watch(feed));
+    this.#defer(() => this.#watch(feed));
   }
 
   /** Reads new WAL, checks visibility, and confirms the position. */
   #follow(feed: ChangeFeed): void {
     const { database, namespace } = this.#options;
-    for (const { id, key, others, end } of database.since(this.#read)) {
+    for (const { id, key, others, end } of database.entriesAfter(this.#readPosition)) {
       feed.begin(id, end);
       // Under another name, the table is not mapped.
       const isMapped = key !== undefined && !this.#catalogue.includes("away");
@@ -206,21 +206,21 @@ export class SimOrigin {
       }
       if (isMapped) feed.change(namespace, (to) => to.addKey(namespace, key));
       feed.commit(end);
-      this.#read = end;
+      this.#readPosition = end;
     }
     if (feed.awaitsSnapshot) feed.onSnapshot(database.snapshot());
-    feed.replayed(0, database.replayed);
-    feed.replayed(1, database.end);
+    feed.onReplayed(0, database.replayed);
+    feed.onReplayed(1, database.end);
     for (let batch = feed.take(); batch !== undefined; batch = feed.take()) this.#send(feed, batch);
     const mayDrop = this.#facts !== undefined && mayDiscardWal(this.#facts);
     if (this.#slot !== undefined && mayDrop && database.slots.has(this.#slot)) {
       database.slots.set(this.#slot, feed.confirmed);
     }
-    this.#later(() => this.#follow(feed));
+    this.#defer(() => this.#follow(feed));
   }
 
   #send(feed: ChangeFeed, batch: Batch): void {
-    this.#invalidate(batch.targets, () => feed.received(batch));
+    this.#invalidate(batch.targets, () => feed.acknowledge(batch));
   }
 
   #invalidate(targets: Targets, done: () => void): void {
@@ -232,11 +232,11 @@ export class SimOrigin {
         requests.push({ kind: "invalidate", namespace, ...target });
       }
     }
-    let open = requests.length;
+    let pending = requests.length;
     for (const request of requests) {
       this.#retry(request, () => {
-        open--;
-        if (open === 0) done();
+        pending--;
+        if (pending === 0) done();
       });
     }
   }
@@ -248,11 +248,11 @@ export class SimOrigin {
     listener.ask(random.pick(nodes), request, attemptMs, (attempt) => {
       if (connection !== this.#connection) return;
       if (attempt.kind === "receipt" && attempt.complete) done();
-      else this.#later(() => this.#retry(request, done));
+      else this.#defer(() => this.#retry(request, done));
     });
   }
 
-  #later(work: () => void): void {
+  #defer(work: () => void): void {
     const { scheduler, random } = this.#options;
     const connection = this.#connection;
     scheduler.after(random.float() * pauseMs, () => {

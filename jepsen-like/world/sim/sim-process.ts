@@ -11,7 +11,7 @@ import type { Scheduler } from "./scheduler.js";
 export type WakeReason = PeerMessageKind | "timer" | "disk" | "client" | "signal";
 
 /** The order in which a process handles what queued up while it paused. */
-type Backlog = "by-time" | "timers-first" | "messages-first";
+type BacklogOrder = "by-time" | "timers-first" | "messages-first";
 
 /** How long a process takes, in virtual milliseconds, for each queued task. */
 const backlogStepMs = 0.01;
@@ -19,7 +19,7 @@ const backlogStepMs = 0.01;
 /** The most turns that one event may cause while no time passes. */
 const turnsMax = 20_000;
 
-type Wake = { readonly reason: WakeReason; readonly work: () => void };
+type Task = { readonly reason: WakeReason; readonly work: () => void };
 
 /** A scheduled pause within a task. */
 type Stall = {
@@ -47,8 +47,8 @@ export class SimProcess {
   readonly #scheduler: Scheduler;
   readonly #random: Random;
   readonly #observer: ProcessObserver;
-  readonly #soon = new RingBuffer<() => void>();
-  #backlog: Wake[] = [];
+  readonly #microtasks = new RingBuffer<() => void>();
+  #backlog: Task[] = [];
   #alive = true;
   #pauses = 0;
   #running = false;
@@ -56,7 +56,7 @@ export class SimProcess {
   #observed = false;
   #stall: Stall | undefined;
   #stalled = false;
-  #doomed = false;
+  #hasDiskFailed = false;
   /** When the process last started or resumed. */
   #awakeSince: number;
   /** Set by the network, which closes its connections. */
@@ -86,12 +86,12 @@ export class SimProcess {
   }
 
   /** Whether a disk write failed, which makes the process discard its state and exit. */
-  get doomed(): boolean {
-    return this.#doomed;
+  get hasDiskFailed(): boolean {
+    return this.#hasDiskFailed;
   }
 
-  doom(): void {
-    this.#doomed = true;
+  markDiskFailed(): void {
+    this.#hasDiskFailed = true;
   }
 
   /** Whether it is paused, by SIGSTOP or in the middle of work. */
@@ -112,13 +112,13 @@ export class SimProcess {
       if (this.#pauses === 0 && !this.#running) this.#drain();
       return;
     }
-    this.#enter(reason, work);
+    this.#runTask(reason, work);
   }
 
   /** Runs work after the current task. */
   soon(work: () => void): void {
     if (!this.#alive) return;
-    this.#soon.push(work);
+    this.#microtasks.push(work);
     if (this.#running) return;
     const wake = (): void => this.run("signal", () => undefined);
     if (this.onEnter === undefined) wake();
@@ -145,7 +145,7 @@ export class SimProcess {
     if (this.#alive) this.onExit?.();
     this.#alive = false;
     this.#backlog = [];
-    this.#soon.clear();
+    this.#microtasks.clear();
   }
 
   /**
@@ -198,16 +198,16 @@ export class SimProcess {
     if (!this.#alive) throw new ProcessDied();
   }
 
-  #enter(reason: WakeReason, work: () => void): void {
+  #runTask(reason: WakeReason, work: () => void): void {
     this.#running = true;
     this.#stalled = false;
     try {
       this.onEnter?.();
       this.#observer.began(reason);
       work();
-      for (let turns = 0; this.#soon.length > 0; turns++) {
+      for (let turns = 0; this.#microtasks.length > 0; turns++) {
         if (turns === turnsMax) throw new Violation("livelock", `${turns} turns after one event`);
-        this.#soon.shift()?.();
+        this.#microtasks.shift()?.();
       }
     } catch (error) {
       if (!(error instanceof ProcessDied)) throw error;
@@ -226,15 +226,15 @@ export class SimProcess {
       this.#draining = false;
       if (!this.#alive || this.#pauses > 0 || this.#running) return;
       const next = this.#backlog.shift();
-      if (next !== undefined) this.#enter(next.reason, next.work);
+      if (next !== undefined) this.#runTask(next.reason, next.work);
     });
   }
 
   #shuffleBacklog(): void {
-    const order = this.#random.pick<Backlog>(["by-time", "timers-first", "messages-first"]);
+    const order = this.#random.pick<BacklogOrder>(["by-time", "timers-first", "messages-first"]);
     if (order === "by-time") return;
     const timersFirst = order === "timers-first";
-    const isFirst = ({ reason }: Wake): boolean => (reason === "timer") === timersFirst;
+    const isFirst = ({ reason }: Task): boolean => (reason === "timer") === timersFirst;
     this.#backlog = [
       ...this.#backlog.filter(isFirst),
       ...this.#backlog.filter((wake) => !isFirst(wake)),

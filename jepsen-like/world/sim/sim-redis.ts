@@ -23,13 +23,13 @@ import type { RunningNode } from "./sim-node.js";
 const latencyMs = 0.2;
 const chunkBytes = 64 * 1024;
 
-type Served = { readonly listener: RedisListener; readonly sockets: Set<SimSocket> };
+type NodeListener = { readonly listener: RedisListener; readonly sockets: Set<SimSocket> };
 
 export class SimRedis implements Network {
   readonly protocols: readonly Protocol[] = ["proxy", "cluster", "session"];
   readonly nodes: readonly string[];
   readonly #cluster: SimCluster;
-  readonly #served = new Map<string, Served>();
+  readonly #listeners = new Map<string, NodeListener>();
 
   /** @param perClient a rate limit, if any */
   constructor(cluster: SimCluster, runtime: AsyncRuntime, perClient: number | undefined) {
@@ -38,11 +38,14 @@ export class SimRedis implements Network {
     for (const node of cluster.nodes.values()) {
       node.onStart = (running) => {
         runtime.adopt(running);
-        this.#served.set(node.id, { listener: listenerOf(running, perClient), sockets: new Set() });
+        this.#listeners.set(node.id, {
+          listener: listenerOf(running, perClient),
+          sockets: new Set(),
+        });
       };
       if (node.running !== undefined) node.onStart(node.running);
       node.onEnd(() => {
-        for (const socket of this.#served.get(node.id)?.sockets ?? []) socket.destroy();
+        for (const socket of this.#listeners.get(node.id)?.sockets ?? []) socket.destroy();
       });
     }
   }
@@ -56,7 +59,7 @@ export class SimRedis implements Network {
     if (protocol === "session") return new SessionClient(this.#cluster, target, events);
     const { scheduler, nodes, random } = this.#cluster;
     const running = nodes.get(node as NodeId)?.running;
-    const served = this.#served.get(node);
+    const served = this.#listeners.get(node);
     if (running === undefined || served === undefined) {
       scheduler.after(latencyMs, () => events.closed());
       return { send: () => undefined, close: () => undefined };
@@ -64,7 +67,7 @@ export class SimRedis implements Network {
     const socket = new SimSocket(this.#cluster, running, events);
     served.sockets.add(socket);
     socket.once("close", () => served.sockets.delete(socket));
-    socket.toNode(() =>
+    socket.runOnNode(() =>
       served.listener.serve(socket, protocol === "cluster" ? protocol : "proxy", node),
     );
     return {
@@ -130,23 +133,23 @@ class SimSocket extends EventEmitter implements Wire {
     this.#decode = respDecoder(events);
   }
 
-  toNode(work: () => void): void {
+  runOnNode(work: () => void): void {
     this.#cluster.scheduler.after(latencyMs, () => this.#node.process.run("client", work));
   }
 
   receive(chunk: Uint8Array): void {
-    this.toNode(() => this.destroyed || this.emit("data", chunk));
+    this.runOnNode(() => this.destroyed || this.emit("data", chunk));
   }
 
   hangUp(): void {
     this.#hasHungUp = true;
-    this.toNode(() => this.destroyed || this.emit("end"));
+    this.runOnNode(() => this.destroyed || this.emit("end"));
   }
 
   write(bytes: Uint8Array): boolean {
     const copy = new Uint8Array(bytes);
     // The client's kernel responds with a reset.
-    if (this.#hasHungUp) this.toNode(() => this.destroy());
+    if (this.#hasHungUp) this.runOnNode(() => this.destroy());
     else this.#cluster.scheduler.after(latencyMs, () => this.#decode(copy));
     return true;
   }

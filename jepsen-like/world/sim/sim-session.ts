@@ -20,24 +20,24 @@ export type SessionResult = cache.v1.SessionResult.$Properties;
 
 /** Results arrive the moment they leave the node, so that checkers can compare its state. */
 export class SimSession {
-  readonly #awaited = new Map<number, (result: SessionResult) => void>();
+  readonly #pending = new Map<number, (result: SessionResult) => void>();
   #listener: FrameListener | undefined;
   #tag = 0;
 
   constructor(node: RunningNode, service: ClientCache = node.cache) {
-    const { driver, clock, services, plain } = node;
+    const { driver, clock, services, plain: fastPath } = node;
     const ignore = (): void => undefined;
     const stream = {
       ...{ pause: ignore, resume: ignore, end: ignore },
       listen: (listener: FrameListener) => {
         this.#listener = listener;
       },
-      write: (frame: Buffer, taken: () => void) => {
+      write: (frame: Buffer, onWritten: () => void) => {
         const { results } = v1.SessionResponse.decode(Buffer.from(frame));
-        taken();
+        onWritten();
         for (const result of results) {
-          this.#awaited.get(result.tag ?? 0)?.(result);
-          this.#awaited.delete(result.tag ?? 0);
+          this.#pending.get(result.tag ?? 0)?.(result);
+          this.#pending.delete(result.tag ?? 0);
         }
       },
     };
@@ -48,15 +48,15 @@ export class SimSession {
       backend: {
         cache: service,
         invalidations: services.invalidationsFor("grpc"),
-        plain,
+        fastPath,
         connect,
         self,
         region: "",
         map: () => driver.map(),
       },
       // Requests take no simulated time.
-      share: { isSpent: false, await: ignore },
-      soon: (work) => work(),
+      share: { isSpent: false, enqueue: ignore },
+      defer: (work) => work(),
       onClosed: ignore,
     });
   }
@@ -64,7 +64,7 @@ export class SimSession {
   /** Call it inside the node's process. */
   send(operation: SessionOperation, done: (result: SessionResult) => void): void {
     const tag = ++this.#tag;
-    this.#awaited.set(tag, done);
+    this.#pending.set(tag, done);
     const request = { operations: [{ ...operation, tag }], takesHints: true };
     this.#listener?.frame(Buffer.from(v1.SessionRequest.encode(request).finish()));
   }

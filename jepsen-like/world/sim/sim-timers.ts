@@ -64,6 +64,6 @@ export class SimTimers implements Timers {
 
   #arm(delay: Duration, fire: () => void): ReturnType<Scheduler["after"]> {
     const late = this.#random.float() * this.#lateMsMax + 1e-6;
-    return this.#scheduler.after(this.#clock.trueLength(Math.max(0, delay)) + late, fire);
+    return this.#scheduler.after(this.#clock.toTrueDuration(Math.max(0, delay)) + late, fire);
   }
 }

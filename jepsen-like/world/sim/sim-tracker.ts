@@ -5,7 +5,7 @@ import { TrackingFeed } from "../../../src/api/resp/push/tracking-feed.js";
 import { fromUtf8 } from "../../../src/base/bytes.js";
 import type { Slot } from "../../../src/model/ids.js";
 import { slotOfText } from "../../../src/model/slot.js";
-import { lapseMs } from "../../../src/service/invalidation/subscription.js";
+import { nearExpiryMs } from "../../../src/service/invalidation/subscription.js";
 import { type Operation, operationText } from "../../history.js";
 import { demand } from "../../invariants/violation.js";
 import type { SimCluster } from "./sim-cluster.js";
@@ -38,7 +38,7 @@ export class SimTracker {
   }
 
   /** Describes a key that the client may not cache, if there is one. */
-  uncovered(): string | undefined {
+  describeUntracked(): string | undefined {
     if (this.#cluster.control.newest.clusterVersion < 2) return undefined;
     const key = [...this.#keys.keys()].find((one) => !this.has(one));
     return key && `${key} is not tracked`;
@@ -46,7 +46,7 @@ export class SimTracker {
 
   /** Waits for all earlier changes, as an importer's PING does. */
   catchUp(): void {
-    this.#running?.process.run("client", () => void this.#feed?.caughtUp());
+    this.#running?.process.run("client", () => void this.#feed?.catchUp());
   }
 
   stop(): void {
@@ -67,17 +67,17 @@ export class SimTracker {
   #start({ driver, invalidation }: RunningNode): void {
     const { clock, timers } = driver.options.ports;
     const source = { clock, timers, map: () => driver.map(), polls: invalidation.polls };
-    const missed = (hasSlot: (slot: Slot) => boolean): void => {
+    const onGap = (hasSlot: (slot: Slot) => boolean): void => {
       this.flushes++;
       for (const [key, slot] of this.#keys) if (hasSlot(slot)) this.#cached.delete(key);
     };
     const feed = new TrackingFeed(source, {
-      missed,
-      changed: ({ events, hasSlot }) => {
+      onGap,
+      onChanges: ({ events, hasSlot }) => {
         for (const event of events) {
           if (event.kind !== "lost" && event.namespace !== namespace) continue;
           if (event.kind === "key") this.#cached.delete(fromUtf8(event.key));
-          else missed(hasSlot);
+          else onGap(hasSlot);
         }
       },
     });
@@ -102,7 +102,7 @@ export class SimTracker {
     for (const cached of this.#cached.values()) {
       const write = cached.writes.find(({ ending }) => ending === "ok");
       if (write === undefined) continue;
-      demand(cached.staleTicks++ * tickMs <= lapseMs, "I19", () => {
+      demand(cached.staleTicks++ * tickMs <= nearExpiryMs, "I19", () => {
         return `a key tracked since ${cached.since.toFixed(2)} survived ${operationText(write)}`;
       });
     }

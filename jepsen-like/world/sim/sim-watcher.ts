@@ -4,7 +4,7 @@
 
 import { EventEmitter } from "node:events";
 import { openGuard } from "../../../src/api/admission/guard.js";
-import { guarded } from "../../../src/api/grpc/guarded.js";
+import { guardHandlers } from "../../../src/api/grpc/guarded.js";
 import { topologyHandlers } from "../../../src/api/grpc/topology-handlers.js";
 import { topologyServiceWithFrames } from "../../../src/api/grpc/topology-updates.js";
 import type { Random } from "../../../src/base/random.js";
@@ -14,7 +14,7 @@ import type { NodeId } from "../../../src/model/ids.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { Router } from "../../../src/sdk/map/router.js";
 import type { ClusterMap } from "../../../src/sdk/map/shard-view.js";
-import { mapAfter } from "../../../src/sdk/map/wire-records.js";
+import { applyTopologyUpdate } from "../../../src/sdk/map/wire-records.js";
 import { type MapStreams, mapText } from "../../invariants/map-streams.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimListener } from "./sim-listener.js";
@@ -45,7 +45,7 @@ function watchHandler(node: RunningNode): (call: unknown) => void {
       state: () => driver.state,
       onState: (listener) => driver.machine.listen(listener),
     });
-    const { watchTopology } = guarded(openGuard, topologyServiceWithFrames, unguarded);
+    const { watchTopology } = guardHandlers(openGuard, topologyServiceWithFrames, unguarded);
     handler = watchTopology as unknown as (call: unknown) => void;
     handlers.set(node, handler);
   }
@@ -119,7 +119,7 @@ export class SimWatcher {
     const call = new ServerCall(this.#options, node, (bytes, sent) => {
       if (broken) return;
       const message = cache.v1.WatchTopologyResponse.decode(bytes);
-      streamed = mapAfter(streamed, message);
+      streamed = applyTopologyUpdate(streamed, message);
       this.#apply(streamed, message, { stream, sent });
     });
     const poll = (): void => {
@@ -143,7 +143,7 @@ export class SimWatcher {
   ): void {
     const { streams, scheduler } = this.#options;
     const before = this.#router.map.mapVersion;
-    this.#router.learn(streamed, scheduler.now);
+    this.#router.updateMap(streamed, scheduler.now);
     const { map } = this.#router;
     streams.received(from.stream, { full, mapVersion, sent: from.sent, before, map });
   }

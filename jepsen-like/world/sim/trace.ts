@@ -3,7 +3,7 @@
 
 import { RingBuffer } from "../../../src/base/ring-buffer.js";
 
-const keepEvents = 400;
+const eventsMax = 400;
 
 /** Hashes events in order and remembers the last ones. */
 export class Trace {
@@ -23,10 +23,10 @@ export class Trace {
 
   /** Mixes in a number: the low 32 bits of its integer part, and six decimal places. */
   mix(value: number): void {
-    const whole = Math.floor(value);
-    const part = Math.floor((value - whole) * 1_000_000);
-    this.#hash = Math.imul(this.#hash ^ (whole | 0), 0x01000193);
-    this.#hash = Math.imul(this.#hash ^ part, 0x01000193) ^ (this.#hash >>> 15);
+    const integer = Math.floor(value);
+    const fraction = Math.floor((value - integer) * 1_000_000);
+    this.#hash = Math.imul(this.#hash ^ (integer | 0), 0x01000193);
+    this.#hash = Math.imul(this.#hash ^ fraction, 0x01000193) ^ (this.#hash >>> 15);
   }
 
   mixText(text: string): void {
@@ -42,7 +42,7 @@ export class Trace {
     const line = `${at.toFixed(3).padStart(10)} ${text}`;
     this.#print?.(line);
     this.#last.push(line);
-    if (this.#last.length > keepEvents) this.#last.shift();
+    if (this.#last.length > eventsMax) this.#last.shift();
   }
 
   /** The readable events kept, oldest first. */

@@ -2,26 +2,26 @@
 // invalidations, each build records a shard's sequence number (its load stamp): any later
 // invalidation applies to its pages. The first process that reaches the cluster records it.
 
-import { clusterOf, earliestStamp, unmarked } from "../../sdk/failover/cluster-marks.js";
+import { clusterOf, earliestStamp, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
 import { BuildFiles } from "./build-files.js";
-import { clock, guardedTags, type NextItems, type ServableItem } from "./next-items.js";
+import { guardedTags, type NextItems, nowMs, type ServableItem } from "./next-items.js";
 import { type RouteContent, tagsOf } from "./route-content.js";
 import {
   areUnchanged,
   type Baseline,
+  callTimeout,
   currentStamp,
-  deadline,
   digest,
   type Items,
-  regional,
+  regionLocal,
   slotPrefix,
   storedStamp,
 } from "./tag-guards.js";
 
 /** How long after its stamp the pages of a build are served. */
-const buildMs = 365 * 24 * 3_600_000;
+const buildTtlMs = 365 * 24 * 3_600_000;
 /** Stored instead of a stamp that the cluster has lost, along with the invalidations after it. */
-const lost = "lost";
+const lostMarker = "lost";
 const pageKinds = ["APP_PAGE", "APP_ROUTE", "PAGES"];
 /** Pages whose guards are written concurrently. */
 const guardConcurrency = 16;
@@ -65,7 +65,7 @@ export class BuiltPages {
     if (page === undefined || baseline === undefined) return undefined;
     const { value, cacheControl, lastModified } = page;
     const tags = tagsOf(value);
-    const ageMs = Math.max(0, clock() - lastModified);
+    const ageMs = Math.max(0, nowMs() - lastModified);
     const tagLists = [[...tags, this.#tagOf(key)]];
     const candidate = { baseline, tagLists, ageMs, predatesBaseline: true };
     const freshness = await this.#entries.freshness(items, candidate);
@@ -109,25 +109,25 @@ export class BuiltPages {
   async #baseline(items: Items): Promise<Baseline | undefined> {
     const prefix = this.#prefix;
     const key = `${prefix}build:${this.id}`;
-    const options = { ttl: buildMs, ...regional(items), ...deadline };
-    let record = await items.lookup(key, deadline);
+    const options = { ttl: buildTtlMs, ...regionLocal(items), ...callTimeout };
+    let record = await items.lookup(key, callTimeout);
     if (record.status === "MISS") {
       if (!this.#stamps.has(clusterOf(record.loadStamp))) {
         const first = { ifAbsent: true, ...options };
         await items.set(key, await this.#firstStamp(items), first);
       }
-      record = await items.lookup(key, { readMode: "linearizable", ...deadline });
+      record = await items.lookup(key, { readMode: "linearizable", ...callTimeout });
     }
     const hit = record.status === "HIT" ? record : undefined;
     const cluster = clusterOf(record.status === "HIT" ? record.version : record.loadStamp);
     if (hit && !this.#stamps.has(cluster)) this.#stamps.set(cluster, hit.value);
     // A new instance stores a new stamp if it finds none, without knowing that one was lost.
-    if (hit?.value !== this.#stamps.get(cluster) && hit?.value !== lost) {
-      await items.set(key, lost, options);
+    if (hit?.value !== this.#stamps.get(cluster) && hit?.value !== lostMarker) {
+      await items.set(key, lostMarker, options);
       return undefined;
     }
     if (typeof hit?.value !== "number") return undefined;
-    return { prefix, stamp: storedStamp(hit.value, hit), ttlMs: buildMs };
+    return { prefix, stamp: storedStamp(hit.value, hit), ttlMs: buildTtlMs };
   }
 
   /**
@@ -137,7 +137,7 @@ export class BuiltPages {
    */
   async #firstStamp(items: Items): Promise<number> {
     if (items.rules?.ttlMaxMs !== undefined && !isBuilding()) return earliestStamp;
-    return unmarked(await currentStamp(items, this.#prefix));
+    return stripClusterMark(await currentStamp(items, this.#prefix));
   }
 }
 

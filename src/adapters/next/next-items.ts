@@ -2,7 +2,7 @@
 // reject: on failure, Next.js renders instead. Entries of earlier releases have different keys and
 // no record of when their render began, and are never read.
 
-import { replacesValue, unmarked } from "../../sdk/failover/cluster-marks.js";
+import { replacesValue, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
 import { anyValue } from "../any-value.js";
 import { type CacheSource, ItemSource, isUnavailable } from "../item-source.js";
 import { RecentStamps } from "./recent-stamps.js";
@@ -21,8 +21,8 @@ import {
 import {
   areUnchanged,
   type Baseline,
+  callTimeout,
   currentStamp,
-  deadline,
   digest,
   expiryTag,
   type Items,
@@ -41,7 +41,7 @@ export type NextOptions = {
 };
 
 /** The contents of an item. Times are durations, so the clocks of the instances need not agree. */
-type Stored<Content> = {
+type StoredEntry<Content> = {
   readonly content: Content;
   readonly tags: readonly string[];
   /** Milliseconds from the beginning of the render until it was stored. */
@@ -50,7 +50,7 @@ type Stored<Content> = {
 };
 
 /** An entry that may be served. */
-export type ServableItem<Content> = Pick<Stored<Content>, "content" | "tags" | "renderMs"> & {
+export type ServableItem<Content> = Pick<StoredEntry<Content>, "content" | "tags" | "renderMs"> & {
   /** Milliseconds since it was stored. */
   readonly ageMs: number;
   /** Whether one of its tags was revalidated, while it may still be served. */
@@ -62,7 +62,7 @@ export type RenderStart = {
   /** Undefined means the read failed, so the result cannot be validated. */
   readonly stamp: number | undefined;
   readonly readerTags: readonly string[];
-  /** When the read ended, by {@link clock}. */
+  /** When the read ended, by {@link nowMs}. */
   readonly at: number;
 };
 
@@ -72,8 +72,8 @@ export type Read<Content> = {
 };
 
 /** The entry that {@link NextItems.write} stores. */
-export type Written<Content> = Pick<Stored<Content>, "content" | "tags"> & {
-  /** The earliest time at which its render can have begun, by {@link clock}. */
+export type NewEntry<Content> = Pick<StoredEntry<Content>, "content" | "tags"> & {
+  /** The earliest time at which its render can have begun, by {@link nowMs}. */
   readonly beganAt: number;
   /** Seconds after which it may no longer be served. Default: never. */
   readonly expire?: number | undefined;
@@ -123,7 +123,7 @@ export class NextItems {
 
   /** Takes a stamp for renders that begin without a read, unless there is a recent one. */
   async refreshStamp(): Promise<void> {
-    const now = clock();
+    const now = nowMs();
     if (now - (this.#stamps.before(now)?.at ?? 0) < refreshMs) return;
     this.#refresh ??= this.#takeAnyStamp().finally(() => {
       this.#refresh = undefined;
@@ -134,7 +134,7 @@ export class NextItems {
   /** Ignores errors, since reads and writes report them. */
   async #takeAnyStamp(): Promise<void> {
     try {
-      await this.#takeStamp(await this.#source.items(), slotPrefix(`${clock()}`));
+      await this.#takeStamp(await this.#source.items(), slotPrefix(`${nowMs()}`));
     } catch {
       this.#hasFailed = true;
     }
@@ -142,7 +142,7 @@ export class NextItems {
 
   async #takeStamp(items: Items, prefix: string): Promise<number> {
     const stamp = await currentStamp(items, prefix);
-    this.#stamps.add({ prefix, stamp, at: clock() });
+    this.#stamps.add({ prefix, stamp, at: nowMs() });
     return stamp;
   }
 
@@ -158,12 +158,12 @@ export class NextItems {
     const prefix = slotPrefix(name);
     const result = await this.attempt(`read ${name}`, async (items) => {
       const [lookup, stamp] = await Promise.all([
-        items.lookup(keyOf(prefix, name), deadline),
+        items.lookup(keyOf(prefix, name), callTimeout),
         this.#takeStamp(items, prefix),
       ]);
       let item: ServableItem<Content> | undefined;
       if (lookup.status === "HIT") {
-        const { content, tags, renderMs, baseline } = lookup.value as Stored<Content>;
+        const { content, tags, renderMs, baseline } = lookup.value as StoredEntry<Content>;
         const freshness = await this.freshness(items, {
           baseline: { ...baseline, stamp: storedStamp(baseline.stamp, lookup) },
           tagLists: [tags, readerTags],
@@ -178,7 +178,7 @@ export class NextItems {
       return { item, stamp: isOutdated ? await this.#takeStamp(items, prefix) : stamp };
     });
     this.#hasFailed ||= result === undefined;
-    return { item: result?.item, start: { stamp: result?.stamp, readerTags, at: clock() } };
+    return { item: result?.item, start: { stamp: result?.stamp, readerTags, at: nowMs() } };
   }
 
   /**
@@ -187,11 +187,11 @@ export class NextItems {
    */
   async write<Content>(
     name: string,
-    written: Written<Content>,
+    newEntry: NewEntry<Content>,
     start: RenderStart | undefined,
   ): Promise<void> {
     if (start !== undefined && start.stamp === undefined) return;
-    const { expire, content, tags, beganAt } = written;
+    const { expire, content, tags, beganAt } = newEntry;
     const prefix = slotPrefix(name);
     const key = keyOf(prefix, name);
     const ttlMs = Math.min(entryMsMax, Math.ceil((expire ?? Number.POSITIVE_INFINITY) * 1000));
@@ -199,15 +199,15 @@ export class NextItems {
       const stamp = start?.stamp ?? (await this.#takeStamp(items, prefix));
       const baseline =
         start === undefined
-          ? await this.#borrowBaseline(items, name, written, ttlMs)
+          ? await this.#borrowBaseline(items, name, newEntry, ttlMs)
           : { prefix, stamp, ttlMs };
       if (baseline === undefined) {
-        await items.invalidateKeys([key], { local: true, ...deadline });
+        await items.invalidateKeys([key], { local: true, ...callTimeout });
         return;
       }
-      const renderMs = Math.max(0, Math.ceil(clock() - beganAt));
-      const own = { ...baseline, stamp: unmarked(baseline.stamp) };
-      const stored: Stored<Content> = { content, tags, renderMs, baseline: own };
+      const renderMs = Math.max(0, Math.ceil(nowMs() - beganAt));
+      const storedBaseline = { ...baseline, stamp: stripClusterMark(baseline.stamp) };
+      const stored: StoredEntry<Content> = { content, tags, renderMs, baseline: storedBaseline };
       const guards = guardedTags([tags, start?.readerTags ?? []]).map((list) =>
         writeGuards(items, baseline, list),
       );
@@ -215,7 +215,12 @@ export class NextItems {
       const replacing = start === undefined && { [replacesValue]: true };
       const stamped = { tags: itemTags(tags), loadStamp: stamp, ignoreDeletes: true, ...replacing };
       // Without `orDelete`, the old page would be served while each request renders a new one.
-      const entry = items.set(key, stored, { ttl: ttlMs, orDelete: true, ...stamped, ...deadline });
+      const entry = items.set(key, stored, {
+        ttl: ttlMs,
+        orDelete: true,
+        ...stamped,
+        ...callTimeout,
+      });
       await Promise.all([...guards, entry]);
     });
   }
@@ -224,7 +229,7 @@ export class NextItems {
   async #borrowBaseline(
     items: Items,
     name: string,
-    { tags, beganAt }: Written<unknown>,
+    { tags, beganAt }: NewEntry<unknown>,
     ttlMs: number,
   ): Promise<Baseline | undefined> {
     await this.#refresh;
@@ -235,7 +240,7 @@ export class NextItems {
     if (taken === undefined || beganAt - taken.at > stampMsMax) return undefined;
     if (taken.at > beganAt) {
       const records = await readRecords(items, tags, true);
-      if (freshnessByAge(records, clock() - beganAt) !== "fresh") return undefined;
+      if (freshnessByAge(records, nowMs() - beganAt) !== "fresh") return undefined;
     }
     const baseline = { prefix: `${taken.prefix}${digest(name)}:`, stamp: taken.stamp, ttlMs };
     return (await areUnchanged(items, baseline, [namespaceTag])) ? baseline : undefined;
@@ -323,6 +328,6 @@ function itemTags(tags: readonly string[]): string[] {
 }
 
 /** Unix time in milliseconds on the clock that Next.js compares with. */
-export function clock(): number {
+export function nowMs(): number {
   return performance.timeOrigin + performance.now();
 }

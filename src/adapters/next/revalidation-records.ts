@@ -4,13 +4,13 @@
 // The format is that of earlier releases, whose instances rely on these records alone.
 
 import {
-  deadline,
+  callTimeout,
   digest,
   expiryTag,
   type Items,
   isLinked,
   isValidTag,
-  regional,
+  regionLocal,
   staleTag,
 } from "./tag-guards.js";
 
@@ -23,17 +23,17 @@ export type Durations = {
 export type Freshness = "fresh" | "stale" | "expired";
 type Kind = Exclude<Freshness, "fresh">;
 
-type Stored = Durations & {
+type StoredRecord = Durations & {
   /** Whether the cluster's tag was invalidated too. Earlier releases did not always do that. */
   readonly isApplied?: boolean;
   /** Earlier calls that expire entries sooner than this one, oldest first. */
-  readonly earlier?: readonly Call[];
+  readonly earlier?: readonly Revalidation[];
 };
 
 /** A revalidation. In a record, its age is as of the time the record was written. */
-type Call = Durations & { readonly ageMs: number };
+type Revalidation = Durations & { readonly ageMs: number };
 
-export type RevalidationRecord = Stored & {
+export type RevalidationRecord = StoredRecord & {
   readonly kind: Kind;
   readonly tag: string;
   readonly ageMs: number;
@@ -43,7 +43,7 @@ export type RevalidationRecord = Stored & {
 /** The maximum lifetime of an entry. */
 export const entryMsMax = 30 * 24 * 3_600_000;
 /** Records outlive every entry that is older than them. */
-const recordMs = entryMsMax + 24 * 3_600_000;
+const recordTtlMs = entryMsMax + 24 * 3_600_000;
 /** Longer tags might not fit into a key. */
 const keyedLengthMax = 16_384;
 /** Ages reported by the cluster may be up to 3% too high. */
@@ -67,32 +67,32 @@ export async function applyRevalidation(
   const write = async (tag: string): Promise<void> => {
     const [last] = kind === "stale" ? await readRecord(items, kind, tag) : [];
     const earlier = last === undefined ? [] : callsToKeep(last, { expire, ageMs: 0 });
-    const stored: Stored = { expire, isApplied: true, earlier };
+    const stored: StoredRecord = { expire, isApplied: true, earlier };
     if (supersedesRemote) await items.delete(keyOf(kind, tag));
-    await items.set(keyOf(kind, tag), stored, { ttl: recordMs, ...regional(items) });
+    await items.set(keyOf(kind, tag), stored, { ttl: recordTtlMs, ...regionLocal(items) });
   };
   await Promise.all(tags.map(write));
   await invalidate(items, kind, tags);
 }
 
 /** The calls of a record whose `expire` the next call must not extend. */
-function callsToKeep(record: RevalidationRecord, next: Call): Call[] {
+function callsToKeep(record: RevalidationRecord, next: Revalidation): Revalidation[] {
   const all = callsOf(record).filter((call) => remainingMs(call) < remainingMs(next));
   // The last overdue call covers all entries of the calls before it.
   const lastOverdue = all.findLastIndex((call) => remainingMs(call) <= 0);
   const calls = all.slice(Math.max(0, lastOverdue));
   if (calls.length <= earlierCallsMax) return calls;
   // Merge two calls, keeping the later time and the earlier expiry.
-  const [older, newer] = calls.splice(-2) as [Call, Call];
+  const [older, newer] = calls.splice(-2) as [Revalidation, Revalidation];
   const expire = (newer.ageMs + Math.min(remainingMs(older), remainingMs(newer))) / 1000;
   return [...calls, { ageMs: newer.ageMs, expire }];
 }
 
-function callsOf({ earlier = [], expire, ageMs }: RevalidationRecord): Call[] {
+function callsOf({ earlier = [], expire, ageMs }: RevalidationRecord): Revalidation[] {
   return [...earlier.map((call) => ({ ...call, ageMs: call.ageMs + ageMs })), { expire, ageMs }];
 }
 
-function remainingMs({ expire = Number.POSITIVE_INFINITY, ageMs }: Call): number {
+function remainingMs({ expire = Number.POSITIVE_INFINITY, ageMs }: Revalidation): number {
   return expire * 1000 - ageMs;
 }
 
@@ -122,9 +122,11 @@ export async function readRecords(
 }
 
 async function readRecord(items: Items, kind: Kind, tag: string): Promise<RevalidationRecord[]> {
-  const lookup = await items.lookup(keyOf(kind, tag), deadline);
+  const lookup = await items.lookup(keyOf(kind, tag), callTimeout);
   if (lookup.status !== "HIT") return [];
-  return [{ ...(lookup.value as Stored), kind, tag, ageMs: lookup.ageMs, version: lookup.version }];
+  return [
+    { ...(lookup.value as StoredRecord), kind, tag, ageMs: lookup.ageMs, version: lookup.version },
+  ];
 }
 
 /**
@@ -141,10 +143,10 @@ export async function applyLegacyRecords(
     return ageMs * ageTolerance <= entryAgeMs + ageMarginMs;
   });
   const applied = pending.map(async ({ kind, tag, expire, ageMs, version }) => {
-    await items.invalidateTags([(kind === "stale" ? staleTag : expiryTag)(tag)], deadline);
+    await items.invalidateTags([(kind === "stale" ? staleTag : expiryTag)(tag)], callTimeout);
     const remaining = expire === undefined ? undefined : Math.max(0, expire - ageMs / 1000);
-    const stored: Stored = { expire: remaining, isApplied: true };
-    const options = { ttl: recordMs, ifVersion: version, ...regional(items), ...deadline };
+    const stored: StoredRecord = { expire: remaining, isApplied: true };
+    const options = { ttl: recordTtlMs, ifVersion: version, ...regionLocal(items), ...callTimeout };
     await items.set(keyOf(kind, tag), stored, options);
   });
   await Promise.all(applied);

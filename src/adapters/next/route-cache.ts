@@ -6,9 +6,9 @@ import { join } from "node:path";
 import type { CacheSource } from "../item-source.js";
 import { BuiltPages } from "./built-pages.js";
 import {
-  clock,
   NextItems,
   type NextOptions,
+  nowMs,
   type RenderStart,
   type ServableItem,
 } from "./next-items.js";
@@ -80,7 +80,7 @@ export function createCacheHandler(
   const builds = new Builds(items);
   return class HoldfastCacheHandler extends RequestHandler {
     constructor({ serverDistDir }: HandlerContext = {}) {
-      super(items, builds.of(serverDistDir));
+      super(items, builds.get(serverDistDir));
     }
   };
 }
@@ -91,7 +91,7 @@ class RequestHandler implements RouteCacheHandler {
   readonly #build: BuiltPages | undefined;
   readonly #renders = new Map<string, Renders>();
   /** No render of this request begins earlier. */
-  readonly #createdAt = clock();
+  readonly #createdAt = nowMs();
 
   constructor(items: NextItems, build: BuiltPages | undefined) {
     this.#items = items;
@@ -111,11 +111,11 @@ class RequestHandler implements RouteCacheHandler {
       tags,
       build && ((items) => build.read(items, key, context)),
     );
-    this.#begin(name, start, item === undefined || isDue(item, context));
+    this.#beginRender(name, start, item === undefined || needsRender(item, context));
     if (item === undefined) return null;
     if (item.isStale) return staleEntry(item, context);
     const { value, cacheControl } = item.content;
-    return { value, lastModified: clock() - item.ageMs, ...(cacheControl && { cacheControl }) };
+    return { value, lastModified: nowMs() - item.ageMs, ...(cacheControl && { cacheControl }) };
   }
 
   async set(key: string, content: unknown, context: WriteContext = {}): Promise<void> {
@@ -123,7 +123,7 @@ class RequestHandler implements RouteCacheHandler {
     const isData = value?.kind === "FETCH";
     const name = this.#nameOf(key, isData);
     if (name === undefined) return;
-    const start = this.#end(name);
+    const start = this.#endRender(name);
     const { cacheControl } = context;
     const written = {
       content: { value, cacheControl },
@@ -144,7 +144,7 @@ class RequestHandler implements RouteCacheHandler {
   resetRequestCache(): void {}
 
   /** A fresh entry is remembered too: on-demand revalidation reads it, and then renders. */
-  #begin(name: string, start: RenderStart, willRender: boolean): void {
+  #beginRender(name: string, start: RenderStart, willRender: boolean): void {
     const earlier = this.#renders.get(name);
     const isInFlight = earlier?.pending && start.at - earlier.start.at < renderMsMax;
     const renders = isInFlight ? earlier : { start, pending: 0 };
@@ -155,7 +155,7 @@ class RequestHandler implements RouteCacheHandler {
     if (this.#renders.size > rendersMax) this.#renders.delete(oldest);
   }
 
-  #end(name: string): RenderStart | undefined {
+  #endRender(name: string): RenderStart | undefined {
     const renders = this.#renders.get(name);
     if (renders !== undefined && --renders.pending <= 0) this.#renders.delete(name);
     return renders?.start;
@@ -178,7 +178,7 @@ class Builds {
   }
 
   /** Undefined while the folder has no build, as in development. */
-  of(serverDistDir: string | undefined): BuiltPages | undefined {
+  get(serverDistDir: string | undefined): BuiltPages | undefined {
     if (serverDistDir === undefined) return undefined;
     const cached = this.#builds.get(serverDistDir);
     if (cached !== undefined) return cached;
@@ -194,7 +194,7 @@ class Builds {
 }
 
 /** Whether Next.js will render a new entry after reading this one. */
-function isDue(
+function needsRender(
   { content, ageMs, isStale }: ServableItem<RouteContent>,
   read: ReadContext,
 ): boolean {
@@ -211,7 +211,7 @@ function staleEntry(
   { revalidate }: ReadContext,
 ): RouteEntry {
   const { value, cacheControl } = content;
-  const now = clock();
+  const now = nowMs();
   if (value?.kind === "FETCH") {
     const seconds = Math.max(revalidate || 0, value.revalidate ?? 0);
     return { value, lastModified: now - ageMs - (seconds + 1) * 1000 };

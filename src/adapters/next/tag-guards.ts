@@ -6,10 +6,10 @@
 
 import { createHash } from "node:crypto";
 import {
+  addClusterMark,
   clusterOf,
-  marked,
+  stripClusterMark,
   unconditionalStamp,
-  unmarked,
 } from "../../sdk/failover/cluster-marks.js";
 import type { NamespaceClient, SetOptions } from "../../sdk/index.js";
 
@@ -29,7 +29,7 @@ export const tagsPerItemMax = 16;
 const tagBytesMax = 256;
 
 /** The cache timeout. Beyond it, rendering the page is faster. */
-export const deadline = { timeoutMs: 1000 };
+export const callTimeout = { timeoutMs: 1000 };
 
 export function digest(text: string): string {
   return createHash("sha256").update(text, "utf16le").digest("base64url").slice(0, 27);
@@ -42,14 +42,14 @@ export function slotPrefix(name: string): string {
 
 /** The current load stamp of a slot. Only a miss has one, so this reads a key that is never set. */
 export async function currentStamp(items: Items, prefix: string): Promise<number> {
-  const lookup = await items.lookup(`${prefix}stamp`, deadline);
+  const lookup = await items.lookup(`${prefix}stamp`, callTimeout);
   // A set with the stamp 0 would be unconditional.
   return Math.max(1, lookup.status === "MISS" ? lookup.loadStamp : lookup.version);
 }
 
 /** Stamps are stored unmarked, since each client numbers the clusters differently. */
 export function storedStamp(stamp: number, item: { readonly version: number }): number {
-  return marked(stamp, clusterOf(item.version));
+  return addClusterMark(stamp, clusterOf(item.version));
 }
 
 export function isLinked(items: Items): boolean {
@@ -57,7 +57,7 @@ export function isLinked(items: Items): boolean {
 }
 
 /** Options for a region-local record, whose write must not invalidate other regions' records. */
-export function regional(items: Items): SetOptions {
+export function regionLocal(items: Items): SetOptions {
   return isLinked(items) ? { loadStamp: unconditionalStamp } : {};
 }
 
@@ -89,9 +89,10 @@ export async function areUnchanged(
   tags: readonly string[],
 ): Promise<boolean> {
   const results = groupsOf(tags).map(async (group) => {
-    const guard = await items.lookup(keyOf(baseline, group), deadline);
+    const guard = await items.lookup(keyOf(baseline, group), callTimeout);
     if (guard.status === "HIT" && clusterOf(guard.version) === clusterOf(baseline.stamp)) {
-      if (typeof guard.value === "number" && guard.value <= unmarked(baseline.stamp)) return true;
+      if (typeof guard.value === "number" && guard.value <= stripClusterMark(baseline.stamp))
+        return true;
     }
     return writeGuard(items, baseline, group);
   });
@@ -110,8 +111,8 @@ export async function writeGuards(
 async function writeGuard(items: Items, baseline: Baseline, tags: string[]): Promise<boolean> {
   const { stamp, ttlMs: ttl } = baseline;
   // The cluster tracks deletes in buckets that all keys share: they would soon refuse every stamp.
-  const options = { tags, loadStamp: stamp, ignoreDeletes: true, ttl, ...deadline };
-  return (await items.set(keyOf(baseline, tags), unmarked(stamp), options)).stored;
+  const options = { tags, loadStamp: stamp, ignoreDeletes: true, ttl, ...callTimeout };
+  return (await items.set(keyOf(baseline, tags), stripClusterMark(stamp), options)).stored;
 }
 
 function keyOf({ prefix }: Baseline, tags: readonly string[]): string {

@@ -2,7 +2,7 @@
 // with the "use cache" directive.
 
 import type { CacheSource } from "../item-source.js";
-import { clock, NextItems, type NextOptions, type ServableItem } from "./next-items.js";
+import { NextItems, type NextOptions, nowMs, type ServableItem } from "./next-items.js";
 import { RenderStarts } from "./render-starts.js";
 import type { Durations } from "./revalidation-records.js";
 
@@ -70,14 +70,14 @@ export function createUseCacheHandler(
     async get(key, softTags) {
       await pending.get(key);
       const { item, start } = await items.read<StoredEntry>(nameOf(key), softTags);
-      if (item === undefined || isDue(item)) starts.add(key, start);
+      if (item === undefined || needsRender(item)) starts.add(key, start);
       if (item === undefined) return undefined;
       const { bytes, stale, expire, revalidate } = item.content;
       return {
         value: new Blob([new Uint8Array(bytes)]).stream(),
         tags: [...item.tags],
         stale,
-        timestamp: clock() - item.ageMs - item.renderMs,
+        timestamp: nowMs() - item.ageMs - item.renderMs,
         expire,
         // With a negative value, Next.js serves the entry once more and regenerates it.
         revalidate: item.isStale ? -1 : revalidate,
@@ -103,6 +103,6 @@ export function createUseCacheHandler(
 }
 
 /** Whether Next.js may render a new result after reading this one. It reads its clock later. */
-function isDue({ content, ageMs, renderMs, isStale }: ServableItem<StoredEntry>): boolean {
+function needsRender({ content, ageMs, renderMs, isStale }: ServableItem<StoredEntry>): boolean {
   return isStale || ageMs + renderMs + 1000 >= Math.min(content.revalidate, content.expire) * 1000;
 }

@@ -5,7 +5,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { QueryBoard } from "../../sdk/query-board.js";
 import type { Batch, Rows, RunSql, SessionState } from "./database-session.js";
 import { busyReason } from "./explain-statement.js";
-import { behindReason, hasReplayed, replayQuery } from "./query-load.js";
+import { hasReplayed, replayQuery, standbyLagReason } from "./query-load.js";
 import { type Analysis, analyze } from "./statement-analysis.js";
 import { TextMap } from "./text-map.js";
 import type { WorkerStatus } from "./worker-status.js";
@@ -103,7 +103,7 @@ export class AnalysisCache {
     const version = `${epoch} ${board.schemaVersion}`;
     const known = this.#schema?.version === version ? this.#schema.at : undefined;
     const at = known ?? (await this.#worker.watermark(epoch));
-    if (at === undefined) return behindReason;
+    if (at === undefined) return standbyLagReason;
     this.#schema = { version, at };
     let replayed: Rows | undefined;
     const batch: Batch = async (statements) => {
@@ -112,7 +112,7 @@ export class AnalysisCache {
       return results.slice(1);
     };
     const analysis = await analyze(sql, board, { runSql: this.#runSql, batch });
-    return hasReplayed(replayed, at) ? analysis : behindReason;
+    return hasReplayed(replayed, at) ? analysis : standbyLagReason;
   }
 
   /** Test harnesses may wrap a pool in one transaction, which the analysis must not end. */
@@ -135,5 +135,5 @@ export class AnalysisCache {
 function retryMsAfter(reason: string): number {
   // The jitter keeps processes from contending for the advisory lock again.
   if (reason === busyReason) return 50 + 100 * Math.random();
-  return reason === behindReason ? 500 : 5000;
+  return reason === standbyLagReason ? 500 : 5000;
 }

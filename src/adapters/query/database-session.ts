@@ -2,7 +2,7 @@
 // keys. All connections of a pool are assumed to be identical until a statement changes one.
 
 import { databaseIdQuery } from "../../sdk/query-board.js";
-import { type Decoders, decodingColumns, decodingOf } from "./decoding.js";
+import { type Decoders, decodingColumns, decodingHash } from "./decoding.js";
 import { codeChangesSettings, setCommand } from "./sql-lexer.js";
 
 export type Rows = readonly Readonly<Record<string, unknown>>[];
@@ -62,10 +62,10 @@ const query = `SELECT (${databaseIdQuery}) AS "id", pg_is_in_recovery()::text AS
   ${decodingColumns}`;
 
 /** The refresh interval, and the retry delay after a failure. */
-const validMs = 10_000;
+const refreshMs = 10_000;
 const retryMs = 1000;
 /** How long caching is disabled after connections are found to differ. */
-const mixedMs = 60_000;
+const mismatchPauseMs = 60_000;
 
 const calledMax = 1000;
 
@@ -83,7 +83,7 @@ export class DatabaseSession {
   /** Earlier results, and when each was replaced. */
   readonly #history = new Map<string, number>();
   #pendingQuery: Promise<void> | undefined;
-  #nextAt = 0;
+  #refreshAt = 0;
   readonly #called = new CalledFunctions();
   /** Functions of the database that change the settings of their connection. */
   #setters: readonly string[] = [];
@@ -101,7 +101,7 @@ export class DatabaseSession {
    */
   get(): SessionState | string | Promise<SessionState | string> {
     const now = performance.now();
-    if (now >= this.#nextAt) this.#pendingQuery ??= this.#refresh(now);
+    if (now >= this.#refreshAt) this.#pendingQuery ??= this.#refresh(now);
     const state = this.#stateAt(now);
     if (state !== undefined || this.#pendingQuery === undefined)
       return state ?? "the database session's settings are not known yet";
@@ -148,17 +148,17 @@ export class DatabaseSession {
         role: `${role}`,
         bypassesRowSecurity: exempt === "true",
         text,
-        decoding: decodingOf(row, this.#decoders()),
+        decoding: decodingHash(row, this.#decoders()),
       };
-      this.#nextAt = now + validMs;
+      this.#refreshAt = now + refreshMs;
     } catch (error) {
       // Keep the previous state: it cannot change while the database is down.
-      this.#nextAt = performance.now() + retryMs;
+      this.#refreshAt = performance.now() + retryMs;
       if (this.#state === undefined) {
         const reason = error instanceof Error ? error.message : String(error);
         this.#problem = {
           text: `cannot read the database session's settings: ${reason}`,
-          until: this.#nextAt,
+          until: this.#refreshAt,
         };
       }
     } finally {
@@ -174,8 +174,8 @@ export class DatabaseSession {
     const replacedAt = this.#history.get(text) ?? Number.NEGATIVE_INFINITY;
     this.#history.clear();
     this.#history.set(previous, now);
-    if (now - replacedAt > mixedMs) return;
+    if (now - replacedAt > mismatchPauseMs) return;
     const reason = "pooled database connections have different session settings";
-    this.#problem = { text: reason, until: now + mixedMs };
+    this.#problem = { text: reason, until: now + mismatchPauseMs };
   }
 }

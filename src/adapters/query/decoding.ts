@@ -27,7 +27,7 @@ export const decodingColumns = `${samples.map((one, at) => `${one} AS "sample_v$
       OR typrelid IN (SELECT oid FROM pg_class WHERE relkind = 'c')) AS "types"`;
 
 /** @param row has the {@link decodingColumns} */
-export function decodingOf(
+export function decodingHash(
   row: Readonly<Record<string, unknown>>,
   { types, others }: Decoders,
 ): string {

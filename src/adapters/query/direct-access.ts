@@ -6,7 +6,7 @@ import type { QueryBoard } from "../../sdk/query-board.js";
 
 const namesMax = 10_000;
 /** A wildcard for any database or table. No real identifier is empty. */
-const any = "";
+const wildcard = "";
 
 const byDatabase = new Map<string, Map<string, number>>();
 
@@ -19,13 +19,13 @@ export function recordAccess(
   database: string | undefined,
   names: readonly string[] | undefined,
 ): void {
-  const times = byDatabase.get(database ?? any) ?? new Map<string, number>();
-  byDatabase.set(database ?? any, times);
+  const times = byDatabase.get(database ?? wildcard) ?? new Map<string, number>();
+  byDatabase.set(database ?? wildcard, times);
   const now = performance.now();
-  for (const name of names ?? [any]) times.set(name, now);
+  for (const name of names ?? [wildcard]) times.set(name, now);
   if (times.size <= namesMax) return;
   times.clear();
-  times.set(any, now);
+  times.set(wildcard, now);
 }
 
 /** Whether one of these tables was accessed, directly or through a view, after `since`. */
@@ -35,8 +35,8 @@ export function wasAccessed(
   since: number,
 ): boolean {
   const isRecent = (name: string): boolean =>
-    [database, any].some((one) => (byDatabase.get(one)?.get(bareName(name)) ?? since) > since);
-  const behindViews = new Set(Object.keys(views).filter(isRecent));
-  for (const name of behindViews) for (const one of views[name]?.reads ?? []) behindViews.add(one);
-  return isRecent(any) || tables.some((table) => isRecent(table) || behindViews.has(table));
+    [database, wildcard].some((one) => (byDatabase.get(one)?.get(bareName(name)) ?? since) > since);
+  const viewSources = new Set(Object.keys(views).filter(isRecent));
+  for (const name of viewSources) for (const one of views[name]?.reads ?? []) viewSources.add(one);
+  return isRecent(wildcard) || tables.some((table) => isRecent(table) || viewSources.has(table));
 }

@@ -19,32 +19,35 @@ export type DrizzleOption = {
 
 /** Wraps a database object, and returns its invalidation function. */
 type Wrap = (db: object) => DrizzleOption["onMutate"];
-type Holder = { cache?: object | undefined; readonly options?: { cache?: object | undefined } };
+type CacheHolder = {
+  cache?: object | undefined;
+  readonly options?: { cache?: object | undefined };
+};
 
-const unusedOption =
+const unusedOptionWarning =
   "Drizzle's cache option has no effect in Drizzle 1.0; use holdfastCache(cache, drizzle(pool))";
 
-const wraps = new WeakMap<object, (db: object) => void>();
+const wrappers = new WeakMap<object, (db: object) => void>();
 /** Options that no database object has used yet. */
-const waiting = new Set<object>();
+const unusedOptions = new Set<object>();
 
-function stopWaiting(option: object): void {
-  if (waiting.delete(option) && waiting.size === 0) {
+function markUsed(option: object): void {
+  if (unusedOptions.delete(option) && unusedOptions.size === 0) {
     Reflect.deleteProperty(Object.prototype, "$client");
   }
 }
 
 const clientTrap: PropertyDescriptor = {
   configurable: true,
-  set(this: { readonly session?: Holder }, value: unknown) {
+  set(this: { readonly session?: CacheHolder }, value: unknown) {
     const defaults = { value, configurable: true, enumerable: true, writable: true };
     Object.defineProperty(this, "$client", defaults);
     const { session } = this;
-    const wrap = session?.cache && wraps.get(session.cache);
+    const wrap = session?.cache && wrappers.get(session.cache);
     // Only the sessions of Drizzle 1.0 have this method.
-    if (!wrap && waiting.size > 0 && "arrays" in Object(session)) {
-      process.emitWarning(unusedOption, "HoldfastWarning");
-      for (const option of waiting) stopWaiting(option);
+    if (!wrap && unusedOptions.size > 0 && "arrays" in Object(session)) {
+      process.emitWarning(unusedOptionWarning, "HoldfastWarning");
+      for (const option of unusedOptions) markUsed(option);
     }
     if (session === undefined || !wrap) return;
     // Prevent the session and its transactions from calling the cache option.
@@ -64,10 +67,10 @@ export function drizzleOption(wrap: Wrap): DrizzleOption {
     put: async () => undefined,
     onMutate: async (targets) => invalidate?.(targets),
   };
-  waiting.add(option);
+  unusedOptions.add(option);
   Reflect.defineProperty(Object.prototype, "$client", clientTrap);
-  wraps.set(option, (db) => {
-    stopWaiting(option);
+  wrappers.set(option, (db) => {
+    markUsed(option);
     invalidate = wrap(db);
   });
   return option;

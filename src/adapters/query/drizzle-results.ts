@@ -9,14 +9,14 @@ type Fields = Readonly<Record<string, unknown>>;
 type StoredResult = { readonly result: object; readonly hidden?: Fields };
 
 /** Omits the functions and connections that drivers attach. */
-export function storedFormOf(result: unknown, hasMetadata: boolean): StoredResult {
+export function toStored(result: unknown, hasMetadata: boolean): StoredResult {
   const { command, count, columns, rowCount, oid, rows, fields } = result as Fields;
-  const described = (list: unknown) =>
+  const describe = (list: unknown) =>
     (list as Fields[] | null)?.map(hasMetadata ? withoutFunctions : typeOnly);
   if (!Array.isArray(result)) {
-    return { result: { command, rowCount, oid, rows, fields: described(fields) } };
+    return { result: { command, rowCount, oid, rows, fields: describe(fields) } };
   }
-  const hidden = hasMetadata ? { command, count, columns: described(columns) } : {};
+  const hidden = hasMetadata ? { command, count, columns: describe(columns) } : {};
   return { result: Array.from(result), hidden };
 }
 
@@ -28,7 +28,7 @@ function withoutFunctions(column: Fields): Fields {
   return Object.fromEntries(Object.entries(column).filter(([, one]) => typeof one !== "function"));
 }
 
-export function resultOf({ result, hidden = {} }: StoredResult): unknown {
+export function fromStored({ result, hidden = {} }: StoredResult): unknown {
   for (const [name, value] of Object.entries(hidden)) {
     Object.defineProperty(result, name, { value, writable: true });
   }

@@ -9,11 +9,11 @@ import type { Invalidation } from "./drizzle-option.js";
 import {
   canSkipDecoding,
   decodeRows,
+  fromStored,
   isPgPool,
   type PgConfigs,
-  resultOf,
   skipDecoding,
-  storedFormOf,
+  toStored,
 } from "./drizzle-results.js";
 import { type NeonClient, neonBatch } from "./neon-batch.js";
 import { QueryCache, withOptions, writesOf } from "./query-cache.js";
@@ -23,7 +23,7 @@ import { classify } from "./sql-lexer.js";
 
 type Run = () => Promise<unknown>;
 type Fields = Readonly<Record<string | symbol, unknown>>;
-type Text = { readonly sql: string; readonly params: readonly unknown[] };
+type SqlQuery = { readonly sql: string; readonly params: readonly unknown[] };
 type Prepared = PgConfigs & {
   execute(values?: object, authToken?: unknown): Promise<unknown>;
   readonly authToken?: unknown;
@@ -37,9 +37,9 @@ type Prepared = PgConfigs & {
 type Work = (tx: Transaction) => Promise<unknown>;
 type Transact = (work: Work, ...args: unknown[]) => Promise<unknown>;
 type Transaction = { readonly session: Session; transaction: Transact };
-type Batched = { _prepare(): { getQuery(): Text } };
+type Batched = { _prepare(): { getQuery(): SqlQuery } };
 export type Session = {
-  prepareQuery(query: Text, ...args: unknown[]): Prepared;
+  prepareQuery(query: SqlQuery, ...args: unknown[]): Prepared;
   transaction: Transact;
   readonly client?: unknown;
   /** Only Neon over HTTP, which has no other transactions. */
@@ -47,7 +47,7 @@ export type Session = {
 };
 type PgPool = { connect(): Promise<EventEmitter & { release(isBroken: boolean): void }> };
 /** One execution of a prepared query. */
-type Execution = Text & {
+type Execution = SqlQuery & {
   /** Distinguishes the results that the driver can return for the same SQL. */
   readonly form: string;
   readonly isUndecoded: boolean;
@@ -67,7 +67,7 @@ export class CachedSession {
   readonly #neon: NeonClient | undefined;
   #types: TypeParsers | undefined;
   /** Why no query of this session is cached. */
-  #pinned: string | undefined;
+  #pinReason: string | undefined;
 
   constructor(cache: CacheSource, session: Session, options: QueryCacheOptions) {
     const prepare = session.prepareQuery.bind(session);
@@ -78,7 +78,7 @@ export class CachedSession {
     this.#cache = new QueryCache(cache, options, {
       // Drivers return different objects for the same query.
       kind: `drizzle ${Reflect.get(session.constructor, Symbol.for("drizzle:entityKind"))}`,
-      runSql: runnerOn(session, (result) => {
+      runSql: sqlRunner(session, (result) => {
         this.#types = result["_types"] as TypeParsers | undefined;
       }),
       decoders: () => this.#decoders(),
@@ -88,7 +88,7 @@ export class CachedSession {
       this.#intercept(prepare(query, ...args), query, args);
     session.transaction = (work, ...args) => {
       const writes: Write[] = [];
-      return this.#cache.write(writes, () => transact(this.#tracked(work, writes), ...args));
+      return this.#cache.write(writes, () => transact(this.#trackWrites(work, writes), ...args));
     };
     const batch = session.batch?.bind(session);
     if (batch === undefined) return;
@@ -96,7 +96,7 @@ export class CachedSession {
       const texts = queries.map((query) => query._prepare().getQuery().sql);
       for (const text of texts) this.#cache.observe(text, true);
       const results = await this.#cache.write(texts.flatMap(writesOf), () => batch(queries));
-      for (const name of texts) this.#cache.readDirectly({ name });
+      for (const name of texts) this.#cache.recordDirectRead({ name });
       return results;
     };
   }
@@ -106,8 +106,9 @@ export class CachedSession {
    * transaction.
    */
   pin(): string {
-    this.#pinned = "it may run on a dedicated connection with its own state; give Drizzle a pool";
-    return this.#pinned;
+    this.#pinReason =
+      "it may run on a dedicated connection with its own state; give Drizzle a pool";
+    return this.#pinReason;
   }
 
   invalidate({ tables = [], tags = [] }: Invalidation): Promise<void> {
@@ -125,7 +126,9 @@ export class CachedSession {
 
   async #batch(statements: readonly Statement[]): Promise<Rows[]> {
     if (this.#neon) return (await neonBatch(this.#neon, statements)).map(({ rows }) => rows);
-    return this.#transact((tx) => runEach(this.#runnerIn(tx), statements)) as Promise<Rows[]>;
+    return this.#transact((tx) => runEach(this.#transactionRunner(tx), statements)) as Promise<
+      Rows[]
+    >;
   }
 
   /**
@@ -144,7 +147,7 @@ export class CachedSession {
     }
     let result: unknown;
     const work = async (tx: Pick<Transaction, "session">): Promise<void> => {
-      done(await runEach(this.#runnerIn(tx), statements));
+      done(await runEach(this.#transactionRunner(tx), statements));
       const prepared = tx.session.prepareQuery({ sql, params }, ...args);
       if (isUndecoded) skipDecoding(prepared);
       result = await (prepared.executor?.(params) ?? driverResultOf(prepared));
@@ -154,12 +157,12 @@ export class CachedSession {
     return result;
   }
 
-  #runnerIn({ session }: Pick<Transaction, "session">): RunSql {
+  #transactionRunner({ session }: Pick<Transaction, "session">): RunSql {
     if (session === this.#session) throw new Error(this.pin());
-    return runnerOn(session);
+    return sqlRunner(session);
   }
 
-  #intercept(prepared: Prepared, { sql }: Text, args: readonly unknown[]): Prepared {
+  #intercept(prepared: Prepared, { sql }: SqlQuery, args: readonly unknown[]): Prepared {
     const { executor, queryWithCache } = prepared;
     const hasToken = this.#neon && watchToken(prepared);
     if (executor !== undefined) {
@@ -201,29 +204,29 @@ export class CachedSession {
     const run = classify(query.sql).isQuery ? () => this.#read(query) : () => query.load();
     const writes = writesOf(query.sql);
     if (writes.length === 0) return run();
-    if (this.#pinned === undefined) return this.#cache.write(writes, run);
+    if (this.#pinReason === undefined) return this.#cache.write(writes, run);
     // The connection may be in a transaction, so there is nothing to wait for yet.
     return run().finally(() => this.#cache.mayHaveCommitted(writes));
   }
 
   async #read({ sql, params, form, isUndecoded, load }: Execution): Promise<unknown> {
     const parts = [sql, params, form, isUndecoded];
-    const query = { name: sql, parts, bypass: this.#pinned, values: params, isUndecoded };
+    const query = { name: sql, parts, bypass: this.#pinReason, values: params, isUndecoded };
     let loaded: unknown;
     const stored = await this.#cache.read(query, async (prelude) => {
       loaded = await load(prelude);
-      return storedFormOf(loaded, form === "raw");
+      return toStored(loaded, form === "raw");
     });
-    return loaded ?? resultOf(stored);
+    return loaded ?? fromStored(stored);
   }
 
   /** Transactions bypass the cache. Their writes are recorded when they end. */
-  #tracked(work: Work, writes: Write[], outer?: Session): Work {
+  #trackWrites(work: Work, writes: Write[], outer?: Session): Work {
     return (tx) => {
       const { session } = tx;
       // postgres.js gives each nested transaction a new session.
       const nest = tx.transaction.bind(tx);
-      tx.transaction = (inner, ...args) => nest(this.#tracked(inner, writes, session), ...args);
+      tx.transaction = (inner, ...args) => nest(this.#trackWrites(inner, writes, session), ...args);
       if (session === this.#session) {
         // Drizzle treats the client as a single connection.
         this.pin();
@@ -233,7 +236,7 @@ export class CachedSession {
         session.prepareQuery = (query, ...args) => {
           writes.push(...writesOf(query.sql));
           this.#cache.observe(query.sql, true);
-          this.#cache.readDirectly({ name: query.sql });
+          this.#cache.recordDirectRead({ name: query.sql });
           return prepare(query, ...args);
         };
       }
@@ -242,7 +245,7 @@ export class CachedSession {
   }
 }
 
-function runnerOn(session: Session, onResult?: (result: Fields) => void): RunSql {
+function sqlRunner(session: Session, onResult?: (result: Fields) => void): RunSql {
   const prepare = session.prepareQuery.bind(session);
   // Drizzle 1.0 has this method, and takes different parameters.
   const asRaw = "arrays" in session ? ["raw", false] : [undefined, undefined, false];
@@ -266,13 +269,13 @@ async function inPgTransaction(
   client.on("error", ignore);
   const { prepareQuery } = Object.getPrototypeOf(pooled) as Session;
   const session: Session = Object.assign(Object.create(pooled), { client, prepareQuery });
-  const runSql = runnerOn(session);
+  const runSql = sqlRunner(session);
   try {
     await runSql("BEGIN ISOLATION LEVEL READ COMMITTED");
     await work({ session });
   } finally {
-    const ended = await runSql("COMMIT").catch(ignore);
-    client.release(ended === undefined);
+    const committed = await runSql("COMMIT").catch(ignore);
+    client.release(committed === undefined);
     client.off("error", ignore);
   }
 }

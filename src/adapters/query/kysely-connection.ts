@@ -58,7 +58,7 @@ const internalQueries = new WeakSet<Compiled>();
 /** Queries that are passing through the cache, which itself tracks whether they bypass it. */
 const cacheableQueries = new WeakSet<Compiled>();
 
-export function runnerOn(connection: Pick<Connection, "executeQuery">): RunSql {
+export function sqlRunner(connection: Pick<Connection, "executeQuery">): RunSql {
   return async (sql, parameters = []) => {
     const query = {
       sql,
@@ -74,7 +74,7 @@ async function inTransaction<Result>(
   connection: Connection,
   work: (runSql: RunSql) => Promise<Result>,
 ): Promise<Result> {
-  const runSql = runnerOn(connection);
+  const runSql = sqlRunner(connection);
   await runSql("BEGIN ISOLATION LEVEL READ COMMITTED");
   // On a broken connection, the work's own error is more informative.
   return work(runSql).finally(() => runSql("ROLLBACK").catch(() => undefined));
@@ -114,7 +114,7 @@ async function reportParsers(
   // With a callback, Kysely gets no result and throws. The class's own method does not log that.
   const { executeQuery = connection.executeQuery } = Object.getPrototypeOf(connection) ?? {};
   try {
-    await runnerOn({ executeQuery: executeQuery.bind(connection) })(sql);
+    await sqlRunner({ executeQuery: executeQuery.bind(connection) })(sql);
   } catch {
     await Promise.race([called, delay(callbackMs)]);
   }
@@ -131,7 +131,7 @@ export function kyselyCache(
   let types: TypeParsers | undefined;
   const runSql: RunSql = (sql, values) =>
     withConnection(async (connection) => {
-      const run = runnerOn(connection);
+      const run = sqlRunner(connection);
       if (!hasExample) {
         await reportParsers(connection, (found) => {
           types = found;
@@ -155,24 +155,24 @@ export function kyselyCache(
 }
 
 /** Observes the statements of a pool. */
-export type Listener = Pick<
+export type StatementListener = Pick<
   QueryCache,
-  "observe" | "readDirectly" | "committed" | "mayHaveCommitted"
+  "observe" | "recordDirectRead" | "committed" | "mayHaveCommitted"
 >;
 
 /**
  * Tracks the effects of a connection's statements. Writes are recorded once their transaction ends.
  */
-export class Statements {
-  readonly #listener: Listener;
-  readonly #committed: (writes: readonly Write[]) => Promise<void>;
+export class StatementTracker {
+  readonly #listener: StatementListener;
+  readonly #onCommit: (writes: readonly Write[]) => Promise<void>;
   isInTransaction = false;
   #writes: Write[] = [];
 
   /** @param committed delays the statement that commits the writes */
-  constructor(listener: Listener, committed: (writes: readonly Write[]) => Promise<void>) {
+  constructor(listener: StatementListener, committed: (writes: readonly Write[]) => Promise<void>) {
     this.#listener = listener;
-    this.#committed = committed;
+    this.#onCommit = committed;
   }
 
   async run(query: Compiled, run: () => Promise<Rows>): Promise<Rows> {
@@ -181,19 +181,19 @@ export class Statements {
     this.#listener.observe(sql, this.isInTransaction);
     this.#writes.push(...writesOf(sql));
     if (beginsTransaction(sql)) this.isInTransaction = true;
-    if (/^\s*rollback\s*;?\s*$/i.test(sql)) this.rolledBack();
+    if (/^\s*rollback\s*;?\s*$/i.test(sql)) this.reset();
     const result = await (!this.isInTransaction || endsWithCommit(sql) ? this.commit(run) : run());
-    if (!cacheableQueries.has(query)) this.#listener.readDirectly({ name: sql });
+    if (!cacheableQueries.has(query)) this.#listener.recordDirectRead({ name: sql });
     return result;
   }
 
   /** Runs a statement that commits the pending writes. */
   commit<Result>(run: () => Promise<Result>): Promise<Result> {
     const writes = this.#writes;
-    this.rolledBack();
+    this.reset();
     if (writes.length === 0) return run();
     return run().then(
-      (result) => this.#committed(writes).then(() => result),
+      (result) => this.#onCommit(writes).then(() => result),
       (error: unknown) => {
         if (!wasNeverSent(error)) this.#listener.mayHaveCommitted(writes);
         throw error;
@@ -201,14 +201,14 @@ export class Statements {
     );
   }
 
-  rolledBack(): void {
+  reset(): void {
     this.isInTransaction = false;
     this.#writes = [];
   }
 }
 
 let compilations = 0;
-const compilationOf = new WeakMap<Compiled, number>();
+const compilationIds = new WeakMap<Compiled, number>();
 
 /**
  * Numbers the queries of a compiler. A query of the pool is compiled before its connection is
@@ -218,7 +218,7 @@ export function watchCompiler(compiler: Compiler): Compiler {
   return {
     compileQuery(...args) {
       const compiled = compiler.compileQuery(...args);
-      compilationOf.set(compiled, ++compilations);
+      compilationIds.set(compiled, ++compilations);
       return compiled;
     },
   };
@@ -230,7 +230,7 @@ export function watchCompiler(compiler: Compiler): Compiler {
  * another caller's load while holding it can exhaust the pool.
  */
 export class CachedConnection implements Connection {
-  readonly statements: Statements;
+  readonly statements: StatementTracker;
   readonly #queries: QueryCache;
   readonly #withConnection: WithConnection;
   /** The underlying connection, acquired on demand, and its release function. */
@@ -248,10 +248,10 @@ export class CachedConnection implements Connection {
   #isCancelled = false;
 
   constructor(queries: QueryCache, withConnection: WithConnection) {
-    this.statements = new Statements(queries, async (writes) => {
+    this.statements = new StatementTracker(queries, async (writes) => {
       const real = await this.#acquired?.real;
       if (this.#isReleaseAwaited) this.#deferred.push(...writes);
-      else await queries.committed(writes, real && runnerOn(real));
+      else await queries.committed(writes, real && sqlRunner(real));
     });
     this.#queries = queries;
     this.#withConnection = withConnection;
@@ -267,7 +267,7 @@ export class CachedConnection implements Connection {
   begin(): Promise<Connection> {
     this.statements.isInTransaction = true;
     this.pin();
-    return this.#real();
+    return this.#acquire();
   }
 
   async release(): Promise<void> {
@@ -279,7 +279,7 @@ export class CachedConnection implements Connection {
   }
 
   executeQuery(query: Compiled, ...args: unknown[]): Promise<Rows> {
-    const wasPinned = this.#isPinned || (compilationOf.get(query) ?? 0) > this.#acquiredAfter;
+    const wasPinned = this.#isPinned || (compilationIds.get(query) ?? 0) > this.#acquiredAfter;
     // A second statement proves that the connection is pinned.
     this.pin();
     // With an abort signal, Kysely releases the connection in the background.
@@ -292,7 +292,7 @@ export class CachedConnection implements Connection {
     };
     this.#onlyStatement = wasPinned ? undefined : query.sql;
     const mayBeCached = !wasPinned && classify(query.sql).isQuery;
-    if (!mayBeCached) return this.statements.run(query, () => this.#real().then(execute));
+    if (!mayBeCached) return this.statements.run(query, () => this.#acquire().then(execute));
     cacheableQueries.add(query);
     const result = this.statements.run(query, () => this.#read(query, execute));
     return result.finally(() => cacheableQueries.delete(query));
@@ -301,7 +301,7 @@ export class CachedConnection implements Connection {
   async *streamQuery(query: Compiled, ...args: unknown[]): AsyncIterableIterator<Rows> {
     this.pin();
     try {
-      yield* (await this.#real()).streamQuery(query, ...args);
+      yield* (await this.#acquire()).streamQuery(query, ...args);
     } finally {
       // It may have been a write with RETURNING.
       await this.statements.run(query, async () => ({ rows: [] }));
@@ -338,7 +338,7 @@ export class CachedConnection implements Connection {
       const run = (real: Connection) =>
         prelude ? runWithPrelude(prelude, real, execute) : execute(real);
       // A background refresh may run after this connection has been released.
-      return (await (isAwaited ? this.#real().then(run) : this.#withConnection(run))).rows;
+      return (await (isAwaited ? this.#acquire().then(run) : this.#withConnection(run))).rows;
     };
     try {
       const query = { name: sql, parts: [sql, parameters], values: parameters };
@@ -348,7 +348,7 @@ export class CachedConnection implements Connection {
     }
   }
 
-  #real(): Promise<Connection> {
+  #acquire(): Promise<Connection> {
     if (this.#acquired !== undefined) return this.#acquired.real;
     let end = (): void => undefined;
     const ended = new Promise<void>((resolve) => {

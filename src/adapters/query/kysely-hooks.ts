@@ -1,20 +1,20 @@
 // Observes the statements of Kysely's `onReserveConnection` hook. The hook may set the caller's
 // schema or role, and a cache hit would skip it.
 
-import type { Connection, Listener, WithConnection } from "./kysely-connection.js";
+import type { Connection, StatementListener, WithConnection } from "./kysely-connection.js";
 
 /** The maximum attempts to acquire the same connection twice. */
 const triesMax = 32;
 
 export class ReserveHooks {
-  readonly #listener: Pick<Listener, "observe">;
+  readonly #listener: Pick<StatementListener, "observe">;
   readonly #hasScope: boolean;
   readonly #watched = new WeakSet<Connection>();
   readonly #borrowed = new WeakSet<Connection>();
   #isHooked = false;
 
   /** @param hasScope whether the application sets the option `scope` */
-  constructor(listener: Pick<Listener, "observe">, hasScope: boolean) {
+  constructor(listener: Pick<StatementListener, "observe">, hasScope: boolean) {
     this.#listener = listener;
     this.#hasScope = hasScope;
   }

@@ -10,9 +10,9 @@ import {
   CachedConnection,
   type Connection,
   kyselyCache,
-  type Listener,
-  runnerOn,
-  Statements,
+  type StatementListener,
+  StatementTracker,
+  sqlRunner,
   type WithConnection,
 } from "./kysely-connection.js";
 import type { QueryCache } from "./query-cache.js";
@@ -62,15 +62,15 @@ export function watchPinning(provider: { readonly prototype: object } | undefine
 }
 
 /** The pool of one Kysely instance. */
-class Pool implements Listener {
+class Pool implements StatementListener {
   readonly #provide: WithConnection;
   /** Undefined means that no connection was seen yet. */
-  #hasOwnDialect: boolean | undefined;
+  #hasCachedDialect: boolean | undefined;
   /** Created for the first cached query. */
   #queries: QueryCache | undefined;
   /** Activity before the first cached query. */
   #hasWritten = false;
-  #setting: string | undefined;
+  #settingStatement: string | undefined;
   readonly #called = new CalledFunctions();
 
   constructor(provide: WithConnection) {
@@ -81,9 +81,9 @@ class Pool implements Listener {
     work: (connection: Connection) => Promise<Result>,
     cache: CacheSource | undefined,
   ): Promise<Result> {
-    if (cache !== undefined && this.#hasOwnDialect === undefined)
+    if (cache !== undefined && this.#hasCachedDialect === undefined)
       await this.#withConnection(async () => {});
-    if (cache === undefined || this.#hasOwnDialect) return this.#withConnection(work);
+    if (cache === undefined || this.#hasCachedDialect) return this.#withConnection(work);
     const connection = new CachedConnection(
       this.#queries ?? this.#createCache(cache),
       this.#withConnection,
@@ -95,9 +95,9 @@ class Pool implements Listener {
     }
   }
 
-  async committed(writes: readonly Write[], held?: RunSql): Promise<void> {
+  async committed(writes: readonly Write[], heldConnection?: RunSql): Promise<void> {
     this.#hasWritten = true;
-    await this.#queries?.committed(writes, held);
+    await this.#queries?.committed(writes, heldConnection);
   }
 
   mayHaveCommitted(writes: readonly Write[]): void {
@@ -105,20 +105,20 @@ class Pool implements Listener {
     this.#queries?.mayHaveCommitted(writes);
   }
 
-  readDirectly(query: { readonly name: string }): void {
-    if (this.#queries !== undefined) this.#queries.readDirectly(query);
+  recordDirectRead(query: { readonly name: string }): void {
+    if (this.#queries !== undefined) this.#queries.recordDirectRead(query);
     else recordAccess(undefined, classify(query.name).names);
   }
 
   observe(statement: string, isInTransaction: boolean): void {
     if (this.#queries !== undefined) this.#queries.observe(statement, isInTransaction);
-    else if (changesSettings(statement, isInTransaction)) this.#setting = statement;
+    else if (changesSettings(statement, isInTransaction)) this.#settingStatement = statement;
     else for (const name of classify(statement).unknownCalls) this.#called.add(name);
   }
 
   #createCache(cache: CacheSource): QueryCache {
     this.#queries = kyselyCache(cache, {}, this.#withConnection);
-    if (this.#setting !== undefined) this.#queries.observe(this.#setting, false);
+    if (this.#settingStatement !== undefined) this.#queries.observe(this.#settingStatement, false);
     this.#queries.recordCalls(this.#called);
     if (this.#hasWritten) this.#queries.mayHaveCommitted([{ tables: undefined, calls: [] }]);
     return this.#queries;
@@ -126,8 +126,8 @@ class Pool implements Listener {
 
   readonly #withConnection: WithConnection = (work) =>
     this.#provide((connection) => {
-      this.#hasOwnDialect = connection instanceof CachedConnection;
-      if (!this.#hasOwnDialect) this.#watch(connection);
+      this.#hasCachedDialect = connection instanceof CachedConnection;
+      if (!this.#hasCachedDialect) this.#watch(connection);
       return work(connection);
     });
 
@@ -135,8 +135,8 @@ class Pool implements Listener {
   #watch(connection: Connection): void {
     if (watched.has(connection)) return;
     watched.add(connection);
-    const statements = new Statements(this, (writes) =>
-      this.committed(writes, runnerOn(connection)),
+    const statements = new StatementTracker(this, (writes) =>
+      this.committed(writes, sqlRunner(connection)),
     );
     const execute = connection.executeQuery.bind(connection);
     connection.executeQuery = (query, ...more) =>

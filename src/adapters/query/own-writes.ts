@@ -13,10 +13,10 @@ import {
 import type { RunSql } from "./database-session.js";
 import { bareName, recordAccess } from "./direct-access.js";
 import type { Write } from "./query-types.js";
-import { positionOf, type WorkerStatus } from "./worker-status.js";
-import { cachedTablesOf, isEffective, redefinedTablesOf } from "./write-effects.js";
+import { parseLsn, type WorkerStatus } from "./worker-status.js";
+import { cachedTablesOf, modifiesData, redefinedTablesOf } from "./write-effects.js";
 
-export type OwnWritesParts = {
+export type OwnWritesDeps = {
   readonly runSql: RunSql;
   readonly worker: WorkerStatus;
   /** Invalidates tags in near caches, too. */
@@ -56,10 +56,10 @@ export function hasUnconfirmedWrite(database: string, tables: readonly string[])
 export class OwnWrites {
   /** The database's id, which a write-only pool must query explicitly. */
   database: string | undefined;
-  readonly #parts: OwnWritesParts;
+  readonly #deps: OwnWritesDeps;
 
-  constructor(parts: OwnWritesParts) {
-    this.#parts = parts;
+  constructor(deps: OwnWritesDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -68,9 +68,9 @@ export class OwnWrites {
    * @param held the connection that the caller holds meanwhile, since the pool may have no other
    */
   committed(writes: readonly Write[], waitMs: number, held?: RunSql): Promise<void> {
-    const { runSql, worker } = this.#parts;
-    const mayMatter = (write: Write) => !worker.isCurrent || isEffective(write, worker.board);
-    if (!writes.some(mayMatter)) return Promise.resolve();
+    const { runSql, worker } = this.#deps;
+    const mayAffectCache = (write: Write) => !worker.isLive || modifiesData(write, worker.board);
+    if (!writes.some(mayAffectCache)) return Promise.resolve();
     return new Promise((resolve) => {
       const release = (): void => {
         clearTimeout(timer);
@@ -96,8 +96,8 @@ export class OwnWrites {
 
   async #settle(commit: Commit): Promise<void> {
     const outcome = await this.#confirm(commit).catch((): Outcome => "unknown");
-    const { board } = this.#parts.worker;
-    if (outcome !== "invalidated" && commit.writes.some((write) => isEffective(write, board))) {
+    const { board } = this.#deps.worker;
+    if (outcome !== "invalidated" && commit.writes.some((write) => modifiesData(write, board))) {
       const tables = board && cachedTablesOf(commit.writes, board);
       recordAccess(commit.database, tables?.map(bareName));
     }
@@ -110,19 +110,19 @@ export class OwnWrites {
 
   /** The time after which the staleness bound alone rules out older results. */
   #remainingMs({ at }: Commit): number {
-    return at + 2 * this.#parts.worker.maxStalenessMs + nearLagMs - performance.now();
+    return at + 2 * this.#deps.worker.maxStalenessMs + nearLagMs - performance.now();
   }
 
   async #confirm(commit: Commit): Promise<Outcome> {
-    const { worker, invalidate } = this.#parts;
+    const { worker, invalidate } = this.#deps;
     const { writes } = commit;
     this.database ??= Object.values((await commit.runSql(databaseIdQuery))[0] ?? {}).join();
     const { database } = this;
     commit.database = database;
     await worker.refresh(database);
     const { board } = worker;
-    if (!writes.some((write) => isEffective(write, board))) return "invalidated";
-    if (board !== undefined && worker.isCurrent) commit.tables = cachedTablesOf(writes, board);
+    if (!writes.some((write) => modifiesData(write, board))) return "invalidated";
+    if (board !== undefined && worker.isLive) commit.tables = cachedTablesOf(writes, board);
     if (commit.tables?.length === 0) return "invalidated";
     const redefined = board === undefined ? [] : redefinedTablesOf(writes, board);
     const tags = redefined.flatMap((table) => tableWideTags(database, table));
@@ -131,12 +131,12 @@ export class OwnWrites {
   }
 
   async #awaitWorker(commit: Commit, database: string): Promise<Outcome> {
-    const { worker } = this.#parts;
+    const { worker } = this.#deps;
     let end: bigint | undefined;
     while (this.#remainingMs(commit) > 0) {
       const heartbeat = await worker.heartbeatSince(commit.at);
       if (heartbeat !== "present") return heartbeat;
-      if (commit.release) worker.hint(writersKey(database), performance.now());
+      if (commit.release) worker.renewHint(writersKey(database), performance.now());
       end ??= await walEndOf(commit);
       const { position, outdated } = await worker.progress();
       if (position >= end) return "invalidated";
@@ -149,8 +149,8 @@ export class OwnWrites {
 /** A WAL position after the commit. If the caller waits, the WAL is flushed up to it. */
 async function walEndOf(commit: Commit): Promise<bigint> {
   const [{ at, flushed } = {}] = await commit.runSql(commitEndQuery);
-  const end = positionOf(`${at}`);
-  if (commit.release && positionOf(`${flushed}`) < end) {
+  const end = parseLsn(`${at}`);
+  if (commit.release && parseLsn(`${flushed}`) < end) {
     // If this is not permitted, the worker flushes with its next heartbeat.
     await commit.runSql(flushWalQuery("application"), [`${at}`]).catch(() => undefined);
   }

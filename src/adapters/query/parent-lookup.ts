@@ -7,7 +7,7 @@ import type { KeyColumn, KeyKind, TrackedTable } from "../../sdk/query-board.js"
 import type { Rows, Statement } from "./database-session.js";
 import type { Join, TableUse } from "./query-types.js";
 import { combinationsOf, tagsMax, type UsedTable } from "./result-tags.js";
-import { truncated } from "./sql-lexer.js";
+import { truncateName } from "./sql-lexer.js";
 
 /** Builds SQL, and appends its parameters to `values`. Hits never call it. */
 type Sql = (values: string[]) => string;
@@ -29,7 +29,7 @@ export class ParentLookup {
   }
 
   /** Undefined if a lookup would narrow nothing. */
-  static of(
+  static create(
     used: readonly UsedTable[],
     resolve: Resolve,
     tagsOf: TagsOf,
@@ -104,9 +104,9 @@ function joinedSql(
       .find((all) => all.every((one) => one !== undefined));
     if (conditions === undefined) continue;
     return (values) => {
-      const table = truncated(source.table);
+      const table = truncateName(source.table);
       const schema = from.name.slice(0, -table.length - 1);
-      return `SELECT ${quoted(sourceColumn)} FROM ${quoted(schema)}.${quoted(table)}
+      return `SELECT ${quoteName(sourceColumn)} FROM ${quoteName(schema)}.${quoteName(table)}
         WHERE ${conditions.map((condition) => condition(values)).join(" AND ")}`;
     };
   }
@@ -119,9 +119,9 @@ function conditionSql(column: KeyColumn, use: TableUse, resolve: Resolve): Sql |
   const list: Sql | undefined = given
     ? (values) => given.map((one) => `$${values.push(one)}::text::${sqlTypes[kind]}`).join()
     : joinedSql(column, use.joins ?? [], resolve);
-  return list && ((values) => `${quoted(name)} IN (${list(values) || "NULL"})`);
+  return list && ((values) => `${quoteName(name)} IN (${list(values) || "NULL"})`);
 }
 
-function quoted(name: string): string {
+function quoteName(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

@@ -1,7 +1,7 @@
 // Reuses the plans of recent SQL queries: computing the key and tags would take a third of a near
 // cache hit. A plan is a pure function of the query and its context.
 
-import { type Plan, type PlanContext, planOf } from "./query-plan.js";
+import { type Plan, type PlanContext, planQuery } from "./query-plan.js";
 import type { ReadQuery } from "./query-types.js";
 
 const plansMax = 1000;
@@ -18,28 +18,28 @@ export class PlanCache {
     this.#kind = kind;
   }
 
-  /** Returns the memoized result of {@link planOf}. */
+  /** Returns the memoized result of {@link planQuery}. */
   get(query: ReadQuery, context: PlanContext): Plan | string {
-    const text = textOf(query, context);
+    const text = memoKey(query, context);
     if (text === undefined || text.length > charactersMax)
-      return planOf(this.#kind, query, context);
+      return planQuery(this.#kind, query, context);
     if (context.board !== this.#board || this.#entries.size >= plansMax) this.#entries.clear();
     this.#board = context.board;
     const entry = this.#entries.get(text);
-    if (entry !== undefined && isSame(entry.context, context)) return entry.plan;
-    const plan = planOf(this.#kind, query, context);
+    if (entry !== undefined && isSameContext(entry.context, context)) return entry.plan;
+    const plan = planQuery(this.#kind, query, context);
     this.#entries.set(text, { plan, context });
     return plan;
   }
 }
 
-function isSame(one: PlanContext, other: PlanContext): boolean {
+function isSameContext(one: PlanContext, other: PlanContext): boolean {
   return (
     one.state === other.state && one.analysis === other.analysis && one.options === other.options
   );
 }
 
-function textOf(query: ReadQuery, context: PlanContext): string | undefined {
+function memoKey(query: ReadQuery, context: PlanContext): string | undefined {
   // Such a plan may refer to the caller's arguments, which can change later.
   if (query.reads !== undefined) return undefined;
   try {

@@ -50,7 +50,7 @@ const filteredInputs: Readonly<Record<string, readonly string[]>> = {
 /** Nodes through which a condition can be pushed down, unlike limits, aggregates and windows. */
 const rowWise = /^(?:Nested Loop|Hash Join|Merge Join|Hash|Sort|Materialize|Memoize)$/;
 /** EXPLAIN names the columns of these nodes after their first input only. */
-const merging = /Append|Union|SetOp/;
+const setOperation = /Append|Union|SetOp/;
 
 const identifier = String.raw`"(?:[^"]|"")+"|[a-z_][a-z\d_]*`;
 const columnPattern = new RegExp(String.raw`^(${identifier})\.(${identifier})$`);
@@ -70,14 +70,16 @@ export class PlanFilters {
   constructor(root: PlanNode, types: PlanTypes) {
     const nodes = nodesOf(root);
     this.#types = types;
-    this.#merged = new Set(nodes.filter((one) => merging.test(one["Node Type"])).flatMap(nodesOf));
+    this.#merged = new Set(
+      nodes.filter((one) => setOperation.test(one["Node Type"])).flatMap(nodesOf),
+    );
     for (const node of nodes) if (node["Relation Name"]) this.#scans.set(`${node.Alias}`, node);
     // Each pass may carry a restriction across one more join.
     while (nodes.filter((node) => this.#apply(node)).length > 0);
     for (const node of nodes) this.#addJoins(node);
   }
 
-  of(scan: PlanNode): Filters | undefined {
+  filtersOf(scan: PlanNode): Filters | undefined {
     return this.#filters.get(scan);
   }
 
@@ -88,7 +90,7 @@ export class PlanFilters {
   #addJoins(node: PlanNode): void {
     const { targets, conditions } = conditionsOf(node);
     for (const sides of conditions.flatMap(equalitiesIn)) {
-      const [own, other] = sides.map((side) => this.#column(side));
+      const [own, other] = sides.map((side) => this.#parseColumn(side));
       if (!own || !other || !targets.includes(own.scan) || this.#merged.has(other.scan)) continue;
       const join = { column: own.name, source: other.scan, sourceColumn: other.name };
       this.#joins.set(own.scan, [...this.joinsOf(own.scan), join]);
@@ -115,50 +117,54 @@ export class PlanFilters {
     if (all.length > 1) return all.flatMap((one) => this.#restrictions(one));
     if (any.length > 1) return any.map((one) => this.#restrictions(one)).reduce(disjunction);
     const [left = "", right = "", ...others] = split(inner, " = ");
-    return others.length > 0 ? [] : [...this.#equal(left, right), ...this.#equal(right, left)];
+    return others.length > 0
+      ? []
+      : [...this.#parseEquality(left, right), ...this.#parseEquality(right, left)];
   }
 
-  #equal(left: string, right: string): Restriction[] {
-    const column = this.#column(left);
+  #parseEquality(left: string, right: string): Restriction[] {
+    const column = this.#parseColumn(left);
     if (column === undefined) return [];
     const list = /^ANY \((.*)\)$/s.exec(right)?.[1];
-    const operands = list ? this.#list(list, column.kind) : this.#value(right, column.kind);
+    const operands = list
+      ? this.#parseList(list, column.kind)
+      : this.#parseValue(right, column.kind);
     return operands === undefined ? [] : [{ column, operands }];
   }
 
-  #column(text: string): Column | undefined {
+  #parseColumn(text: string): Column | undefined {
     const bare = withoutTextCast(text);
-    const [, alias = "", name = ""] = columnPattern.exec(bare)?.map(unquoted) ?? [];
+    const [, alias = "", name = ""] = columnPattern.exec(bare)?.map(unquote) ?? [];
     const scan = this.#scans.get(alias);
     const kind = scan && this.#types.kindOf(scan, name);
     return scan && kind && (bare === text || kind === "text") ? { scan, name, kind } : undefined;
   }
 
-  #value(text: string, kind: KeyKind): readonly Operand[] | undefined {
-    const source = this.#column(text);
+  #parseValue(text: string, kind: KeyKind): readonly Operand[] | undefined {
+    const source = this.#parseColumn(text);
     if (source !== undefined) {
       const isExact = source.kind === kind && !this.#merged.has(source.scan);
-      return isExact ? this.of(source.scan)?.get(source.name) : undefined;
+      return isExact ? this.filtersOf(source.scan)?.get(source.name) : undefined;
     }
     if (/^\d+$/.test(text)) return kind === "number" ? [text] : undefined;
     const [, literal, type = ""] = /^'((?:[^'\\]|'')*)'::([a-z ]+)$/.exec(text) ?? [];
-    if (literal === undefined) return this.#parameter(withoutTextCast(text), kind, false);
+    if (literal === undefined) return this.#parseParameter(withoutTextCast(text), kind, false);
     return kindsByType[type] === kind ? [literal.replaceAll("''", "'")] : undefined;
   }
 
-  #list(text: string, kind: KeyKind): readonly Operand[] | undefined {
+  #parseList(text: string, kind: KeyKind): readonly Operand[] | undefined {
     const [, literal, type = ""] = /^'\{([\w,-]+)\}'::([a-z ]+)\[\]$/.exec(text) ?? [];
     if (literal !== undefined) return kindsByType[type] === kind ? literal.split(",") : undefined;
     const bare = withoutTextCast(text);
     const elements = /^ARRAY\[(.*)\]$/s.exec(bare)?.[1];
-    if (elements === undefined) return this.#parameter(bare, kind, true);
-    const values = split(elements, ", ").map((element) => this.#value(element, kind));
+    if (elements === undefined) return this.#parseParameter(bare, kind, true);
+    const values = split(elements, ", ").map((element) => this.#parseValue(element, kind));
     return values.length > 0 && values.every((one) => one !== undefined)
       ? values.flat()
       : undefined;
   }
 
-  #parameter(text: string, kind: KeyKind, isArray: boolean): readonly Operand[] | undefined {
+  #parseParameter(text: string, kind: KeyKind, isArray: boolean): readonly Operand[] | undefined {
     const index = Number(/^\$(\d+)$/.exec(text)?.[1]) - parameterOffset - 1;
     const type = this.#types.parameters[index] ?? "";
     const element = isArray ? type.replace(/\[\]$/, "") : type;
@@ -225,6 +231,6 @@ function withoutTextCast(text: string): string {
   return /^\((.*)\)::text(?:\[\])?$/s.exec(text)?.[1] ?? text;
 }
 
-function unquoted(name: string): string {
+function unquote(name: string): string {
   return name.startsWith('"') ? name.slice(1, -1).replaceAll('""', '"') : name;
 }

@@ -28,11 +28,11 @@ export type ComputedFields = (
 
 /** The values to which each column is restricted. */
 type ColumnValues = TableUse["only"];
-type Rows = { readonly model: string; readonly use: TableUse };
+type ModelUse = { readonly model: string; readonly use: TableUse };
 /** The pairs of local and foreign fields that a relation joins. */
 type Link = readonly (readonly [own: string, other: string])[];
 
-const reads: ReadonlySet<string> = new Set(
+const readActions: ReadonlySet<string> = new Set(
   "findUnique findUniqueOrThrow findFirst findFirstOrThrow findMany count aggregate groupBy".split(
     " ",
   ),
@@ -47,12 +47,13 @@ const keywords = new Set(
 );
 
 /**
- * The prefix of the name under which {@link PrismaTables.withNeeds} lists a field's dependencies.
+ * The prefix of the name under which {@link PrismaTables.expandComputed} lists a field's
+ * dependencies.
  */
 const neededBy = "needed by ";
 
 export function isRead(operation: string): boolean {
-  return reads.has(operation);
+  return readActions.has(operation);
 }
 
 export class PrismaTables {
@@ -84,11 +85,11 @@ export class PrismaTables {
   }
 
   /** Returns all tables that an operation may access. */
-  of(model: string, operation: string, args: unknown): readonly TableUse[] {
+  tablesOf(model: string, operation: string, args: unknown): readonly TableUse[] {
     // The row of a cursor decides where the result begins, and need not satisfy any condition.
     const isNarrow = isRead(operation) && !hasCursor(args);
     const only = isNarrow
-      ? this.#rowsOf(model, (args as Fields | undefined)?.["where"])
+      ? this.#filtersOf(model, (args as Fields | undefined)?.["where"])
       : undefined;
     const use = { only, ...this.#tableOf(model) };
     const uses: TableUse[] = [use];
@@ -97,14 +98,14 @@ export class PrismaTables {
   }
 
   /** The dependencies of all computed fields. Prisma fetches them even if they are omitted. */
-  needsOf(computedOf: ComputedFields): readonly unknown[] {
+  computedInputs(computedOf: ComputedFields): readonly unknown[] {
     return Object.keys(this.#models).flatMap((model) =>
       Object.entries(computedOf(model) ?? {}).map(([name, { needs }]) => [model, name, needs]),
     );
   }
 
   /** Expands the arguments by replacing each selected computed field with its dependencies. */
-  withNeeds(model: string, args: unknown, computedOf: ComputedFields): unknown {
+  expandComputed(model: string, args: unknown, computedOf: ComputedFields): unknown {
     if (!isPlain(args)) return args;
     const { fields = [] } = this.#models[model] ?? {};
     const result = { ...(args as Fields) };
@@ -112,7 +113,7 @@ export class PrismaTables {
       if (!isPlain(result[clause])) continue;
       const entries = Object.entries(result[clause] as Fields).flatMap(([name, value]) => {
         const field = fields.find((one) => one.name === name);
-        const own = [name, field ? this.withNeeds(field.type, value, computedOf) : value];
+        const own = [name, field ? this.expandComputed(field.type, value, computedOf) : value];
         const needs = clause === "select" ? computedOf(model)?.[name]?.needs : undefined;
         if (needs === undefined) return [own];
         // Use separate names, so that these never replace the caller's selection.
@@ -124,12 +125,12 @@ export class PrismaTables {
     return result;
   }
 
-  /** Why a read bypasses the cache, if {@link of} cannot follow all its arguments. */
-  unknownIn(model: string, args: unknown): string | undefined {
+  /** Why a read bypasses the cache, if {@link tablesOf} cannot follow all its arguments. */
+  bypassReason(model: string, args: unknown): string | undefined {
     const fields = this.#models[model]?.fields;
-    if (fields === undefined) return unknownNode(`the model ${model}`);
+    if (fields === undefined) return unsupported(`the model ${model}`);
     if (typeof args !== "object" || args === null) return undefined;
-    if (isValue(args)) return unknownNode("an instance of a class as an argument");
+    if (isValue(args)) return unsupported("an instance of a class as an argument");
     const isList = Array.isArray(args);
     const fieldOf = (name: string) => fields.find((one) => one.name === name);
     for (const [name, value] of Object.entries(args)) {
@@ -139,16 +140,16 @@ export class PrismaTables {
       const columns = field === undefined && isPlain(value) ? Object.keys(value) : [name];
       const isOwn = columns.every((column) => /^(?:scalar|enum)$/.test(`${fieldOf(column)?.kind}`));
       let reason: string | undefined;
-      if (field?.kind === "object") reason = this.unknownIn(field.type, value);
+      if (field?.kind === "object") reason = this.bypassReason(field.type, value);
       else if (field === undefined && (isList || keywords.has(name) || name.startsWith(neededBy))) {
-        reason = this.unknownIn(model, value);
-      } else if (!isOwn || columns.length === 0) reason = unknownNode(`"${name}"`);
+        reason = this.bypassReason(model, value);
+      } else if (!isOwn || columns.length === 0) reason = unsupported(`"${name}"`);
       if (reason !== undefined) return reason;
     }
     return undefined;
   }
 
-  #visit(rows: Rows, args: unknown, uses: TableUse[], depth: number): void {
+  #visit(rows: ModelUse, args: unknown, uses: TableUse[], depth: number): void {
     if (typeof args !== "object" || args === null || isValue(args)) return;
     if (Array.isArray(args)) {
       for (const one of args) this.#visit(rows, one, uses, depth);
@@ -169,7 +170,7 @@ export class PrismaTables {
   }
 
   /** Adds the rows that a relation leads to, and returns them. */
-  #add(from: Rows, field: Field, uses: TableUse[]): Rows {
+  #add(from: ModelUse, field: Field, uses: TableUse[]): ModelUse {
     const { type: model, relationName } = field;
     const link = this.#linkOf(from.model, field);
     const only = new Map<string, readonly unknown[]>();
@@ -211,7 +212,7 @@ export class PrismaTables {
   }
 
   /** The values that the rows must have, by column. */
-  #rowsOf(model: string, where: unknown): ColumnValues {
+  #filtersOf(model: string, where: unknown): ColumnValues {
     const { fields = [] } = this.#models[model] ?? {};
     const only = new Map<string, readonly unknown[]>();
     const add = (conditions: unknown): void => {
@@ -229,7 +230,7 @@ export class PrismaTables {
   }
 }
 
-function unknownNode(name: string): string {
+function unsupported(name: string): string {
   return `it contains ${name}, which the adapter does not understand`;
 }
 

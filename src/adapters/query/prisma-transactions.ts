@@ -4,17 +4,17 @@
 import type { QueryCache } from "./query-cache.js";
 import type { Write } from "./query-types.js";
 
-type Identified = { readonly id?: unknown } | undefined;
+type TransactionRef = { readonly id?: unknown } | undefined;
 export type Engine = {
   transaction(
     action: string,
     headers: unknown,
-    target: Identified | typeof readTimeouts,
-  ): Promise<Identified>;
+    target: TransactionRef | typeof readTimeouts,
+  ): Promise<TransactionRef>;
 };
 
 /** Nested transactions have the id of the outermost one. */
-type Open = { depth: number; cache?: QueryCache; readonly writes: Write[] };
+type OpenTransaction = { depth: number; cache?: QueryCache; readonly writes: Write[] };
 
 /** A query outside a transaction has no time limit, so these timeouts must not add one. */
 const readTimeouts = { isolationLevel: "ReadCommitted", maxWait: 60_000, timeout: 86_400_000 };
@@ -37,7 +37,7 @@ export async function inTransaction<Result>(
 const byEngine = new WeakMap<Engine, PrismaTransactions>();
 
 export class PrismaTransactions {
-  readonly #open = new Map<unknown, Open>();
+  readonly #open = new Map<unknown, OpenTransaction>();
 
   private constructor(engine: Engine) {
     const transaction = engine.transaction.bind(engine);
@@ -45,24 +45,24 @@ export class PrismaTransactions {
       const run = () => transaction(action, headers, target);
       return action === "start"
         ? this.#start(run)
-        : this.#end(action, (target as Identified)?.id, run);
+        : this.#end(action, (target as TransactionRef)?.id, run);
     };
   }
 
-  static of(engine: Engine): PrismaTransactions {
+  static forEngine(engine: Engine): PrismaTransactions {
     const transactions = byEngine.get(engine) ?? new PrismaTransactions(engine);
     byEngine.set(engine, transactions);
     return transactions;
   }
 
-  wrote(id: unknown, cache: QueryCache, writes: readonly Write[]): void {
+  recordWrites(id: unknown, cache: QueryCache, writes: readonly Write[]): void {
     const open = this.#open.get(id);
     if (open === undefined) return;
     open.cache = cache;
     open.writes.push(...writes);
   }
 
-  async #start(run: () => Promise<Identified>): Promise<Identified> {
+  async #start(run: () => Promise<TransactionRef>): Promise<TransactionRef> {
     const started = await run();
     const open = this.#open.get(started?.id) ?? { depth: 0, writes: [] };
     this.#open.set(started?.id, open);
@@ -70,7 +70,7 @@ export class PrismaTransactions {
     return started;
   }
 
-  #end(action: string, id: unknown, run: () => Promise<Identified>): Promise<Identified> {
+  #end(action: string, id: unknown, run: () => Promise<TransactionRef>): Promise<TransactionRef> {
     const open = this.#open.get(id);
     if (open === undefined || --open.depth > 0) return run();
     this.#open.delete(id);

@@ -20,7 +20,7 @@ import { bareName, recordAccess, wasAccessed } from "./direct-access.js";
 import { busyReason } from "./explain-statement.js";
 import { hasUnconfirmedWrite, OwnWrites } from "./own-writes.js";
 import { PlanCache } from "./plan-cache.js";
-import { behindReason, type Load, type Loaded, loadQuery } from "./query-load.js";
+import { type Load, type Loaded, loadQuery, standbyLagReason } from "./query-load.js";
 import { allTagsOf, type Plan, type PlanContext } from "./query-plan.js";
 import type {
   Explained,
@@ -30,13 +30,13 @@ import type {
   TableUse,
   Write,
 } from "./query-types.js";
-import { ResultCodec, Uncacheable, type ValueClass } from "./result-codec.js";
+import { ResultCodec, UncacheableError, type ValueClass } from "./result-codec.js";
 import {
   beginsTransaction,
   changesSettings,
   classify,
   endsWithCommit,
-  truncated,
+  truncateName,
 } from "./sql-lexer.js";
 import type { Analysis } from "./statement-analysis.js";
 import { type StatementRecord, statementRecords } from "./statement-stats.js";
@@ -51,9 +51,15 @@ const reportedMax = 1000;
 const defaultWriteWaitMs = 2000;
 const writeWaitMsMax = 60_000;
 
-const noSql: Analysis = { scans: [], views: [], calls: [], gap: undefined, bypass: undefined };
+const emptyAnalysis: Analysis = {
+  scans: [],
+  views: [],
+  calls: [],
+  incompleteReason: undefined,
+  bypass: undefined,
+};
 
-export type QueryCacheParts = {
+export type QueryCacheDeps = {
   /** Distinguishes this adapter's cached results from other adapters'. */
   readonly kind: string;
   readonly runSql: RunSql;
@@ -111,19 +117,19 @@ export class QueryCache {
   #items: NamespaceClient<Uint8Array> | undefined;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option is invalid */
-  constructor(cache: CacheSource, options: QueryCacheOptions, parts: QueryCacheParts) {
+  constructor(cache: CacheSource, options: QueryCacheOptions, deps: QueryCacheDeps) {
     this.#options = options;
     this.#writeWaitMs = writeWaitMsOf(options) ?? defaultWriteWaitMs;
-    this.#plans = new PlanCache(parts.kind);
-    this.#runSql = parts.runSql;
+    this.#plans = new PlanCache(deps.kind);
+    this.#runSql = deps.runSql;
     this.#source = new ItemSource(cache, { ...queriesSource, codec: identityCodec });
     this.#worker = new WorkerStatus(cache);
-    this.#session = new DatabaseSession(parts.runSql, parts.decoders);
-    this.#codec = new ResultCodec(parts.classes ?? []);
-    this.#analyses = parts.batch && new AnalysisCache(parts.runSql, parts.batch, this.#worker);
+    this.#session = new DatabaseSession(deps.runSql, deps.decoders);
+    this.#codec = new ResultCodec(deps.classes ?? []);
+    this.#analyses = deps.batch && new AnalysisCache(deps.runSql, deps.batch, this.#worker);
     this.#records = statementRecords(cache);
     const invalidate = (tags: readonly string[]) => this.#invalidateTags(tags);
-    this.#writes = new OwnWrites({ runSql: parts.runSql, worker: this.#worker, invalidate });
+    this.#writes = new OwnWrites({ runSql: deps.runSql, worker: this.#worker, invalidate });
   }
 
   /** Returns a query's result from the cache, or from the database through `load`. */
@@ -132,9 +138,11 @@ export class QueryCache {
     const options = own === undefined ? this.#options : { ...this.#options, ...own };
     const record = this.#records.get(query.statement ?? query.name);
     const read = { query, load, options, record, startedAt: performance.now() };
-    const plan = this.#blockerOf(read) ?? (await this.#planOf(read));
+    const plan = this.#bypassReason(read) ?? (await this.#planOf(read));
     if (typeof plan === "string") return this.#bypass(read, plan);
-    return this.#worker.isCurrent ? this.#cached(read, plan) : this.#withoutWorker(read, plan);
+    return this.#worker.isLive
+      ? this.#readThrough(read, plan)
+      : this.#readWithoutWorker(read, plan);
   }
 
   /** Runs a statement or transaction that commits `writes`, and then waits as `committed` does. */
@@ -165,8 +173,8 @@ export class QueryCache {
   }
 
   /** Call this for each query that reaches the database without {@link read}. */
-  readDirectly({ name, reads }: Pick<ReadQuery, "name" | "reads">): void {
-    const names = reads?.map(({ table }) => truncated(table)) ?? classify(name).names;
+  recordDirectRead({ name, reads }: Pick<ReadQuery, "name" | "reads">): void {
+    const names = reads?.map(({ table }) => truncateName(table)) ?? classify(name).names;
     recordAccess(this.#writes.database, names);
   }
 
@@ -216,7 +224,7 @@ export class QueryCache {
   }
 
   /** Reasons to bypass the cache that are known without querying the database or the worker. */
-  #blockerOf({ query, options, record, startedAt }: Read): string | undefined {
+  #bypassReason({ query, options, record, startedAt }: Read): string | undefined {
     if (options.fresh) return "the option fresh is set";
     const bypass = query.bypass ?? (query.reads ? undefined : classify(query.name).bypass);
     if (bypass !== undefined) return this.warn(bypass);
@@ -239,11 +247,11 @@ export class QueryCache {
     }
     this.#items ??= await this.#source.items().catch(() => undefined);
     if (this.#items === undefined) return "the cache cannot be reached";
-    if (state.isReplica) this.#worker.hint(standbyReadersKey(state.database), read.startedAt);
+    if (state.isReplica) this.#worker.renewHint(standbyReadersKey(state.database), read.startedAt);
     const { schemaVersion } = this.#worker.board;
     const pending = this.#analysisOf(read.query, state, this.#worker.board);
     const analysis = pending instanceof Promise ? await pending : pending;
-    if (analysis === busyReason || analysis === behindReason) return analysis;
+    if (analysis === busyReason || analysis === standbyLagReason) return analysis;
     if (typeof analysis === "string") return this.warn(analysis);
     if (pending instanceof Promise) await this.#worker.refresh(state.database);
     // The heartbeat is valid only for the latest `QueryBoard`.
@@ -257,9 +265,13 @@ export class QueryCache {
     state: SessionState,
     board: QueryBoard,
   ): ReturnType<AnalysisCache["get"]> {
-    if (query.reads !== undefined) return noSql;
+    if (query.reads !== undefined) return emptyAnalysis;
     if (this.#analyses !== undefined) return this.#analyses.get(query.name, state, board);
-    return { ...noSql, calls: classify(query.name).unknownCalls, gap: "it is raw SQL" };
+    return {
+      ...emptyAnalysis,
+      calls: classify(query.name).unknownCalls,
+      incompleteReason: "it is raw SQL",
+    };
   }
 
   #usablePlan(
@@ -273,14 +285,14 @@ export class QueryCache {
     const plan = this.#plans.get(query, context);
     if (typeof plan === "string") return this.warn(plan);
     for (const table of plan.tables)
-      this.#worker.hint(readersKey(state.database, table), startedAt);
+      this.#worker.renewHint(readersKey(state.database, table), startedAt);
     if (plan.paused !== undefined) return `${plan.paused} ${pausedReason}`;
     record.stats.invalidatedBy = plan.invalidatedBy;
-    const isAhead = hasUnconfirmedWrite(state.database, plan.tables);
-    return isAhead ? "this process just wrote to a table that it reads" : plan;
+    const hasOwnWrite = hasUnconfirmedWrite(state.database, plan.tables);
+    return hasOwnWrite ? "this process just wrote to a table that it reads" : plan;
   }
 
-  async #cached<Result>(read: Read<Result>, plan: Plan): Promise<Result> {
+  async #readThrough<Result>(read: Read<Result>, plan: Plan): Promise<Result> {
     const { query, load, record } = read;
     let own: Promise<Loaded<Result>> | undefined;
     let loadMs = 0;
@@ -292,7 +304,7 @@ export class QueryCache {
       const loaded = await own;
       loadMs = performance.now() - startedAt;
       if (loaded.tags === undefined) {
-        reason = behindReason;
+        reason = standbyLagReason;
         throw new DeclinedLoad(reason);
       }
       tags = loaded.tags;
@@ -306,21 +318,22 @@ export class QueryCache {
       this.#worker.warnIfDenied(error);
       // The origin's load limit is reached, so do not query the database directly.
       if (!own && error instanceof CacheError && error.code === "ORIGIN_BUSY") throw error;
-      if (error instanceof Uncacheable) this.#markUncacheable(query, error);
+      if (error instanceof UncacheableError) this.#markUncacheable(query, error);
     }
-    if (own === undefined && stored !== undefined) return this.#hit(read, plan, stored);
+    if (own === undefined && stored !== undefined) return this.#serveHit(read, plan, stored);
     // Another caller's error is not passed on: that caller may have cancelled its query.
     const result = own?.then((loaded) => loaded.result) ?? load();
     const isUnavailable = await result.then(() => false, isDatabaseUnavailable);
     // The stored result has expired but is within its grace period.
-    if (isUnavailable && stored !== undefined) return this.#hit(read, plan, stored, unreachable);
-    record.miss(plan.key, loadMs, performance.now());
+    if (isUnavailable && stored !== undefined)
+      return this.#serveHit(read, plan, stored, unreachable);
+    record.recordMiss(plan.key, loadMs, performance.now());
     this.#explain(read, { outcome: "miss", reason, tags });
     return result;
   }
 
   /** Without a recent heartbeat, cached results are used only if the database is down. */
-  async #withoutWorker<Result>(read: Read<Result>, plan: Plan): Promise<Result> {
+  async #readWithoutWorker<Result>(read: Read<Result>, plan: Plan): Promise<Result> {
     const reason = this.warn("the origin worker for this database is behind or has stopped");
     try {
       return await this.#bypass(read, reason);
@@ -333,7 +346,7 @@ export class QueryCache {
       const fail = () => Promise.reject(error);
       const stored = await this.#getOrLoad(read, plan, fail)?.catch(() => undefined);
       if (stored === undefined) throw error;
-      return this.#hit(read, plan, stored, unreachable);
+      return this.#serveHit(read, plan, stored, unreachable);
     }
   }
 
@@ -346,17 +359,22 @@ export class QueryCache {
     return this.#items?.getOrLoad(key, loader, options);
   }
 
-  #hit<Result>(read: Read<Result>, { tags }: Plan, stored: Uint8Array, reason?: string): Result {
-    read.record.hit(read.startedAt);
+  #serveHit<Result>(
+    read: Read<Result>,
+    { tags }: Plan,
+    stored: Uint8Array,
+    reason?: string,
+  ): Result {
+    read.record.recordHit(read.startedAt);
     this.#explain(read, { outcome: "hit", reason, tags });
     return this.#codec.decode(stored) as Result;
   }
 
   async #bypass<Result>(read: Read<Result>, reason: string): Promise<Result> {
-    read.record.bypassed(reason);
+    read.record.recordBypass(reason);
     try {
       const result = await read.load();
-      this.readDirectly(read.query);
+      this.recordDirectRead(read.query);
       const { tables } = read.options;
       if (tables !== undefined) recordAccess(this.#writes.database, tables.map(bareName));
       return result;
@@ -365,7 +383,7 @@ export class QueryCache {
     }
   }
 
-  #markUncacheable({ name }: ReadQuery, { message }: Uncacheable): void {
+  #markUncacheable({ name }: ReadQuery, { message }: UncacheableError): void {
     if (this.#uncacheable.size >= reportedMax) this.#uncacheable.clear();
     const reason = `the result cannot be serialized: ${message}`;
     this.#uncacheable.set(name, reason);

@@ -5,7 +5,7 @@
 import { isDatabaseUnavailable } from "./database-errors.js";
 import type { Rows, RunSql, Statement } from "./database-session.js";
 import type { Plan } from "./query-plan.js";
-import { positionOf, type WorkerStatus } from "./worker-status.js";
+import { parseLsn, type WorkerStatus } from "./worker-status.js";
 
 /** Statements to run before a query, and the receiver of their results. */
 export type Prelude = {
@@ -25,7 +25,7 @@ export type Loaded<Result> = {
   readonly tags: readonly string[] | undefined;
 };
 
-export const behindReason = "its database replica may be behind the origin worker";
+export const standbyLagReason = "its database replica may be behind the origin worker";
 export const replayQuery: Statement = [
   "SELECT pg_last_wal_replay_lsn()::text AS at WHERE pg_is_in_recovery()",
 ];
@@ -33,7 +33,7 @@ export const replayQuery: Statement = [
 /** @param rows the result of {@link replayQuery} */
 export function hasReplayed(rows: Rows | undefined, watermark: bigint): boolean {
   const at = rows?.[0]?.["at"];
-  return typeof at === "string" && positionOf(at) >= watermark;
+  return typeof at === "string" && parseLsn(at) >= watermark;
 }
 
 /** The caller must hold the load lease. */

@@ -12,7 +12,7 @@ import type { SessionState } from "./database-session.js";
 import { ParentLookup } from "./parent-lookup.js";
 import type { QueryOptions, ReadQuery, TableUse } from "./query-types.js";
 import { dependenciesOf, tagsMax, type UsedTable } from "./result-tags.js";
-import { firstVolatile, isRelativeTime, truncated } from "./sql-lexer.js";
+import { firstVolatile, isRelativeTime, truncateName } from "./sql-lexer.js";
 import { type Analysis, readsOf } from "./statement-analysis.js";
 
 export type Plan = {
@@ -42,29 +42,29 @@ export type PlanContext = {
   readonly encode: (parts: unknown) => string;
 };
 
-export function planOf(kind: string, query: ReadQuery, context: PlanContext): Plan | string {
+export function planQuery(kind: string, query: ReadQuery, context: PlanContext): Plan | string {
   const { state, options, scope, analysis, encode } = context;
   const { reads = [], values = [] } = query;
-  const sources = new Sources(context);
-  const uses = [...reads, ...readsOf(analysis, values), ...(options.tables ?? []).map(useOf)];
-  const blocker = blockerOf(values, context) ?? sources.addAll(uses);
+  const sources = new TableCollector(context);
+  const uses = [...reads, ...readsOf(analysis, values), ...(options.tables ?? []).map(parseTable)];
+  const blocker = bypassReason(values, context) ?? sources.addAll(uses);
   if (blocker !== undefined) return blocker;
   const { used, paused, versions } = sources;
   const tables = [...new Set([...used.map(({ name }) => name), ...paused])];
   // It may be a health check.
   if (tables.length === 0 && options.tables === undefined) return "it reads no table";
-  const { ttl, grace, tags: named = [] } = options;
-  const tagged = (all: readonly UsedTable[]) => {
-    const dependencies = dependenciesOf(state.database, all, tagsMax - named.length);
-    const tags = [...new Set([...dependencies.flatMap((one) => one.tags), ...named])];
+  const { ttl, grace, tags: userTags = [] } = options;
+  const computeTags = (all: readonly UsedTable[]) => {
+    const dependencies = dependenciesOf(state.database, all, tagsMax - userTags.length);
+    const tags = [...new Set([...dependencies.flatMap((one) => one.tags), ...userTags])];
     return { dependencies, tags };
   };
-  const parents = ParentLookup.of(
+  const parents = ParentLookup.create(
     used,
-    (use) => sources.readable(use),
-    (all) => tagged(all).tags,
+    (use) => sources.lookupTable(use),
+    (all) => computeTags(all).tags,
   );
-  const { dependencies, tags } = tagged(parents?.withKeys(() => []) ?? used);
+  const { dependencies, tags } = computeTags(parents?.withKeys(() => []) ?? used);
   if (tags.length > tagsMax) return `its result has ${tags.length} tags; the limit is ${tagsMax}`;
   // Drivers send a date in the process's time zone.
   const decoding = query.isUndecoded && !hasDate(values) ? undefined : state.decoding;
@@ -93,12 +93,12 @@ export function allTagsOf(
   state: SessionState,
   board: QueryBoard,
 ): readonly string[] {
-  const names = uses.flatMap((use) => nameOf(use, state, board) ?? []);
+  const names = uses.flatMap((use) => resolveName(use, state, board) ?? []);
   return names.flatMap((name) => tableWideTags(state.database, name));
 }
 
 /** Why a query cannot be cached, whatever its tables are. */
-function blockerOf(values: readonly unknown[], context: PlanContext): string | undefined {
+function bypassReason(values: readonly unknown[], context: PlanContext): string | undefined {
   const { state, board, analysis, options, scope } = context;
   // An older worker has no watermark, and invalidates again for the replicas that it lists.
   if (state.isReplica && board.epoch === undefined && !board.hasReplicas) {
@@ -111,7 +111,10 @@ function blockerOf(values: readonly unknown[], context: PlanContext): string | u
   if (relativeTime !== undefined) return `it has the time-dependent parameter "${relativeTime}"`;
   const blocker = analysis.bypass ?? blockerInCalls(analysis.calls, scope, "it");
   if (blocker !== undefined || options.tables !== undefined) return blocker;
-  return analysis.gap && `${analysis.gap}: name its tables, for example { tables: ["users"] }`;
+  return (
+    analysis.incompleteReason &&
+    `${analysis.incompleteReason}: name its tables, for example { tables: ["users"] }`
+  );
 }
 
 /** Why a result that depends on these functions cannot be cached. */
@@ -127,7 +130,7 @@ function blockerInCalls(
 }
 
 /** Collects a query's tables, those behind its views, and those that policies read. */
-class Sources {
+class TableCollector {
   readonly used: UsedTable[] = [];
   readonly paused: string[] = [];
   readonly versions: string[];
@@ -151,9 +154,9 @@ class Sources {
   }
 
   /** The table, if a separate statement sees the same rows of it as the query does. */
-  readable(use: TableUse): UsedTable | undefined {
+  lookupTable(use: TableUse): UsedTable | undefined {
     const { state, board, analysis } = this.#context;
-    const name = nameOf(use, state, board) ?? "";
+    const name = resolveName(use, state, board) ?? "";
     const table = board.tables[name];
     // A view reads with its owner's privileges.
     if (typeof table !== "object" || analysis.views.length > 0) return undefined;
@@ -162,7 +165,7 @@ class Sources {
 
   #add(use: TableUse): string | undefined {
     const { state, board, options, scope } = this.#context;
-    const name = nameOf(use, state, board);
+    const name = resolveName(use, state, board);
     const table = name === undefined ? undefined : board.tables[name];
     if (name === undefined || table === undefined) {
       return use.isOptional ? undefined : `no origin worker tracks the table ${use.table}`;
@@ -182,11 +185,11 @@ class Sources {
   #addTable({ name, table, only, joins }: UsedTable): string | undefined {
     const { options, scope } = this.#context;
     const { guards, calls = [] } = table;
-    const isOpen = guards === undefined || this.#isExempt(table);
+    const isUnrestricted = guards === undefined || this.#isExempt(table);
     this.versions.push(`${name} ${table.version}`);
     // A policy may read other rows.
-    this.used.push(isOpen ? { name, table, only, joins } : { name, table });
-    if (isOpen) return undefined;
+    this.used.push(isUnrestricted ? { name, table, only, joins } : { name, table });
+    if (isUnrestricted) return undefined;
     if (scope === undefined) {
       return `${name} has row-level security; set the option scope, for example to the tenant`;
     }
@@ -209,7 +212,7 @@ class Sources {
   #expand(name: string, sources: readonly string[]): string | undefined {
     if (this.#expanded.has(name)) return undefined;
     this.#expanded.add(name);
-    return this.addAll(sources.map(useOf));
+    return this.addAll(sources.map(parseTable));
   }
 }
 
@@ -217,13 +220,13 @@ function hasDate(value: unknown): boolean {
   return Array.isArray(value) ? value.some(hasDate) : value instanceof Date;
 }
 
-function useOf(name: string): TableUse {
+function parseTable(name: string): TableUse {
   const dot = name.indexOf(".");
   return dot < 0 ? { table: name } : { schema: name.slice(0, dot), table: name.slice(dot + 1) };
 }
 
-function nameOf(use: TableUse, state: SessionState, board: QueryBoard): string | undefined {
+function resolveName(use: TableUse, state: SessionState, board: QueryBoard): string | undefined {
   const schemas = use.schema === undefined ? state.schemas : [use.schema];
-  const names = schemas.map((schema) => tableName(schema, truncated(use.table)));
+  const names = schemas.map((schema) => tableName(schema, truncateName(use.table)));
   return names.find((name) => Object.hasOwn(board.tables, name));
 }

@@ -17,13 +17,13 @@ const classesMark = 1;
 const placeholderField = "\0class";
 
 /** The result contains a value that would not survive serialization. */
-export class Uncacheable extends Error {
+export class UncacheableError extends Error {
   override readonly name = "Unkeepable";
 }
 
 export class ResultCodec {
   readonly #classes: readonly ValueClass[];
-  #hasMatch = false;
+  #hasInstances = false;
 
   constructor(classes: readonly ValueClass[]) {
     this.#classes = classes;
@@ -31,9 +31,9 @@ export class ResultCodec {
 
   /** @throws {Uncacheable} */
   encode(result: unknown): Uint8Array {
-    this.#hasMatch = false;
+    this.#hasInstances = false;
     const bytes = this.#write(this.#pack(result));
-    return Buffer.concat([Buffer.from([this.#hasMatch ? classesMark : plainMark]), bytes]);
+    return Buffer.concat([Buffer.from([this.#hasInstances ? classesMark : plainMark]), bytes]);
   }
 
   /**
@@ -56,25 +56,25 @@ export class ResultCodec {
     try {
       return serialize(packed);
     } catch (error) {
-      throw new Uncacheable(error instanceof Error ? error.message : String(error));
+      throw new UncacheableError(error instanceof Error ? error.message : String(error));
     }
   }
 
   #pack(value: unknown): unknown {
     if (typeof value === "function" || typeof value === "symbol") {
-      throw new Uncacheable(`it contains a ${typeof value}`);
+      throw new UncacheableError(`it contains a ${typeof value}`);
     }
     if (typeof value !== "object" || value === null) return value;
-    if (Array.isArray(value)) return mapped(value, (one) => this.#pack(one));
+    if (Array.isArray(value)) return mapIfChanged(value, (one) => this.#pack(one));
     const prototype = Object.getPrototypeOf(value);
     if (prototype === Object.prototype) return this.#packFields(value as Fields);
     if (value instanceof Date || value instanceof Uint8Array) return value;
     const at = this.#classes.findIndex((one) => one.is(value));
     const valueClass = this.#classes[at];
     if (valueClass === undefined) {
-      throw new Uncacheable(`it contains an object of class ${prototype?.constructor?.name}`);
+      throw new UncacheableError(`it contains an object of class ${prototype?.constructor?.name}`);
     }
-    this.#hasMatch = true;
+    this.#hasInstances = true;
     return { [placeholderField]: at, text: valueClass.write(value) };
   }
 
@@ -92,7 +92,7 @@ export class ResultCodec {
 
   #unpack(value: unknown): unknown {
     if (typeof value !== "object" || value === null) return value;
-    if (Array.isArray(value)) return mapped(value, (one) => this.#unpack(one));
+    if (Array.isArray(value)) return mapIfChanged(value, (one) => this.#unpack(one));
     if (Object.getPrototypeOf(value) !== Object.prototype) return value;
     const fields = value as Fields;
     if (placeholderField in fields)
@@ -119,7 +119,7 @@ function canonical(value: unknown): string {
 }
 
 /** Returns the original list if no element changes. */
-function mapped(list: unknown[], map: (one: unknown) => unknown): unknown[] {
+function mapIfChanged(list: unknown[], map: (one: unknown) => unknown): unknown[] {
   let copy: unknown[] | undefined;
   for (let at = 0; at < list.length; at++) {
     const one = map(list[at]);

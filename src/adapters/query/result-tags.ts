@@ -10,7 +10,7 @@ import {
   type TrackedTable,
   tableTag,
   valueTag,
-  wholeTag,
+  wholeTableTag,
 } from "../../sdk/query-board.js";
 import type { TableUse } from "./query-types.js";
 
@@ -59,7 +59,7 @@ export function dependenciesOf(
 
 function byPrimaryKey(database: string, { name, table, only }: UsedTable): Dependency | undefined {
   const tags = combinationsOf(table.key, only)?.map((key) => rowTag(database, name, key));
-  return tags && ifTagsFit(name, [...tags, wholeTag(database, name)], table.key);
+  return tags && ifTagsFit(name, [...tags, wholeTableTag(database, name)], table.key);
 }
 
 function byColumn(database: string, { name, table, only }: UsedTable): Dependency | undefined {
@@ -68,7 +68,7 @@ function byColumn(database: string, { name, table, only }: UsedTable): Dependenc
     if (values === undefined) continue;
     const all = columnTag(database, name, column[0]);
     const tags = values.map((value) => valueTag(all, value));
-    return ifTagsFit(name, [...tags, all, wholeTag(database, name)], [column]);
+    return ifTagsFit(name, [...tags, all, wholeTableTag(database, name)], [column]);
   }
   return undefined;
 }

@@ -80,7 +80,7 @@ const classifications = new TextMap((text): Classification => {
   const byCalls = calls.length > 0 ? { tables: [], calls } : undefined;
   return {
     isQuery,
-    bypass: isQuery ? (unreadableIn(text) ?? volatileReason(text)) : undefined,
+    bypass: isQuery ? (unsupportedSyntax(text) ?? volatileReason(text)) : undefined,
     write: writes ? { tables: targetOf(text), calls, redefines: redefinedBy(text) } : byCalls,
     unknownCalls: calls,
     names: isQuery ? namesIn(text) : [],
@@ -93,7 +93,7 @@ export function classify(text: string): Classification {
 }
 
 /** Syntax that {@link tokens} would misread. */
-function unreadableIn(text: string): string | undefined {
+function unsupportedSyntax(text: string): string | undefined {
   const isNested = text.match(tokens)?.some((one) => one.startsWith("/*") && one.includes("/*", 2));
   if (isNested) return "it contains a nested comment";
   return /\bu&['"]/i.test(text) ? "it contains a Unicode escape" : undefined;
@@ -129,14 +129,14 @@ export function namesIn(text: string): string[] {
 
 /** A name as PostgreSQL stores it. */
 function identifierOf(name: string): string {
-  if (name.startsWith('"')) return truncated(name.slice(1, -1).replaceAll('""', '"'));
-  return truncated(name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()));
+  if (name.startsWith('"')) return truncateName(name.slice(1, -1).replaceAll('""', '"'));
+  return truncateName(name.replace(/[A-Z]+/g, (letters) => letters.toLowerCase()));
 }
 
 const nameBytesMax = 63;
 
 /** PostgreSQL silently truncates long names, at a character boundary. */
-export function truncated(name: string): string {
+export function truncateName(name: string): string {
   if (Buffer.byteLength(name) <= nameBytesMax) return name;
   return name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(nameBytesMax)).read);
 }

@@ -24,7 +24,7 @@ export type Analysis = {
   readonly views: readonly string[];
   readonly calls: readonly string[];
   /** Why the result may depend on further tables. */
-  readonly gap: string | undefined;
+  readonly incompleteReason: string | undefined;
   /** Why the result may change even if no row does. */
   readonly bypass: string | undefined;
 };
@@ -78,9 +78,9 @@ export async function analyze(
     scans: scansOf(explanation, callsIn(sql), board),
     views: views.sort(),
     calls,
-    gap:
-      (root ? undefined : await gapWithoutPlan(sql, explanation, runSql)) ??
-      (await opaqueCodeIn(`${sql}\n${expressions}`, calls, runSql)),
+    incompleteReason:
+      (root ? undefined : await checkWithoutPlan(sql, explanation, runSql)) ??
+      (await findOpaqueCode(`${sql}\n${expressions}`, calls, runSql)),
     bypass: unknown === undefined ? volatileReason(expressions) : `its plan has a ${unknown} node`,
   };
 }
@@ -113,7 +113,7 @@ function expressionsOf(node: PlanNode): string[] {
 }
 
 /** Without a plan, the locks still name all tables, unless the text may hide code or tables. */
-async function gapWithoutPlan(
+async function checkWithoutPlan(
   sql: string,
   { relations }: Explanation,
   runSql: RunSql,
@@ -128,7 +128,7 @@ async function gapWithoutPlan(
   return mayHide ? "it reads too many partitions for a complete analysis" : undefined;
 }
 
-async function opaqueCodeIn(
+async function findOpaqueCode(
   text: string,
   calls: readonly string[],
   runSql: RunSql,
@@ -174,7 +174,7 @@ function scansOf(explanation: Explanation, calls: readonly string[], board: Quer
       .map((join) => ({ ...join, source: scanOf(join.source, [...path, join.source]) }))
       .filter(({ source }) => source.filters !== undefined || source.joins?.length);
     const table = trackedAs(`${node.Schema}`, `${node["Relation Name"]}`);
-    return { ...table, filters: filters.of(node), joins };
+    return { ...table, filters: filters.filtersOf(node), joins };
   };
   const scans = nodes.map((node) => scanOf(node, [node]));
   // The planner may have removed a table because of a constraint that can be dropped later.

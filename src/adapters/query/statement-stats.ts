@@ -34,14 +34,14 @@ export class StatementRecord {
     return now < this.#probeAt;
   }
 
-  hit(now: number): void {
+  recordHit(now: number): void {
     this.stats.hits++;
     this.#window.hits++;
     this.#evaluate(now);
   }
 
   /** @param key ends with a hash in base64url */
-  miss(key: string, loadMs: number, now: number): void {
+  recordMiss(key: string, loadMs: number, now: number): void {
     const hash = Buffer.from(key.slice(-8), "base64url").readUIntBE(0, 3);
     this.stats.misses++;
     this.#window.misses += this.#missed.has(hash) ? 1 : coldMissWeight;
@@ -52,7 +52,7 @@ export class StatementRecord {
     this.#evaluate(now);
   }
 
-  bypassed(reason: string): void {
+  recordBypass(reason: string): void {
     this.stats.bypasses++;
     this.stats.bypassReason = reason;
   }

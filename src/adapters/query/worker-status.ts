@@ -10,7 +10,7 @@ import {
   heartbeatMs,
   positionKey,
   type QueryBoard,
-  queriesName,
+  queriesNamespace,
   type Watermark,
   watermarkKey,
 } from "../../sdk/query-board.js";
@@ -18,7 +18,7 @@ import { accessWarner } from "../access-errors.js";
 import { type CacheSource, ItemSource } from "../item-source.js";
 
 /** The worker creates the namespace. */
-export const queriesSource = { namespace: queriesName, isCreatedElsewhere: true };
+export const queriesSource = { namespace: queriesNamespace, isCreatedElsewhere: true };
 
 /** A near cache or a partitioned replica could return an outdated status. */
 const fromPrimary = { readMode: "linearizable", timeoutMs: 1000 } as const;
@@ -35,24 +35,24 @@ type Progress = {
 };
 
 /** PostgreSQL writes a position as two hexadecimal numbers: "16/B374D848". */
-export function positionOf(text: string): bigint {
+export function parseLsn(text: string): bigint {
   const [high = "0", low = "0"] = text.split("/");
   return (BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`);
 }
 
 export class WorkerStatus {
   /** An access error would otherwise look as if no worker were running. */
-  readonly warnIfDenied = accessWarner(queriesName);
-  /** The latest list of tracked tables. Unless {@link isCurrent}, cached results may be stale. */
+  readonly warnIfDenied = accessWarner(queriesNamespace);
+  /** The latest list of tracked tables. Unless {@link isLive}, cached results may be stale. */
   board: QueryBoard | undefined;
   maxStalenessMs = 1000;
   readonly #source: ItemSource<unknown>;
   #database = "";
-  #currentUntil = 0;
+  #liveUntil = 0;
   #lastRead = {
     startedAt: 0,
     endedAt: Number.NEGATIVE_INFINITY,
-    heartbeat: "present" as LivenessProbe,
+    heartbeat: "present" as HeartbeatState,
   };
   #reading: Promise<void> | undefined;
   #progress: Promise<Progress> | undefined;
@@ -64,32 +64,32 @@ export class WorkerStatus {
   }
 
   /** Whether the worker's heartbeat is recent, so that cached results may be served. */
-  get isCurrent(): boolean {
-    return performance.now() < this.#currentUntil;
+  get isLive(): boolean {
+    return performance.now() < this.#liveUntil;
   }
 
   /** The last known heartbeat covers all commits before this `performance.now()` time. */
   get heartbeatAt(): number {
-    return this.#currentUntil - this.maxStalenessMs;
+    return this.#liveUntil - this.maxStalenessMs;
   }
 
   /** Reads the status if that is due. Returns a promise only if the caller should await it. */
   refresh(database: string): Promise<void> | undefined {
-    const isOther = this.#database !== database;
-    if (isOther) {
+    const hasSwitched = this.#database !== database;
+    if (hasSwitched) {
       this.#database = database;
       this.board = undefined;
-      this.#currentUntil = 0;
+      this.#liveUntil = 0;
     }
     const { endedAt, heartbeat } = this.#lastRead;
-    if (isOther || performance.now() - endedAt > heartbeatMs) this.#reading ??= this.#read();
-    return this.isCurrent || heartbeat === "unknown" ? undefined : this.#reading;
+    if (hasSwitched || performance.now() - endedAt > heartbeatMs) this.#reading ??= this.#read();
+    return this.isLive || heartbeat === "unknown" ? undefined : this.#reading;
   }
 
   /** Whether there was a heartbeat at some time after `since`. Without one, no hits are served. */
-  async heartbeatSince(since: number): Promise<LivenessProbe> {
+  async heartbeatSince(since: number): Promise<HeartbeatState> {
     await this.refresh(this.#database);
-    if (this.isCurrent) return "present";
+    if (this.isLive) return "present";
     while (this.#lastRead.heartbeat === "absent" && this.#lastRead.startedAt < since) {
       this.#reading ??= this.#read();
       await this.#reading;
@@ -107,11 +107,11 @@ export class WorkerStatus {
   async watermark(epoch: string): Promise<bigint | undefined> {
     const item = await this.#get(watermarkKey(this.#database)).catch(() => undefined);
     const watermark = item as Watermark | undefined;
-    return watermark?.epoch === epoch ? positionOf(watermark.position) : undefined;
+    return watermark?.epoch === epoch ? parseLsn(watermark.position) : undefined;
   }
 
   /** Renews a key that signals application demand to the worker. */
-  hint(key: string, now: number): void {
+  renewHint(key: string, now: number): void {
     if (now < (this.#hints.get(key) ?? 0)) return;
     this.#hints.set(key, now + hintRenewalMs);
     this.#source
@@ -126,10 +126,10 @@ export class WorkerStatus {
       .catch(() => undefined);
     // Watching starts before the read, so that no update falls between them.
     const changed =
-      cache?.nextChange?.(queriesName, key, recheckMs) ??
+      cache?.nextChange?.(queriesNamespace, key, recheckMs) ??
       delay(recheckMs, undefined, { ref: false });
     const position = await this.#get(key)
-      .then((text) => positionOf(`${text ?? "0/0"}`))
+      .then((text) => parseLsn(`${text ?? "0/0"}`))
       .catch(() => 0n);
     const outdated = changed.then(() => {
       this.#progress = undefined;
@@ -144,7 +144,7 @@ export class WorkerStatus {
   async #read(): Promise<void> {
     const startedAt = performance.now();
     // After an error, the last heartbeat stays valid until it expires.
-    const heartbeat = await this.#readHeartbeat(this.#database).catch((error): LivenessProbe => {
+    const heartbeat = await this.#readHeartbeat(this.#database).catch((error): HeartbeatState => {
       this.warnIfDenied(error);
       const isMissing = error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE";
       return isMissing ? "absent" : "unknown";
@@ -153,7 +153,7 @@ export class WorkerStatus {
     this.#reading = undefined;
   }
 
-  async #readHeartbeat(database: string): Promise<LivenessProbe> {
+  async #readHeartbeat(database: string): Promise<HeartbeatState> {
     const items = await this.#source.items();
     const requestedAt = performance.now();
     const options = { ...fromPrimary, timeoutMs: Math.max(1000, this.maxStalenessMs) };
@@ -167,11 +167,11 @@ export class WorkerStatus {
     }
     if (board?.id === id && database === this.#database) {
       this.board = board;
-      this.#currentUntil = requestedAt + (lookup.ttlMs ?? 0);
+      this.#liveUntil = requestedAt + (lookup.ttlMs ?? 0);
     }
     return "present";
   }
 }
 
 /** `unknown` means that the cache cannot be reached. */
-type LivenessProbe = "present" | "absent" | "unknown";
+type HeartbeatState = "present" | "absent" | "unknown";

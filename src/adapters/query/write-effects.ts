@@ -22,7 +22,7 @@ function relationsNamed(table: string, board: QueryBoard): readonly string[] {
 }
 
 /** Whether the statement changes anything, as opposed to only calling read-only functions. */
-export function isEffective({ tables, calls }: Write, board: QueryBoard | undefined): boolean {
+export function modifiesData({ tables, calls }: Write, board: QueryBoard | undefined): boolean {
   return tables?.length !== 0 || calls.some((name) => board?.writers.includes(name));
 }
 
@@ -33,7 +33,7 @@ export function cachedTablesOf(
 ): readonly string[] | undefined {
   const changed = new Set<string>();
   for (const { tables, calls } of writes) {
-    if (tables === undefined || isEffective({ tables: [], calls }, board)) return undefined;
+    if (tables === undefined || modifiesData({ tables: [], calls }, board)) return undefined;
     const matches = tables.map((table) => relationsNamed(table, board));
     if (matches.some((names) => names.length === 0)) return undefined;
     for (const name of matches.flat()) changed.add(name);

@@ -6,20 +6,20 @@ import type { DataRequest } from "../../model/data-request.js";
 import type { AccessGuard, Caller } from "./guard.js";
 
 /** Returns the reason for denying a data operation, or undefined if it is allowed. */
-export function dataRefusal(
+export function checkDataAccess(
   guard: AccessGuard,
   caller: Caller,
   { kind, namespace }: Pick<DataRequest, "kind" | "namespace">,
 ): CacheError | undefined {
   // A load lease blocks other loaders, and lets its holder write the value.
-  return guard.mayDo(caller, kind === "get" || kind === "scan" ? "read" : "write", namespace);
+  return guard.checkAccess(caller, kind === "get" || kind === "scan" ? "read" : "write", namespace);
 }
 
 /** Repeats the check when the reply arrives: a load may wait for a value that is written later. */
-export function lateRefusal(
+export function recheckDataAccess(
   guard: AccessGuard,
   caller: Caller,
   request: DataRequest,
 ): CacheError | undefined {
-  return request.kind === "load" ? dataRefusal(guard, caller, request) : undefined;
+  return request.kind === "load" ? checkDataAccess(guard, caller, request) : undefined;
 }

@@ -10,7 +10,7 @@ const windowMs = 10_000;
 /** The maximum number of tracked addresses. The oldest are discarded first. */
 const addressesMax = 10_000;
 
-type Window = { readonly beganAt: Instant; readonly guesses: Set<string> };
+type Window = { readonly startedAt: Instant; readonly guesses: Set<string> };
 
 export class FailedLogins {
   readonly #windows = new Map<string, Window>();
@@ -27,7 +27,7 @@ export class FailedLogins {
    */
   add(address: string, guess: string | undefined, now: Instant): boolean {
     const current = this.#windowOf(address, now);
-    const window = current ?? { beganAt: now, guesses: new Set<string>() };
+    const window = current ?? { startedAt: now, guesses: new Set<string>() };
     if (guess !== undefined) window.guesses.add(guess);
     if (current !== undefined) return false;
     this.#windows.delete(address);
@@ -41,6 +41,6 @@ export class FailedLogins {
 
   #windowOf(address: string, now: Instant): Window | undefined {
     const window = this.#windows.get(address);
-    return window !== undefined && now - window.beganAt < windowMs ? window : undefined;
+    return window !== undefined && now - window.startedAt < windowMs ? window : undefined;
   }
 }

@@ -4,14 +4,14 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import {
   type Action,
-  denial,
-  type NamespaceView,
+  type AllowedNamespaces,
+  allowedNamespacesOf,
+  denialReason,
   type Principal,
-  viewOf,
 } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { CertifiedName } from "../../model/certified-name.js";
-import { type AccessToken, tokenIdOf, type User, type Users, userIn } from "../../model/user.js";
+import type { CertificateIdentity } from "../../model/certificate-identity.js";
+import { type AccessToken, findUser, tokenIdOf, type User, type Users } from "../../model/user.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
@@ -25,44 +25,44 @@ export type Credentials = {
   /** The user that the token must belong to, if the protocol supplies one. */
   readonly user?: string | undefined;
   /** The subject of the connection's certificate. Ignored if a token is present. */
-  readonly certificate?: CertifiedName | undefined;
+  readonly certificate?: CertificateIdentity | undefined;
 };
 
 /**
  * Callers that must authenticate: `all`; only those that present credentials, while a cluster
  * enables authentication (`willing`); or `nobody`, which ignores credentials.
  */
-export type AuthRequirement = "all" | "willing" | "nobody";
+export type AuthMode = "all" | "willing" | "nobody";
 
 export type GuardOptions = {
-  readonly demand: AuthRequirement;
+  readonly authMode: AuthMode;
   readonly users: () => Users;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
 };
 
-type Presented =
+type Credential =
   | { readonly kind: "token"; readonly token: string; readonly user: string | undefined }
-  | { readonly kind: "certificate"; readonly of: CertifiedName };
+  | { readonly kind: "certificate"; readonly subject: CertificateIdentity };
 
-/** An authenticated caller. Check {@link Guard.mayDo} before each of its actions. */
+/** An authenticated caller. Check {@link Guard.checkAccess} before each of its actions. */
 export class Caller {
   /** The user's name, for the history; undefined means anonymous. */
   readonly name: string | undefined;
   /** Undefined if the caller is unrestricted, as when security is off. */
-  readonly presented: Presented | undefined;
+  readonly credential: Credential | undefined;
   /** The inputs and result of the last check, cached. */
   users: Users | undefined;
   expiresAt = Number.POSITIVE_INFINITY;
   principal: Principal | CacheError | undefined;
   /** The namespaces of the last permitted read and write, cached. */
-  readable: string | undefined;
-  writable: string | undefined;
+  lastReadable: string | undefined;
+  lastWritable: string | undefined;
 
-  constructor(name: string | undefined, presented: Presented | undefined) {
+  constructor(name: string | undefined, credential: Credential | undefined) {
     this.name = name;
-    this.presented = presented;
+    this.credential = credential;
   }
 }
 
@@ -72,14 +72,14 @@ export const anonymous = new Caller(undefined, undefined);
 /** The part of the guard that the listeners use. */
 export type AccessGuard = Pick<
   Guard,
-  "isOpen" | "authenticate" | "mayDo" | "allows" | "view" | "onAccessChange"
+  "isOpen" | "authenticate" | "checkAccess" | "allows" | "view" | "onAccessChange"
 >;
 
 /** A guard that requires no credentials. */
 export const openGuard: AccessGuard = {
   isOpen: true,
   authenticate: () => anonymous,
-  mayDo: () => undefined,
+  checkAccess: () => undefined,
   allows: () => true,
   view: () => undefined,
   onAccessChange: () => undefined,
@@ -87,11 +87,11 @@ export const openGuard: AccessGuard = {
 
 export class Guard {
   readonly #options: GuardOptions;
-  readonly #failed = new FailedLogins();
+  readonly #failedLogins = new FailedLogins();
   /** Tokens that were accepted here. They work even while their address is blocked. */
   readonly #accepted = new Set<string>();
   /** Cached views, keyed by the roles that they derive from. */
-  readonly #views = new WeakMap<object, Record<"see" | "read", NamespaceView | undefined>>();
+  readonly #views = new WeakMap<object, Record<"see" | "read", AllowedNamespaces | undefined>>();
   /** An index from token id to user, for one version of `users`. */
   #owners: { readonly users: Users; readonly byToken: ReadonlyMap<string, User> } | undefined;
   readonly #listeners: (() => void)[] = [];
@@ -104,7 +104,7 @@ export class Guard {
 
   /** Whether access is unrestricted. */
   get isOpen(): boolean {
-    return this.#options.demand === "nobody";
+    return this.#options.authMode === "nobody";
   }
 
   /**
@@ -113,35 +113,35 @@ export class Guard {
    * revoked
    */
   authenticate(credentials: Credentials): Caller {
-    const { demand, clock } = this.#options;
+    const { authMode, clock } = this.#options;
     const { address, user, certificate } = credentials;
     // A token read from a file may end with a newline.
     const token = credentials.token?.trim();
     const isAnonymous = token === undefined && certificate === undefined;
-    if (demand === "nobody" || (demand === "willing" && isAnonymous)) {
+    if (authMode === "nobody" || (authMode === "willing" && isAnonymous)) {
       return anonymous;
     }
     const id = token === undefined ? undefined : tokenIdOf(token);
     const isKnown = id !== undefined && this.#accepted.has(id);
-    if (token !== undefined && !isKnown && this.#failed.isBlocked(address, clock.now())) {
+    if (token !== undefined && !isKnown && this.#failedLogins.isBlocked(address, clock.now())) {
       this.#options.metrics.count("holdfast_logins_refused_total", 1, { reason: "too-many" });
       throw unauthenticated(`too many failed logins from ${address}; wait ten seconds and retry`);
     }
-    const presented: Presented | undefined =
+    const credential: Credential | undefined =
       token !== undefined
         ? { kind: "token", token, user }
-        : certificate && { kind: "certificate", of: certificate };
+        : certificate && { kind: "certificate", subject: certificate };
     // Missing credentials do not count as a failed attempt: some protocols let callers sign in
     // later.
-    if (presented === undefined) {
+    if (credential === undefined) {
       throw unauthenticated(
         "authentication required: provide a token (HOLDFAST_TOKEN) or a client certificate",
       );
     }
-    const caller = new Caller(this.#nameOf(presented), presented);
+    const caller = new Caller(this.#nameOf(credential), credential);
     const principal = this.#check(caller);
     if (principal instanceof CacheError)
-      throw this.#loginFailed(address, presented.kind, principal.message, token);
+      throw this.#rejectLogin(address, credential.kind, principal.message, token);
     if (id !== undefined) this.#accepted.add(id);
     return caller;
   }
@@ -151,26 +151,28 @@ export class Guard {
    * @param namespace undefined means the cluster itself
    * @returns PERMISSION_DENIED, or UNAUTHENTICATED once its credentials have expired or are revoked
    */
-  mayDo(caller: Caller, action: Action, namespace?: string): CacheError | undefined {
-    if (caller.presented === undefined) return undefined;
+  checkAccess(caller: Caller, action: Action, namespace?: string): CacheError | undefined {
+    if (caller.credential === undefined) return undefined;
     const principal = this.#check(caller);
     if (principal instanceof CacheError) return principal;
     if (namespace !== undefined) {
-      if (action === "read" && caller.readable === namespace) return undefined;
-      if (action === "write" && caller.writable === namespace) return undefined;
+      if (action === "read" && caller.lastReadable === namespace) return undefined;
+      if (action === "write" && caller.lastWritable === namespace) return undefined;
     }
-    const reason = denial(principal, action, namespace);
+    const reason = denialReason(principal, action, namespace);
     if (reason !== undefined) return new CacheError("PERMISSION_DENIED", reason);
-    if (action === "read") caller.readable = namespace;
-    if (action === "write") caller.writable = namespace;
+    if (action === "read") caller.lastReadable = namespace;
+    if (action === "write") caller.lastWritable = namespace;
     return undefined;
   }
 
-  /** Whether a caller may do something. Unlike {@link mayDo} it builds no error. */
+  /** Whether a caller may do something. Unlike {@link checkAccess} it builds no error. */
   allows(caller: Caller, action: Action, namespace?: string): boolean {
-    if (caller.presented === undefined) return true;
+    if (caller.credential === undefined) return true;
     const principal = this.#check(caller);
-    return !(principal instanceof CacheError) && denial(principal, action, namespace) === undefined;
+    return (
+      !(principal instanceof CacheError) && denialReason(principal, action, namespace) === undefined
+    );
   }
 
   /**
@@ -201,14 +203,17 @@ export class Guard {
    * object until the caller's roles change.
    * @throws {CacheError} UNAUTHENTICATED once its credentials have expired or are revoked
    */
-  view(caller: Caller, action: "see" | "read"): NamespaceView | undefined {
-    if (caller.presented === undefined) return undefined;
+  view(caller: Caller, action: "see" | "read"): AllowedNamespaces | undefined {
+    if (caller.credential === undefined) return undefined;
     const principal = this.#check(caller);
     if (principal instanceof CacheError) throw principal;
     const key = principal.kind === "user" ? principal.grants : principal;
     let views = this.#views.get(key);
     if (views === undefined) {
-      views = { see: viewOf(principal, "see"), read: viewOf(principal, "read") };
+      views = {
+        see: allowedNamespacesOf(principal, "see"),
+        read: allowedNamespacesOf(principal, "read"),
+      };
       this.#views.set(key, views);
     }
     return views[action];
@@ -220,20 +225,20 @@ export class Guard {
     const isFresh = caller.users === users && this.#options.clock.wall() < caller.expiresAt;
     if (isFresh && caller.principal !== undefined) return caller.principal;
     caller.users = users;
-    caller.readable = undefined;
-    caller.writable = undefined;
+    caller.lastReadable = undefined;
+    caller.lastWritable = undefined;
     caller.principal = this.#principalOf(caller, users);
     return caller.principal;
   }
 
   #principalOf(caller: Caller, users: Users): Principal | CacheError {
-    const { presented } = caller;
-    if (presented === undefined)
+    const { credential } = caller;
+    if (credential === undefined)
       return unauthenticated("authentication required: provide a token or a client certificate");
-    if (presented.kind === "token") return this.#ownerOf(caller, presented, users);
-    const { of } = presented;
+    if (credential.kind === "token") return this.#verifyToken(caller, credential, users);
+    const { subject: of } = credential;
     if (of.kind === "node") return of;
-    const user = userIn(users, of.name);
+    const user = findUser(users, of.name);
     if (user === undefined)
       return unauthenticated(
         `the client certificate names an unknown user, ${of.name}; create it with cachectl user`,
@@ -248,18 +253,18 @@ export class Guard {
     return principalOf(user);
   }
 
-  #ownerOf(
+  #verifyToken(
     caller: Caller,
-    presented: Extract<Presented, { kind: "token" }>,
+    credential: Extract<Credential, { kind: "token" }>,
     users: Users,
   ): Principal | CacheError {
-    const id = tokenIdOf(presented.token);
+    const id = tokenIdOf(credential.token);
     const user = id === undefined ? undefined : this.#byToken(users).get(id);
     const record = user?.tokens.find((one) => one.id === id);
-    if (user === undefined || record === undefined || !isTokenOf(record, presented.token)) {
+    if (user === undefined || record === undefined || !matchesToken(record, credential.token)) {
       return unauthenticated("the token is invalid or revoked");
     }
-    if (presented.user !== undefined && presented.user !== user.name) {
+    if (credential.user !== undefined && credential.user !== user.name) {
       return unauthenticated("the token is invalid or revoked");
     }
     caller.expiresAt = record.expiresAt ?? Number.POSITIVE_INFINITY;
@@ -271,9 +276,9 @@ export class Guard {
     return principalOf(user);
   }
 
-  #nameOf(presented: Presented): string | undefined {
-    if (presented.kind === "certificate") return presented.of.name;
-    return this.#byToken(this.#options.users()).get(tokenIdOf(presented.token) ?? "")?.name;
+  #nameOf(credential: Credential): string | undefined {
+    if (credential.kind === "certificate") return credential.subject.name;
+    return this.#byToken(this.#options.users()).get(tokenIdOf(credential.token) ?? "")?.name;
   }
 
   #byToken(users: Users): ReadonlyMap<string, User> {
@@ -286,10 +291,10 @@ export class Guard {
     return this.#owners.byToken;
   }
 
-  #loginFailed(address: string, reason: string, message: string, token?: string): CacheError {
+  #rejectLogin(address: string, reason: string, message: string, token?: string): CacheError {
     const { clock, logger, metrics } = this.#options;
     metrics.count("holdfast_logins_refused_total", 1, { reason });
-    if (this.#failed.add(address, token && digestOf(token).toString("hex"), clock.now()))
+    if (this.#failedLogins.add(address, token && digestOf(token).toString("hex"), clock.now()))
       logger.warn("authentication failed", { address, why: message });
     return unauthenticated(message);
   }
@@ -300,7 +305,7 @@ function principalOf({ name, grants }: User): Principal {
 }
 
 /** Compares the hashes in constant time. */
-function isTokenOf({ hash }: AccessToken, token: string): boolean {
+function matchesToken({ hash }: AccessToken, token: string): boolean {
   const digest = digestOf(token);
   const stored = Buffer.from(hash, "hex");
   return stored.length === digest.length && timingSafeEqual(stored, digest);

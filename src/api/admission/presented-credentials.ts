@@ -2,7 +2,10 @@
 // connection's client certificate (mTLS).
 
 import { TLSSocket } from "node:tls";
-import { type CertifiedName, certifiedNameOf } from "../../model/certified-name.js";
+import {
+  type CertificateIdentity,
+  parseCertificateIdentity,
+} from "../../model/certificate-identity.js";
 import type { Credentials } from "./guard.js";
 
 /** The parts of a certificate that identify its subject. Its signature must have been checked. */
@@ -20,7 +23,7 @@ const bearer = /^bearer +(\S+) *$/i;
 export function credentialsFrom(
   address: string,
   authorization: string | undefined,
-  certificate: () => CertifiedName | undefined,
+  certificate: () => CertificateIdentity | undefined,
 ): Credentials {
   if (authorization === undefined) return { address, certificate: certificate() };
   // A header with another scheme counts as an invalid token, not a missing one.
@@ -29,16 +32,16 @@ export function credentialsFrom(
 
 export function nameOnCertificate(
   certificate: PresentedCertificate | undefined,
-): CertifiedName | undefined {
+): CertificateIdentity | undefined {
   if (certificate === undefined) return undefined;
-  return certifiedNameOf(
+  return parseCertificateIdentity(
     certificate.subjectaltname ?? "",
     Date.parse(certificate.valid_from) / 1000,
   );
 }
 
 /** The subject of a connection's certificate, if the cluster's authority signed it. */
-export function certificateOf(socket: unknown): CertifiedName | undefined {
+export function certificateOf(socket: unknown): CertificateIdentity | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   return nameOnCertificate(socket.getPeerCertificate());
 }

@@ -68,13 +68,13 @@ export class RateLimiters {
   open(user: string | undefined): RateLimiter | undefined {
     const { perClient, perUser } = this.#rates;
     const buckets: RateBucket[] = [];
-    if (perClient !== undefined) buckets.push(this.#bucket(perClient));
-    if (perUser !== undefined && user !== undefined) buckets.push(this.#ofUser(user, perUser));
+    if (perClient !== undefined) buckets.push(this.#newBucket(perClient));
+    if (perUser !== undefined && user !== undefined) buckets.push(this.#userBucket(user, perUser));
     return buckets.length === 0 ? undefined : new RateLimiter(this.#clock, buckets);
   }
 
   /** The rate limiter of the client that makes unary calls from this address. */
-  caller(address: string, user: string | undefined): RateLimiter | undefined {
+  forAddress(address: string, user: string | undefined): RateLimiter | undefined {
     const name = `${address} ${user ?? ""}`;
     const rateLimiter = this.#callers.get(name) ?? this.open(user);
     if (rateLimiter === undefined) return undefined;
@@ -84,8 +84,8 @@ export class RateLimiters {
     return rateLimiter;
   }
 
-  #ofUser(user: string, perSecond: number): RateBucket {
-    const bucket = this.#users.get(user) ?? this.#bucket(perSecond);
+  #userBucket(user: string, perSecond: number): RateBucket {
+    const bucket = this.#users.get(user) ?? this.#newBucket(perSecond);
     this.#users.delete(user);
     this.#users.set(user, bucket);
     evictOldest(this.#users);
@@ -93,9 +93,9 @@ export class RateLimiters {
   }
 
   /** Allows a burst of one second's requests. */
-  #bucket(perSecond: number): RateBucket {
+  #newBucket(perSecond: number): RateBucket {
     const bucket = new RateBucket();
-    bucket.change(perSecond, perSecond, this.#clock.now());
+    bucket.setRate(perSecond, perSecond, this.#clock.now());
     return bucket;
   }
 }

@@ -8,7 +8,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { Clock } from "../../ports/clock.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
-import type { TurnShare } from "./turn-share.js";
+import type { TurnBudget } from "./turn-budget.js";
 
 /** The approximate memory of a request besides its contents. */
 const requestBytes = 2048;
@@ -21,38 +21,38 @@ export type QueuedRequest = {
   /** False for invalidations, and for requests that other callers wait for. */
   readonly isSheddable: boolean;
   /** Whether the caller still waits. */
-  isWanted(): boolean;
+  isAwaited(): boolean;
   /** Must not throw. */
   run(): void;
   reject(error: CacheError): void;
 };
 
-export type RequestQueueParts = {
-  readonly share: Pick<TurnShare, "isSpent" | "await">;
+export type RequestQueueDeps = {
+  readonly share: Pick<TurnBudget, "isSpent" | "enqueue">;
   readonly clock: Pick<Clock, "now">;
-  readonly delays: Pick<DelayMeter, "queued" | "shed">;
+  readonly delays: Pick<DelayMeter, "recordQueueTime" | "shed">;
 };
 
 const shedError = new CacheError("OVERLOADED", "the request queued too long; retry later");
 
 export class RequestQueue {
-  readonly #parts: RequestQueueParts;
+  readonly #deps: RequestQueueDeps;
   readonly #shedder = new LoadShedder();
   readonly #waiting = new RingBuffer<{ readonly request: QueuedRequest; readonly at: number }>();
   #bytes = 0;
 
-  constructor(parts: RequestQueueParts) {
-    this.#parts = parts;
+  constructor(deps: RequestQueueDeps) {
+    this.#deps = deps;
   }
 
   /** Whether a new request may run without {@link add}. */
   get isFree(): boolean {
-    return this.#waiting.length === 0 && !this.#parts.share.isSpent;
+    return this.#waiting.length === 0 && !this.#deps.share.isSpent;
   }
 
   add(request: QueuedRequest): void {
-    const { share, clock } = this.#parts;
-    if (this.#waiting.length === 0) share.await(this.#serve);
+    const { share, clock } = this.#deps;
+    if (this.#waiting.length === 0) share.enqueue(this.#serve);
     this.#waiting.push({ request, at: clock.now() });
     this.#bytes += requestBytes + request.bytes;
     // Backpressure: no input is read while this loop runs.
@@ -61,9 +61,9 @@ export class RequestQueue {
 
   /** The whole queue counts as a single waiter for the time share. */
   readonly #serve = (): void => {
-    const { share } = this.#parts;
+    const { share } = this.#deps;
     while (this.#waiting.length > 0 && !share.isSpent) this.#serveOldest();
-    if (this.#waiting.length > 0) share.await(this.#serve);
+    if (this.#waiting.length > 0) share.enqueue(this.#serve);
   };
 
   #serveOldest(): void {
@@ -72,17 +72,17 @@ export class RequestQueue {
     const { request, at } = oldest;
     this.#bytes -= requestBytes + request.bytes;
     if (this.#isLate(request, at) && request.isSheddable) {
-      this.#parts.delays.shed();
+      this.#deps.delays.shed();
       request.reject(shedError);
     } else request.run();
   }
 
-  #isLate({ timeoutMs: stated, isWanted }: QueuedRequest, queuedAt: number): boolean {
-    const now = this.#parts.clock.now();
+  #isLate({ timeoutMs: stated, isAwaited }: QueuedRequest, queuedAt: number): boolean {
+    const now = this.#deps.clock.now();
     const [waitedMs, timeoutMs] = [now - queuedAt, stated ?? assumedTimeoutMs];
-    this.#parts.delays.queued(waitedMs);
-    const isMissed = waitedMs >= timeoutMs && (stated !== undefined || !isWanted());
-    if (isMissed) this.#shedder.missed(timeoutMs, now);
+    this.#deps.delays.recordQueueTime(waitedMs);
+    const isMissed = waitedMs >= timeoutMs && (stated !== undefined || !isAwaited());
+    if (isMissed) this.#shedder.recordMiss(timeoutMs, now);
     return isMissed || this.#shedder.sheds(waitedMs, timeoutMs, now);
   }
 }

@@ -50,7 +50,7 @@ export async function readFields(request: IncomingMessage): Promise<Fields> {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT naming the invalid field */
-export function actionOf(fields: Fields): Action {
+export function parseAction(fields: Fields): Action {
   const text = (name: string): string => {
     const value = fields[name];
     if (typeof value === "string" && value.length <= 256) return value;
@@ -75,11 +75,11 @@ export function actionOf(fields: Fields): Action {
     case "delete-key":
     case "invalidate-key":
     case "invalidate-tag":
-      return { requestId, kind, namespace: text("namespace"), target: targetOf(fields) };
+      return { requestId, kind, namespace: text("namespace"), target: parseTarget(fields) };
     case "set-policy": {
       const isTrial = fields["isTrial"] === true;
       const named = { namespace: text("namespace"), version: integer("version") };
-      return { requestId, kind, ...named, config: textsOf(fields["config"]), isTrial };
+      return { requestId, kind, ...named, config: parseConfig(fields["config"]), isTrial };
     }
     default:
       throw invalid(`unknown action "${kind}"; valid actions: ${actionKinds}`);
@@ -87,12 +87,12 @@ export function actionOf(fields: Fields): Action {
 }
 
 /** The key id or tag of a request. */
-export function targetOf({ target }: Fields): string {
+export function parseTarget({ target }: Fields): string {
   if (typeof target === "string") return target;
   throw invalid("target must be a string");
 }
 
-function textsOf(value: unknown): Record<string, string> {
+function parseConfig(value: unknown): Record<string, string> {
   const entries = typeof value === "object" && value !== null ? Object.entries(value) : [];
   if (entries.length === 0) throw invalid("config must name the settings to change");
   return Object.fromEntries(
@@ -106,7 +106,7 @@ function textsOf(value: unknown): Record<string, string> {
 /** @throws {CacheError} PERMISSION_DENIED when the viewer lacks the required role */
 export function requireAllowed(action: Action, viewer: Viewer): void {
   const isWrite = actionPermissions[action.kind].action === "write";
-  const allows = isWrite ? viewer.writes : viewer.mayChange;
+  const allows = isWrite ? viewer.canWrite : viewer.mayChange;
   const isAllowed =
     actionPermissions[action.kind].scope === "namespace" && "namespace" in action
       ? allows(action.namespace)

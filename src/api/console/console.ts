@@ -7,11 +7,11 @@ import type { Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { redactedReport, visibleReport } from "../../model/statistics/memory-report.js";
-import { callerOfRequest } from "../admission/caller.js";
+import { authenticateRequest } from "../admission/caller.js";
 import type { AccessGuard } from "../admission/guard.js";
 import { asCacheError } from "../grpc/error-status.js";
 import { namespaceName } from "../grpc/request-fields.js";
-import { actionOf, readFields, requireAllowed, targetOf } from "./actions.js";
+import { parseAction, parseTarget, readFields, requireAllowed } from "./actions.js";
 import { LivePage } from "./live-page.js";
 import { memoryView } from "./memory-view.js";
 import { pageFile, pagePaths } from "./page-files.js";
@@ -38,7 +38,7 @@ export const consoleRoutes: ReadonlyMap<string, Permission> = new Map<string, Pe
   [clientsPath, { scope: "cluster", action: "see" }],
 ]);
 
-const statusOf: Readonly<Record<string, number>> = {
+const httpStatuses: Readonly<Record<string, number>> = {
   INVALID_ARGUMENT: 400,
   UNAUTHENTICATED: 401,
   PERMISSION_DENIED: 403,
@@ -49,7 +49,7 @@ const statusOf: Readonly<Record<string, number>> = {
 export class Console {
   readonly #source: ConsoleSource;
   readonly #guard: AccessGuard;
-  #open = 0;
+  #openStreams = 0;
 
   constructor(source: ConsoleSource, guard: AccessGuard) {
     this.#source = source;
@@ -57,7 +57,7 @@ export class Console {
   }
 
   /** Handles a request for one of {@link consoleRoutes}. */
-  async answer(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
+  async handle(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
     const { headers, socket, method } = request;
     const site: SiteRequest = { headers, ...connectionOf(socket), nodes: this.#source.nodes() };
     if (pagePaths.includes(path)) {
@@ -66,7 +66,7 @@ export class Console {
     }
     const refusal = crossSiteProblem(site, method === "POST");
     if (refusal !== undefined) {
-      refuse(response, new CacheError("PERMISSION_DENIED", refusal));
+      sendError(response, new CacheError("PERMISSION_DENIED", refusal));
       return;
     }
     // Pages of this cluster's other nodes may reconnect here.
@@ -88,13 +88,13 @@ export class Console {
         throw new CacheError("INVALID_ARGUMENT", `method ${method} is not allowed for ${path}`);
       }
       const viewer = this.#viewerOf(request);
-      if (path === streamPath) this.#stream(response, viewer);
-      else if (path === memoryPath) this.#memory(request, response, viewer());
-      else if (path === actionPath) await this.#act(request, response, viewer());
+      if (path === streamPath) this.#openStream(response, viewer);
+      else if (path === memoryPath) this.#sendMemory(request, response, viewer());
+      else if (path === actionPath) await this.#runAction(request, response, viewer());
       else if (path === clientsPath) send(response, 200, await this.#source.clients(viewer()));
       else send(response, 200, await this.#browse(request, path, viewer()));
     } catch (error) {
-      refuse(response, asCacheError(error));
+      sendError(response, asCacheError(error));
     }
   }
 
@@ -104,20 +104,20 @@ export class Console {
    */
   #viewerOf(request: IncomingMessage): () => Viewer {
     const guard = this.#guard;
-    const caller = callerOfRequest(request, guard);
+    const caller = authenticateRequest(request, guard);
     const viewer = (): Viewer => viewerOf(caller, guard);
     viewer();
     return viewer;
   }
 
-  #stream(response: ServerResponse, viewer: () => Viewer): void {
-    if (this.#open >= limits.consolePagesMax) {
+  #openStream(response: ServerResponse, viewer: () => Viewer): void {
+    if (this.#openStreams >= limits.consolePagesMax) {
       const text = `${limits.consolePagesMax} consoles are open; close one, or use another node`;
       throw new CacheError("OVERLOADED", text);
     }
-    this.#open++;
+    this.#openStreams++;
     response.on("close", () => {
-      this.#open--;
+      this.#openStreams--;
     });
     // Otherwise nginx holds the events back in its buffer.
     response.setHeader("x-accel-buffering", "no");
@@ -125,19 +125,19 @@ export class Console {
     new LivePage(response, this.#source, viewer);
   }
 
-  #memory(request: IncomingMessage, response: ServerResponse, viewer: Viewer): void {
+  #sendMemory(request: IncomingMessage, response: ServerResponse, viewer: Viewer): void {
     const query = new URLSearchParams(request.url?.slice(memoryPath.length));
     const [namespace, prefix] = [query.get("namespace") ?? "", utf8(query.get("prefix") ?? "")];
     // Memory sizes by prefix would reveal key names.
-    const isAllowed = prefix.length > 0 ? viewer.reads(namespace) : viewer.sees(namespace);
-    if (namespace !== "" && !isAllowed) throw notReader(viewer);
+    const isAllowed = prefix.length > 0 ? viewer.canRead(namespace) : viewer.canSee(namespace);
+    if (namespace !== "" && !isAllowed) throw readDenied(viewer);
     this.#source.memory({ namespace, prefix }, (report) => {
-      if (report instanceof CacheError) refuse(response, report);
+      if (report instanceof CacheError) sendError(response, report);
       else
         send(
           response,
           200,
-          memoryView(redactedReport(visibleReport(report, viewer.sees), viewer.reads)),
+          memoryView(redactedReport(visibleReport(report, viewer.canSee), viewer.canRead)),
         );
     });
   }
@@ -145,24 +145,29 @@ export class Console {
   async #browse(request: IncomingMessage, path: string, viewer: Viewer): Promise<object> {
     const query = new URLSearchParams(request.url?.slice(path.length));
     const namespace = namespaceName(query.get("namespace") ?? "");
-    if (!viewer.reads(namespace)) throw notReader(viewer);
+    if (!viewer.canRead(namespace)) throw readDenied(viewer);
     const { keys } = this.#source;
-    if (path === itemPath) return keys.item({ namespace, id: targetOf(await readFields(request)) });
+    if (path === itemPath)
+      return keys.item({ namespace, id: parseTarget(await readFields(request)) });
     const prefix = utf8(query.get("prefix") ?? "");
     return keys.search({ namespace, prefix, cursor: Number(query.get("cursor")) });
   }
 
-  async #act(request: IncomingMessage, response: ServerResponse, viewer: Viewer): Promise<void> {
-    const action = actionOf(await readFields(request));
+  async #runAction(
+    request: IncomingMessage,
+    response: ServerResponse,
+    viewer: Viewer,
+  ): Promise<void> {
+    const action = parseAction(await readFields(request));
     requireAllowed(action, viewer);
     this.#source.act(action, viewer, (error) => {
       if (error === undefined) send(response, 200, {});
-      else refuse(response, error);
+      else sendError(response, error);
     });
   }
 }
 
-function notReader({ name }: Viewer): CacheError {
+function readDenied({ name }: Viewer): CacheError {
   const text = `permission denied for ${name}; viewing keys requires the reader role`;
   return new CacheError("PERMISSION_DENIED", text);
 }
@@ -178,19 +183,19 @@ function sendFile(
     response.writeHead(405, { allow: "GET" }).end("only GET is allowed\n");
   } else if (file === undefined) {
     response.writeHead(404).end("this build does not include the console\n");
-  } else if (headers["if-none-match"] === file.tag) {
-    response.writeHead(304, { etag: file.tag }).end();
+  } else if (headers["if-none-match"] === file.etag) {
+    response.writeHead(304, { etag: file.etag }).end();
   } else {
-    const { type, tag, content } = file;
-    const defaultHeaders = { "content-type": type, "cache-control": "no-cache", etag: tag };
+    const { type, etag, content } = file;
+    const defaultHeaders = { "content-type": type, "cache-control": "no-cache", etag };
     response.writeHead(200, { ...defaultHeaders, ...pageHeaders(nodes, isSecure) });
     response.end(method === "HEAD" ? undefined : content);
   }
 }
 
-function refuse(response: ServerResponse, { code, message }: CacheError): void {
+function sendError(response: ServerResponse, { code, message }: CacheError): void {
   if (response.headersSent) response.end();
-  else send(response, statusOf[code] ?? 409, { error: { code, message } });
+  else send(response, httpStatuses[code] ?? 409, { error: { code, message } });
 }
 
 function send(response: ServerResponse, status: number, body: object): void {

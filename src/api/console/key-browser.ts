@@ -10,16 +10,16 @@ import type { Clock } from "../../ports/clock.js";
 import { headBytes, kindOf } from "../../redis/types/collections.js";
 import { cursorEnd, type KeyScanRequest, type ScannedKeys } from "../../service/key-scan.js";
 import type { CacheBackend } from "../grpc/cache-handlers.js";
-import { keyField, refusal } from "../grpc/request-fields.js";
+import { keyField, requestError } from "../grpc/request-fields.js";
 import type { ItemInspector } from "../resp/item-inspector.js";
 import type { ItemAction, ItemView, KeysView } from "./view.js";
 import { displayText, keyText } from "./views.js";
 
-export type KeyBrowserParts = Pick<CacheBackend, "cache" | "invalidations" | "keys"> & {
+export type KeyBrowserDeps = Pick<CacheBackend, "cache" | "invalidations" | "keys"> & {
   readonly inspector: ItemInspector;
 };
 
-const pageKeys = 100;
+const pageSize = 100;
 /** A search for a rare prefix returns partial results after this time, with a cursor. */
 const searchMs = 2000;
 const elementsMax = 100;
@@ -27,11 +27,11 @@ const valueBytesMax = 64 * 1024;
 const elementBytesMax = 1024;
 
 export class KeyBrowser {
-  readonly #parts: KeyBrowserParts;
+  readonly #deps: KeyBrowserDeps;
   readonly #clock: Clock;
 
-  constructor(parts: KeyBrowserParts, clock: Clock) {
-    this.#parts = parts;
+  constructor(deps: KeyBrowserDeps, clock: Clock) {
+    this.#deps = deps;
     this.#clock = clock;
   }
 
@@ -39,14 +39,14 @@ export class KeyBrowser {
     let { cursor } = query;
     // Higher cursors are reserved for the source server of an import.
     if (!Number.isInteger(cursor) || cursor < 0 || cursor >= 2 * cursorEnd) {
-      throw refusal("invalid cursor; start the search again");
+      throw requestError("invalid cursor; start the search again");
     }
-    const until = after(this.#clock.now(), searchMs);
+    const deadline = after(this.#clock.now(), searchMs);
     const keys: KeysView["keys"][number][] = [];
-    for (let count = pageKeys; ; count = Math.min(2 * count, limits.scanKeysMax)) {
+    for (let count = pageSize; ; count = Math.min(2 * count, limits.scanKeysMax)) {
       const request = { ...query, cursor, count, pattern: emptyBytes, headBytes };
       const page = await new Promise<ScannedKeys | CacheError>((resolve) => {
-        this.#parts.keys.scan(request, this.#deadline(), resolve);
+        this.#deps.keys.scan(request, this.#deadline(), resolve);
       });
       if (page instanceof CacheError) throw page;
       for (const { key, head } of page.entries) {
@@ -57,7 +57,7 @@ export class KeyBrowser {
         });
       }
       cursor = page.cursor;
-      if (cursor === 0 || keys.length >= pageKeys || this.#clock.now() > until)
+      if (cursor === 0 || keys.length >= pageSize || this.#clock.now() > deadline)
         return { keys, cursor };
       // Local shards respond synchronously, and heartbeats must not wait for the search.
       await nextTurn();
@@ -71,8 +71,8 @@ export class KeyBrowser {
     readonly namespace: string;
     readonly id: string;
   }): Promise<ItemView> {
-    const query = { namespace, key: keyOf(id), elementsMax };
-    const item = await this.#parts.inspector.describe(query, this.#deadline());
+    const query = { namespace, key: decodeKey(id), elementsMax };
+    const item = await this.#deps.inspector.describe(query, this.#deadline());
     return {
       ...item,
       ttlMs: item.ttlMs ?? null,
@@ -86,16 +86,16 @@ export class KeyBrowser {
     { kind, namespace, target }: ItemAction,
     respond: (error: CacheError | undefined) => void,
   ): void {
-    const { cache, invalidations } = this.#parts;
+    const { cache, invalidations } = this.#deps;
     const deadline = this.#deadline();
     if (kind === "delete-key") {
-      const request = { kind: "delete", namespace, key: keyOf(target), soft: false } as const;
+      const request = { kind: "delete", namespace, key: decodeKey(target), soft: false } as const;
       cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (executed) => {
         respond(executed.ok ? undefined : executed.error);
       });
       return;
     }
-    const [keys, tags] = kind === "invalidate-key" ? [[keyOf(target)], []] : [[], [target]];
+    const [keys, tags] = kind === "invalidate-key" ? [[decodeKey(target)], []] : [[], [target]];
     const options = { wholeNamespace: false, soft: false, wait: "IN_SYNC", deadline } as const;
     invalidations.invalidate({ namespace, keys, tags, ...options }, (result) => {
       if (!result.ok) respond(result.error);
@@ -115,9 +115,9 @@ export class KeyBrowser {
   }
 }
 
-function keyOf(id: string): Uint8Array {
+function decodeKey(id: string): Uint8Array {
   const key = Buffer.from(id, "base64");
   // The decoder skips invalid characters, which would select a different key.
-  if (key.toString("base64") !== id) throw refusal("the key must be encoded in base64");
+  if (key.toString("base64") !== id) throw requestError("the key must be encoded in base64");
   return keyField(key);
 }

@@ -5,7 +5,7 @@ import {
   type MemoryReport,
   type NamespaceMemory,
   savedPartOf,
-  unreadPartOf,
+  unreadFractionOf,
 } from "../../model/statistics/memory-report.js";
 import type { GroupView, MemoryView, NamespaceMemoryView } from "./view.js";
 import { keyText } from "./views.js";
@@ -23,7 +23,7 @@ export function memoryView({ namespaces, advice, silentNodes }: MemoryReport): M
 
 function namespaceView(memory: NamespaceMemory): NamespaceMemoryView {
   const { namespace: name, maxBytes, items, bytes, curve, observedMs, contents } = memory;
-  const named = (one: ItemGroup & { readonly pattern: Uint8Array }) =>
+  const patternView = (one: ItemGroup & { readonly pattern: Uint8Array }) =>
     groupView(keyText(one.pattern), one);
   return {
     ...{ name, maxBytes, items, bytes, curve, observedMs },
@@ -34,8 +34,8 @@ function namespaceView(memory: NamespaceMemory): NamespaceMemoryView {
             sampledItems: contents.sampledItems,
             live: groupView("", contents.live),
             deadBytes: contents.deadBytes,
-            prefixes: contents.prefixes.map(named),
-            tags: contents.tags.map(named),
+            prefixes: contents.prefixes.map(patternView),
+            tags: contents.tags.map(patternView),
             ages: contents.ages
               .filter((one) => one.bytes > 0)
               .map((one) => groupView(ageText(one.belowMs), one)),
@@ -49,7 +49,7 @@ function namespaceView(memory: NamespaceMemory): NamespaceMemoryView {
 function groupView(name: string, group: ItemGroup): GroupView {
   const { items, bytes, lastingBytes } = group;
   const lastingPart = bytes === 0 ? null : lastingBytes / bytes;
-  return { name, items, bytes, unreadPart: unreadPartOf(group) ?? null, lastingPart };
+  return { name, items, bytes, unreadPart: unreadFractionOf(group) ?? null, lastingPart };
 }
 
 function ageText(belowMs: number): string {

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 
-export type PageFile = { readonly type: string; readonly content: Buffer; readonly tag: string };
+export type PageFile = { readonly type: string; readonly content: Buffer; readonly etag: string };
 
 const files: Readonly<Record<string, readonly [name: string, type: string]>> = {
   "/": ["index.html", "text/html; charset=utf-8"],
@@ -28,8 +28,8 @@ export function pageFile(path: string): PageFile | undefined {
   } catch {
     return undefined;
   }
-  const tag = `"${createHash("sha256").update(content).digest("base64url").slice(0, 22)}"`;
-  const file = { type, content, tag };
+  const etag = `"${createHash("sha256").update(content).digest("base64url").slice(0, 22)}"`;
+  const file = { type, content, etag };
   fileCache.set(path, file);
   return file;
 }

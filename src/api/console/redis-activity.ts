@@ -52,9 +52,9 @@ export class RedisActivity {
     });
   }
 
-  async view({ name: user = "", mayOperate, readsAll, reads }: Viewer): Promise<ClientsView> {
+  async view({ name: user = "", mayOperate, readsAll, canRead }: Viewer): Promise<ClientsView> {
     const { calls, self, state, options } = this.#node;
-    const namespaces = this.#redis.services.databases.namespaces().filter(reads);
+    const namespaces = this.#redis.services.databases.namespaces().filter(canRead);
     const access = { user, namespaces, mayOperate, readsAll };
     const reports = [this.#report(access)];
     const others = [...state.nodes.values()]
@@ -70,7 +70,7 @@ export class RedisActivity {
     const counts = this.#redis.rejections();
     const silentNodes = await new Promise<readonly string[]>((done) => {
       if (state.clusterVersion < versionNeeded) done(others);
-      else queryNodes(calls, others, call, { take: (_from, one) => reports.push(one), done });
+      else queryNodes(calls, others, call, { onResponse: (_from, one) => reports.push(one), done });
     });
     const slow = reports.flatMap((one) => one.slow).sort((a, b) => b.time - a.time);
     return {
@@ -93,7 +93,7 @@ export class RedisActivity {
       (one) => access.mayOperate || isVisible(one, access),
     );
     // Slow commands contain keys and values, which the operator role does not allow reading.
-    const slow = stats.slow.filter(
+    const slow = stats.slowLog.filter(
       ({ namespace = "" }) => access.readsAll || access.namespaces.includes(namespace),
     );
     return {

@@ -5,9 +5,9 @@ import { after } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { MemoryReport } from "../../model/statistics/memory-report.js";
 import type { Clock } from "../../ports/clock.js";
-import type { AdminChangeOptions, Changed } from "../../service/admin/admin-service.js";
+import type { AdminChangeOptions, ChangeResult } from "../../service/admin/admin-service.js";
 import type { ClusterWatch } from "../../service/admin/cluster-watch.js";
-import { refusalAsOf } from "../../service/admin/control-reader.js";
+import { flagIfUnconfirmed } from "../../service/admin/control-reader.js";
 import type { MemoryRequest } from "../../service/memory/memory-reports.js";
 import { type AdminBackend, nodeStateCommand } from "../grpc/admin/admin-handlers.js";
 import { nodeStateNumber } from "../grpc/topology-messages.js";
@@ -49,7 +49,7 @@ export type ConsoleSource = {
 };
 
 /** The timeout of an action. */
-const actionMs = 10_000;
+const actionTimeoutMs = 10_000;
 
 type Parts = {
   readonly release: string;
@@ -96,12 +96,12 @@ export class NodeConsole implements ConsoleSource {
       revision: traffic.revision,
       cluster: clusterView(status, (node) => consoleUrl(node, isSecure)),
       shards: this.#shards([shards, nodes, served], status),
-      traffic: trafficView(watched, { revision, wall: clock.wall() }, viewer.sees),
-      namespaces: namespaceViews(state, viewer).filter(({ name }) => viewer.sees(name)),
+      traffic: trafficView(watched, { revision, wall: clock.wall() }, viewer.canSee),
+      namespaces: namespaceViews(state, viewer).filter(({ name }) => viewer.canSee(name)),
       operations: operationViews(watched, state),
       events: viewer.mayOperate ? this.#events([state.history], state.history) : null,
       losses: lossViews(state),
-      hotKeys: hotKeys.filter(({ namespace }) => viewer.reads(namespace)).map(hotKeyView),
+      hotKeys: hotKeys.filter(({ namespace }) => viewer.canRead(namespace)).map(hotKeyView),
     };
   }
 
@@ -111,15 +111,15 @@ export class NodeConsole implements ConsoleSource {
       return;
     }
     const { clock } = this.#parts;
-    const deadline = after(clock.now(), actionMs);
+    const deadline = after(clock.now(), actionTimeoutMs);
     const { requestId } = action;
     const options = { requestId, basisIndex: 0, deadline, by: viewer.name };
-    this.#perform(action, options, (changed) => respond(changed.ok ? undefined : changed.error));
+    this.#perform(action, options, (result) => respond(result.ok ? undefined : result.error));
   }
 
   memory(query: MemoryRequest, respond: (report: MemoryReport | CacheError) => void): void {
     const { backend, clock } = this.#parts;
-    backend.memory.query(query, after(clock.now(), actionMs), respond);
+    backend.memory.query(query, after(clock.now(), actionTimeoutMs), respond);
   }
 
   clients(viewer: Viewer): Promise<ClientsView> {
@@ -129,7 +129,7 @@ export class NodeConsole implements ConsoleSource {
   #perform(
     action: Exclude<Action, ItemAction>,
     options: AdminChangeOptions,
-    respond: (changed: Changed) => void,
+    respond: (result: ChangeResult) => void,
   ): void {
     const { admin, resharding } = this.#parts.backend;
     const reason = "requested in the console";
@@ -147,7 +147,7 @@ export class NodeConsole implements ConsoleSource {
             admin.change(nodeStateCommand(request, state), options, respond);
           } catch (error) {
             if (!(error instanceof CacheError)) throw error;
-            respond({ ok: false, error: refusalAsOf(error, asOf) });
+            respond({ ok: false, error: flagIfUnconfirmed(error, asOf) });
           }
         });
         return;

@@ -2,7 +2,7 @@
 // both import them.
 
 /** Sent first, and again when the caller's roles change. */
-export type Welcome = {
+export type SessionView = {
   /** The node that serves the page. */
   readonly node: string;
   readonly release: string;
@@ -251,7 +251,7 @@ export type ItemAction = {
 
 /** The events of the stream by name. Each replaces its predecessor, except for `traffic`. */
 export type Views = {
-  readonly welcome: Welcome;
+  readonly welcome: SessionView;
   readonly cluster: ClusterView;
   readonly shards: readonly ShardView[];
   readonly traffic: TrafficView;
@@ -285,4 +285,4 @@ export type Action = { readonly requestId: string } & (
 );
 
 /** The response to an action: empty on success, otherwise the error. */
-export type Done = { readonly error?: { readonly code: string; readonly message: string } };
+export type ActionResult = { readonly error?: { readonly code: string; readonly message: string } };

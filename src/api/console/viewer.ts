@@ -11,25 +11,25 @@ export type Viewer = {
   /** Whether the viewer may see every namespace. */
   readonly seesAll: boolean;
   readonly readsAll: boolean;
-  sees(namespace: string): boolean;
-  reads(namespace: string): boolean;
-  writes(namespace: string): boolean;
+  canSee(namespace: string): boolean;
+  canRead(namespace: string): boolean;
+  canWrite(namespace: string): boolean;
   mayChange(namespace: string): boolean;
 };
 
 /** @throws {CacheError} if the caller may see nothing */
 export function viewerOf(caller: Caller, guard: AccessGuard): Viewer {
-  const refusal = guard.mayDo(caller, "see");
+  const refusal = guard.checkAccess(caller, "see");
   if (refusal !== undefined) throw refusal;
-  const [seen, read] = [guard.view(caller, "see"), guard.view(caller, "read")];
+  const [visible, read] = [guard.view(caller, "see"), guard.view(caller, "read")];
   return {
     name: caller.name,
-    mayOperate: guard.mayDo(caller, "operate") === undefined,
-    seesAll: seen === undefined,
-    sees: (namespace) => seen?.has(namespace) ?? true,
-    reads: (namespace) => read?.has(namespace) ?? true,
+    mayOperate: guard.checkAccess(caller, "operate") === undefined,
+    seesAll: visible === undefined,
+    canSee: (namespace) => visible?.has(namespace) ?? true,
+    canRead: (namespace) => read?.has(namespace) ?? true,
     readsAll: read === undefined,
-    writes: (namespace) => guard.mayDo(caller, "write", namespace) === undefined,
-    mayChange: (namespace) => guard.mayDo(caller, "operate", namespace) === undefined,
+    canWrite: (namespace) => guard.checkAccess(caller, "write", namespace) === undefined,
+    mayChange: (namespace) => guard.checkAccess(caller, "operate", namespace) === undefined,
   };
 }

@@ -40,7 +40,7 @@ export function clusterView(
 ): ClusterView {
   const { state, reports, leader } = status;
   const members = [...state.nodes.values()].filter((node) => node.state !== "GONE");
-  const { isFlawless, problems } = healthOf(healthFacts({ ...status, asked: status }));
+  const { isFlawless, problems } = healthOf(healthFacts({ ...status, polled: status }));
   return {
     name: state.clusterId ?? "",
     isWell: isFlawless,
@@ -91,7 +91,7 @@ export function trafficView(
   { revision, wall }: { readonly revision: number; readonly wall: number },
   isVisible: (namespace: string) => boolean,
 ): TrafficView {
-  const slots = traffic.since(revision, isVisible).map(({ at, all, rows }) => ({
+  const slots = traffic.changedSince(revision, isVisible).map(({ at, all, rows }) => ({
     at,
     rows: [rowOf("", all), ...[...rows].map(([name, point]) => rowOf(name, point))],
   }));
@@ -100,13 +100,13 @@ export function trafficView(
 
 function rowOf(namespace: string, point: TrafficPoint): TrafficRow {
   const { requests, failures, p50, p99, hits, misses, items, bytes } = point;
-  const times = [rounded(p50), rounded(p99)] as const;
+  const times = [roundLatency(p50), roundLatency(p99)] as const;
   const row = [namespace, requests, failures, ...times, hits, misses, items, bytes] as const;
   return failures > 0 ? [...row, point.failureCode] : row;
 }
 
 /** Rounds to three significant digits, which suffices for a chart. */
-function rounded(value: number | null): number | null {
+function roundLatency(value: number | null): number | null {
   return value === null ? null : Number(value.toPrecision(3));
 }
 
@@ -117,8 +117,8 @@ export function namespaceViews({ namespaces }: ControlState, viewer: Viewer): Na
     maxBytes: config.maxBytes,
     config: configTexts(config),
     mayChange: viewer.mayChange(name),
-    mayRead: viewer.reads(name),
-    mayWrite: viewer.writes(name),
+    mayRead: viewer.canRead(name),
+    mayWrite: viewer.canWrite(name),
   }));
 }
 

@@ -1,7 +1,7 @@
 // The permission that each gRPC method requires (RBAC), and the filters that hide other namespaces
 // in its response. A node refuses to start if a method has no rule.
 
-import type { Action, NamespaceView, Permission } from "../../model/access.js";
+import type { Action, AllowedNamespaces, Permission } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import {
   type MemoryReport,
@@ -17,30 +17,34 @@ export type AccessRule = Permission & {
    * The access that a request requires, if it depends on its fields. `each part`: the handler of a
    * stream or batch checks its messages or items. Default: the declared action, on the cluster.
    */
-  readonly needs?: ((request: never) => Requirement) | "each part";
+  readonly requirement?: ((request: never) => Requirement) | "each part";
   /** Filters out the namespaces that the caller may not see. */
-  readonly hides?: (response: never, visible: NamespaceView) => unknown;
+  readonly filter?: (response: never, visible: AllowedNamespaces) => unknown;
   /** Filters responses that reveal items, which require read permission. */
-  readonly hidesItems?: (response: never, read: NamespaceView) => unknown;
+  readonly filterItems?: (response: never, read: AllowedNamespaces) => unknown;
 };
 
 type Named = { readonly name: string };
 type Namespaced = { readonly namespace: string };
 
-const open: AccessRule = { scope: "node", action: "none" };
+const publicRule: AccessRule = { scope: "node", action: "none" };
 const cluster = (action: Action): AccessRule => ({ scope: "cluster", action });
-const item = (action: Action): AccessRule => ({
+const itemRule = (action: Action): AccessRule => ({
   scope: "namespace",
   action,
-  needs: ({ namespace }: Namespaced) => ({ action, namespace }),
+  requirement: ({ namespace }: Namespaced) => ({ action, namespace }),
 });
-const settings = (action: Action): AccessRule => ({
+const settingsRule = (action: Action): AccessRule => ({
   scope: "namespace",
   action,
-  needs: ({ name }: Named) => ({ action, namespace: name }),
+  requirement: ({ name }: Named) => ({ action, namespace: name }),
 });
 /** @param action the minimum permission for any part */
-const parts = (action: Action): AccessRule => ({ scope: "namespace", action, needs: "each part" });
+const perMessage = (action: Action): AccessRule => ({
+  scope: "namespace",
+  action,
+  requirement: "each part",
+});
 
 type Worker = Readonly<Record<"flushesFor" | "loadsFor" | "writesFor", readonly string[]>> & {
   readonly relaysFor: Readonly<Record<string, number>>;
@@ -52,12 +56,12 @@ type Lists = {
 };
 
 /** The rule for lists of namespaces or of per-namespace rows. */
-const list: AccessRule = {
+const listRule: AccessRule = {
   ...cluster("see"),
-  needs: ({ name = "" }: Partial<Named>) => {
+  requirement: ({ name = "" }: Partial<Named>) => {
     return name === "" ? { action: "see" } : { action: "see", namespace: name };
   },
-  hides: (response: Lists, visible) => {
+  filter: (response: Lists, visible) => {
     const { namespaces, stats } = response;
     return {
       ...response,
@@ -69,32 +73,32 @@ const list: AccessRule = {
 
 const items: Readonly<Record<string, AccessRule>> = {
   Get: {
-    ...item("read"),
+    ...itemRule("read"),
     // A load lease blocks other loaders, and lets its holder write the value.
-    needs: ({ namespace, lease }: Namespaced & { readonly lease: number }) => {
+    requirement: ({ namespace, lease }: Namespaced & { readonly lease: number }) => {
       return { action: lease === 0 ? "read" : "write", namespace };
     },
   },
-  Set: item("write"),
-  Delete: item("write"),
-  Touch: item("write"),
-  Increment: item("write"),
-  Fill: item("write"),
-  Limit: item("write"),
-  Lock: item("write"),
-  Invalidate: item("write"),
-  Scan: item("read"),
-  Batch: parts("read"),
-  Session: parts("read"),
+  Set: itemRule("write"),
+  Delete: itemRule("write"),
+  Touch: itemRule("write"),
+  Increment: itemRule("write"),
+  Fill: itemRule("write"),
+  Limit: itemRule("write"),
+  Lock: itemRule("write"),
+  Invalidate: itemRule("write"),
+  Scan: itemRule("read"),
+  Batch: perMessage("read"),
+  Session: perMessage("read"),
 };
 
 const invalidations: Readonly<Record<string, AccessRule>> = {
-  Subscribe: parts("read"),
+  Subscribe: perMessage("read"),
   ListLinks: cluster("see"),
-  LinkHeartbeat: parts("write"),
+  LinkHeartbeat: perMessage("write"),
   Trace: {
     ...cluster("see"),
-    hides: (response: Namespaced, visible) => {
+    filter: (response: Namespaced, visible) => {
       if (visible.has(response.namespace)) return response;
       throw new CacheError(
         "NOT_FOUND",
@@ -112,7 +116,7 @@ type PolicyFields = {
 
 const policy: AccessRule = {
   ...cluster("operate"),
-  needs: ({ policy, includeUsers, pruneUsers }: PolicyFields) => {
+  requirement: ({ policy, includeUsers, pruneUsers }: PolicyFields) => {
     const coversUsers = includeUsers || pruneUsers || (policy?.users.length ?? 0) > 0;
     return { action: coversUsers ? "administer" : "operate" };
   },
@@ -129,33 +133,33 @@ const admin: Readonly<Record<string, AccessRule>> = {
   ListLosses: cluster("see"),
   RaftStatus: cluster("see"),
   GetCluster: cluster("see"),
-  GetNamespace: settings("see"),
-  WaitEffective: settings("see"),
-  ListNamespaces: list,
-  GetNamespaceStats: { ...list, scope: "namespace" },
-  DescribeItem: item("read"),
-  ExportShard: parts("read"),
+  GetNamespace: settingsRule("see"),
+  WaitEffective: settingsRule("see"),
+  ListNamespaces: listRule,
+  GetNamespaceStats: { ...listRule, scope: "namespace" },
+  DescribeItem: itemRule("read"),
+  ExportShard: perMessage("read"),
   ListHotKeys: {
     ...cluster("see"),
-    hidesItems: (response: { readonly keys: readonly Namespaced[] }, read) => {
+    filterItems: (response: { readonly keys: readonly Namespaced[] }, read) => {
       return { ...response, keys: response.keys.filter(({ namespace }) => read.has(namespace)) };
     },
   },
   GetMemory: {
-    ...settings("see"),
+    ...settingsRule("see"),
     // Memory sizes by prefix would reveal key names.
-    needs: ({ name, prefix }: Named & { readonly prefix: Uint8Array }) => {
+    requirement: ({ name, prefix }: Named & { readonly prefix: Uint8Array }) => {
       if (name === "") return { action: "see" };
       return { action: prefix.length > 0 ? "read" : "see", namespace: name };
     },
-    hides: (report: MemoryReport, visible) => visibleReport(report, (name) => visible.has(name)),
-    hidesItems: (report: MemoryReport, read) => redactedReport(report, (name) => read.has(name)),
+    filter: (report: MemoryReport, visible) => visibleReport(report, (name) => visible.has(name)),
+    filterItems: (report: MemoryReport, read) => redactedReport(report, (name) => read.has(name)),
   },
-  CreateNamespace: settings("operate"),
-  SetNamespace: settings("operate"),
-  FlushNamespace: settings("operate"),
-  RecoverNamespace: settings("operate"),
-  DeleteNamespace: settings("operate"),
+  CreateNamespace: settingsRule("operate"),
+  SetNamespace: settingsRule("operate"),
+  FlushNamespace: settingsRule("operate"),
+  RecoverNamespace: settingsRule("operate"),
+  DeleteNamespace: settingsRule("operate"),
   SetNodeState: cluster("operate"),
   FailoverShard: cluster("operate"),
   MoveShard: cluster("operate"),
@@ -185,19 +189,19 @@ const admin: Readonly<Record<string, AccessRule>> = {
 
 const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> = {
   "cache.v1.CacheService": items,
-  "cache.v1.TopologyService": { GetTopology: list, WatchTopology: cluster("see") },
+  "cache.v1.TopologyService": { GetTopology: listRule, WatchTopology: cluster("see") },
   "cache.v1.InvalidationService": invalidations,
   "cache.v1.AdminService": admin,
   "cache.v1.OriginService": {
-    Work: parts("write"),
-    Import: parts("write"),
-    SampleKeys: item("read"),
-    Inspect: item("read"),
-    ListFailed: item("read"),
-    SettleFailed: item("write"),
+    Work: perMessage("write"),
+    Import: perMessage("write"),
+    SampleKeys: itemRule("read"),
+    Inspect: itemRule("read"),
+    ListFailed: itemRule("read"),
+    SettleFailed: itemRule("write"),
     ListWorkers: {
       ...cluster("see"),
-      hides: ({ workers }: { readonly workers: readonly Worker[] }, visible) => ({
+      filter: ({ workers }: { readonly workers: readonly Worker[] }, visible) => ({
         workers: workers.map((worker) => ({
           ...worker,
           loadsFor: worker.loadsFor.filter((name) => visible.has(name)),
@@ -212,7 +216,7 @@ const services: Readonly<Record<string, Readonly<Record<string, AccessRule>>>> =
   },
   "cache.v1.PeerService": { Exchange: cluster("peer") },
   // Orchestrators probe without credentials.
-  "grpc.health.v1.Health": { Check: open, Watch: open, List: open },
+  "grpc.health.v1.Health": { Check: publicRule, Watch: publicRule, List: publicRule },
   "grpc.reflection.v1.ServerReflection": { ServerReflectionInfo: cluster("see") },
   "grpc.reflection.v1alpha.ServerReflection": { ServerReflectionInfo: cluster("see") },
 };

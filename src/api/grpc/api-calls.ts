@@ -37,11 +37,11 @@ export class ApiCalls {
   }
 
   /** Handles a call whose request message is `body`. */
-  answer(request: IncomingMessage, response: ServerResponse, path: string, body: Buffer): void {
+  handle(request: IncomingMessage, response: ServerResponse, path: string, body: Buffer): void {
     const entry = this.#methods.get(path);
     if (entry === undefined) throw new CacheError("UNIMPLEMENTED", `unknown method ${path}`);
     const { method, handler } = entry;
-    const call = callOf(request, response, path, method.requestDeserialize(body));
+    const call = toGrpcCall(request, response, path, method.requestDeserialize(body));
     handler(call, (error, message) => {
       if (response.destroyed) return;
       if (error === null) {
@@ -55,7 +55,7 @@ export class ApiCalls {
 }
 
 /** The parts of a gRPC call that handlers use. */
-function callOf(
+function toGrpcCall(
   { headers, socket }: IncomingMessage,
   response: ServerResponse,
   path: string,
@@ -85,7 +85,7 @@ function sendError(response: ServerResponse, { metadata }: CallError): void {
   const { code, message, retryable, retryAfterMs } = error;
   const outcome =
     error.outcome === cache.v1.Error.Outcome.INDETERMINATE ? "indeterminate" : "refused";
-  const status = isErrorCode(code) ? statusOf(errorTable[code].grpcStatus) : 500;
+  const status = isErrorCode(code) ? httpStatusOf(errorTable[code].grpcStatus) : 500;
   const retry = retryAfterMs ? { retryAfterMs } : {};
   const body = JSON.stringify({ error: { code, message, outcome, retryable, ...retry } });
   const type = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
@@ -107,6 +107,6 @@ const httpStatuses: Readonly<Record<number, number>> = {
   16: 401,
 };
 
-function statusOf(grpcStatus: number): number {
+function httpStatusOf(grpcStatus: number): number {
   return httpStatuses[grpcStatus] ?? 500;
 }

@@ -3,20 +3,20 @@
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Instant } from "../../base/time.js";
-import type { Executed } from "../../driver/shard/shard-call.js";
+import type { ShardResult } from "../../driver/shard/shard-call.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DataRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { TraceContext } from "../../model/trace-context.js";
-import { openWindow } from "../../platform/peer/peer-window.js";
+import { enlargeWindow } from "../../platform/peer/peer-window.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
 import { cursorEnd, type KeyScan } from "../../service/key-scan.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import { releaseLease } from "../../service/release-lease.js";
-import { dataRefusal, lateRefusal } from "../admission/data-access.js";
+import { checkDataAccess, recheckDataAccess } from "../admission/data-access.js";
 import { coordinationResult, limitRequest, lockRequest } from "./coordination-translation.js";
 import { asCacheError, errorMessage } from "./error-status.js";
 import { runInvalidation } from "./invalidate-call.js";
@@ -31,7 +31,7 @@ import {
   setResponse,
   touchResponse,
 } from "./reply-translation.js";
-import { inRange, namespaceName } from "./request-fields.js";
+import { checkRange, namespaceName } from "./request-fields.js";
 import {
   batchItem,
   deleteRequest,
@@ -41,7 +41,7 @@ import {
   touchRequest,
 } from "./request-translation.js";
 import { HeldLeases } from "./session/held-leases.js";
-import { tokenAfter } from "./session-tokens.js";
+import { advanceToken } from "./session-tokens.js";
 import { type CallContext, type Reply, unary } from "./unary.js";
 
 const { ReadMode } = cache.v1;
@@ -64,7 +64,7 @@ export type CacheBackend = {
  */
 const batchReplyBytesMax = limits.messageBytesMax - 1024 * 1024;
 /** About how many keys a scan returns by default. */
-const scanKeys = 100;
+const defaultScanCount = 100;
 /** The approximate bytes of a result besides its value. */
 const resultOverheadBytes = 128;
 
@@ -76,54 +76,54 @@ export function cacheHandlers(
     releaseLease: (lease) => releaseLease(backend.cache, context.clock, lease),
   });
   const connections = new ReadYourWritesTable();
-  const operation = operationsOf(context, backend, { leases, connections });
+  const operation = handlerFactory(context, backend, { leases, connections });
   /** Adds the updated session token to a response. For reads, it includes the caller's token. */
   const withToken = (
     response: { sessionToken?: Uint8Array | null | undefined },
     reply: DataReply,
-    request: Parameters<typeof tokenAfter>[2],
+    request: Parameters<typeof advanceToken>[2],
   ): object => {
-    response.sessionToken = tokenAfter(reply.fence, backend.map(), request);
+    response.sessionToken = advanceToken(reply.fence, backend.map(), request);
     return response;
   };
 
   return {
     get: operation(getRequest, (reply, request) => {
-      const response = getResponse(of("get", reply), backend.region);
+      const response = getResponse(asKind("get", reply), backend.region);
       return request.readMode === ReadMode.SESSION ? withToken(response, reply, request) : response;
     }),
     set: operation(setRequest, (reply, { key }) =>
-      withToken(setResponse(of("set", reply)), reply, { key }),
+      withToken(setResponse(asKind("set", reply)), reply, { key }),
     ),
     delete: operation(deleteRequest, (reply, { key }) =>
-      withToken(deleteResponse(of("delete", reply)), reply, { key }),
+      withToken(deleteResponse(asKind("delete", reply)), reply, { key }),
     ),
     touch: operation(touchRequest, (reply, { key }) =>
-      withToken(touchResponse(of("touch", reply)), reply, { key }),
+      withToken(touchResponse(asKind("touch", reply)), reply, { key }),
     ),
     increment: operation(incrementRequest, (reply, { key }) =>
-      withToken(incrementResponse(of("increment", reply)), reply, { key }),
+      withToken(incrementResponse(asKind("increment", reply)), reply, { key }),
     ),
-    limit: operation(limitRequest, (reply) => coordinationResult(of("step", reply)).limit),
-    lock: operation(lockRequest, (reply) => coordinationResult(of("step", reply)).lock),
+    limit: operation(limitRequest, (reply) => coordinationResult(asKind("step", reply)).limit),
+    lock: operation(lockRequest, (reply) => coordinationResult(asKind("step", reply)).lock),
     batch: unary<Message<"BatchRequest">, cache.v1.BatchResponse.$Properties>(
       context,
       (request, deadline, reply, caller, trace) => {
-        const refusal = (one: DataRequest) => dataRefusal(context.guard, caller, one);
-        const readYourWrites = connections.of(reply.peer, context.clock.now());
+        const refusal = (one: DataRequest) => checkDataAccess(context.guard, caller, one);
+        const readYourWrites = connections.forPeer(reply.peer, context.clock.now());
         runBatch({ ...backend, refusal, trace, leases, readYourWrites }, request, deadline, reply);
       },
     ),
     invalidate: invalidateHandler(context, backend, connections),
     scan: scanHandler(context, backend),
     fill: operation(fillRequest, (reply, { key }) =>
-      withToken(fillResponse(of("fill", reply)), reply, { key }),
+      withToken(fillResponse(asKind("fill", reply)), reply, { key }),
     ),
   };
 }
 
 /** Creates an operation's handler from its request decoder and reply encoder. */
-function operationsOf(
+function handlerFactory(
   context: CallContext,
   backend: CacheBackend,
   {
@@ -136,21 +136,21 @@ function operationsOf(
     write: (reply: DataReply, message: Request) => Response,
   ): UntypedServiceImplementation[string] => {
     return unary<Request, Response>(context, (message, deadline, reply, caller, trace) => {
-      const { isWanted } = reply;
-      const readYourWrites = connections.of(reply.peer, context.clock.now());
+      const { isAwaited } = reply;
+      const readYourWrites = connections.forPeer(reply.peer, context.clock.now());
       const options = {
         deadline,
         mayForward: true,
         epoch: message.epoch,
         trace,
-        isWanted,
+        isAwaited,
         readYourWrites,
       };
       const request = read(message);
       backend.cache.execute(request, options, (executed) => {
-        const revoked = lateRefusal(context.guard, caller, request);
-        if (!isWanted() || revoked !== undefined) leases.onUndelivered(request, executed);
-        if (!isWanted()) return;
+        const revoked = recheckDataAccess(context.guard, caller, request);
+        if (!isAwaited() || revoked !== undefined) leases.onUndelivered(request, executed);
+        if (!isAwaited()) return;
         if (revoked !== undefined) reply.fail(revoked);
         else if (executed.ok) reply.ok(write(executed.reply, message));
         else reply.fail(executed.error);
@@ -168,14 +168,14 @@ function invalidateHandler(
     context,
     (request, deadline, reply, _caller, trace) => {
       runInvalidation(backend.invalidations, request, { deadline, trace }, (result, parts) => {
-        connections.of(reply.peer, context.clock.now())?.recordAll(parts);
+        connections.forPeer(reply.peer, context.clock.now())?.recordAll(parts);
         if (result instanceof CacheError) reply.fail(result);
         else reply.ok(invalidateResponse(result, backend.map().mapVersion));
       });
     },
   );
   return (...[call, send]: Parameters<typeof handle>) => {
-    if (call.request.fromLink) openWindow(call);
+    if (call.request.fromLink) enlargeWindow(call);
     handle(call, send);
   };
 }
@@ -189,11 +189,11 @@ function scanHandler(
     (request, deadline, reply) => {
       const { cursor, count, prefix, pattern } = request;
       // Higher cursors are reserved for the source server of an import.
-      inRange("cursor", cursor, 0, 2 * cursorEnd - 1);
-      inRange("count", count, 0, limits.scanKeysMax);
+      checkRange("cursor", cursor, 0, 2 * cursorEnd - 1);
+      checkRange("count", count, 0, limits.scanKeysMax);
       const namespace = namespaceName(request.namespace);
       const query = { namespace, cursor, prefix, pattern, headBytes: 0 };
-      backend.keys.scan({ ...query, count: count || scanKeys }, deadline, (response) => {
+      backend.keys.scan({ ...query, count: count || defaultScanCount }, deadline, (response) => {
         if (response instanceof CacheError) reply.fail(response);
         else reply.ok({ keys: response.entries.map(({ key }) => key), cursor: response.cursor });
       });
@@ -202,7 +202,7 @@ function scanHandler(
 }
 
 /** Asserts that the reply has the requested kind. */
-function of<Kind extends DataReply["kind"]>(
+function asKind<Kind extends DataReply["kind"]>(
   kind: Kind,
   reply: DataReply,
 ): Extract<DataReply, { kind: Kind }> {
@@ -222,15 +222,15 @@ function runBatch(
   reply: Reply<cache.v1.BatchResponse.$Properties>,
 ): void {
   const { items } = request;
-  inRange("the number of items", items.length, 1, limits.batchItemsMax);
+  checkRange("the number of items", items.length, 1, limits.batchItemsMax);
   const results: cache.v1.BatchResult.$Properties[] = new Array(items.length);
-  const done: { readonly request: DataRequest; readonly executed: Executed }[] = [];
+  const done: { readonly request: DataRequest; readonly executed: ShardResult }[] = [];
   let remaining = items.length;
   let bytes = 0;
   const put = (at: number, result: cache.v1.BatchResult.$Properties): void => {
     results[at] = result;
     if (--remaining > 0) return;
-    if (reply.isWanted()) reply.ok({ results, mapVersion: backend.map().mapVersion });
+    if (reply.isAwaited()) reply.ok({ results, mapVersion: backend.map().mapVersion });
     else for (const { request: one, executed } of done) backend.leases.onUndelivered(one, executed);
   };
   const refuse = (at: number, error: unknown): void => {

@@ -4,33 +4,33 @@
 import type { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import {
+  buildLimitRequest,
+  buildLockRequest,
   coordinationStep,
   decodeResponse,
   isCoordination,
-  limitQuery,
-  lockQuery,
 } from "../../model/coordination/coordinate.js";
 import type { DataReply, StepRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
-import { fenced } from "./reply-fence.js";
+import { fenceFields } from "./reply-fence.js";
 import { keyField, namespaceName } from "./request-fields.js";
 
-type Named = { readonly namespace: string; readonly key: Uint8Array };
+type Target = { readonly namespace: string; readonly key: Uint8Array };
 
 /** @throws {CacheError} when a field is out of range */
 export function limitRequest(message: cache.v1.LimitRequest): StepRequest {
-  return coordinationStep(named(message), limitQuery(message));
+  return coordinationStep(parseTarget(message), buildLimitRequest(message));
 }
 
 /** @throws {CacheError} when a field is out of range */
 export function lockRequest(message: cache.v1.LockRequest): StepRequest {
-  const request = lockQuery(message);
+  const request = buildLockRequest(message);
   const isTake = request.kind === "lock" && request.want === "take";
   const waitMs = isTake ? Math.min(message.waitMs, limits.loadWaitMsMax) : 0;
-  return { waitMs, ...coordinationStep(named(message), request) };
+  return { waitMs, ...coordinationStep(parseTarget(message), request) };
 }
 
-function named({ namespace, key }: Named): Named {
+function parseTarget({ namespace, key }: Target): Target {
   return { namespace: namespaceName(namespace), key: keyField(key) };
 }
 
@@ -40,7 +40,7 @@ export function coordinationResult(
   if (!isCoordination(reply.result))
     throw new CacheError("INTERNAL", "unexpected response to a lock or rate limit request");
   const response = decodeResponse(reply.result);
-  const fence = fenced(reply.fence);
+  const fence = fenceFields(reply.fence);
   if (response.kind === "lock") {
     const { fenceToken, ahead, heldMs } = response;
     return { result: "lock", lock: { fenceToken, ahead, heldMs, ...fence } };

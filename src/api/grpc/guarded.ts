@@ -8,8 +8,8 @@ import type {
   UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { assert } from "../../base/assert.js";
-import type { NamespaceView } from "../../model/access.js";
-import type { CertifiedNode } from "../../model/certified-name.js";
+import type { AllowedNamespaces } from "../../model/access.js";
+import type { NodeCertificateIdentity } from "../../model/certificate-identity.js";
 import { type AccessGuard, anonymous, type Caller, type Credentials } from "../admission/guard.js";
 import {
   credentialsFrom,
@@ -30,20 +30,20 @@ type AnyCall = {
 };
 
 /** A property, since an entry in a WeakMap for each call slows down every garbage collection. */
-const admitted = Symbol("caller");
-type Admitted = { [admitted]?: Caller };
+const callerKey = Symbol("caller");
+type WithCaller = { [callerKey]?: Caller };
 
-/** The accepted caller of a call that passed {@link guarded}. */
+/** The accepted caller of a call that passed {@link guardHandlers}. */
 export function callerOf(call: object): Caller {
-  const caller = (call as Admitted)[admitted];
+  const caller = (call as WithCaller)[callerKey];
   assert(caller !== undefined, "a call reached its handler without an access check");
   return caller;
 }
 
 /** The node identified by a caller's certificate; undefined without a node certificate. */
-export function certifiedNodeOf({ presented }: Caller): CertifiedNode | undefined {
-  return presented?.kind === "certificate" && presented.of.kind === "node"
-    ? presented.of
+export function certifiedNodeOf({ credential }: Caller): NodeCertificateIdentity | undefined {
+  return credential?.kind === "certificate" && credential.subject.kind === "node"
+    ? credential.subject
     : undefined;
 }
 
@@ -51,14 +51,18 @@ export function certifiedNodeOf({ presented }: Caller): CertifiedNode | undefine
  * Authorizes the caller of a raw socket stream according to its method's rule.
  * @throws {CacheError} UNAUTHENTICATED or PERMISSION_DENIED when it may not open the stream
  */
-export function admit(guard: AccessGuard, path: string, credentials: () => Credentials): Caller {
+export function authorizeStream(
+  guard: AccessGuard,
+  path: string,
+  credentials: () => Credentials,
+): Caller {
   const rule = accessRuleOf(path);
   assert(rule !== undefined, () => `no access rule for method ${path}`);
-  return admitBy(guard, rule, credentials, undefined);
+  return authorizeCall(guard, rule, credentials, undefined);
 }
 
 /** Wraps a service's handlers with access checks. Every method must have a rule. */
-export function guarded(
+export function guardHandlers(
   guard: AccessGuard,
   definition: ServiceDefinition<UntypedServiceImplementation>,
   handlers: UntypedServiceImplementation,
@@ -87,13 +91,13 @@ function guardHandler(
     let response = send;
     try {
       const { request } = call as AnyCall;
-      const caller = admitBy(guard, rule, () => credentialsOf(call as AnyCall), request);
-      (call as Admitted)[admitted] = caller;
-      response = filterResponse(response, rule.hides, rule.hides && guard.view(caller, "see"));
+      const caller = authorizeCall(guard, rule, () => credentialsOf(call as AnyCall), request);
+      (call as WithCaller)[callerKey] = caller;
+      response = filterResponse(response, rule.filter, rule.filter && guard.view(caller, "see"));
       response = filterResponse(
         response,
-        rule.hidesItems,
-        rule.hidesItems && guard.view(caller, "read"),
+        rule.filterItems,
+        rule.filterItems && guard.view(caller, "read"),
       );
     } catch (error) {
       const refusal = errorStatus(asCacheError(error));
@@ -106,7 +110,7 @@ function guardHandler(
   return guardedHandler as UntypedServiceImplementation[string];
 }
 
-function admitBy(
+function authorizeCall(
   guard: AccessGuard,
   rule: AccessRule,
   credentials: () => Credentials,
@@ -115,9 +119,11 @@ function admitBy(
   if (rule.action === "none" || guard.isOpen) return anonymous;
   const caller = guard.authenticate(credentials());
   // The handler rejects requests that cannot be decoded.
-  if (rule.needs === "each part" || request instanceof MalformedRequest) return caller;
-  const { action, namespace } = rule.needs?.((request ?? {}) as never) ?? { action: rule.action };
-  const refusal = guard.mayDo(caller, action, namespace);
+  if (rule.requirement === "each part" || request instanceof MalformedRequest) return caller;
+  const { action, namespace } = rule.requirement?.((request ?? {}) as never) ?? {
+    action: rule.action,
+  };
+  const refusal = guard.checkAccess(caller, action, namespace);
   if (refusal !== undefined) throw refusal;
   return caller;
 }
@@ -125,10 +131,10 @@ function admitBy(
 /** @param view the namespaces that the caller may see; undefined means all */
 function filterResponse(
   send: sendUnaryData<unknown> | undefined,
-  hide: ((response: never, view: NamespaceView) => unknown) | undefined,
-  view: NamespaceView | undefined,
+  filter: ((response: never, view: AllowedNamespaces) => unknown) | undefined,
+  view: AllowedNamespaces | undefined,
 ): sendUnaryData<unknown> | undefined {
-  if (send === undefined || hide === undefined || view === undefined) return send;
+  if (send === undefined || filter === undefined || view === undefined) return send;
   return (error, response, ...more) => {
     if (error !== null || !response) {
       send(error, response, ...more);
@@ -136,7 +142,7 @@ function filterResponse(
     }
     let filtered: unknown;
     try {
-      filtered = hide(response as never, view);
+      filtered = filter(response as never, view);
     } catch (refusal) {
       send(errorStatus(asCacheError(refusal)));
       return;

@@ -13,7 +13,7 @@ import type { RedisListener } from "../resp/listener.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { namespaceName } from "./request-fields.js";
-import { type CallContext, reported } from "./unary.js";
+import { type CallContext, reportError } from "./unary.js";
 
 type Call = ServerDuplexStream<cache.v1.ImportChunk, cache.v1.ImportChunk.$Properties>;
 type StreamHeader = Pick<cache.v1.ImportChunk, "namespace" | "term" | "configVersion">;
@@ -35,7 +35,7 @@ export class ImportStreams {
     this.#backend = backend;
     context.guard.onAccessChange(() => {
       for (const [call, { namespace }] of this.#calls) {
-        const denied = context.guard.mayDo(callerOf(call), "write", namespace);
+        const denied = context.guard.checkAccess(callerOf(call), "write", namespace);
         if (denied !== undefined) call.emit("error", errorStatus(denied));
       }
     });
@@ -48,13 +48,13 @@ export class ImportStreams {
     call.once("data", (header: StreamHeader) => {
       call.pause();
       this.#open(call, header).catch((error: unknown) => {
-        call.emit("error", errorStatus(reported(this.#context, path, error)));
+        call.emit("error", errorStatus(reportError(this.#context, path, error)));
       });
     });
   };
 
   /** Closes all streams. Their importers reconnect to other nodes. */
-  finish(): void {
+  closeAll(): void {
     for (const call of this.#calls.keys())
       refuse(call, "SHUTTING_DOWN", "this node is shutting down");
   }
@@ -63,7 +63,7 @@ export class ImportStreams {
     const { guard, clock } = this.#context;
     const namespace = namespaceName(header.namespace);
     const caller = callerOf(call);
-    const denied = guard.mayDo(caller, "write", namespace);
+    const denied = guard.checkAccess(caller, "write", namespace);
     if (denied !== undefined) throw denied;
     this.#fence(header);
     this.#calls.set(call, header);
@@ -84,7 +84,7 @@ export class ImportStreams {
     const options = { rateLimiter: undefined, isOneShot: false, isUnordered: true };
     const tunnel = { caller, namespace, isImporter, ...options };
     call.write({});
-    const opened = this.#backend.redis.open(wireOf(call), "import", tunnel);
+    const opened = this.#backend.redis.open(toDuplex(call), "import", tunnel);
     if (typeof opened === "string") {
       throw new CacheError("OVERLOADED", `cannot open a Redis connection: ${opened}`);
     }
@@ -108,7 +108,7 @@ function refuse(call: Call, ...error: ConstructorParameters<typeof CacheError>):
 }
 
 /** Adapts the stream to a connection for the Redis listener. */
-function wireOf(call: Call): Duplex {
+function toDuplex(call: Call): Duplex {
   const wire = new Duplex({
     read: () => void call.resume(),
     write: (data: Buffer, _encoding, done) => void call.write({ data }, () => done()),

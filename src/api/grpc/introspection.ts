@@ -85,6 +85,8 @@ export class HealthService {
 
 /** The package's `proto` directory. Container images have only the one in dist/. */
 function protoRoot(): string {
-  const home = dirname(fileURLToPath(import.meta.resolve("holdfast/package.json")));
-  return existsSync(join(home, "proto")) ? join(home, "proto") : join(home, "dist", "proto");
+  const packageRoot = dirname(fileURLToPath(import.meta.resolve("holdfast/package.json")));
+  return existsSync(join(packageRoot, "proto"))
+    ? join(packageRoot, "proto")
+    : join(packageRoot, "dist", "proto");
 }

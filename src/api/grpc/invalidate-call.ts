@@ -10,7 +10,7 @@ import type {
 } from "../../service/invalidation/invalidation.js";
 import { FrameWriter } from "../../wire/frame-writer.js";
 import { resultField } from "../../wire/reply-frames.js";
-import { invalidateResponse, invalidation, unreachedParts } from "./invalidate-translation.js";
+import { invalidateResponse, parseInvalidation, unreachedParts } from "./invalidate-translation.js";
 
 export type Invalidations = Pick<InvalidationService, "invalidate">;
 
@@ -31,7 +31,7 @@ export function runInvalidation(
   { deadline, trace }: { readonly deadline: Instant; readonly trace: TraceContext | undefined },
   done: (result: InvalidationReceipt | CacheError, parts: InvalidationReceipt["parts"]) => void,
 ): void {
-  const requested = { trace, ...invalidation(request, deadline) };
+  const requested = { trace, ...parseInvalidation(request, deadline) };
   if (!requested.wholeNamespace && requested.keys.length + requested.tags.length === 0) {
     done(emptyReceipt, []);
     return;
@@ -41,7 +41,7 @@ export function runInvalidation(
     const { receipt } = result;
     // A part for each key would fill the flow control window of a distant caller.
     const trimmed = request.fromLink ? { ...receipt, parts: [] } : receipt;
-    done(receipt.complete ? trimmed : incomplete(receipt), receipt.parts);
+    done(receipt.complete ? trimmed : incompleteError(receipt), receipt.parts);
   });
 }
 
@@ -84,15 +84,16 @@ function encode(receipt: InvalidationReceipt, mapVersion: number): void {
 }
 
 /** The maximum number of nodes and near caches that an error names. */
-const namedMax = 8;
+const listedNamesMax = 8;
 
 /** Some shards were not reached. Their items may or may not be invalidated. */
-function incomplete(receipt: InvalidationReceipt): CacheError {
+function incompleteError(receipt: InvalidationReceipt): CacheError {
   const parts = receipt.parts.filter((part) => part.error !== undefined);
   // List every node and near cache that may still hold stale values.
   const missing = [...new Set(parts.flatMap((part) => part.missing))];
-  const others = missing.length - namedMax;
-  const names = missing.slice(0, namedMax).join(", ") + (others > 0 ? ` and ${others} more` : "");
+  const others = missing.length - listedNamesMax;
+  const names =
+    missing.slice(0, listedNamesMax).join(", ") + (others > 0 ? ` and ${others} more` : "");
   const failed = parts.find((part) => part.missing.length === 0)?.error?.message;
   const reasons = [failed ?? [], missing.length > 0 ? `${names} did not confirm` : []].flat();
   const count = `${parts.length} of ${receipt.parts.length}`;

@@ -8,7 +8,7 @@ import { limits } from "../../model/limits.js";
 import type { Invalidation, InvalidationReceipt } from "../../service/invalidation/invalidation.js";
 import type { ReceiptPart } from "../../service/invalidation/receipt-part.js";
 import type { Receipts, Trace } from "../../service/invalidation/receipts.js";
-import { keyField, namespaceName, refusal, tagsField } from "./request-fields.js";
+import { keyField, namespaceName, requestError, tagsField } from "./request-fields.js";
 import { type CallContext, unary } from "./unary.js";
 
 const { Mode, Scope, Wait } = cache.v1.InvalidateRequest;
@@ -18,14 +18,17 @@ const { Outcome } = cache.v1.InvalidatedShard;
 const unreachedMax = 64;
 
 /** @throws {CacheError} when a field is out of range or not supported */
-export function invalidation(message: cache.v1.InvalidateRequest, deadline: Instant): Invalidation {
+export function parseInvalidation(
+  message: cache.v1.InvalidateRequest,
+  deadline: Instant,
+): Invalidation {
   const { keys, tags } = message;
   const soft = message.mode === Mode.SOFT;
   if (!soft && message.mode !== Mode.HARD)
-    throw refusal(`unknown mode ${message.mode}; use HARD or SOFT`);
+    throw requestError(`unknown mode ${message.mode}; use HARD or SOFT`);
   assertValid(countProblem("keys", keys.length, limits.invalidateTargetsMax));
   if (message.gap && !(message.local && isWholeNamespace(message))) {
-    throw refusal("gap requires local and scope NAMESPACE");
+    throw requestError("gap requires local and scope NAMESPACE");
   }
   return {
     namespace: namespaceName(message.namespace),
@@ -33,7 +36,7 @@ export function invalidation(message: cache.v1.InvalidateRequest, deadline: Inst
     tags: tagsField(tags, limits.invalidateTargetsMax),
     wholeNamespace: isWholeNamespace(message),
     soft,
-    wait: wait(message.wait),
+    wait: parseWait(message.wait),
     region: message.region,
     local: message.gap ? "gap" : message.local,
     deadline,
@@ -43,15 +46,15 @@ export function invalidation(message: cache.v1.InvalidateRequest, deadline: Inst
 function isWholeNamespace({ scope, keys, tags }: cache.v1.InvalidateRequest): boolean {
   if (scope === Scope.SCOPE_UNSPECIFIED) return keys.length === 0 && tags.length === 0;
   if (![Scope.KEYS, Scope.TAGS, Scope.NAMESPACE].includes(scope)) {
-    throw refusal(`unknown scope ${scope}; use KEYS, TAGS or NAMESPACE`);
+    throw requestError(`unknown scope ${scope}; use KEYS, TAGS or NAMESPACE`);
   }
-  if (keys.length > 0 && scope !== Scope.KEYS) throw refusal("keys require scope KEYS");
-  if (tags.length > 0 && scope !== Scope.TAGS) throw refusal("tags require scope TAGS");
+  if (keys.length > 0 && scope !== Scope.KEYS) throw requestError("keys require scope KEYS");
+  if (tags.length > 0 && scope !== Scope.TAGS) throw requestError("tags require scope TAGS");
   return scope === Scope.NAMESPACE;
 }
 
-function wait(wanted: cache.v1.InvalidateRequest.Wait): Invalidation["wait"] {
-  switch (wanted) {
+function parseWait(level: cache.v1.InvalidateRequest.Wait): Invalidation["wait"] {
+  switch (level) {
     case Wait.PRIMARY:
       return "PRIMARY";
     case Wait.IN_SYNC:
@@ -62,7 +65,7 @@ function wait(wanted: cache.v1.InvalidateRequest.Wait): Invalidation["wait"] {
     case Wait.ALL:
       return "ALL";
     default:
-      throw refusal(`unknown wait ${wanted}; use PRIMARY, IN_SYNC, REGION or ALL`);
+      throw requestError(`unknown wait ${level}; use PRIMARY, IN_SYNC, REGION or ALL`);
   }
 }
 
@@ -102,10 +105,12 @@ export function traceHandler(context: CallContext, receipts: Pick<Receipts, "tra
       receipts.trace(id, deadline, (trace) => {
         if (trace === "silent") {
           const text = `the node with invalidation receipt ${JSON.stringify(id)} did not respond`;
-          reply.fail(refusal(text, "DEADLINE_EXCEEDED"));
+          reply.fail(requestError(text, "DEADLINE_EXCEEDED"));
         } else if (trace !== undefined) reply.ok(traceResponse(trace));
         else
-          reply.fail(refusal(`invalidation receipt ${JSON.stringify(id)} not found`, "NOT_FOUND"));
+          reply.fail(
+            requestError(`invalidation receipt ${JSON.stringify(id)} not found`, "NOT_FOUND"),
+          );
       });
     },
   );

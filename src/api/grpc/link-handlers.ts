@@ -9,7 +9,7 @@ import { linkNamePattern } from "../../model/cluster-settings.js";
 import { limits } from "../../model/limits.js";
 import type { IncomingLinks } from "../../service/link/incoming-links.js";
 import type { LinkProgress } from "../../service/link/link-progress.js";
-import { refusal } from "./request-fields.js";
+import { requestError } from "./request-fields.js";
 import { type CallContext, unary } from "./unary.js";
 
 /** Milliseconds after which the status of links omits an unresponsive node. */
@@ -62,18 +62,19 @@ export function linkHandlers(
 export function linkName(name: string): string {
   if (linkNamePattern.test(name)) return name;
   const quoted = JSON.stringify(name.slice(0, 60));
-  throw refusal(`invalid link name ${quoted}; use up to 40 of a-z 0-9 . _ -`);
+  throw requestError(`invalid link name ${quoted}; use up to 40 of a-z 0-9 . _ -`);
 }
 
 function checkHeartbeat(request: cache.v1.LinkHeartbeatRequest): void {
   const { clusterId, name, address, clocks, caughtUpAfterMs, rejected } = request;
-  if (!/^[0-9a-f]{8,64}$/.test(clusterId)) throw refusal("cluster_id is not the id of a cluster");
+  if (!/^[0-9a-f]{8,64}$/.test(clusterId))
+    throw requestError("cluster_id is not the id of a cluster");
   if (name !== "") linkName(name);
-  if (!/^\P{C}{0,300}$/u.test(address)) throw refusal("address must be host:port");
+  if (!/^\P{C}{0,300}$/u.test(address)) throw requestError("address must be host:port");
   const times = Object.values(clocks);
   assertValid(countProblem("clocks", times.length, limits.nodesMax));
   assertValid(countProblem("rejected", rejected.length, limits.namespacesMax));
   if (![caughtUpAfterMs, ...times].every((ms) => Math.abs(ms) <= Number.MAX_SAFE_INTEGER)) {
-    throw refusal("clocks and caught_up_after_ms must be times in milliseconds");
+    throw requestError("clocks and caught_up_after_ms must be times in milliseconds");
   }
 }

@@ -6,19 +6,19 @@ import { cache } from "../../gen/messages.js";
 import {
   type FillReply,
   type FillRequest,
-  itemNumbersOf,
-  type Loaded,
   type LoadRequest,
+  type LoadResult,
+  numericOptionsOf,
 } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
-import { fenced } from "./reply-fence.js";
+import { fenceFields } from "./reply-fence.js";
 import {
+  checkRange,
   fieldName,
   identityOf,
-  inRange,
   keyField,
   namespaceName,
-  refusal,
+  requestError,
   tagsField,
   ttlChoice,
   valueField,
@@ -43,18 +43,18 @@ export function isLoad(message: LoadMessage): boolean {
 export function loadRequest(message: LoadMessage): LoadRequest {
   const { readMode, leaseMs, waitMs, acceptStale } = message;
   if (readMode !== ReadMode.READ_MODE_UNSPECIFIED && readMode !== ReadMode.LINEARIZABLE) {
-    throw refusal("lease, wait_ms and accept_stale require read_mode LINEARIZABLE");
+    throw requestError("lease, wait_ms and accept_stale require read_mode LINEARIZABLE");
   }
   const lease = leaseMode(message.lease);
   if (lease === "none" && waitMs !== 0)
-    throw refusal("wait_ms requires lease IF_MISS or IF_MISS_OR_STALE");
+    throw requestError("wait_ms requires lease IF_MISS or IF_MISS_OR_STALE");
   return {
     kind: "load",
     namespace: namespaceName(message.namespace),
     key: keyField(message.key),
     lease,
-    leaseMs: inRange("lease_ms", leaseMs || limits.loadLeaseMs, 1, limits.loadLeaseMsMax),
-    waitMs: inRange("wait_ms", waitMs, 0, limits.loadWaitMsMax),
+    leaseMs: checkRange("lease_ms", leaseMs || limits.loadLeaseMs, 1, limits.loadLeaseMsMax),
+    waitMs: checkRange("wait_ms", waitMs, 0, limits.loadWaitMsMax),
     acceptStale,
     near: message.near,
   };
@@ -66,10 +66,10 @@ export function fillRequest(message: cache.v1.FillRequest): FillRequest {
     kind: "fill",
     namespace: namespaceName(message.namespace),
     key: keyField(message.key),
-    lease: stampOf(message.token),
-    loaded: loadedOf(message),
+    lease: parseLeaseToken(message.token),
+    loaded: loadResultOf(message),
     ttl: ttlChoice(message),
-    ...itemNumbersOf(message, fieldName),
+    ...numericOptionsOf(message, fieldName),
     tags: tagsField(message.tags),
     writeConcern: writeConcernOf(message.writeConcern),
     identity: identityOf(message),
@@ -79,7 +79,7 @@ export function fillRequest(message: cache.v1.FillRequest): FillRequest {
 export function fillResponse(reply: FillReply): cache.v1.FillResponse.$Properties {
   const { version, achieved } = reply;
   const status = FillResponse.Status[reply.status];
-  return { status, version, achieved, ...fenced(reply.fence) };
+  return { status, version, achieved, ...fenceFields(reply.fence) };
 }
 
 export function leaseMessage(lease: {
@@ -92,7 +92,7 @@ export function leaseMessage(lease: {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the bytes are not a lease token */
-export function stampOf(token: Uint8Array): number {
+export function parseLeaseToken(token: Uint8Array): number {
   try {
     const reader = new Reader(token);
     const stamp = reader.varint();
@@ -100,17 +100,17 @@ export function stampOf(token: Uint8Array): number {
     return stamp;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw refusal(
+    throw requestError(
       `token (${token.length} bytes) is not a valid lease token; pass the one that Get returned`,
     );
   }
 }
 
-function loadedOf({ value, notFound, failed, unused }: cache.v1.FillRequest): Loaded {
+function loadResultOf({ value, notFound, failed, unused }: cache.v1.FillRequest): LoadResult {
   if (value) return { kind: "value", value: valueField(value) };
   if (notFound) return { kind: "not-found" };
   if (failed) return { kind: "failed", isUnused: unused };
-  throw refusal("Fill requires one of value, not_found or failed");
+  throw requestError("Fill requires one of value, not_found or failed");
 }
 
 function leaseMode(mode: cache.v1.GetRequest.LeaseMode): LoadRequest["lease"] {
@@ -122,6 +122,6 @@ function leaseMode(mode: cache.v1.GetRequest.LeaseMode): LoadRequest["lease"] {
     case LeaseMode.IF_MISS_OR_STALE:
       return "if-miss-or-stale";
     default:
-      throw refusal(`unknown lease ${mode}; use NONE, IF_MISS or IF_MISS_OR_STALE`);
+      throw requestError(`unknown lease ${mode}; use NONE, IF_MISS or IF_MISS_OR_STALE`);
   }
 }

@@ -77,7 +77,7 @@ export class NodeRelay {
   }
 
   /** Ends all relayed calls. */
-  finish(): void {
+  closeAll(): void {
     for (const call of this.#calls) call.cancel();
   }
 
@@ -94,8 +94,8 @@ export class NodeRelay {
         return;
       }
       if (upstream === undefined) local(call, send);
-      else if (send === undefined) this.#stream(method, call as StreamCall, upstream);
-      else this.#unary(method, call as UnaryCall, send, upstream);
+      else if (send === undefined) this.#relayStream(method, call as StreamCall, upstream);
+      else this.#relayUnary(method, call as UnaryCall, send, upstream);
     };
   }
 
@@ -113,7 +113,7 @@ export class NodeRelay {
     const address = addressOf(node);
     if (address === undefined) throw new Error(`node ${node} is not a member of this cluster`);
     // The other node would see this node's certificate, and grant its permissions.
-    if (callerOf(call).presented?.kind === "certificate") {
+    if (callerOf(call).credential?.kind === "certificate") {
       const text = `relaying calls to ${node} requires a token, not a client certificate`;
       throw new Error(text);
     }
@@ -125,11 +125,13 @@ export class NodeRelay {
     headers.set(clusterHeader, clusterId());
     const [authorization] = call.metadata.get("authorization");
     if (authorization !== undefined) headers.set("authorization", authorization);
-    const secured = material ? credentialsFor(material, node) : credentials.createInsecure();
-    return { client: new Client(targetOf(address), secured, channelOptions), headers };
+    const channelCredentials = material
+      ? credentialsFor(material, node)
+      : credentials.createInsecure();
+    return { client: new Client(targetOf(address), channelCredentials, channelOptions), headers };
   }
 
-  #unary(method: Method, call: UnaryCall, send: sendUnaryData<unknown>, to: Upstream): void {
+  #relayUnary(method: Method, call: UnaryCall, send: sendUnaryData<unknown>, to: Upstream): void {
     const { path, requestSerialize, responseDeserialize } = method;
     const deadline = Math.min(Number(call.getDeadline()), Date.now() + unaryMsMax);
     const relayed = to.client.makeUnaryRequest(
@@ -149,7 +151,7 @@ export class NodeRelay {
     call.on("cancelled", () => relayed.cancel());
   }
 
-  #stream(method: Method, call: StreamCall, { client, headers }: Upstream): void {
+  #relayStream(method: Method, call: StreamCall, { client, headers }: Upstream): void {
     const { path, requestSerialize, responseDeserialize } = method;
     const serialize = (request: unknown): Buffer => {
       if (request instanceof MalformedRequest) throw new Error(request.reason);

@@ -9,13 +9,17 @@ import type { FlushRow } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { CacheService } from "../../service/cache-service.js";
-import type { AssignedTask, OriginWorkers, TaskEnd } from "../../service/origin/origin-workers.js";
+import type {
+  AssignedTask,
+  OriginWorkers,
+  TaskOutcome,
+} from "../../service/origin/origin-workers.js";
 import { type RefusedItems, settleRefused } from "../../service/origin/refused-items.js";
 import { sampleKeys } from "../../service/origin/sample-keys.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
-import { inRange, namespaceName } from "./request-fields.js";
-import { type CallContext, type Reply, reported, unary } from "./unary.js";
+import { checkRange, namespaceName } from "./request-fields.js";
+import { type CallContext, type Reply, reportError, unary } from "./unary.js";
 
 type Call = ServerDuplexStream<cache.v1.WorkerMessage, cache.v1.OriginTask.$Properties>;
 
@@ -50,7 +54,7 @@ export class OriginStreams {
       sampleKeys: unary<cache.v1.SampleKeysRequest, cache.v1.SampleKeysResponse.$Properties>(
         this.#context,
         ({ namespace, count }, deadline, reply) => {
-          inRange("count", count, 1, limits.inspectedItemsMax);
+          checkRange("count", count, 1, limits.inspectedItemsMax);
           const query = { namespace: namespaceName(namespace), count, deadline };
           sampleKeys(this.#backend, query, (keys) => {
             if (keys instanceof CacheError) reply.fail(keys);
@@ -72,7 +76,7 @@ export class OriginStreams {
       settleFailed: unary<cache.v1.SettleFailedRequest, cache.v1.FailedItems.$Properties>(
         this.#context,
         ({ namespace, keys, drop }, deadline, reply) => {
-          inRange("keys", keys.length, 0, limits.invalidateTargetsMax);
+          checkRange("keys", keys.length, 0, limits.invalidateTargetsMax);
           const action = drop ? "drop" : "retry";
           const query = { namespace: namespaceName(namespace), action, keys, deadline } as const;
           settleRefused(this.#backend, query, respondWith(reply));
@@ -81,11 +85,12 @@ export class OriginStreams {
       inspect: unary<cache.v1.InspectRequest, cache.v1.Inspection.$Properties>(
         this.#context,
         ({ namespace, sample }, deadline, reply) => {
-          inRange("sample", sample, 1, limits.inspectedItemsMax);
+          checkRange("sample", sample, 1, limits.inspectedItemsMax);
           const target = { namespace: namespaceName(namespace), deadline };
-          workers.submit({ kind: "inspect", sample }, target, (end) => {
-            if (end.kind === "inspection") reply.ok({ ...end, wrongKeys: [...end.wrongKeys] });
-            else reply.fail(end.kind === "failed" ? end.error : malformed());
+          workers.submit({ kind: "inspect", sample }, target, (outcome) => {
+            if (outcome.kind === "inspection")
+              reply.ok({ ...outcome, wrongKeys: [...outcome.wrongKeys] });
+            else reply.fail(outcome.kind === "failed" ? outcome.error : malformedResult());
           });
         },
       ),
@@ -93,7 +98,7 @@ export class OriginStreams {
   }
 
   /** Closes all streams. Their workers reconnect later or to other nodes. */
-  finish(): void {
+  closeAll(): void {
     for (const call of this.#calls.keys()) call.end();
   }
 
@@ -102,13 +107,13 @@ export class OriginStreams {
    * @throws {CacheError} PERMISSION_DENIED or UNAUTHENTICATED
    */
   #authorize(call: Call, worker: cache.v1.OriginWorker | undefined): void {
-    const revoked = this.#context.guard.mayDo(callerOf(call), "see");
+    const revoked = this.#context.guard.checkAccess(callerOf(call), "see");
     if (revoked !== undefined) throw revoked;
     if (worker === undefined) return;
     const { loadsFor, writesFor, flushesFor, relaysFor } = worker;
     const imported = Object.keys(relaysFor);
     for (const namespace of new Set([...loadsFor, ...writesFor, ...flushesFor, ...imported])) {
-      const refusal = this.#context.guard.mayDo(callerOf(call), "write", namespace);
+      const refusal = this.#context.guard.checkAccess(callerOf(call), "write", namespace);
       if (refusal !== undefined) throw refusal;
     }
   }
@@ -121,7 +126,7 @@ export class OriginStreams {
     };
     const fail = (error: unknown): void => {
       onClose();
-      call.emit("error", errorStatus(reported(this.#context, path, error)));
+      call.emit("error", errorStatus(reportError(this.#context, path, error)));
     };
     let accepted: cache.v1.OriginWorker | undefined;
     this.#calls.set(call, () => {
@@ -143,9 +148,9 @@ export class OriginStreams {
           this.#authorize(call, worker);
           if (accepted === undefined) call.write({});
           accepted = worker;
-          link.show(worker);
+          link.updateView(worker);
         }
-        if (result) link.ended(result.id, endOf(result));
+        if (result) link.complete(result.id, outcomeOf(result));
       } catch (error) {
         fail(error);
       }
@@ -175,7 +180,7 @@ function taskMessage({
     case "inspect":
       return { ...header, inspect: task.sample };
     case "relay":
-      return { ...header, relay: task.question };
+      return { ...header, relay: task.payload };
     case "write":
       return { ...header, write: rowMessage(task) };
     case "flush":
@@ -195,7 +200,13 @@ function rowMessage({ key, value }: FlushRow): cache.v1.WriteTask.$Shape {
   return value === undefined ? { key, delete: true } : { key, value };
 }
 
-function endOf({ item, notFound, failure, inspection, flushed }: cache.v1.TaskResult): TaskEnd {
+function outcomeOf({
+  item,
+  notFound,
+  failure,
+  inspection,
+  flushed,
+}: cache.v1.TaskResult): TaskOutcome {
   if (item) {
     const { value, tags, ttlMs } = item;
     return { kind: "item", value, tags, ttlMs: ttlMs ?? undefined };
@@ -203,11 +214,11 @@ function endOf({ item, notFound, failure, inspection, flushed }: cache.v1.TaskRe
   if (notFound) return { kind: "not-found" };
   if (inspection) return { ...inspection, kind: "inspection" };
   if (flushed) return { ...flushed, kind: "flushed" };
-  if (!failure) return { kind: "failed", error: malformed() };
+  if (!failure) return { kind: "failed", error: malformedResult() };
   const code = failure.isUnknown ? "INDETERMINATE" : "ORIGIN_FAILED";
   return { kind: "failed", error: new CacheError(code, failure.message) };
 }
 
-function malformed(): CacheError {
+function malformedResult(): CacheError {
   return new CacheError("INTERNAL", "unexpected response type from the origin worker");
 }

@@ -19,7 +19,7 @@ export class ReadYourWritesTable {
   readonly #entries = new Map<string, Entry>();
 
   /** Returns undefined if the table is full. */
-  of(peer: string, now: Instant): ReadYourWrites | undefined {
+  forPeer(peer: string, now: Instant): ReadYourWrites | undefined {
     const existing = this.#entries.get(peer);
     if (existing !== undefined && now < after(existing.usedAt, refreshMs))
       return existing.readYourWrites;

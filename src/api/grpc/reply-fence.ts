@@ -4,7 +4,7 @@
 import type { cache } from "../../gen/messages.js";
 import type { ReplyFence } from "../../model/data-request.js";
 
-export function fenced(fence: ReplyFence): {
+export function fenceFields(fence: ReplyFence): {
   mapVersion: number;
   fence: cache.v1.Fence.$Properties;
 } {

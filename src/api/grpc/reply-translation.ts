@@ -77,15 +77,15 @@ export function incrementResponse(reply: IncrementReply): cache.v1.IncrementResp
   };
 }
 
-/** @param takesHints whether the caller understands hints about hot keys */
+/** @param acceptsHints whether the caller understands hints about hot keys */
 export function batchResult(
   reply: DataReply,
   region: string,
-  takesHints = false,
+  acceptsHints = false,
 ): cache.v1.BatchResult.$Shape {
   switch (reply.kind) {
     case "get": {
-      const hint = takesHints && reply.hot ? { hot: reply.hot.keep, hotMs: reply.hot.ms } : {};
+      const hint = acceptsHints && reply.hot ? { hot: reply.hot.keep, hotMs: reply.hot.ms } : {};
       return { result: "get", get: { ...hint, ...getResponse(reply, region) } };
     }
     case "set":

@@ -17,17 +17,17 @@ import { clientId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
 
-export function refusal(text: string, code: ErrorCode = "INVALID_ARGUMENT"): CacheError {
+export function requestError(text: string, code: ErrorCode = "INVALID_ARGUMENT"): CacheError {
   return new CacheError(code, text);
 }
 
 /** @throws {CacheError} UNIMPLEMENTED naming the field */
 export function throwUnimplemented(field: string): never {
-  throw refusal(`${field} is not supported by this version`, "UNIMPLEMENTED");
+  throw requestError(`${field} is not supported by this version`, "UNIMPLEMENTED");
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the value is outside [low, high] */
-export function inRange(field: string, value: number, low: number, high: number): number {
+export function checkRange(field: string, value: number, low: number, high: number): number {
   assertValid(numberProblem(field, value, low, high));
   return value;
 }
@@ -68,7 +68,7 @@ export function ttlChoice(message: {
   readonly noTtl?: boolean | null | undefined;
 }): TtlChoice {
   if (message.ttlMs !== undefined && message.ttlMs !== null) {
-    return inRange("ttl_ms", message.ttlMs, 1, limits.ttlMsMax);
+    return checkRange("ttl_ms", message.ttlMs, 1, limits.ttlMsMax);
   }
   return message.noTtl === true ? "none" : "default";
 }
@@ -94,12 +94,12 @@ export function identityOf(message: {
   const { clientId: name, requestSeq, ackedUpTo } = message;
   if (name === "") {
     if (requestSeq === 0 && ackedUpTo === 0) return undefined;
-    throw refusal("client_id is empty but request_seq or acked_up_to is set");
+    throw requestError("client_id is empty but request_seq or acked_up_to is set");
   }
   const identity = { clientId: clientId(name), requestSeq, ackedUpTo };
   assertValid(identityProblem(identity));
   // A client cannot have the outcome of a request that it is still sending.
-  inRange("acked_up_to", ackedUpTo, 0, requestSeq - 1);
+  checkRange("acked_up_to", ackedUpTo, 0, requestSeq - 1);
   return identity;
 }
 
@@ -108,6 +108,6 @@ export const writeConcerns = [undefined, "async", "coherent", "insync"] as const
 
 /** @throws {CacheError} INVALID_ARGUMENT on an unknown number */
 export function writeConcernOf(concern: cache.v1.WriteConcern): WriteConcern | undefined {
-  if (!(concern in writeConcerns)) throw refusal(`unknown write_concern ${concern}`);
+  if (!(concern in writeConcerns)) throw requestError(`unknown write_concern ${concern}`);
   return writeConcerns[concern];
 }

@@ -7,8 +7,8 @@ import {
   type DeleteRequest,
   type GetRequest,
   type IncrementRequest,
-  itemNumbersOf,
   type LoadRequest,
+  numericOptionsOf,
   type SetCondition,
   type SetRequest,
   type TouchRequest,
@@ -20,19 +20,19 @@ import { slotOf } from "../../model/slot.js";
 import { limitRequest, lockRequest } from "./coordination-translation.js";
 import { fillRequest, isLoad, loadRequest } from "./load-translation.js";
 import {
+  checkRange,
   fieldName,
   identityOf,
-  inRange,
   keyField,
   mapDefined,
   namespaceName,
-  refusal,
+  requestError,
   tagsField,
   ttlChoice,
   valueField,
   writeConcernOf,
 } from "./request-fields.js";
-import { tokenOf } from "./session-tokens.js";
+import { parseToken } from "./session-tokens.js";
 
 const { v1 } = cache;
 
@@ -44,17 +44,18 @@ export function getRequest(message: cache.v1.GetRequest): GetRequest | LoadReque
   if (isLoad(message)) return loadRequest(message);
   const mode = readMode(message.readMode);
   const maxStalenessMs = mapDefined(message.maxStalenessMs, (ms) =>
-    inRange("max_staleness_ms", ms, 1, limits.ttlMsMax),
+    checkRange("max_staleness_ms", ms, 1, limits.ttlMsMax),
   );
   if (maxStalenessMs !== undefined && mode !== "bounded") {
-    throw refusal("max_staleness_ms requires read_mode BOUNDED");
+    throw requestError("max_staleness_ms requires read_mode BOUNDED");
   }
   if (message.sessionToken.length > 0 && mode !== "session") {
-    throw refusal("session_token requires read_mode SESSION");
+    throw requestError("session_token requires read_mode SESSION");
   }
   const namespace = namespaceName(message.namespace);
   const key = keyField(message.key);
-  const seen = mode === "session" ? tokenOf(message.sessionToken).all(slotOf(key)) : undefined;
+  const seen =
+    mode === "session" ? parseToken(message.sessionToken).sequencesFor(slotOf(key)) : undefined;
   const { near } = message;
   const atLeast = message.atLeast as Sequence;
   const loader = loaders[message.loader];
@@ -79,9 +80,9 @@ export function setRequest(message: cache.v1.SetRequest): SetRequest {
     key: keyField(message.key),
     value: valueField(message.value),
     ttl: ttlChoice(message),
-    ...itemNumbersOf(message, fieldName),
+    ...numericOptionsOf(message, fieldName),
     tags: tagsField(message.tags),
-    condition: condition(message.condition),
+    condition: parseCondition(message.condition),
     writeConcern: writeConcernOf(message.writeConcern),
     loadStamp: message.loadStamp === 0 ? undefined : message.loadStamp,
     identity: identityOf(message),
@@ -139,7 +140,7 @@ export function batchItem(item: AnyOperation): RoutedRequest {
   if (item.fill) return { request: fillRequest(item.fill), epoch: item.fill.epoch };
   if (item.limit) return { request: limitRequest(item.limit), epoch: item.limit.epoch };
   if (item.lock) return { request: lockRequest(item.lock), epoch: item.lock.epoch };
-  throw refusal(
+  throw requestError(
     "the batch item has no operation; set one such as get, set, delete, touch, increment or fill",
   );
 }
@@ -157,11 +158,11 @@ function readMode(mode: cache.v1.ReadMode): ReadMode | undefined {
     case v1.ReadMode.BOUNDED:
       return "bounded";
     default:
-      throw refusal(`unknown read_mode ${mode}; use LINEARIZABLE, SESSION, BOUNDED or ANY`);
+      throw requestError(`unknown read_mode ${mode}; use LINEARIZABLE, SESSION, BOUNDED or ANY`);
   }
 }
 
-function condition(message: cache.v1.Condition | null | undefined): SetCondition {
+function parseCondition(message: cache.v1.Condition | null | undefined): SetCondition {
   if (!message) return { kind: "none" };
   if (message.ifAbsent) return { kind: "if-absent" };
   if (message.ifPresent) return { kind: "if-present" };

@@ -9,7 +9,7 @@ import {
   peerServiceDefinition,
 } from "../../gen/services.js";
 import { limits } from "../../model/limits.js";
-import { openWindow } from "../../platform/peer/peer-window.js";
+import { enlargeWindow } from "../../platform/peer/peer-window.js";
 import type { TcpPeerTransport } from "../../platform/peer/tcp-peer-transport.js";
 import type { TlsListener } from "../../platform/tls-listener.js";
 import type { NodeServices } from "../../service/node-services.js";
@@ -18,7 +18,7 @@ import type { AccessGuard } from "../admission/guard.js";
 import { adminHandlers, type NodeBackend } from "./admin/admin-handlers.js";
 import type { ApiService } from "./api-calls.js";
 import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
-import { callerOf, certifiedNodeOf, guarded } from "./guarded.js";
+import { callerOf, certifiedNodeOf, guardHandlers } from "./guarded.js";
 import { type ImportBackend, ImportStreams } from "./import-streams.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
@@ -56,7 +56,10 @@ function guardServer(
 ): Pick<Server, "addService"> {
   return {
     addService: (definition, handlers) =>
-      server.addService(definition, guarded(guard, definition, relay.wrap(definition, handlers))),
+      server.addService(
+        definition,
+        guardHandlers(guard, definition, relay.wrap(definition, handlers)),
+      ),
   };
 }
 
@@ -66,7 +69,7 @@ function apiService(
   handlers: ApiService["handlers"],
 ): ApiService {
   const served = withLenientDecoding(definition);
-  return { definition: served, handlers: guarded(guard, served, handlers) };
+  return { definition: served, handlers: guardHandlers(guard, served, handlers) };
 }
 
 type StreamCall = ServerDuplexStream<Buffer, Buffer>;
@@ -91,7 +94,7 @@ const drainMs = 1000;
 export class GrpcServer {
   readonly health: HealthService;
   /** The services that are also served over plain HTTP. */
-  readonly overHttp: readonly ApiService[];
+  readonly httpServices: readonly ApiService[];
   readonly #server: Server;
   readonly #requestStreams: RequestStreams;
   readonly #subscribers: SubscribeStreams;
@@ -107,7 +110,7 @@ export class GrpcServer {
     this.#requestStreams = new RequestStreams(context, {
       ...options.cache,
       cache: services.cacheFor("session"),
-      plain: services.fastPathFor("session"),
+      fastPath: services.fastPathFor("session"),
       connect: services.connect,
       invalidations,
       self: options.topology.self,
@@ -118,13 +121,13 @@ export class GrpcServer {
     this.#server = new Server(serverOptions);
     this.#relay = new NodeRelay(options.relay);
     const server = guardServer(this.#server, context.guard, this.#relay);
-    const single = { ...options.cache, cache: services.cacheFor("grpc"), invalidations };
+    const unaryBackend = { ...options.cache, cache: services.cacheFor("grpc"), invalidations };
     const serveRequests: StreamHandler = (stream, caller) =>
       this.#requestStreams.accept(stream, caller);
     const servePeer: StreamHandler = (stream, caller) =>
       transport.accept(stream, certifiedNodeOf(caller));
     server.addService(withLenientDecoding({ ...cacheServiceDefinition, session: sessionMethod }), {
-      ...cacheHandlers(context, single),
+      ...cacheHandlers(context, unaryBackend),
       session: (call: StreamCall) => serveRequests(acceptCall(call), callerOf(call)),
     });
     server.addService(
@@ -133,9 +136,9 @@ export class GrpcServer {
     );
     const admin = adminHandlers(context, options.admin);
     server.addService(withLenientDecoding(adminServiceDefinition), admin);
-    const items = cacheHandlers(context, { ...single, cache: services.cacheFor("http") });
+    const items = cacheHandlers(context, { ...unaryBackend, cache: services.cacheFor("http") });
     const { listNamespaces } = adminServiceDefinition;
-    this.overHttp = [
+    this.httpServices = [
       apiService(context.guard, cacheServiceDefinition, items),
       apiService(context.guard, { listNamespaces }, admin),
     ];
@@ -149,7 +152,7 @@ export class GrpcServer {
       import: this.#imports.accept,
     });
     const exchange = (call: StreamCall): void => {
-      openWindow(call);
+      enlargeWindow(call);
       servePeer(acceptCall(call), callerOf(call));
     };
     server.addService({ exchange: exchangeMethod }, { exchange });
@@ -174,7 +177,7 @@ export class GrpcServer {
    * @param tls wraps connections in TLS; by default they are plaintext
    * @throws {Error} when the address cannot be bound
    */
-  listen(address: string, tls?: Pick<TlsListener, "secured">): Promise<number> {
+  listen(address: string, tls?: Pick<TlsListener, "wrap">): Promise<number> {
     return this.#port.listen(address, tls);
   }
 
@@ -182,10 +185,10 @@ export class GrpcServer {
   close(): Promise<void> {
     this.#port.close();
     this.#requestStreams.finish();
-    this.#subscribers.finish();
-    this.#origins.finish();
-    this.#imports.finish();
-    this.#relay.finish();
+    this.#subscribers.closeAll();
+    this.#origins.closeAll();
+    this.#imports.closeAll();
+    this.#relay.closeAll();
     return new Promise((resolve) => {
       const forceTimer = setTimeout(() => {
         this.#server.forceShutdown();

@@ -8,20 +8,22 @@ import { limits } from "../../model/limits.js";
 import { SessionToken } from "../../model/session-token.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
-import { refusal } from "./request-fields.js";
+import { requestError } from "./request-fields.js";
 
 /** Reads a client's token. @throws {CacheError} INVALID_ARGUMENT when it is malformed */
-export function tokenOf(bytes: Uint8Array): SessionToken {
+export function parseToken(bytes: Uint8Array): SessionToken {
   const { sessionTokenBytesMax } = limits;
   if (bytes.length > sessionTokenBytesMax) {
     const text = `session_token has ${bytes.length} bytes`;
-    throw refusal(`${text}; at most ${sessionTokenBytesMax} are allowed`);
+    throw requestError(`${text}; at most ${sessionTokenBytesMax} are allowed`);
   }
   try {
     return SessionToken.read(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw refusal("session_token is malformed; pass the token from an earlier response unchanged");
+    throw requestError(
+      "session_token is malformed; pass the token from an earlier response unchanged",
+    );
   }
 }
 
@@ -29,19 +31,19 @@ export function tokenOf(bytes: Uint8Array): SessionToken {
  * Returns the session token, updated with the sequence that a reply revealed.
  * @param sessionToken the token that was sent with the read
  */
-export function tokenAfter(
+export function advanceToken(
   reply: ReplyFence,
   map: ShardMap,
   { key, sessionToken }: { readonly key: Uint8Array; readonly sessionToken?: Uint8Array },
 ): Uint8Array {
-  const token = sessionToken === undefined ? new SessionToken() : tokenOf(sessionToken);
+  const token = sessionToken === undefined ? new SessionToken() : parseToken(sessionToken);
   const keySlot = slotOf(key);
-  token.confirm(keySlot, token.of(keySlot));
+  token.confirm(keySlot, token.latestFor(keySlot));
   const shard = map.shards[map.slotTable[keySlot] ?? -1];
   const { epoch = 0, last = 0 } = shard?.merge ?? {};
   // A sequence from before a merge could be mistaken for a lost write of the other part.
   if (shard?.id === reply.shard && reply.epoch > epoch) {
-    token.note(shard.slots, Math.max(reply.sequence, last) as Sequence);
-  } else token.note({ lo: keySlot, hi: keySlot }, reply.sequence as Sequence);
+    token.observe(shard.slots, Math.max(reply.sequence, last) as Sequence);
+  } else token.observe({ lo: keySlot, hi: keySlot }, reply.sequence as Sequence);
   return token.bytes();
 }

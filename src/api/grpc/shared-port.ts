@@ -28,9 +28,9 @@ export class SharedPort {
    * @param tls wraps connections in TLS; by default they are plaintext
    * @throws {Error} when no address can be bound
    */
-  async listen(address: string, tls?: Pick<TlsListener, "secured">): Promise<number> {
+  async listen(address: string, tls?: Pick<TlsListener, "wrap">): Promise<number> {
     const dispatch: OnSocket = (socket) => this.#dispatch(socket);
-    const accept = tls?.secured(dispatch, ["h2"]) ?? dispatch;
+    const accept = tls?.wrap(dispatch, ["h2"]) ?? dispatch;
     const colon = address.lastIndexOf(":");
     const hosts = await lookup(address.slice(0, colon).replace(/^\[|\]$/g, ""), { all: true });
     let port = Number(address.slice(colon + 1));

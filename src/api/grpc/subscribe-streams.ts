@@ -5,16 +5,19 @@
 import type { ServerDuplexStream, UntypedServiceImplementation } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";
 import { invalidationServiceDefinition } from "../../gen/services.js";
-import type { NamespaceView } from "../../model/access.js";
+import type { AllowedNamespaces } from "../../model/access.js";
 import { epoch, sequence, shardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { InvalidationEvent, ShardUpdate } from "../../service/invalidation/shard-updates.js";
 import type { Notification, ReadPosition } from "../../service/invalidation/subscription.js";
-import type { Subscribed, Subscriptions } from "../../service/invalidation/subscriptions.js";
+import type {
+  SubscriptionHandle,
+  Subscriptions,
+} from "../../service/invalidation/subscriptions.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
-import { inRange, namespaceName, refusal } from "./request-fields.js";
-import { type CallContext, reported } from "./unary.js";
+import { checkRange, namespaceName, requestError } from "./request-fields.js";
+import { type CallContext, reportError } from "./unary.js";
 
 type Call = ServerDuplexStream<Buffer, Buffer>;
 
@@ -22,7 +25,7 @@ const { SubscribeRequest, SubscribeResponse } = cache.v1;
 /** The maximum number of cached filters per set of roles. */
 const filtersMax = 64;
 /** A link worker's error message is truncated to this length. */
-const errorMax = 500;
+const errorLengthMax = 500;
 /** Bounds the namespace names that a node retains from one link report. */
 const rejectedTextMax = 16_384;
 const identity = (bytes: Buffer): Buffer => bytes;
@@ -47,7 +50,7 @@ export class SubscribeStreams {
    * Cached filters for callers with limited roles. Streams with the same filter object also share
    * their log reads.
    */
-  readonly #filters = new WeakMap<NamespaceView, Map<string, NamespaceView>>();
+  readonly #filters = new WeakMap<AllowedNamespaces, Map<string, AllowedNamespaces>>();
   /** The function that ends each stream's subscription. */
   readonly #calls = new Map<Call, () => void>();
 
@@ -59,20 +62,20 @@ export class SubscribeStreams {
   readonly accept: UntypedServiceImplementation[string] = (call: Call): void => {
     const { guard } = this.#context;
     const caller = callerOf(call);
-    let subscribed: Subscribed | undefined;
-    let view: NamespaceView | undefined;
+    let subscription: SubscriptionHandle | undefined;
+    let view: AllowedNamespaces | undefined;
     const onClose = (): void => {
       this.#calls.delete(call);
-      subscribed?.close();
+      subscription?.close();
     };
     this.#calls.set(call, onClose);
     call.on("cancelled", onClose);
     call.on("close", onClose);
     call.on("error", onClose);
-    call.on("drain", () => subscribed?.drained());
+    call.on("drain", () => subscription?.drained());
     const fail = (error: unknown): void => {
       onClose();
-      call.emit("error", errorStatus(reported(this.#context, path, error)));
+      call.emit("error", errorStatus(reportError(this.#context, path, error)));
     };
     /**
      * A subscriber receives only what it may currently read. If its roles change, it must
@@ -80,7 +83,8 @@ export class SubscribeStreams {
      */
     const send = (notification: Notification): boolean => {
       try {
-        if (guard.view(caller, "read") === view) return call.write(bytesOf(notification));
+        if (guard.view(caller, "read") === view)
+          return call.write(encodeNotification(notification));
         onClose();
         call.end();
       } catch (error) {
@@ -90,29 +94,32 @@ export class SubscribeStreams {
     };
     call.on("data", (frame: Buffer) => {
       try {
-        const request = decoded(frame);
-        if (subscribed === undefined) {
+        const request = decodeRequest(frame);
+        if (subscription === undefined) {
           view = guard.view(caller, "read");
           const { namespaces, ...subscriber } = subscriberOf(request);
           for (const one of namespaces ?? []) {
-            const refusal = guard.mayDo(caller, "read", one);
+            const refusal = guard.checkAccess(caller, "read", one);
             if (refusal !== undefined) throw refusal;
           }
           // A link reads every linked namespace, and its reports complete other callers' receipts.
-          const denied = subscriber.link && guard.mayDo(caller, "write", undefined);
+          const denied = subscriber.link && guard.checkAccess(caller, "write", undefined);
           if (denied) throw denied;
           const followed = view === undefined ? namespaces : this.#filterFor(view, namespaces);
-          subscribed = this.#subscriptions.open({ ...subscriber, namespaces: followed, send });
+          subscription = this.#subscriptions.open({ ...subscriber, namespaces: followed, send });
         }
-        applyRequest(subscribed, request);
+        applyRequest(subscription, request);
       } catch (error) {
         fail(error);
       }
     });
   };
 
-  #filterFor(view: NamespaceView, requested: ReadonlySet<string> | undefined): NamespaceView {
-    const cached = this.#filters.get(view) ?? new Map<string, NamespaceView>();
+  #filterFor(
+    view: AllowedNamespaces,
+    requested: ReadonlySet<string> | undefined,
+  ): AllowedNamespaces {
+    const cached = this.#filters.get(view) ?? new Map<string, AllowedNamespaces>();
     this.#filters.set(view, cached);
     const key = requested === undefined ? "" : [...requested].sort().join(" ");
     let filter = cached.get(key);
@@ -129,7 +136,7 @@ export class SubscribeStreams {
   }
 
   /** Closes all streams. Their clients resume on other nodes. */
-  finish(): void {
+  closeAll(): void {
     for (const [call, unsubscribe] of this.#calls) {
       unsubscribe();
       call.end();
@@ -138,12 +145,12 @@ export class SubscribeStreams {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the frame does not decode */
-function decoded(frame: Buffer): cache.v1.SubscribeRequest {
+function decodeRequest(frame: Buffer): cache.v1.SubscribeRequest {
   try {
     return SubscribeRequest.decode(frame);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw refusal(`malformed request: ${reason}`);
+    throw requestError(`malformed request: ${reason}`);
   }
 }
 
@@ -152,7 +159,7 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
   const { clientId, namespaces, unawaited, neverLapses, ignoresKeys } = request;
   if (clientId.length > limits.clientIdMax) {
     const text = `client_id has ${clientId.length} characters`;
-    throw refusal(`${text}; at most ${limits.clientIdMax} are allowed`);
+    throw requestError(`${text}; at most ${limits.clientIdMax} are allowed`);
   }
   const { link: name, linkClusterId: clusterId, linkFromStart: isFromStart } = request;
   return {
@@ -166,10 +173,10 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when a position is out of range */
-function applyRequest(subscribed: Subscribed, request: cache.v1.SubscribeRequest): void {
+function applyRequest(subscription: SubscriptionHandle, request: cache.v1.SubscribeRequest): void {
   const { positions, following, probe, reached, report } = request;
-  if (positions.length > 0) subscribed.follow(positions.map(positionOf), following);
-  if (reached !== 0) subscribed.reached(reached);
+  if (positions.length > 0) subscription.follow(positions.map(positionOf), following);
+  if (reached !== 0) subscription.reached(reached);
   if (report) {
     const message = new cache.v1.LinkReport(report);
     const { delivered, rejected, sparingGaps, lagMs, pending, error } = message;
@@ -177,20 +184,20 @@ function applyRequest(subscribed: Subscribed, request: cache.v1.SubscribeRequest
     // A truncated list would confirm too much, so an oversized one confirms nothing.
     const fits = rejected.join().length <= rejectedTextMax;
     const progress = fits ? { delivered: positions, rejected } : { delivered: [], rejected: [] };
-    subscribed.report({
+    subscription.report({
       sparingGaps,
       lagMs,
       pending,
-      error: error.slice(0, errorMax),
+      error: error.slice(0, errorLengthMax),
       ...progress,
     });
   }
-  if (probe !== 0) subscribed.probe(probe);
+  if (probe !== 0) subscription.probe(probe);
 }
 
 function positionOf(position: cache.v1.ShardPosition): ReadPosition {
   return {
-    shard: shardId(inRange("shard", position.shard, 0, limits.shardsMax - 1)),
+    shard: shardId(checkRange("shard", position.shard, 0, limits.shardsMax - 1)),
     epoch: epoch(position.epoch),
     sequence: sequence(position.sequence),
   };
@@ -199,7 +206,7 @@ function positionOf(position: cache.v1.ShardPosition): ReadPosition {
 /** Encoded updates. The same object usually goes to many subscribers. */
 const encoded = new WeakMap<ShardUpdate, Uint8Array>();
 
-function bytesOf({ shards, ...more }: Notification): Buffer {
+function encodeNotification({ shards, ...more }: Notification): Buffer {
   const parts = shards.map((update) => {
     let bytes = encoded.get(update);
     if (bytes === undefined) {
@@ -214,9 +221,17 @@ function bytesOf({ shards, ...more }: Notification): Buffer {
 }
 
 function updateMessage(update: ShardUpdate): cache.v1.ShardNews.$Properties {
-  const { shard, epoch: of, sequence: at, events, gap, slots, ended } = update;
+  const { shard, epoch: shardEpoch, sequence: at, events, gap, slots, ended } = update;
   const range = slots === undefined ? {} : { slots };
-  return { shard, epoch: of, sequence: at, events: events.map(eventMessage), gap, ended, ...range };
+  return {
+    shard,
+    epoch: shardEpoch,
+    sequence: at,
+    events: events.map(eventMessage),
+    gap,
+    ended,
+    ...range,
+  };
 }
 
 function eventMessage(event: InvalidationEvent): cache.v1.ShardNews.Event.$Shape {

@@ -5,7 +5,7 @@ import type { ServerWritableStream, UntypedServiceImplementation } from "@grpc/g
 import type { ControlState } from "../../control/state/control-state.js";
 import { shardMapOf } from "../../control/state/shard-map-view.js";
 import type { cache } from "../../gen/messages.js";
-import type { NamespaceView } from "../../model/access.js";
+import type { AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { NodeId } from "../../model/ids.js";
 import { asCacheError, errorStatus } from "./error-status.js";
@@ -38,7 +38,7 @@ export function topologyHandlers(
     const now = current();
     if (sameForClients(seen, now)) return;
     seen = now;
-    for (const watcher of watchers) watcher.offer(now);
+    for (const watcher of watchers) watcher.sendUpdate(now);
   });
   return {
     getTopology: unary<cache.v1.GetTopologyRequest, cache.v1.GetTopologyResponse.$Properties>(
@@ -60,7 +60,7 @@ export function topologyHandlers(
       const watcher = new Watcher(call, {
         updates,
         current,
-        seen: () => context.guard.view(caller, "see"),
+        visible: () => context.guard.view(caller, "see"),
       });
       watchers.add(watcher);
       const onClose = (): void => {
@@ -69,7 +69,7 @@ export function topologyHandlers(
       call.on("cancelled", onClose);
       call.on("close", onClose);
       call.on("error", onClose);
-      watcher.offer(current());
+      watcher.sendUpdate(current());
     }),
   };
 }
@@ -85,44 +85,44 @@ function sameForClients(a: Topology, b: Topology): boolean {
   return isSame && a.state.users === b.state.users;
 }
 
-type WatcherParts = {
+type WatcherDeps = {
   readonly updates: TopologyUpdates;
   readonly current: () => Topology;
   /** The namespaces that the client may see now; undefined means all. */
-  readonly seen: () => NamespaceView | undefined;
+  readonly visible: () => AllowedNamespaces | undefined;
 };
 
 class Watcher {
   readonly #call: WatchCall;
-  readonly #parts: WatcherParts;
+  readonly #deps: WatcherDeps;
   #sent: Topology | undefined;
-  #seen: NamespaceView | undefined;
+  #visible: AllowedNamespaces | undefined;
   /** The stream's buffer is full. Changes are merged until it drains. */
   #full = false;
 
-  constructor(call: WatchCall, parts: WatcherParts) {
+  constructor(call: WatchCall, deps: WatcherDeps) {
     this.#call = call;
-    this.#parts = parts;
+    this.#deps = deps;
     call.on("drain", () => {
       this.#full = false;
-      this.offer(parts.current());
+      this.sendUpdate(deps.current());
     });
   }
 
   /** Sends the changes since the last message, unless the client is still receiving it. */
-  offer(now: Topology): void {
+  sendUpdate(now: Topology): void {
     if (this.#full) return;
-    let seen: NamespaceView | undefined;
+    let seen: AllowedNamespaces | undefined;
     try {
-      seen = this.#parts.seen();
+      seen = this.#deps.visible();
     } catch (error) {
       this.#call.emit("error", errorStatus(asCacheError(error)));
       return;
     }
     // The visible namespaces have changed, so send a full update.
-    if (seen !== this.#seen) this.#sent = undefined;
-    this.#seen = seen;
-    const update = this.#parts.updates.between(this.#sent, now, seen);
+    if (seen !== this.#visible) this.#sent = undefined;
+    this.#visible = seen;
+    const update = this.#deps.updates.encodeDelta(this.#sent, now, seen);
     this.#sent = now;
     if (update !== undefined) this.#full = !this.#call.write(update);
   }

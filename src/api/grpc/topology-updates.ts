@@ -4,7 +4,7 @@
 import type { ControlState } from "../../control/state/control-state.js";
 import { cache } from "../../gen/messages.js";
 import { topologyServiceDefinition } from "../../gen/services.js";
-import type { NamespaceView } from "../../model/access.js";
+import type { AllowedNamespaces } from "../../model/access.js";
 import { deltaUpdate, fullUpdate, type Topology } from "./topology-messages.js";
 
 /** TopologyService with a WatchTopology whose messages are bytes. */
@@ -28,7 +28,11 @@ export class TopologyUpdates {
    * The update from one topology to another; undefined when the client would see no change.
    * @param visible the namespaces that the client may see; undefined means all
    */
-  between(sent: Topology | undefined, now: Topology, visible?: NamespaceView): Buffer | undefined {
+  encodeDelta(
+    sent: Topology | undefined,
+    now: Topology,
+    visible?: AllowedNamespaces,
+  ): Buffer | undefined {
     if (this.#latest !== now.state) this.#updates.clear();
     this.#latest = now.state;
     if (!this.#updates.has(sent?.state)) this.#updates.set(sent?.state, updateOf(sent, now));
@@ -37,7 +41,7 @@ export class TopologyUpdates {
     const namespaces = update.message.namespaces ?? [];
     const removedNamespaces = update.message.removedNamespaces ?? [];
     if (namespaces.length + removedNamespaces.length === 0) return update.bytes;
-    return encoded({
+    return encode({
       ...update.message,
       namespaces: namespaces.filter(({ name }) => visible.has(name ?? "")),
       removedNamespaces: removedNamespaces.filter((name) => visible.has(name)),
@@ -47,9 +51,9 @@ export class TopologyUpdates {
 
 function updateOf(sent: Topology | undefined, now: Topology): Update | undefined {
   const message = sent === undefined ? fullUpdate(now) : deltaUpdate(sent, now);
-  return message && { message, bytes: encoded(message) };
+  return message && { message, bytes: encode(message) };
 }
 
-function encoded(message: Message): Buffer {
+function encode(message: Message): Buffer {
   return Buffer.from(cache.v1.WatchTopologyResponse.encode(message).finish());
 }

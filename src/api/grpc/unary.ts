@@ -14,7 +14,7 @@ import { after, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { type TraceContext, traceContextOf } from "../../model/trace-context.js";
-import { openWindow } from "../../platform/peer/peer-window.js";
+import { enlargeWindow } from "../../platform/peer/peer-window.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
@@ -47,7 +47,7 @@ export type Reply<Response> = {
   ok(response: Response): void;
   fail(error: unknown): void;
   /** Whether the caller is still waiting for the response. */
-  isWanted(): boolean;
+  isAwaited(): boolean;
   /** The address and port of the caller's connection. */
   readonly peer: string;
 };
@@ -65,7 +65,7 @@ export type UnaryWork<Request, Response> = (
 const dataPath = "/cache.v1.CacheService/";
 
 /** A batch counts as the number of requests that it contains. */
-function requestsIn(request: unknown): number {
+function requestCount(request: unknown): number {
   const { items } = request as { readonly items?: readonly unknown[] };
   return Math.max(1, items?.length ?? 1);
 }
@@ -77,10 +77,10 @@ function requestsIn(request: unknown): number {
 const largeBytes = 4096;
 
 /** The approximate memory of a decoded message. */
-function bytesOf(message: unknown): number {
+function estimateBytes(message: unknown): number {
   if (message instanceof Uint8Array || typeof message === "string") return message.length;
   if (typeof message !== "object" || message === null) return 0;
-  return Object.values(message).reduce((sum: number, field) => sum + bytesOf(field), 100);
+  return Object.values(message).reduce((sum: number, field) => sum + estimateBytes(field), 100);
 }
 
 /** Deletes may be invalidations, and other callers wait for fills and locks. */
@@ -100,14 +100,14 @@ export function unary<Request, Response>(
     const path = call.getPath();
     if (queue === undefined || !path.startsWith(dataPath) || queue.isFree) return serve(call, send);
     const timeoutMs = Number(call.getDeadline()) - clock.wall();
-    const bytes = bytesOf(call.request);
+    const bytes = estimateBytes(call.request);
     // Otherwise flow control keeps the queue in the client, where its delay cannot be seen.
-    if (bytes >= largeBytes) openWindow(call);
+    if (bytes >= largeBytes) enlargeWindow(call);
     queue.add({
       bytes,
       timeoutMs: Number.isFinite(timeoutMs) ? timeoutMs : undefined,
       isSheddable: isSheddable(path, call.request),
-      isWanted: () => !call.cancelled,
+      isAwaited: () => !call.cancelled,
       run: () => serve(call, send),
       reject: (error) => send(errorStatus(error)),
     });
@@ -126,12 +126,12 @@ function directHandler<Request, Response>(
     }
     try {
       const deadline = deadlineOf(call, context.clock);
-      const isWanted = (): boolean => !call.cancelled;
+      const isAwaited = (): boolean => !call.cancelled;
       const ok = (response: Response): void => send(null, response);
-      const reply = { ok, fail, isWanted, peer: call.getPeer() };
+      const reply = { ok, fail, isAwaited, peer: call.getPeer() };
       const caller = callerOf(call);
       if (call.getPath().startsWith(dataPath)) {
-        context.limiters?.caller(reply.peer, caller.name)?.take(requestsIn(call.request));
+        context.limiters?.forAddress(reply.peer, caller.name)?.take(requestCount(call.request));
       }
       const header = call.metadata.get("traceparent")[0];
       const trace = header === undefined ? undefined : traceContextOf(String(header));
@@ -188,21 +188,24 @@ function malformedError(request: MalformedRequest): CacheError {
 function deadlineOf(call: { getDeadline(): Date | number }, clock: Clock): Instant {
   const deadline = call.getDeadline();
   const at = typeof deadline === "number" ? deadline : deadline.getTime();
-  return respondBy(Number.isFinite(at) ? at - clock.wall() : limits.defaultDeadlineMs, clock.now());
+  return responseDeadline(
+    Number.isFinite(at) ? at - clock.wall() : limits.defaultDeadlineMs,
+    clock.now(),
+  );
 }
 
 /** The response deadline for a caller with `remaining` milliseconds left. */
-export function respondBy(remaining: number, now: Instant): Instant {
+export function responseDeadline(remaining: number, now: Instant): Instant {
   const budget = Math.min(remaining, deadlineMsMax);
   return after(now, budget - Math.min(responseReserveMsMax, Math.max(0, budget) / 10));
 }
 
 function statusOf(context: CallContext, path: string, error: unknown) {
-  return errorStatus(reported(context, path, error));
+  return errorStatus(reportError(context, path, error));
 }
 
 /** The error for the caller. Unexpected errors are also logged here. */
-export function reported(context: CallContext, path: string, error: unknown): CacheError {
+export function reportError(context: CallContext, path: string, error: unknown): CacheError {
   if (error instanceof AssertionError) {
     // grpc-js would swallow the error, but the process must not continue.
     queueMicrotask(() => {

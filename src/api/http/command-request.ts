@@ -25,8 +25,8 @@ export type Url = {
   readonly token: string | undefined;
 };
 
-const partLength = 256 * 1024;
-const streams = new Set(["subscribe", "psubscribe"]);
+const chunkLength = 256 * 1024;
+const streamCommands = new Set(["subscribe", "psubscribe"]);
 /** Commands that would end the enclosing transaction or start another. */
 const transactional = new Set(["multi", "exec", "discard", "watch", "unwatch", "quit", "reset"]);
 
@@ -36,20 +36,20 @@ export function readUrl(url: string): Url {
   const parts = (mark < 0 ? url : url.slice(0, mark)).split("/").slice(1);
   if (parts.at(-1) === "") parts.pop();
   const database = parts[0] === "db" && /^\d{1,9}$/.test(parts[1] ?? "") ? parts[1] : undefined;
-  const path = (database === undefined ? parts : parts.slice(2)).map(unescaped);
+  const path = (database === undefined ? parts : parts.slice(2)).map(percentDecode);
   const query: Uint8Array[] = [];
   let token: string | undefined;
   for (const pair of mark < 0 ? [] : url.slice(mark + 1).split("&")) {
     const [name = "", ...rest] = pair.replaceAll("+", " ").split("=");
-    const value = unescaped(rest.join("="));
+    const value = percentDecode(rest.join("="));
     if (name === "_token") token = Buffer.from(value).toString("latin1");
-    else if (name !== "") query.push(unescaped(name), ...(value.length > 0 ? [value] : []));
+    else if (name !== "") query.push(percentDecode(name), ...(value.length > 0 ? [value] : []));
   }
   return { path, database, query, token };
 }
 
 /** Decodes percent-encoded bytes, which need not be UTF-8. */
-function unescaped(part: string): Uint8Array {
+function percentDecode(part: string): Uint8Array {
   if (!part.includes("%")) return Buffer.from(part, "latin1");
   if (/%(?![0-9a-f]{2})/i.test(part))
     throw new RequestError("ERR invalid percent-encoding in the URL");
@@ -75,20 +75,21 @@ export async function readCommands(
   if (body !== undefined && (first === undefined || isList)) {
     const commands = await parseCommands(body, isList);
     if (!isList) return { form: "one", commands, database };
-    if (name === "multi-exec") for (const one of commands) requirePlain(one);
+    if (name === "multi-exec") for (const one of commands) checkTransactionSafe(one);
     return { form: name, commands, database };
   }
   if (first === undefined)
     throw new RequestError(
       "ERR missing command; send it in the URL path or as a JSON array in the body",
     );
-  if (wantsStream && streams.has(name)) return { form: "stream", commands: [path], database };
+  if (wantsStream && streamCommands.has(name))
+    return { form: "stream", commands: [path], database };
   const value = body !== undefined && body.length > 0 ? [body] : [];
   return { form: "one", commands: [[...path, ...value, ...query]], database };
 }
 
 /** The databases that commands select before any of them changes the user. */
-export function selectsIn(commands: readonly (readonly Arg[])[]): string[] {
+export function selectedDatabases(commands: readonly (readonly Arg[])[]): string[] {
   const login = commands.findIndex(([first = ""]) => nameOf(first) === "auth");
   return commands
     .slice(0, login < 0 ? undefined : login)
@@ -96,14 +97,14 @@ export function selectsIn(commands: readonly (readonly Arg[])[]): string[] {
 }
 
 /** Commands that may invalidate something, or release a lock. */
-const urgent = /^(?:(?:h|get)?del(?:ex)?|unlink|flush(?:db|all)|holdfast\..*)$/;
+const unsheddable = /^(?:(?:h|get)?del(?:ex)?|unlink|flush(?:db|all)|holdfast\..*)$/;
 
 /** Whether an overloaded node may reject these commands. */
 export function areSheddable(commands: readonly (readonly Arg[])[]): boolean {
-  return !commands.some(([first = ""]) => urgent.test(nameOf(first)));
+  return !commands.some(([first = ""]) => unsheddable.test(nameOf(first)));
 }
 
-function requirePlain([first = ""]: readonly Arg[]): void {
+function checkTransactionSafe([first = ""]: readonly Arg[]): void {
   const name = nameOf(first);
   if (!transactional.has(name)) return;
   throw new RequestError(`ERR ${name.toUpperCase()} is not allowed inside a transaction`);
@@ -115,11 +116,11 @@ function nameOf(arg: Arg): string {
 
 /** Encodes commands as consecutive RESP requests. */
 export function encodeCommands(commands: readonly (readonly Arg[])[]): Buffer {
-  return Buffer.concat([...encodedParts(commands)]);
+  return Buffer.concat([...encodeChunks(commands)]);
 }
 
 /** Encodes commands in chunks that each take at most a few milliseconds. */
-export function* encodedParts(commands: readonly (readonly Arg[])[]): Generator<Uint8Array> {
+export function* encodeChunks(commands: readonly (readonly Arg[])[]): Generator<Uint8Array> {
   let text = "";
   for (const args of commands) {
     text += `*${args.length}\r\n`;
@@ -129,7 +130,7 @@ export function* encodedParts(commands: readonly (readonly Arg[])[]): Generator<
         yield Buffer.concat([Buffer.from(`${text}$${arg.length}\r\n`), arg]);
         text = "\r\n";
       }
-      if (text.length < partLength) continue;
+      if (text.length < chunkLength) continue;
       yield Buffer.from(text);
       text = "";
     }

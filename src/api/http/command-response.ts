@@ -28,7 +28,7 @@ const truncatedError = '{"error":"ERR the node closed the request before respond
 const rawType = { "content-type": "application/octet-stream" };
 
 /** HTTP statuses by Redis error prefix. */
-const statusOf: Readonly<Record<string, number>> = {
+const httpStatuses: Readonly<Record<string, number>> = {
   NOAUTH: 401,
   WRONGPASS: 401,
   NOPERM: 403,
@@ -213,5 +213,5 @@ function statusOfReply({ kind, json }: JsonToken): number {
 
 /** @param error as a JSON string */
 function statusFor(error: string): number {
-  return statusOf[/^"(\w+)/.exec(error)?.[1] ?? ""] ?? 400;
+  return httpStatuses[/^"(\w+)/.exec(error)?.[1] ?? ""] ?? 400;
 }

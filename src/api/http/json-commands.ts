@@ -47,7 +47,7 @@ class Parser {
   *commands(isList: boolean): Generator<undefined, string[][]> {
     const commands: string[][] = [];
     if (!isList) commands.push(yield* this.#command());
-    else if (this.#begin("ERR the body must be a JSON array of commands")) {
+    else if (this.#beginArray("ERR the body must be a JSON array of commands")) {
       do commands.push(yield* this.#command());
       while (this.#hasMore());
     }
@@ -56,7 +56,7 @@ class Parser {
   }
 
   *#command(): Generator<undefined, string[]> {
-    if (!this.#begin(noCommand)) throw new RequestError(noCommand);
+    if (!this.#beginArray(noCommand)) throw new RequestError(noCommand);
     const args: string[] = [];
     do {
       if (args.push(this.#arg()) > limits.respWordsMax) {
@@ -79,9 +79,9 @@ class Parser {
   }
 
   /** Enters an array. Returns whether it has elements. */
-  #begin(otherValue: string): boolean {
+  #beginArray(errorText: string): boolean {
     const first = this.#peek();
-    if (first !== open) throw isJson(this.#body) ? new RequestError(otherValue) : malformed();
+    if (first !== open) throw isJson(this.#body) ? new RequestError(errorText) : malformed();
     this.#at++;
     if (this.#peek() !== close) return true;
     this.#at++;

@@ -6,7 +6,7 @@ import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promi
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { CommandError } from "../../redis/types/args.js";
-import { callerOfRequest } from "../admission/caller.js";
+import { authenticateRequest } from "../admission/caller.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import type { RequestQueue } from "../admission/request-queue.js";
@@ -17,22 +17,25 @@ import type { Database } from "../resp/databases.js";
 import type { RedisListener } from "../resp/listener.js";
 import {
   areSheddable,
-  encodedParts,
+  encodeChunks,
   type ParsedCommands,
   readCommands,
   readUrl,
-  selectsIn,
+  selectedDatabases,
   type Url,
 } from "./command-request.js";
 import { CommandResponse } from "./command-response.js";
 import { RequestError } from "./json-commands.js";
 
 export type RestApiOptions = {
-  readonly redis: Pick<RedisListener, "open" | "database" | "memory" | "serves" | "isReadNearby">;
+  readonly redis: Pick<
+    RedisListener,
+    "open" | "database" | "memory" | "hasCommand" | "isReadNearby"
+  >;
   readonly guard: AccessGuard;
   readonly limiters: RateLimiters;
   readonly queue: RequestQueue;
-  readonly calls: Pick<ApiCalls, "serves" | "answer">;
+  readonly calls: Pick<ApiCalls, "serves" | "handle">;
   /** The cluster's nodes, whose origins and host names are trusted. */
   readonly nodes: () => readonly NodeAddresses[];
 };
@@ -54,14 +57,14 @@ export class RestApi {
   }
 
   /** Whether a request is a REST command, as opposed to a request for an unknown page. */
-  isFor({ method, headers, url = "" }: IncomingMessage): boolean {
+  matches({ method, headers, url = "" }: IncomingMessage): boolean {
     if (method !== "GET" && method !== "HEAD") return true;
     const [, first = "", , third = ""] = url.split(/[/?]/);
     if (headers.authorization !== undefined) return first !== "";
-    return this.#options.redis.serves(first === "db" ? third : first);
+    return this.#options.redis.hasCommand(first === "db" ? third : first);
   }
 
-  async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     this.#running++;
     response.once("close", () => {
       this.#running--;
@@ -74,22 +77,22 @@ export class RestApi {
         return;
       }
       const url = readUrl(request.url ?? "/");
-      const caller = this.#callerOf(request, url);
+      const caller = this.#authenticate(request, url);
       const hasBody = request.method === "POST" || request.method === "PUT";
-      const body = hasBody ? await this.#read(request) : undefined;
+      const body = hasBody ? await this.#readBody(request) : undefined;
       const [path = ""] = (request.url ?? "").split("?", 1);
       if (body !== undefined && this.#options.calls.serves(path)) {
-        this.#options.calls.answer(request, response, path, body);
+        this.#options.calls.handle(request, response, path, body);
         return;
       }
       const isStream = /\btext\/event-stream\b/.test(request.headers.accept ?? "");
       const requested = await readCommands(url, body, isStream);
-      const encoded = await encodedFor(requested);
+      const encoded = await encodeRequest(requested);
       const run = (): void => {
         if (!response.destroyed) this.#run(request, response, caller, { ...requested, encoded });
       };
       if (this.#options.queue.isFree) run();
-      else await this.#queued(response, { ...requested, encoded }, run);
+      else await this.#enqueue(response, { ...requested, encoded }, run);
     } catch (error) {
       if (response.headersSent || response.destroyed) return;
       if (error instanceof RequestError || error instanceof CommandError)
@@ -100,7 +103,7 @@ export class RestApi {
   }
 
   /** Queues and runs a request. @throws {CacheError} OVERLOADED, or any error from `work` */
-  #queued(
+  #enqueue(
     response: ServerResponse,
     { commands, encoded }: ParsedCommands & { readonly encoded: Buffer },
     work: () => void,
@@ -113,10 +116,10 @@ export class RestApi {
           reject(error);
         }
       };
-      const isWanted = (): boolean => !response.destroyed;
+      const isAwaited = (): boolean => !response.destroyed;
       const isSheddable = areSheddable(commands);
       const bytes = encoded.length;
-      this.#options.queue.add({ bytes, timeoutMs: undefined, isSheddable, isWanted, run, reject });
+      this.#options.queue.add({ bytes, timeoutMs: undefined, isSheddable, isAwaited, run, reject });
     });
   }
 
@@ -131,15 +134,15 @@ export class RestApi {
    * the browser's address and client certificate.
    * @throws {CacheError} UNAUTHENTICATED, or PERMISSION_DENIED for pages of other sites
    */
-  #callerOf(request: IncomingMessage, { token }: Url): Caller {
+  #authenticate(request: IncomingMessage, { token }: Url): Caller {
     const { guard, nodes } = this.#options;
     const { headers, socket } = request;
     const isTokenInUrl = token !== undefined && headers.authorization === undefined;
     const caller =
       isTokenInUrl && !guard.isOpen
         ? guard.authenticate({ address: socket.remoteAddress ?? "", token })
-        : callerOfRequest(request, guard);
-    if (caller.presented?.kind === "token") return caller;
+        : authenticateRequest(request, guard);
+    if (caller.credential?.kind === "token") return caller;
     const refusal = crossSiteProblem({ headers, ...connectionOf(socket), nodes: nodes() }, false);
     if (refusal !== undefined) throw new CacheError("PERMISSION_DENIED", refusal);
     // A browser sends neither to another site without a preflight request, which is never approved
@@ -156,9 +159,9 @@ export class RestApi {
   }
 
   /** @throws {RequestError} when the body is too long */
-  async #read(request: IncomingMessage): Promise<Buffer> {
+  async #readBody(request: IncomingMessage): Promise<Buffer> {
     const { memory } = this.#options.redis;
-    const holder = { heldBytes: 0, cut: () => request.destroy() };
+    const holder = { heldBytes: 0, disconnect: () => request.destroy() };
     const parts: Buffer[] = [];
     let length = 0;
     try {
@@ -170,10 +173,10 @@ export class RestApi {
           );
         }
         parts.push(part);
-        memory.note(holder, length);
+        memory.record(holder, length);
       }
     } finally {
-      memory.note(holder, 0);
+      memory.record(holder, 0);
     }
     return parts.length === 1 ? (parts[0] as Buffer) : Buffer.concat(parts);
   }
@@ -181,7 +184,7 @@ export class RestApi {
   /** @throws {CommandError | CacheError} when there is no such database for the caller */
   #select(caller: Caller, number: string): Database {
     const selected = this.#options.redis.database(number);
-    const denied = this.#options.guard.mayDo(caller, "read", selected.namespace);
+    const denied = this.#options.guard.checkAccess(caller, "read", selected.namespace);
     if (denied !== undefined) throw denied;
     return selected;
   }
@@ -196,13 +199,14 @@ export class RestApi {
     const { redis, limiters } = this.#options;
     const selected = database === undefined ? undefined : this.#select(caller, database);
     // After a SELECT that failed, the rest of a pipeline would run in the wrong database.
-    if (form === "pipeline") for (const number of selectsIn(commands)) this.#select(caller, number);
+    if (form === "pipeline")
+      for (const number of selectedDatabases(commands)) this.#select(caller, number);
     if (commands.length === 0) {
       send(response, 200, "[]");
       return;
     }
     const { headers, socket } = request;
-    const isRaw = isRawWanted(request, form);
+    const isRaw = wantsRawResp(request, form);
     const { remoteAddress = "" } = socket;
     let connection: Exclude<ReturnType<typeof redis.open>, string> | undefined;
     const reply = new CommandResponse({
@@ -220,7 +224,7 @@ export class RestApi {
         return { ...defaultHeaders, "upstash-sync-token": readYourWrites.toString("base64url") };
       },
     });
-    const rateLimiter = limiters.caller(remoteAddress, caller.name);
+    const rateLimiter = limiters.forAddress(remoteAddress, caller.name);
     const tunnel = { caller, rateLimiter, isOneShot: form !== "stream", ...selected };
     const opened = redis.open(reply, `${socket.localAddress}:${socket.localPort}`, tunnel);
     if (typeof opened === "string") {
@@ -236,15 +240,15 @@ export class RestApi {
 }
 
 /** Encodes the commands as RESP, yielding to the event loop during large requests. */
-async function encodedFor({ form, commands }: ParsedCommands): Promise<Buffer> {
+async function encodeRequest({ form, commands }: ParsedCommands): Promise<Buffer> {
   const all = form === "multi-exec" ? [["MULTI"], ...commands, ["EXEC"]] : commands;
   const parts: Uint8Array[] = [];
-  for (const part of encodedParts(all)) if (parts.push(part) % 4 === 0) await nextTurn();
+  for (const part of encodeChunks(all)) if (parts.push(part) % 4 === 0) await nextTurn();
   return Buffer.concat(parts);
 }
 
 /** @throws {RequestError} when the requested format is unknown or conflicts with other options */
-function isRawWanted({ headers }: IncomingMessage, form: ParsedCommands["form"]): boolean {
+function wantsRawResp({ headers }: IncomingMessage, form: ParsedCommands["form"]): boolean {
   const format = headers["upstash-response-format"] ?? "json";
   if (format === "json" || form === "multi-exec" || form === "stream") return false;
   if (format !== "resp2")

@@ -3,10 +3,10 @@
 
 import type { IncomingMessage, OutgoingHttpHeaders, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { Action, NamespaceView, Permission } from "../../model/access.js";
+import type { Action, AllowedNamespaces, Permission } from "../../model/access.js";
 import type { CacheError } from "../../model/cache-error.js";
 import type { OnSocket } from "../../platform/tls-listener.js";
-import { callerOfRequest } from "../admission/caller.js";
+import { authenticateRequest } from "../admission/caller.js";
 import { type AccessGuard, openGuard } from "../admission/guard.js";
 import { type Console, consoleRoutes } from "../console/console.js";
 import { asCacheError } from "../grpc/error-status.js";
@@ -19,49 +19,52 @@ export type HttpSources = {
   /** Why the node is not ready to serve, or undefined when it is. */
   readonly notReady: () => string | undefined;
   /** Why the next node must not be stopped yet; undefined (the default) if it may be. */
-  readonly unhealthy?: (isLate: boolean) => string | undefined;
+  readonly unhealthy?: (hasTimedOut: boolean) => string | undefined;
   /** @param visible the namespaces that the reader may see; undefined means all */
-  readonly metrics: (visible: NamespaceView | undefined) => Promise<string | Uint8Array>;
+  readonly metrics: (visible: AllowedNamespaces | undefined) => Promise<string | Uint8Array>;
   readonly metricsType: string;
   /** Whether the cluster is running without this node. Defaults to false. */
   readonly isOutside?: () => boolean;
   /** Default: requires no credentials. */
   readonly guard?: AccessGuard;
   /** Default: none. */
-  readonly console?: Pick<Console, "answer">;
+  readonly console?: Pick<Console, "handle">;
   /** Default: no commands. */
-  readonly commands?: Pick<RestApi, "isFor" | "answer" | "close">;
+  readonly commands?: Pick<RestApi, "matches" | "handle" | "close">;
 };
 
 type Page = {
   readonly permission: Permission;
   /** @param visible the namespaces that the caller may see; undefined means all */
-  readonly answer: (
+  readonly handle: (
     response: ServerResponse,
     sources: HttpSources,
-    visible: NamespaceView | undefined,
+    visible: AllowedNamespaces | undefined,
     query: URLSearchParams,
   ) => void | Promise<void>;
 };
 
-const open: Permission = { scope: "node", action: "none" };
+const publicAccess: Permission = { scope: "node", action: "none" };
 
 /** All pages by path. Orchestrators probe the open ones. */
 export const pages: Readonly<Record<string, Page>> = {
-  "/livez": { permission: open, answer: (response) => sendResponse(response, 200, "alive\n") },
+  "/livez": {
+    permission: publicAccess,
+    handle: (response) => sendResponse(response, 200, "alive\n"),
+  },
   "/readyz": {
-    permission: open,
-    answer: (response, { notReady }) => respondReady(response, notReady()),
+    permission: publicAccess,
+    handle: (response, { notReady }) => respondReady(response, notReady()),
   },
   /**
    * For rolling updates: the next node may stop only when this node and all replicas and votes are
    * back. With `?patience=SECONDS`, a node that is down delays this process for at most that long.
    */
   "/readyz/copies": {
-    permission: open,
-    answer: (response, { notReady, unhealthy }, _seen, query) => {
-      const isLate = process.uptime() > Number(query.get("patience") ?? Number.NaN);
-      respondReady(response, notReady() ?? unhealthy?.(isLate));
+    permission: publicAccess,
+    handle: (response, { notReady, unhealthy }, _visible, query) => {
+      const hasTimedOut = process.uptime() > Number(query.get("patience") ?? Number.NaN);
+      respondReady(response, notReady() ?? unhealthy?.(hasTimedOut));
     },
   },
   /**
@@ -70,7 +73,7 @@ export const pages: Readonly<Record<string, Page>> = {
    */
   "/metrics": {
     permission: { scope: "node", action: "see" },
-    answer: async (response, { metrics, metricsType, isOutside }, visible, query) => {
+    handle: async (response, { metrics, metricsType, isOutside }, visible, query) => {
       if (isOutside?.() === true && !query.has("always")) {
         response.writeHead(503, "Node is not in its cluster (see /readyz, or /metrics?always)");
         response.end();
@@ -114,13 +117,13 @@ export class HttpServer {
 
   /**
    * Listens on "host:port". @throws {Error} when the address cannot be bound
-   * @param secured wraps connections in TLS; by default they are plaintext
+   * @param wrapTls wraps connections in TLS; by default they are plaintext
    */
-  listen(address: string, secured?: (onSocket: OnSocket) => OnSocket): Promise<void> {
+  listen(address: string, wrapTls?: (onSocket: OnSocket) => OnSocket): Promise<void> {
     const colon = address.lastIndexOf(":");
     const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
     const port = Number(address.slice(colon + 1));
-    if (secured !== undefined) this.#secure(secured);
+    if (wrapTls !== undefined) this.#secure(wrapTls);
     return new Promise((resolve, reject) => {
       this.#server.once("error", reject);
       this.#server.listen(port, host, () => {
@@ -139,7 +142,7 @@ export class HttpServer {
   }
 
   /** Node.js's own listener gets each connection only once it is secure. */
-  #secure(secured: (onSocket: OnSocket) => OnSocket): void {
+  #secure(wrapTls: (onSocket: OnSocket) => OnSocket): void {
     const listeners = this.#server.listeners("connection");
     this.#server.removeAllListeners("connection");
     const receive = (socket: Socket): void => {
@@ -147,7 +150,7 @@ export class HttpServer {
       if (!this.#server.listening) socket.destroy();
       else for (const listener of listeners) listener.call(this.#server, socket);
     };
-    this.#server.on("connection", secured(receive));
+    this.#server.on("connection", wrapTls(receive));
   }
 }
 
@@ -162,12 +165,12 @@ async function respond(
     path === "/"
       ? request.method === "POST" || request.method === "PUT"
       : !isPage && !isConsole(path);
-  if (sources.commands !== undefined && isCommand && sources.commands.isFor(request)) {
-    await sources.commands.answer(request, response);
+  if (sources.commands !== undefined && isCommand && sources.commands.matches(request)) {
+    await sources.commands.handle(request, response);
     return;
   }
   if (sources.console !== undefined && isConsole(path)) {
-    await sources.console.answer(request, response, path);
+    await sources.console.handle(request, response, path);
     return;
   }
   if (request.method !== "GET" && request.method !== "HEAD") {
@@ -179,7 +182,7 @@ async function respond(
     sendResponse(response, 404, "not found; available paths are /, /livez, /readyz and /metrics\n");
     return;
   }
-  let visible: NamespaceView | undefined;
+  let visible: AllowedNamespaces | undefined;
   const { action } = page.permission;
   if (action !== "none") {
     try {
@@ -189,7 +192,7 @@ async function respond(
       return;
     }
   }
-  await page.answer(response, sources, visible, new URLSearchParams(query));
+  await page.handle(response, sources, visible, new URLSearchParams(query));
 }
 
 function isConsole(path: string): boolean {
@@ -201,10 +204,10 @@ function authorize(
   request: IncomingMessage,
   guard: AccessGuard,
   action: Action,
-): NamespaceView | undefined {
+): AllowedNamespaces | undefined {
   if (guard.isOpen) return undefined;
-  const caller = callerOfRequest(request, guard);
-  const refusal = guard.mayDo(caller, action);
+  const caller = authenticateRequest(request, guard);
+  const refusal = guard.checkAccess(caller, action);
   if (refusal !== undefined) throw refusal;
   return guard.view(caller, "see");
 }

@@ -4,7 +4,7 @@
 
 import { CacheError } from "../../model/cache-error.js";
 import type { Logger } from "../../ports/logger.js";
-import { keysOf, malformed } from "../../redis/commands/command.js";
+import { keysOf, syntaxProblem } from "../../redis/commands/command.js";
 import { type Args, CommandError, textOf, upper } from "../../redis/types/args.js";
 import { errorReply, type Reply } from "../../resp/reply.js";
 import type { RateLimiter } from "../admission/rate-limiter.js";
@@ -25,7 +25,7 @@ function changesReplies(command: Command, [, second]: Args): boolean {
 }
 
 /** Why a request cannot run; undefined if it can. */
-export function refusalOf(
+export function admissionError(
   client: Pick<Client, "caller" | "version"> & {
     readonly isSubscriber: boolean;
     /** Whether its connection lasts for one request only, as over HTTP. */
@@ -38,7 +38,7 @@ export function refusalOf(
     const [name = "", ...rest] = args.map(textOf);
     return unknownCommand(name, rest);
   }
-  const problem = malformed(command, args);
+  const problem = syntaxProblem(command, args);
   if (problem !== undefined) return problem;
   if (client.caller === undefined && permissionOf(command, args)?.action !== "none") {
     return noAuthError;
@@ -47,7 +47,7 @@ export function refusalOf(
     const label = command.name.toUpperCase();
     return `ERR ${label} is not available over HTTP: it needs a persistent Redis connection`;
   }
-  const isAllowed = isClientCommand(command) && command.isForSubscribers === true;
+  const isAllowed = isClientCommand(command) && command.allowsSubscribers === true;
   if (isAllowed || client.version === 3 || !client.isSubscriber) return undefined;
   return `ERR Can't execute '${command.name}': ${subscriberModeHint}`;
 }
@@ -68,7 +68,9 @@ export function rateLimitError(
 ): string | undefined {
   if (command !== undefined && neverLimited.has(command.name)) return undefined;
   const hasKeys =
-    command !== undefined && !isClientCommand(command) && malformed(command, args) === undefined;
+    command !== undefined &&
+    !isClientCommand(command) &&
+    syntaxProblem(command, args) === undefined;
   try {
     rateLimiter.take(hasKeys ? Math.max(1, keysOf(command, args).length) : 1);
     return undefined;

@@ -57,7 +57,7 @@ export function unknownCommand(name: string, args: readonly string[]): string {
 }
 
 /** The error for a script that calls anything other than a data command. */
-export function refusedInScripts(name: string): string {
+export function scriptCommandError(name: string): string {
   const refusal = "ERR This Redis command is not allowed from script";
   if (supported.has(name)) return refusal;
   const hint = advice.get(name);

@@ -5,18 +5,18 @@
 import { limits } from "../../model/limits.js";
 
 /** The part of a client that memory accounting needs. */
-export type Holder = {
+export type BufferOwner = {
   /** The client's last recorded memory usage. */
   heldBytes: number;
   /** Closes the connection immediately, and resets its recorded usage. */
-  cut(reason: string): void;
+  disconnect(reason: string): void;
 };
 
 /** Smaller changes in usage are not recorded. */
-const stepBytes = 16 * 1024;
+const granularityBytes = 16 * 1024;
 
 export class ClientMemory {
-  readonly #holders = new Set<Holder>();
+  readonly #owners = new Set<BufferOwner>();
   readonly #bytesMax: number;
   #bytes = 0;
 
@@ -30,29 +30,29 @@ export class ClientMemory {
   }
 
   /** Records a client's memory usage. This may disconnect any client, including this one. */
-  note(holder: Holder, bytes: number): void {
-    const before = holder.heldBytes;
-    if (Math.abs(bytes - before) < stepBytes && bytes > 0) return;
+  record(owner: BufferOwner, bytes: number): void {
+    const before = owner.heldBytes;
+    if (Math.abs(bytes - before) < granularityBytes && bytes > 0) return;
     if (bytes === before) return;
-    holder.heldBytes = bytes;
+    owner.heldBytes = bytes;
     this.#bytes += bytes - before;
     // Most clients hold nothing most of the time.
-    if (bytes === 0) this.#holders.delete(holder);
-    else this.#holders.add(holder);
+    if (bytes === 0) this.#owners.delete(owner);
+    else this.#owners.add(owner);
     while (this.#bytes > this.#bytesMax) this.#evictLargest();
   }
 
   #evictLargest(): void {
-    let largest: Holder | undefined;
-    for (const one of this.#holders) {
+    let largest: BufferOwner | undefined;
+    for (const one of this.#owners) {
       if (largest === undefined || one.heldBytes > largest.heldBytes) largest = one;
     }
     if (largest === undefined) return;
     const { heldBytes } = largest;
     this.#bytes -= heldBytes;
     largest.heldBytes = 0;
-    this.#holders.delete(largest);
-    largest.cut(
+    this.#owners.delete(largest);
+    largest.disconnect(
       `total client buffer limit exceeded; this client used the most (${heldBytes} bytes)`,
     );
   }

@@ -22,11 +22,11 @@ export class ClientState {
   readonly readYourWrites = new ReadYourWrites();
   readonly written = new WrittenShards();
   lastCommand = "";
-  wantsReplies: Client["wantsReplies"] = "yes";
+  replyMode: Client["replyMode"] = "yes";
   subscribedBytes = 0;
   #subscribed: Followed | undefined;
 
-  noteWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void {
+  recordWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void {
     this.readYourWrites.note(slot, sequence);
     this.written.record(namespace, shard, sequence, map);
   }

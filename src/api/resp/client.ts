@@ -34,7 +34,7 @@ import type { WrittenShards } from "./written-shards.js";
 
 /** Commands queued for EXEC. `failed` means that one was rejected, so EXEC will abort. */
 export type Transaction = {
-  readonly queued: Queued[];
+  readonly queued: QueuedCommand[];
   /** The database that is selected after the queued commands. */
   selected: Database;
   failed: boolean;
@@ -43,7 +43,7 @@ export type Transaction = {
 };
 
 /** A command of a transaction, with the database that is selected when it runs. */
-export type Queued = Database & { readonly command: Command; readonly args: Args };
+export type QueuedCommand = Database & { readonly command: Command; readonly args: Args };
 
 /** A watched key, with the namespace that was selected at the time. */
 export type WatchedKey = Watched & {
@@ -111,7 +111,7 @@ export type Client = Subscriber & {
   /** The client's blocked requests. */
   readonly waits: BlockingState;
   /** The CLIENT REPLY mode. Push messages are delivered regardless. */
-  wantsReplies: "yes" | "no" | "not the next";
+  replyMode: "yes" | "no" | "not the next";
   /**
    * The slot map generation at connection time or at the client's last query; see {@link
    * ClusterView.generation}.
@@ -120,7 +120,7 @@ export type Client = Subscriber & {
   /** The last command, for CLIENT LIST. */
   lastCommand: string;
   /** Records a completed write, for WAIT and read-your-writes. @param map the map's version */
-  noteWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
+  recordWrite(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
   /** Authenticates the client. Returns the error, if any. */
   signIn(user: string | undefined, token: string): ErrorReply | undefined;
   /** Restores the permissions that the client had before authenticating. */
@@ -145,7 +145,7 @@ export type ClientCommand = CommandInfo & {
   /** For commands that reply with push messages: the messages, which `serve` sends. */
   readonly pushes?: ((client: Client, args: Args) => readonly Reply[]) | undefined;
   /** Whether the command is allowed while a RESP2 client is subscribed. */
-  readonly isForSubscribers?: boolean | undefined;
+  readonly allowsSubscribers?: boolean | undefined;
   /** Whether later requests may start while this command's reply is pending. */
   readonly isPipelined?: boolean | undefined;
   /** Whether the command runs immediately, even inside a transaction. */
@@ -166,7 +166,7 @@ export function clientCommands(
   rows: Readonly<Record<string, readonly [arity: number, summary: string, row: Row]>>,
 ): ClientCommand[] {
   return Object.entries(rows).map(([name, [arity, summary, row]]) => {
-    const { keys, writes, parts, precheck, pushes, isForSubscribers, isPipelined, isImmediate } =
+    const { keys, writes, parts, precheck, pushes, allowsSubscribers, isPipelined, isImmediate } =
       row;
     const help = parts && helpOf(name, parts);
     const serve: ClientCommand["serve"] =
@@ -186,7 +186,7 @@ export function clientCommands(
       operation: row.operation,
       serve,
       pushes,
-      isForSubscribers,
+      allowsSubscribers,
       isPipelined,
       isImmediate,
     };

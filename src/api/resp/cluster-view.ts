@@ -10,7 +10,7 @@ import type { Peers } from "./peers.js";
 export type ClusterViewOptions = {
   readonly self: NodeId;
   readonly map: () => ShardMap;
-  readonly peers: Pick<Peers, "addressOf" | "awaitAddresses" | "isReachable" | "missed">;
+  readonly peers: Pick<Peers, "addressOf" | "awaitAddresses" | "isReachable" | "suspectedNodes">;
   /** Whether a primary serves the shard, as far as this node knows. */
   readonly isServed: (shard: ShardId) => boolean;
 };
@@ -59,7 +59,7 @@ export class ClusterView {
    */
   generation(): number {
     const { self, peers } = this.#options;
-    const [map, missed] = [this.#options.map(), peers.missed()];
+    const [map, missed] = [this.#options.map(), peers.suspectedNodes()];
     if (this.#snapshot?.map === map && this.#snapshot.missed === missed.join())
       return this.#generation;
     const owners = [undefined, self, ...missed];
@@ -93,7 +93,7 @@ export class ClusterView {
   }
 
   /** The fewest in-sync backups among this node's primaries, which WAIT can count on. */
-  fewestBackups(): number {
+  minInSyncBackups(): number {
     const own = this.#options
       .map()
       .shards.filter(({ primary }) => primary?.node === this.#options.self);
@@ -102,9 +102,9 @@ export class ClusterView {
       : Math.max(0, Math.min(...own.map(({ inSync }) => inSync.length - 1)));
   }
 
-  /** @param home the slot of a single-slot database */
-  async slots(home?: Slot): Promise<Reply> {
-    const groups = await this.#groups(home);
+  /** @param pinnedSlot the slot of a single-slot database */
+  async slots(pinnedSlot?: Slot): Promise<Reply> {
+    const groups = await this.#groups(pinnedSlot);
     // Clients would accept an empty list and not try another node.
     if (groups.length === 0) return notReady;
     return groups.flatMap(({ slots, nodes }) =>
@@ -114,9 +114,9 @@ export class ClusterView {
     );
   }
 
-  /** @param home as in {@link slots} */
-  async shards(home?: Slot): Promise<Reply> {
-    const groups = await this.#groups(home);
+  /** @param pinnedSlot as in {@link slots} */
+  async shards(pinnedSlot?: Slot): Promise<Reply> {
+    const groups = await this.#groups(pinnedSlot);
     if (groups.length === 0) return notReady;
     return groups.map(({ slots, nodes }): Reply => {
       const members = nodes.map(({ id, host, port, isFailed }, at): Reply => {
@@ -139,9 +139,9 @@ export class ClusterView {
     });
   }
 
-  /** The lines of CLUSTER NODES. @param home as in {@link slots} */
-  async nodes(home?: Slot): Promise<Reply> {
-    const groups = await this.#groups(home);
+  /** The lines of CLUSTER NODES. @param pinnedSlot as in {@link slots} */
+  async nodes(pinnedSlot?: Slot): Promise<Reply> {
+    const groups = await this.#groups(pinnedSlot);
     const map = this.#options.map();
     const lines: string[] = [];
     for (const { id, state } of map.nodes.values()) {
@@ -194,10 +194,10 @@ export class ClusterView {
   }
 
   /** All slots, grouped by owning node. */
-  async #groups(home: Slot | undefined): Promise<NodeGroup[]> {
+  async #groups(pinnedSlot: Slot | undefined): Promise<NodeGroup[]> {
     await this.#options.peers.awaitAddresses();
     const byOwner = new Map<NodeId, Shard[]>();
-    for (const shard of this.#shards(home)) {
+    for (const shard of this.#shards(pinnedSlot)) {
       const owner = this.#ownerOf(shard.primary);
       if (byOwner.get(owner)?.push(shard) === undefined) byOwner.set(owner, [shard]);
     }
@@ -214,10 +214,10 @@ export class ClusterView {
   }
 
   /** For a single-slot database, that slot's shard is reported as serving every slot. */
-  #shards(home: Slot | undefined): readonly Shard[] {
+  #shards(pinnedSlot: Slot | undefined): readonly Shard[] {
     const { shards, slotTable } = this.#options.map();
-    if (home === undefined) return shards;
-    const own = shards[slotTable[home] ?? -1];
+    if (pinnedSlot === undefined) return shards;
+    const own = shards[slotTable[pinnedSlot] ?? -1];
     return own === undefined ? [] : [{ ...own, slots: everySlot }];
   }
 
@@ -247,11 +247,11 @@ function idOf(node: NodeId): string {
 }
 
 function slotRanges(shards: readonly Shard[]): Range[] {
-  return merged(shards.map(({ slots }) => slots));
+  return mergeRanges(shards.map(({ slots }) => slots));
 }
 
 /** Sorts the ranges and merges adjacent ones. */
-function merged(ranges: readonly Range[]): Range[] {
+function mergeRanges(ranges: readonly Range[]): Range[] {
   const result: Range[] = [];
   for (const range of [...ranges].sort((a, b) => a.lo - b.lo)) {
     const last = result.at(-1);

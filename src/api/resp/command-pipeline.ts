@@ -23,7 +23,7 @@ import { errorReply } from "../../resp/reply.js";
 import type { RunForwarder } from "../../service/batch/run-forwarder.js";
 import { failureReply } from "./admission.js";
 import type { CommandBatch } from "./batch/command-batch.js";
-import type { JoinedStep, JoinedWrites, Member } from "./batch/joined-writes.js";
+import type { GroupWriter, JoinedStep, JoinedWrites } from "./batch/joined-writes.js";
 import type { PendingRun } from "./batch/pending-run.js";
 import type { Client, Command } from "./client.js";
 import type { Call } from "./command-stats.js";
@@ -34,20 +34,20 @@ import type { MaybeAsync } from "./maybe-async.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
 import { isNativeDelete, runNative } from "./plain.js";
 import type { ReplyEntry } from "./reply-queue.js";
-import { isUnorderedRead, mayJoin, perCommandErrors, sharedLength } from "./shared-steps.js";
+import { batchableCount, isUnorderedRead, mayJoin, perCommandErrors } from "./shared-steps.js";
 import { type SlotCommand, SlotQueues } from "./slot-queues.js";
 import { groupBySlot, runPerSlot, type SlotKeys } from "./spread.js";
 
 /** The pipeline's interface to its connection. */
-export type Replies = {
+export type ReplySink = {
   readonly logger: Logger;
   /** Reserves a reply queue entry for the current request. */
   readonly open: (bytes?: number) => ReplyEntry;
-  readonly openBefore: (due: ReplyEntry, call: Call | undefined) => ReplyEntry;
-  /** @param due undefined for the current request */
-  readonly complete: (due: ReplyEntry | undefined, reply: Reply) => void;
+  readonly openBefore: (pending: ReplyEntry, call: Call | undefined) => ReplyEntry;
+  /** @param pending undefined for the current request */
+  readonly complete: (pending: ReplyEntry | undefined, reply: Reply) => void;
   /** Whether there is buffer space to start a command, whose reply may be large. */
-  readonly hasRoomFor: (due: ReplyEntry) => boolean;
+  readonly hasRoomFor: (pending: ReplyEntry) => boolean;
   /** Whether commands that have not started should be dropped. */
   readonly isAborted: () => boolean;
   readonly destroy: () => void;
@@ -58,7 +58,7 @@ export type Replies = {
 };
 
 /** Dependencies shared by all connections of a node. */
-export type PipelineParts = {
+export type PipelineDeps = {
   readonly batch: CommandBatch;
   readonly forwarder: RunForwarder;
   readonly joins: JoinedWrites;
@@ -66,8 +66,8 @@ export type PipelineParts = {
 
 /** A longer command gains little from sharing a step with other clients, and would delay them. */
 const joinedArgsMax = 32;
-const dropped = errorReply("ERR the connection was closed");
-const unconfirmed = errorOf(
+const closedError = errorReply("ERR the connection was closed");
+const lostResponseError = errorOf(
   new CacheError("INDETERMINATE", "the response was lost; the write may have taken effect"),
 );
 
@@ -75,28 +75,31 @@ export class CommandPipeline {
   /** The number of commands in forwarded runs. */
   forwarded = 0;
   readonly #client: Client;
-  readonly #parts: PipelineParts;
-  readonly #replies: Replies;
+  readonly #deps: PipelineDeps;
+  readonly #replies: ReplySink;
   readonly #queues: SlotQueues;
   /** Consecutive writes to one local slot that become one step. */
-  #joined: Member | undefined;
+  #joined: GroupWriter | undefined;
   /** The last command's slot, and the number of consecutive earlier commands on that slot. */
   #lastSlot: Slot | undefined;
-  #repeats = 0;
+  #sameSlotCount = 0;
   /** The slots that a command on many slots will reach in its later rounds. */
   readonly #reserved = new Set<Slot>();
   /** The number of applied writes that await replica acknowledgement. */
   #unacknowledged = 0;
 
-  constructor(client: Client, parts: PipelineParts, replies: Replies) {
-    this.#parts = parts;
+  constructor(client: Client, deps: PipelineDeps, replies: ReplySink) {
+    this.#deps = deps;
     this.#client = client;
     this.#replies = replies;
     this.#queues = new SlotQueues({
       start: (queue) => this.#startQueued(queue),
       // A write that may have been applied must complete even if its client is not reading.
-      mayStart: ({ due, repeats = 0 }) =>
-        due === undefined || repeats > 0 || replies.isAborted() || replies.hasRoomFor(due),
+      mayStart: ({ replyEntry, retrySeq = 0 }) =>
+        replyEntry === undefined ||
+        retrySeq > 0 ||
+        replies.isAborted() ||
+        replies.hasRoomFor(replyEntry),
       wake: replies.wake,
       fail: this.#abandon,
     });
@@ -119,15 +122,15 @@ export class CommandPipeline {
 
   /** Reserves a run's position in the reply order, and sends its remote commands. */
   forward(run: PendingRun): void {
-    const due = this.#replies.open(run.bytes);
+    const pending = this.#replies.open(run.bytes);
     if (run.commands.length === 0) {
-      this.#endRun(run, due, 0);
+      this.#endRun(run, pending, 0);
       return;
     }
     this.forwarded += run.commands.length;
     this.#queues.holdAll(run.commands);
-    run.ended = (ms) => this.#endRun(run, due, ms);
-    this.#parts.forwarder.send(run);
+    run.ended = (ms) => this.#endRun(run, pending, ms);
+    this.#deps.forwarder.send(run);
   }
 
   #endRun(run: PendingRun, last: ReplyEntry, ms: number): void {
@@ -136,7 +139,7 @@ export class CommandPipeline {
     const rest = run.finish(ms, {
       complete,
       open: (call) => openBefore(last, call),
-      repeat: ({ request, slot, outcome, requestSeq, isRead, isKey }, args, due) => {
+      retry: ({ request, slot, outcome, requestSeq, isRead, isKey }, args, pending) => {
         const entry = slotCommand(
           request.candidate.command as ItemCommand,
           args,
@@ -144,9 +147,9 @@ export class CommandPipeline {
           false,
           isKey,
         );
-        entry.due = due;
-        entry.repeats = outcome === "unknown" ? requestSeq : 0;
-        if (!isRead) entry.repeatUntil = this.#now() + limits.defaultDeadlineMs;
+        entry.replyEntry = pending;
+        entry.retrySeq = outcome === "unknown" ? requestSeq : 0;
+        if (!isRead) entry.retryDeadline = this.#now() + limits.defaultDeadlineMs;
         retries.push(entry);
         return entry;
       },
@@ -159,7 +162,7 @@ export class CommandPipeline {
   }
 
   /** Whether a node-level command has to wait for earlier data commands. */
-  delays(command: Command, args: Args): boolean {
+  mustDelay(command: Command, args: Args): boolean {
     if (!this.#client.isOrdered) return false;
     // Subscribers react by reading, perhaps from a replica or after a failover.
     // ⚑ publish-follows-writes
@@ -175,21 +178,21 @@ export class CommandPipeline {
     if (keys.length > 1 && keys.some((key) => meta.slotOf(key) !== slot)) {
       return this.#split(command, args, groupBySlot(command, args, meta.slotOf));
     }
-    this.#repeats = slot === this.#lastSlot ? this.#repeats + 1 : 0;
+    this.#sameSlotCount = slot === this.#lastSlot ? this.#sameSlotCount + 1 : 0;
     this.#lastSlot = slot;
     const key = keys.length === 1 && args.length <= joinedArgsMax ? keys[0] : undefined;
     const joins = keys.length > 0 && this.#mayJoin(command, key, slot, meta);
     if (!joins || this.#joined?.slot !== slot) this.#startJoined();
-    if (joins) this.#parts.joins.prepare(this.#client, slot, key);
+    if (joins) this.#deps.joins.prepare(this.#client, slot, key);
     if (this.#mustWait(slot)) return false;
     const entry = slotCommand(command, args, slot, this.#client.tracker?.cachesReads, false);
     if (this.#queues.isBusy(slot) || this.#mayBatchWithNext(slot)) {
-      entry.due = this.#replies.open();
+      entry.replyEntry = this.#replies.open();
       this.#queues.add(entry);
     } else if (joins) {
-      entry.due = this.#replies.open();
-      this.#joined ??= { client: this.#client, slot, commands: [], started: this.#joinStarted };
-      this.#parts.joins.add(this.#joined, entry);
+      entry.replyEntry = this.#replies.open();
+      this.#joined ??= { client: this.#client, slot, commands: [], onStart: this.#onJoinStarted };
+      this.#deps.joins.add(this.#joined, entry);
     } else this.#hold(slot, this.#start(entry));
     return true;
   }
@@ -240,12 +243,12 @@ export class CommandPipeline {
     const { open, complete, logger } = this.#replies;
     const isTracked = tracker?.cachesReads;
     const parts: SlotCommand[] = [];
-    let due: ReplyEntry | undefined;
+    let pending: ReplyEntry | undefined;
     const runPart = (partArgs: Args, slot: Slot): MaybeAsync<Reply> => {
       const part = slotCommand(command, partArgs, slot, isTracked, true);
-      part.due = due;
+      part.replyEntry = pending;
       parts.push(part);
-      if (due !== undefined && this.#reserved.delete(slot)) this.#replies.wake();
+      if (pending !== undefined && this.#reserved.delete(slot)) this.#replies.wake();
       return this.#runPart(part);
     };
     let reply: MaybeAsync<Reply> = errorReply(crossSlot);
@@ -261,12 +264,12 @@ export class CommandPipeline {
       complete(undefined, reply);
       return true;
     }
-    due = open();
-    for (const part of parts) part.due = due;
+    pending = open();
+    for (const part of parts) part.replyEntry = pending;
     if (isOrdered) for (const { slot } of groups.slice(parts.length)) this.#reserved.add(slot);
     const finish = (merged: Reply): void => {
       for (const { slot } of groups.slice(parts.length)) this.#reserved.delete(slot);
-      complete(due, merged);
+      complete(pending, merged);
     };
     reply.then(finish).catch(this.#abandon);
     return true;
@@ -275,10 +278,10 @@ export class CommandPipeline {
   #move(command: ItemCommand, args: Args, groups: readonly SlotKeys[]): boolean {
     if (groups.some(({ slot }) => this.#queues.isBusy(slot))) return false;
     const { open, complete, logger } = this.#replies;
-    const due = open();
+    const pending = open();
     const running = moveAcrossSlots(this.#client, command, args)
       .catch((error: unknown) => failureReply(error, command.name, logger))
-      .then((reply) => complete(due, reply));
+      .then((reply) => complete(pending, reply));
     for (const { slot } of groups) this.#hold(slot, running);
     return true;
   }
@@ -308,30 +311,30 @@ export class CommandPipeline {
     if (this.blocks(slot)) return false;
     if (client.tracker !== undefined || client.isImporter) return false;
     if (this.#joined?.slot === slot) return this.#isLocal(slot);
-    const isShared = key !== undefined && this.#parts.joins.isContended(slot, key, client);
-    if (!isShared && !(this.#repeats > 1 && this.#replies.hasMore())) return false;
+    const isShared = key !== undefined && this.#deps.joins.isContended(slot, key, client);
+    if (!isShared && !(this.#sameSlotCount > 1 && this.#replies.hasMore())) return false;
     const { leads, primaryOf } = client.services.data.options;
     // Blocked clients must be served between two commands.
     return leads(slot) && primaryOf(slot)?.hasBlockedClients === false;
   }
 
   #startJoined(): void {
-    if (this.#joined !== undefined) this.#parts.joins.startWith(this.#joined);
+    if (this.#joined !== undefined) this.#deps.joins.startGroup(this.#joined);
   }
 
-  readonly #joinStarted = ({ slot, commands }: Member, step: JoinedStep): void => {
+  readonly #onJoinStarted = ({ slot, commands }: GroupWriter, step: JoinedStep): void => {
     this.#joined = undefined;
     const { response, from, isApplied } = step;
     const queue: SlotCommand[] = [];
-    const finish = (ended: StepResponse): void =>
-      this.#completeShared(commands, ended, queue, from);
+    const finish = (result: StepResponse): void =>
+      this.#completeShared(commands, result, queue, from);
     if (!(response instanceof Promise)) {
       finish(response);
       if (queue.length > 0) this.#queues.hold(slot, Promise.resolve(), queue);
     } else if (isApplied) {
       // Later commands have started, so these must not run again.
       this.#awaitReplicas(
-        response.then((ended) => this.#completeShared(commands, ended, undefined, from)),
+        response.then((result) => this.#completeShared(commands, result, undefined, from)),
       );
     } else this.#queues.hold(slot, response.then(finish), queue);
   };
@@ -341,10 +344,10 @@ export class CommandPipeline {
     const isAborted = this.#replies.isAborted();
     // A forwarded write has already started, so it is retried until its deadline.
     if (
-      (isAborted || first.repeats) &&
-      this.#now() >= (first.repeatUntil ?? Number.NEGATIVE_INFINITY)
+      (isAborted || first.retrySeq) &&
+      this.#now() >= (first.retryDeadline ?? Number.NEGATIVE_INFINITY)
     ) {
-      this.#complete(queue.shift() as SlotCommand, isAborted ? dropped : unconfirmed);
+      this.#complete(queue.shift() as SlotCommand, isAborted ? closedError : lostResponseError);
       return undefined;
     }
     if (isAborted) return this.#start(queue.shift() as SlotCommand);
@@ -357,7 +360,7 @@ export class CommandPipeline {
       );
     }
     const isShared = queue.length > 1 && client.kind === "proxy" && !this.#isLocal(first.slot);
-    const commands = queue.splice(0, isShared ? sharedLength(queue, client, meta) : 1);
+    const commands = queue.splice(0, isShared ? batchableCount(queue, client, meta) : 1);
     if (commands.length === 1) return this.#start(first);
     const [key = emptyBytes] = keysOf(first.command, first.args);
     const response = client.services.data.step(client, key, {
@@ -365,15 +368,17 @@ export class CommandPipeline {
       isRead: first.command.writes !== true,
       isCached: first.isTracked,
     });
-    return Promise.resolve(response).then((ended) => this.#completeShared(commands, ended, queue));
+    return Promise.resolve(response).then((result) =>
+      this.#completeShared(commands, result, queue),
+    );
   }
 
   /** Starts one command. Returns a promise if it may still be evaluated, or evaluated again. */
   #start(entry: SlotCommand): Promise<void> | undefined {
     const { command, slot } = entry;
     const meta = this.#meta();
-    const { primaryOf, writesInWait } = this.#client.services.data.options;
-    const before = writesInWait();
+    const { primaryOf, deferredWrites } = this.#client.services.data.options;
+    const before = deferredWrites();
     const wasLocal = this.#isLocal(slot);
     let reply: MaybeAsync<Reply>;
     try {
@@ -385,18 +390,18 @@ export class CommandPipeline {
       this.#complete(entry, reply);
       return undefined;
     }
-    if (!entry.isPart) entry.due ??= this.#replies.open();
+    if (!entry.isPart) entry.replyEntry ??= this.#replies.open();
     const running = reply.then(
       (result) => this.#complete(entry, result),
       (error) => this.#complete(entry, failureReply(error, command.name, this.#replies.logger)),
     );
     // ⚑ repeatable-holds-slot
     const isRepeatable =
-      command.writes !== true || !!entry.repeats || isNativeDelete(command, meta);
+      command.writes !== true || !!entry.retrySeq || isNativeDelete(command, meta);
     if (isRepeatable || !wasLocal || meta.isUnused || meta.isRelayed) return running;
     if (meta.config.writePolicy !== "cache") return running;
     // It may be waiting for the lease, for eviction or for a long operation.
-    if (writesInWait() !== before || primaryOf(slot)?.mayServe() !== true) return running;
+    if (deferredWrites() !== before || primaryOf(slot)?.mayServe() !== true) return running;
     this.#awaitReplicas(running);
     return undefined;
   }
@@ -404,38 +409,38 @@ export class CommandPipeline {
   /** A local write has no request id and is never retried, so later commands need not wait. */
   #awaitReplicas(write: Promise<void>): void {
     this.#unacknowledged++;
-    write.then(this.#acknowledged, this.#abandon);
+    write.then(this.#onAcknowledged, this.#abandon);
   }
 
-  readonly #acknowledged = (): void => {
+  readonly #onAcknowledged = (): void => {
     if (--this.#unacknowledged === 0) this.#replies.wake();
   };
 
   #execute(entry: SlotCommand, isLocal: boolean): MaybeAsync<Reply> {
-    const { batch, forwarder } = this.#parts;
+    const { batch, forwarder } = this.#deps;
     // An unsplit command on a local slot has been offered to the batch already.
-    if (entry.repeats !== undefined || (isLocal && !entry.isPart)) return this.#request(entry);
+    if (entry.retrySeq !== undefined || (isLocal && !entry.isPart)) return this.#request(entry);
     if (isLocal) return batch.serveOne(this.#client, entry.args) ?? this.#request(entry);
-    const run = batch.runOf(this.#client, entry.args, entry.slot);
+    const run = batch.createRun(this.#client, entry.args, entry.slot);
     if (run === undefined) return this.#request(entry);
     forwarder.send(run);
     return new Promise<number>((resolve) => {
       run.ended = resolve;
     }).then(() => {
       const [sent] = run.commands;
-      entry.repeats = sent?.outcome === "unknown" ? sent.requestSeq : 0;
+      entry.retrySeq = sent?.outcome === "unknown" ? sent.requestSeq : 0;
       return run.finishOne() ?? this.#request(entry);
     });
   }
 
   /** Runs a command as a native request if there is one, and otherwise as a step. */
-  #request({ command, args, isPart, isTracked, repeats }: SlotCommand): MaybeAsync<Reply> {
+  #request({ command, args, isPart, isTracked, retrySeq }: SlotCommand): MaybeAsync<Reply> {
     const client = this.#client;
     const { data } = client.services;
-    if (repeats) {
-      const { clientId, ackedUpTo } = this.#parts.forwarder.identities;
+    if (retrySeq) {
+      const { clientId, ackedUpTo } = this.#deps.forwarder.identities;
       return data.run(client, command, args, {
-        repeats: { clientId, requestSeq: repeats, ackedUpTo },
+        repeats: { clientId, requestSeq: retrySeq, ackedUpTo },
       });
     }
     const native = isPart ? undefined : runNative(client, command, args, this.#meta());
@@ -456,9 +461,9 @@ export class CommandPipeline {
       }
       // After a step ends early, avoid sending many more commands than it can run.
       const next = commands[done];
-      if (next !== undefined) next.sharedMax = Math.max(1, 4 * done);
+      if (next !== undefined) next.batchMax = Math.max(1, 4 * done);
     } else if (queue !== undefined && perCommandErrors.has(response.code)) {
-      for (const entry of commands) entry.sharedMax = 1;
+      for (const entry of commands) entry.batchMax = 1;
     } else {
       for (const entry of commands) this.#complete(entry, response);
       return;
@@ -466,9 +471,9 @@ export class CommandPipeline {
     if (done < commands.length) queue?.unshift(...commands.slice(done));
   }
 
-  #complete({ due, resolve, repeats }: SlotCommand, reply: Reply): void {
-    if (repeats) this.#parts.forwarder.identities.conclude(repeats);
-    if (resolve === undefined) this.#replies.complete(due, reply);
+  #complete({ replyEntry, resolve, retrySeq }: SlotCommand, reply: Reply): void {
+    if (retrySeq) this.#deps.forwarder.identities.complete(retrySeq);
+    if (resolve === undefined) this.#replies.complete(replyEntry, reply);
     else resolve(reply);
   }
 
@@ -493,11 +498,11 @@ function slotCommand(
     slot,
     isTracked,
     isPart,
-    due: undefined,
+    replyEntry: undefined,
     resolve: undefined,
-    sharedMax: undefined,
-    repeats: undefined,
-    repeatUntil: undefined,
+    batchMax: undefined,
+    retrySeq: undefined,
+    retryDeadline: undefined,
     isPaused: false,
   };
 }

@@ -77,16 +77,16 @@ export class CommandStats {
   /** Keyed by error prefix. */
   readonly byError = new Map<string, number>();
   /** Newest first. */
-  slow: SlowEntry[] = [];
+  slowLog: SlowEntry[] = [];
   #nextId = 0;
-  readonly #rejections: Pick<Rejections, "note">;
+  readonly #rejections: Pick<Rejections, "record">;
 
-  constructor(rejections: Pick<Rejections, "note">) {
+  constructor(rejections: Pick<Rejections, "record">) {
     this.#rejections = rejections;
   }
 
   /** Whether every command must pass {@link observe}, however quick it is. */
-  get timesAll(): boolean {
+  get observesAll(): boolean {
     return (this.slowUs >= 0 && this.slowUs < 100) || !this.monitors.isEmpty;
   }
 
@@ -109,14 +109,14 @@ export class CommandStats {
     if (!this.monitors.isEmpty) this.monitors.show(call);
     // Redis Cluster rejects cross-slot requests, too.
     if (error !== undefined && !(client.kind === "cluster" && error.text.startsWith("CROSSSLOT"))) {
-      this.#rejections.note(error, { command: command.name, namespace: selected });
+      this.#rejections.record(error, { command: command.name, namespace: selected });
     }
     if (!this.isSlow(ms) || command.name === "exec") return;
     const { address, name } = client;
     // If the client has no role in the selected database, hide the entry from that database's
     // users.
     const namespace = client.may("read", selected) ? selected : undefined;
-    this.slow.unshift({
+    this.slowLog.unshift({
       id: this.#nextId++,
       time: Math.floor(Date.now() / 1000),
       us: Math.round(1000 * ms),
@@ -125,14 +125,14 @@ export class CommandStats {
       name,
       namespace,
     });
-    while (this.slow.length > Math.min(this.slowLength, entriesMax)) this.slow.pop();
+    while (this.slowLog.length > Math.min(this.slowLength, entriesMax)) this.slowLog.pop();
   }
 
   /** Records a request that was rejected before it ran. */
   rejected(command: CommandInfo | undefined, reply: ErrorReply): void {
     if (command !== undefined) this.#countsOf(command.name).rejected++;
     this.#recordError(reply);
-    this.#rejections.note(reply, { command: command?.name });
+    this.#rejections.record(reply, { command: command?.name });
   }
 
   reset(): void {

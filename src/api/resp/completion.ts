@@ -13,7 +13,7 @@ import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, isError, type Reply } from "../../resp/reply.js";
 import type { ListenerMeter } from "../../service/traffic/request-meter.js";
 import { type Call, type CommandStats, callName } from "./command-stats.js";
-import type { Published } from "./peers.js";
+import type { PubSubMessage } from "./peers.js";
 import type { Notifications } from "./push/notifications.js";
 import type { Tracker, Tracking } from "./push/tracking.js";
 
@@ -22,7 +22,7 @@ export type Writer = {
   /** Why the client may not write to a namespace. Writes are allowed by default. */
   denial?(action: "write", namespace: string): ErrorReply | undefined;
   /** Records a completed write, for WAIT and read-your-writes. @param map the map's version */
-  noteWrite?(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
+  recordWrite?(namespace: string, slot: Slot, shard: number, sequence: number, map: number): void;
 };
 
 /** A request as it was sent. Its client may select another database or stop tracking meanwhile. */
@@ -44,20 +44,20 @@ type Effects = Pick<StepResult, "isChanged" | "seen" | "events" | "messages">;
 /** A command's calls in the current batch, and how many of them were part of a transaction. */
 export type Tally = { readonly command: CommandInfo; calls: number; queued: number };
 
-type CompletionParts = {
+type CompletionDeps = {
   readonly stats: CommandStats;
   readonly meter: ListenerMeter;
   readonly notifications: Pick<Notifications, "announce">;
-  readonly publish: (message: Published) => void;
+  readonly publish: (message: PubSubMessage) => void;
 };
 
 export class Completion {
-  readonly #parts: CompletionParts;
+  readonly #deps: CompletionDeps;
   /** The commands that have calls in the current batch. */
   readonly #tallies: Tally[] = [];
 
-  constructor(parts: CompletionParts) {
-    this.#parts = parts;
+  constructor(deps: CompletionDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -79,13 +79,13 @@ export class Completion {
       const keys = sent.written ?? seen.filter((one) => one.version === 0).map((one) => one.key);
       tracker.changed.push({ namespace, keys });
     }
-    if (isLogged) client.noteWrite?.(namespace, slot, shard, sequence, fence.mapVersion);
-    for (const event of events) this.#parts.notifications.announce(namespace, event);
+    if (isLogged) client.recordWrite?.(namespace, slot, shard, sequence, fence.mapVersion);
+    for (const event of events) this.#deps.notifications.announce(namespace, event);
     // Readers may run read-only scripts, but publishing is a write.
     const denied = isRead && messages.length > 0 ? client.denial?.("write", namespace) : undefined;
     if (denied !== undefined) return denied;
     for (const { at, ...message } of messages) {
-      const publish = (): void => this.#parts.publish({ ...message, namespace });
+      const publish = (): void => this.#deps.publish({ ...message, namespace });
       if (defer === undefined) publish();
       else defer(at, publish);
     }
@@ -103,7 +103,7 @@ export class Completion {
     const first = errors ? (errors.find((one) => "code" in one) ?? errors[0]) : reply;
     const error: (ErrorReply & { code?: ErrorCode }) | undefined =
       first !== undefined && isError(first) ? first : undefined;
-    const { stats } = this.#parts;
+    const { stats } = this.#deps;
     stats.count(callName(command, args), 1, ms, reply);
     stats.observe(call, ms, error);
     // A redirected command is counted by the node that serves it.
@@ -124,7 +124,7 @@ export class Completion {
       tally.calls = 0;
       tally.queued = 0;
       if (ms === undefined) continue;
-      this.#parts.stats.count(command.name, calls, ms, undefined);
+      this.#deps.stats.count(command.name, calls, ms, undefined);
       if (calls > queued) this.#meter(command, namespace, calls - queued, ms, undefined);
     }
   }
@@ -136,6 +136,6 @@ export class Completion {
     ms: number,
     code: ErrorCode | undefined,
   ): void {
-    if (operation !== undefined) this.#parts.meter.of(operation, namespace).add(ms, code, calls);
+    if (operation !== undefined) this.#deps.meter.rowFor(operation, namespace).add(ms, code, calls);
   }
 }

@@ -2,7 +2,7 @@
 // Replies produced in one event loop iteration are sent together. Hot path: bench:mix.
 
 import { performance } from "node:perf_hooks";
-import type { Action, NamespaceView } from "../../model/access.js";
+import type { Action, AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
@@ -15,8 +15,8 @@ import type { ReplyWriter } from "../../resp/reply-writer.js";
 import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
-import type { TurnShare } from "../admission/turn-share.js";
-import { failureReply, noAuthError, rateLimitError, refusalOf } from "./admission.js";
+import type { TurnBudget } from "../admission/turn-budget.js";
+import { admissionError, failureReply, noAuthError, rateLimitError } from "./admission.js";
 import {
   type Client,
   type Command,
@@ -24,21 +24,27 @@ import {
   retainedBytes,
   type Services,
 } from "./client.js";
-import type { ClientMemory, Holder } from "./client-memory.js";
+import type { BufferOwner, ClientMemory } from "./client-memory.js";
 import { ClientState } from "./client-state.js";
 import { isVisible } from "./client-visibility.js";
-import { CommandPipeline, type PipelineParts } from "./command-pipeline.js";
+import { CommandPipeline, type PipelineDeps } from "./command-pipeline.js";
 import { type Call, callName } from "./command-stats.js";
 import { errorOf } from "./data.js";
 import type { Viewer } from "./peers.js";
-import { denialOf, readsAnyDatabase } from "./permissions.js";
+import { checkPermission, readsAnyDatabase } from "./permissions.js";
 import { applyCaching } from "./push/tracking.js";
 import { type ReplyEntry, ReplyQueue } from "./reply-queue.js";
 import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
 import { enqueue } from "./transaction-check.js";
 import { recordFailedWatch } from "./transaction-watch.js";
 import { BlockingState } from "./waiting.js";
-import { callerOn, canReadAhead, closeGracefully, type TunneledClient, type Wire } from "./wire.js";
+import {
+  authenticateSocket,
+  canReadAhead,
+  closeGracefully,
+  type TunneledClient,
+  type Wire,
+} from "./wire.js";
 
 /** The dependencies of one client connection. */
 export type ConnectionOptions = {
@@ -51,14 +57,14 @@ export type ConnectionOptions = {
 };
 
 /** Dependencies shared by all connections of a node. */
-export type SharedParts = PipelineParts & {
+export type SharedDeps = PipelineDeps & {
   readonly guard: AccessGuard;
   readonly limiters: RateLimiters;
   readonly index: CommandIndex<Command>;
   /** Shared by all connections, since only one of them writes at a time. */
   readonly writer: ReplyWriter;
   readonly traffic: { bytesIn: number; bytesOut: number };
-  readonly share: TurnShare;
+  readonly share: TurnBudget;
   readonly memory: ClientMemory;
   readonly logger: Logger;
 };
@@ -70,9 +76,9 @@ const pendingBytesMax = 8 * 1024 * 1024;
 /** The limits while writes are throttled. Only a request that has started can miss its deadline. */
 const throttledMax = { bytes: 128 * 1024, requests: 256 };
 /** With this many pending replies, a command such as PUBLISH blocks later requests. */
-const overlappedMax = 256;
+const pipelinedMax = 256;
 
-export class Connection extends ClientState implements Client, Holder {
+export class Connection extends ClientState implements Client, BufferOwner {
   readonly id: number;
   readonly kind: "cluster" | "proxy";
   readonly address: string;
@@ -84,17 +90,17 @@ export class Connection extends ClientState implements Client, Holder {
   caller: Caller | undefined;
   readonly #initialCaller: Caller | undefined;
   /** The namespaces that the caller could read at the last check; undefined means all. */
-  #readable: NamespaceView | undefined;
+  #readable: AllowedNamespaces | undefined;
   readonly waits: BlockingState;
   slotsGeneration: number;
   /** The number of input chunks received. */
-  arrivals = 0;
+  chunksReceived = 0;
   heldBytes = 0;
   readonly isOneShot: boolean;
   readonly isImporter: boolean;
   readonly isOrdered: boolean;
   readonly #isTunneled: boolean;
-  readonly #options: SharedParts;
+  readonly #options: SharedDeps;
   readonly #socket: Wire;
   #rateLimiter: RateLimiter | undefined;
   readonly #parser = new RequestParser();
@@ -131,7 +137,7 @@ export class Connection extends ClientState implements Client, Holder {
   /** The bytes that arrived while reading was stopped. */
   readonly #backlog: Uint8Array[] = [];
 
-  constructor(socket: Wire, options: ConnectionOptions, shared: SharedParts) {
+  constructor(socket: Wire, options: ConnectionOptions, shared: SharedDeps) {
     super();
     const { id, kind, localAddress, services, tunnel } = options;
     const { guard, limiters } = shared;
@@ -150,14 +156,14 @@ export class Connection extends ClientState implements Client, Holder {
     this.isOrdered = tunnel?.isUnordered !== true;
     this.#isTunneled = tunnel !== undefined;
     this.isOneShot = tunnel?.isOneShot ?? false;
-    this.caller = tunnel?.caller ?? callerOn(socket, guard);
+    this.caller = tunnel?.caller ?? authenticateSocket(socket, guard);
     this.#initialCaller = this.caller;
     this.recheckAccess();
-    this.#parser.isTrusted = this.caller !== undefined;
+    this.#parser.isAuthenticated = this.caller !== undefined;
     this.#rateLimiter =
       tunnel === undefined ? limiters.open(this.caller?.name) : tunnel.rateLimiter;
     if (socket.borrow === undefined) socket.on("data", (chunk) => this.#onData(chunk));
-    else socket.borrow((bytes, length) => this.#borrow(bytes, length));
+    else socket.borrow((bytes, length) => this.#onBorrowedData(bytes, length));
     socket.on("end", () => {
       this.#isInputEnded = true;
       this.#endIfDone();
@@ -194,14 +200,14 @@ export class Connection extends ClientState implements Client, Holder {
     if (caller?.name !== this.caller?.name)
       this.#rateLimiter = this.#options.limiters.open(caller?.name);
     this.caller = caller;
-    this.#parser.isTrusted = caller !== undefined;
+    this.#parser.isAuthenticated = caller !== undefined;
     this.recheckAccess();
   }
 
   /** Stops push messages that the client is no longer allowed to read. */
   recheckAccess(): void {
     const { awaited } = this.waits;
-    const denied = awaited && denialOf(this, this.namespace, awaited.command, awaited.args);
+    const denied = awaited && checkPermission(this, this.namespace, awaited.command, awaited.args);
     if (denied !== undefined) this.waits.end(denied);
     // Disconnect, or the client would silently miss messages and keep stale values.
     if ((this.isSubscriber || this.tracker !== undefined) && !readsAnyDatabase(this)) this.end();
@@ -223,7 +229,7 @@ export class Connection extends ClientState implements Client, Holder {
       this.#output.push(message, this.version);
     const unread = this.#socket.writableLength + this.#output.bytes;
     if (unread > limits.respUnreadBytesMax) {
-      this.cut(`subscriber output buffer limit exceeded (${unread} bytes unread)`);
+      this.disconnect(`subscriber output buffer limit exceeded (${unread} bytes unread)`);
     } else this.#wake();
   }
 
@@ -249,11 +255,11 @@ export class Connection extends ClientState implements Client, Holder {
 
   denial(action: Action, namespace?: string): ErrorReply | undefined {
     if (this.caller === undefined) return errorReply(noAuthError);
-    const denied = this.#options.guard.mayDo(this.caller, action, namespace);
+    const denied = this.#options.guard.checkAccess(this.caller, action, namespace);
     return denied && errorOf(denied);
   }
 
-  cut(reason: string): void {
+  disconnect(reason: string): void {
     const { address, localAddress } = this;
     this.#options.logger.warn("disconnected a Redis client", {
       address,
@@ -298,12 +304,12 @@ export class Connection extends ClientState implements Client, Holder {
   /**
    * Processes a borrowed buffer that will be overwritten. Plain commands run without copying it.
    */
-  #borrow(bytes: Buffer, length: number): void {
+  #onBorrowedData(bytes: Buffer, length: number): void {
     if (this.#isEnding || this.#isStopped || !this.#parser.isEmpty) {
       this.#onData(new Uint8Array(bytes.subarray(0, length)));
       return;
     }
-    this.arrivals++;
+    this.chunksReceived++;
     this.#options.traffic.bytesIn += length;
     this.#parser.borrow(bytes, length);
     this.#read();
@@ -311,7 +317,7 @@ export class Connection extends ClientState implements Client, Holder {
 
   #onData(chunk: Uint8Array): void {
     if (this.#isEnding) return;
-    this.arrivals++;
+    this.chunksReceived++;
     this.#options.traffic.bytesIn += chunk.length;
     // The parser must finish its requests before it gets more input. Most pauses are so short that
     // nothing else arrives.
@@ -342,8 +348,8 @@ export class Connection extends ClientState implements Client, Holder {
       this.#isEnding = true;
     }
     this.#pipeline?.flush();
-    if (this.#isStopped) this.#parser.own();
-    else this.#parser.rest();
+    if (this.#isStopped) this.#parser.ensureOwned();
+    else this.#parser.release();
     if (this.#isInputEnded) this.#endIfDone();
     this.#send();
     if (!this.#isPaused || this.#isStopped) return;
@@ -369,8 +375,8 @@ export class Connection extends ClientState implements Client, Holder {
       if (!this.#isDeferred && !this.#next()) return true;
       this.#isDeferred = !this.#begin();
       if (this.#isDeferred) return false;
-      this.#isSkipped = this.wantsReplies === "not the next";
-      if (this.#isSkipped) this.wantsReplies = "yes";
+      this.#isSkipped = this.replyMode === "not the next";
+      if (this.#isSkipped) this.replyMode = "yes";
       if (writer.length > chunkBytes) this.#send();
       if (!this.#parser.isEmpty && share.isSpent) this.#yield();
     }
@@ -381,7 +387,7 @@ export class Connection extends ClientState implements Client, Holder {
   #yield(): void {
     if (this.#isYielding) return;
     this.#isYielding = true;
-    this.#options.share.await(() => {
+    this.#options.share.enqueue(() => {
       this.#isYielding = false;
       if (this.#isStopped && !this.#isEnding) this.#read();
     });
@@ -408,14 +414,14 @@ export class Connection extends ClientState implements Client, Holder {
 
   /** Runs the next requests as a batch. Returns false if the first must run alone. */
   #runBatch(): boolean {
-    if (!this.#parser.isBetween || this.transaction !== undefined) return false;
-    if (this.#isSkipped || this.wantsReplies !== "yes") return false;
-    if ((this.version === 2 && this.isSubscriber) || this.services.stats.timesAll) return false;
+    if (!this.#parser.isAtBoundary || this.transaction !== undefined) return false;
+    if (this.#isSkipped || this.replyMode !== "yes") return false;
+    if ((this.version === 2 && this.isSubscriber) || this.services.stats.observesAll) return false;
     const earlier =
-      this.#output.length > 0 || this.#pipeline?.isBusy ? this.#commands() : undefined;
+      this.#output.length > 0 || this.#pipeline?.isBusy ? this.#getPipeline() : undefined;
     if (earlier?.isJoining || this.#scripts?.inFlight) return false;
     const served = this.#options.batch.serve(this.#parser, this, this.#rateLimiter, earlier);
-    if (typeof served !== "boolean") this.#commands().forward(served);
+    if (typeof served !== "boolean") this.#getPipeline().forward(served);
     return served !== false;
   }
 
@@ -437,7 +443,7 @@ export class Connection extends ClientState implements Client, Holder {
       }
     }
     const args = parser.args();
-    const refusal = refusalOf(this, command, args);
+    const refusal = admissionError(this, command, args);
     if (command === undefined || refusal !== undefined) {
       this.#reject(command, refusal ?? "");
       return true;
@@ -445,12 +451,12 @@ export class Connection extends ClientState implements Client, Holder {
     const isNodeLevel = isClientCommand(command);
     const queue = isNodeLevel && command.isImmediate === true ? undefined : this.transaction;
     const { namespace } = queue?.selected ?? this;
-    const denied = denialOf(this, namespace, command, args);
+    const denied = checkPermission(this, namespace, command, args);
     if (denied !== undefined) {
       this.#reject(command, denied.text);
       return true;
     }
-    if (queue === undefined && this.#scripts?.delays(this, command, args)) return false;
+    if (queue === undefined && this.#scripts?.mustDelay(this, command, args)) return false;
     this.lastCommand = callName(command, args);
     const { database } = queue?.selected ?? this;
     const [startedAt, isQueued] = [performance.now(), queue !== undefined];
@@ -464,7 +470,7 @@ export class Connection extends ClientState implements Client, Holder {
     const started = isNodeLevel
       ? this.#serve(command, args)
       : command.waitMs === undefined
-        ? this.#commands().run(command, args)
+        ? this.#getPipeline().run(command, args)
         : this.#runBlocking(command, args);
     if (started) this.#endCall(undefined);
     const usesCaching = started && command.name !== "client" && this.transaction === undefined;
@@ -493,7 +499,7 @@ export class Connection extends ClientState implements Client, Holder {
   /** Runs a node-level command. Returns false if earlier requests must finish first. */
   #serve(command: Extract<Command, { serve: unknown }>, args: Args): boolean {
     this.#pipeline?.flushAll();
-    if (this.#pipeline?.delays(command, args)) return false;
+    if (this.#pipeline?.mustDelay(command, args)) return false;
     const isQueued = this.isOrdered && mayQueue(this, command, args);
     if (isQueued) this.#scripts ??= new ScriptPipeline(() => this.#isFull);
     const scripts = isQueued ? this.#scripts : undefined;
@@ -516,30 +522,30 @@ export class Connection extends ClientState implements Client, Holder {
     }
     if (scripts !== undefined) {
       scripts.inFlight++;
-      this.#await(reply, () => scripts.inFlight--);
+      this.#awaitReply(reply, () => scripts.inFlight--);
       return true;
     }
-    if (command.isPipelined === true && this.#output.length < overlappedMax) {
-      this.#await(reply, () => undefined);
+    if (command.isPipelined === true && this.#output.length < pipelinedMax) {
+      this.#awaitReply(reply, () => undefined);
       return true;
     }
     this.#isBlocked = this.isOrdered;
-    this.#await(reply, () => {
+    this.#awaitReply(reply, () => {
       this.#isBlocked = false;
       this.#retained = retainedBytes(this);
     });
     return true;
   }
 
-  #commands(): CommandPipeline {
+  #getPipeline(): CommandPipeline {
     this.#pipeline ??= new CommandPipeline(this, this.#options, {
       logger: this.#options.logger,
-      open: (bytes) => this.#open(bytes),
-      openBefore: (due, call) => this.#output.openBefore(due, call),
-      complete: (due, reply) => this.#complete(due, reply),
+      open: (bytes) => this.#reserveReply(bytes),
+      openBefore: (entry, call) => this.#output.openBefore(entry, call),
+      complete: (entry, reply) => this.#complete(entry, reply),
       // The oldest reply is always admitted, since all later replies wait for it.
-      hasRoomFor: (due) =>
-        !this.#isFull && (this.#output.isFirst(due) || this.#output.bytes <= pendingBytesMax),
+      hasRoomFor: (entry) =>
+        !this.#isFull && (this.#output.isFirst(entry) || this.#output.bytes <= pendingBytesMax),
       isAborted: () => this.#isAborted,
       destroy: () => this.destroy(),
       wake: () => this.#wake(),
@@ -559,7 +565,7 @@ export class Connection extends ClientState implements Client, Holder {
       this.#respond(failureReply(error, this.lastCommand, this.#options.logger));
       return true;
     }
-    if (ms === undefined) return this.#commands().run(command, args);
+    if (ms === undefined) return this.#getPipeline().run(command, args);
     if (this.#isClosed) {
       // No client would receive the popped element.
       this.end();
@@ -569,7 +575,7 @@ export class Connection extends ClientState implements Client, Holder {
     const request = { command, args: args.map((arg) => arg.slice()), ms };
     if (this.#call !== undefined) this.#call.isBlocking = true;
     this.#isBlocked = true;
-    this.#await(this.waits.run(this.services.data, this, request), () => {
+    this.#awaitReply(this.waits.run(this.services.data, this, request), () => {
       this.#isBlocked = false;
     });
     return true;
@@ -586,12 +592,12 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   /** Replies to a request when its promise settles. */
-  #await(reply: Promise<Reply>, done: () => void): void {
-    const due = this.#open();
+  #awaitReply(reply: Promise<Reply>, done: () => void): void {
+    const entry = this.#reserveReply();
     const finish = (value: Reply): void => {
       try {
         done();
-        this.#complete(due, value);
+        this.#complete(entry, value);
       } catch {
         this.destroy();
       }
@@ -602,19 +608,19 @@ export class Connection extends ClientState implements Client, Holder {
   }
 
   /** Notifies a tracking client of its own changes, ahead of the reply. */
-  #notifyOwnChanges(due?: ReplyEntry): void {
+  #notifyOwnChanges(entry?: ReplyEntry): void {
     const { tracker } = this;
     if (tracker === undefined || tracker.isNoLoop || tracker.changed.length === 0) return;
-    this.#replyingTo = due;
+    this.#replyingTo = entry;
     this.services.tracking.notifyOwnChanges(tracker);
     this.#replyingTo = undefined;
   }
 
-  #open(bytes: number = this.#parser.requestBytes): ReplyEntry {
-    const due = this.#output.open(bytes, this.#isSuppressed(), this.version);
-    due.call = this.#call;
+  #reserveReply(bytes: number = this.#parser.requestBytes): ReplyEntry {
+    const entry = this.#output.open(bytes, this.#isSuppressed(), this.version);
+    entry.call = this.#call;
     this.#call = undefined;
-    return due;
+    return entry;
   }
 
   /** Records statistics for the current request, unless its reply is deferred. */
@@ -623,21 +629,21 @@ export class Connection extends ClientState implements Client, Holder {
     this.#call = undefined;
   }
 
-  /** @param due undefined for the current request */
-  #complete(due: ReplyEntry | undefined, reply: Reply): void {
-    this.#notifyOwnChanges(due);
-    if (due === undefined) {
+  /** @param entry undefined for the current request */
+  #complete(entry: ReplyEntry | undefined, reply: Reply): void {
+    this.#notifyOwnChanges(entry);
+    if (entry === undefined) {
       this.#respond(reply);
       return;
     }
-    if (due.call !== undefined) this.services.completion.end(due.call, reply);
-    due.call = undefined;
-    this.#output.complete(due, reply);
+    if (entry.call !== undefined) this.services.completion.end(entry.call, reply);
+    entry.call = undefined;
+    this.#output.complete(entry, reply);
     this.#wake();
   }
 
   #isSuppressed(): boolean {
-    return this.#isSkipped || this.wantsReplies === "no";
+    return this.#isSkipped || this.replyMode === "no";
   }
 
   #respond(reply: Reply): void {
@@ -665,14 +671,15 @@ export class Connection extends ClientState implements Client, Holder {
     const writesAll = this.isImporter || this.#isEnding;
     const socket = this.#socket;
     if (socket.destroyed || this.#isClosed) {
-      writer.cut(0);
+      writer.truncate(0);
       this.#output.discard();
       this.#hasEnded = true;
     } else this.#output.write(writer, writesAll ? "all" : this.#isFull ? "none" : "part");
     writer.version = this.version;
     if (this.#isClosed) this.#unsubscribe();
     this.#options.traffic.bytesOut += writer.length;
-    if (writer.length > 0 && socket.writeNow !== undefined) writer.offer(socket as Required<Wire>);
+    if (writer.length > 0 && socket.writeNow !== undefined)
+      writer.flushTo(socket as Required<Wire>);
     if (writer.length > 0) this.#isFull = !socket.write(writer.take());
     if (this.#isEnding && this.#output.length === 0 && !this.#hasEnded) {
       this.#hasEnded = true;
@@ -681,7 +688,7 @@ export class Connection extends ClientState implements Client, Holder {
     let held =
       this.#parser.heldBytes + this.#output.bytes + this.#socket.writableLength + this.#retained;
     for (const chunk of this.#backlog) held += chunk.length;
-    memory.note(this, this.#isAborted || (this.#isClosed && this.#isEnding) ? 0 : held);
+    memory.record(this, this.#isAborted || (this.#isClosed && this.#isEnding) ? 0 : held);
     this.#pipeline?.flush();
     this.#scripts?.queue.resume();
   }

@@ -19,11 +19,11 @@ import type { NamespaceMeta } from "./namespace-meta.js";
 
 const movesSince = 5;
 const attemptsMax = 8;
-const moves = new Set(["rename", "renamenx", "copy"]);
+const moveCommands = new Set(["rename", "renamenx", "copy"]);
 
 export function mayMove(client: Client, { name }: ItemCommand, meta: NamespaceMeta): boolean {
   if (client.kind !== "proxy" || client.isImporter || meta.isRelayed) return false;
-  return moves.has(name) && meta.clusterVersion >= movesSince;
+  return moveCommands.has(name) && meta.clusterVersion >= movesSince;
 }
 
 /** @throws {CommandError | CacheError} when it fails without effect */
@@ -67,7 +67,7 @@ class Move {
     const replaces = name === "copy" ? copyReplaces(this.#args) : name === "rename";
     const destination = await this.#watchDestination(to);
     const [source, tags, ttl, payload] =
-      (await this.#step(from, { kind: "move-source", keys: [from] })) ?? [];
+      (await this.#runStep(from, { kind: "move-source", keys: [from] })) ?? [];
     if (!(payload instanceof Uint8Array)) {
       if (name === "copy") return 0;
       throw new CommandError("ERR no such key");
@@ -86,7 +86,7 @@ class Move {
     ];
     if (ttl === -1) commands.push([bytesOf("PERSIST"), to]);
     const event = name === "copy" ? "copy_to" : "rename_to";
-    if (!(await this.#step(to, { kind: "move-end", commands, event }, [destination])))
+    if (!(await this.#runStep(to, { kind: "move-end", commands, event }, [destination])))
       return undefined;
     if (name === "copy") return 1;
     this.written = payload;
@@ -97,7 +97,7 @@ class Move {
       commands: [[bytesOf("DEL"), from]],
       event: "rename_from",
     } as const;
-    if (!(await this.#step(from, removal, watched))) return undefined;
+    if (!(await this.#runStep(from, removal, watched))) return undefined;
     return name === "rename" ? ok : 1;
   }
 
@@ -105,7 +105,7 @@ class Move {
   async #watchDestination(key: Uint8Array): Promise<Watched> {
     const { written } = this;
     const kind = written === undefined ? "marks" : "move-source";
-    const [mark, , , payload] = (await this.#step(key, { kind, keys: [key] })) ?? [];
+    const [mark, , , payload] = (await this.#runStep(key, { kind, keys: [key] })) ?? [];
     if (written && !(payload instanceof Uint8Array && bytesEqual(payload, written))) {
       throw new CommandError("other clients have changed both keys");
     }
@@ -113,7 +113,7 @@ class Move {
   }
 
   /** Returns undefined if a watched key has changed. */
-  async #step(
+  async #runStep(
     key: Uint8Array,
     work: StepCall["work"],
     watched: Watched[] = [],

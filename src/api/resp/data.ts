@@ -8,7 +8,7 @@ import type { Respond } from "../../driver/shard/shard-call.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { keyProblem } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode, errorTable } from "../../model/cache-error.js";
-import { needsVersion } from "../../model/cluster-version.js";
+import { versionRequiredError } from "../../model/cluster-version.js";
 import {
   type DataReply,
   type DataRequest,
@@ -43,7 +43,7 @@ import type { Caller, ExecuteOptions, RequestQueue } from "../../service/request
 import type { Completion, SentRequest, Writer } from "./completion.js";
 import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-database.js";
 import type { Databases } from "./databases.js";
-import { readLong } from "./long-reads.js";
+import { readInChunks } from "./long-reads.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { NamespaceMeta, NamespaceMetaCache } from "./namespace-meta.js";
 import { filtersOwnWrites, type Tracker, type Tracking } from "./push/tracking.js";
@@ -93,7 +93,7 @@ export type DataOptions = {
   /** The cluster port of another node; see {@link Peers.addressOf}. */
   readonly addressOf: (node: NodeId) => string | undefined;
   /** Incremented whenever a local request has to wait before taking effect. */
-  readonly writesInWait: () => number;
+  readonly deferredWrites: () => number;
   /** Whether writes wait for a slow backup of this node. */
   readonly isThrottled: () => boolean;
   /** The primary of a slot, if it is on this node. */
@@ -145,7 +145,7 @@ type Routing = Pick<ExecuteOptions, "readYourWrites" | "caller" | "queue" | "isR
 const noWatches: readonly Watched[] = [];
 const versionNeeded = 2;
 /** The cluster version from which collections may be so large that they are read in parts. */
-const partsSince = 3;
+const chunkedReadsSince = 3;
 /** The step size limit below cluster version 4, where a step must fit into one peer message. */
 const callBytesMax = limits.messageBytesMax - 128 * 1024;
 
@@ -160,7 +160,7 @@ export class Data {
    * Returns a MOVED error, or undefined if this node accepts the request.
    * @param isForReplicas whether replicas may serve the request
    */
-  redirection(
+  checkRedirect(
     { kind, readsReplicas, namespace }: DataClient,
     key: Uint8Array,
     isForReplicas = false,
@@ -197,7 +197,7 @@ export class Data {
     const send = (work: StepCall["work"]): MaybeAsync<StepResponse> =>
       this.step(client, key, { work, isRead, isCached, isForReplicas, turn, repeats });
     const isChunked = command.isLong === true && !isRelayed(client, meta);
-    if (isChunked && meta.clusterVersion >= partsSince) return readLong(args, send);
+    if (isChunked && meta.clusterVersion >= chunkedReadsSince) return readInChunks(args, send);
     return andThen(send(commandsOf([args])), onlyReply);
   }
 
@@ -225,12 +225,12 @@ export class Data {
     const { imports, clock, tracking, completion } = this.options;
     const { version, namespace, tracker } = client;
     const { work, isRead, watched = [], isCached, turn, defer } = options;
-    const moved = key.length === 0 ? undefined : this.redirection(client, key);
+    const moved = key.length === 0 ? undefined : this.checkRedirect(client, key);
     if (moved !== undefined) return moved;
-    const read = isCached ? readBy(work) : [];
+    const read = isCached ? keysReadBy(work) : [];
     const onResponse =
       tracker && isCached ? tracking.beginRequest(tracker, namespace, read) : undefined;
-    const written = writtenBy(work);
+    const written = keysWrittenBy(work);
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
     const step = { version, namespace, key, work, watched, written, isRead, deadline };
     const isOneSlot = this.options.slots.homeOf(namespace) !== undefined;
@@ -265,12 +265,14 @@ export class Data {
     const meta = this.options.meta.of(namespace);
     // A script without keys may run anywhere.
     const isKeyless = key.length === 0 && work.kind === "script" && work.keys.length === 0;
-    const isAnywhere = isKeyless && meta.tag === undefined;
-    const moved = isAnywhere ? undefined : this.redirection(client, key, options.isForReplicas);
+    const mayRunAnywhere = isKeyless && meta.tag === undefined;
+    const moved = mayRunAnywhere
+      ? undefined
+      : this.checkRedirect(client, key, options.isForReplicas);
     if (moved !== undefined) return moved;
     const present = meta.clusterVersion;
     if (present < versionNeeded) {
-      return errorOf(needsVersion("this command", { needed: versionNeeded, present }));
+      return errorOf(versionRequiredError("this command", { needed: versionNeeded, present }));
     }
     const isTracked = isCached || (!isRead && tracker !== undefined && filtersOwnWrites(tracker));
     const { tag, longScriptMs: longMs, config } = meta;
@@ -289,16 +291,16 @@ export class Data {
     };
     const call = new LocalCall(step, present);
     call.keepsResult = options.turn === undefined && options.repeats === undefined;
-    const rejection = tooLongForStep(call.length, present);
+    const rejection = checkStepSize(call.length, present);
     if (rejection !== undefined) return rejection;
     const { tracking } = this.options;
     const onResponse =
       tracker && isTracked
-        ? tracking.beginRequest(tracker, namespace, isCached ? readBy(work) : undefined)
+        ? tracking.beginRequest(tracker, namespace, isCached ? keysReadBy(work) : undefined)
         : undefined;
     const slot = meta.slotOf(key);
     // Keys named by a script or an option are known only once the step has run.
-    const written = isTracked || tracker === undefined ? undefined : writtenBy(work);
+    const written = isTracked || tracker === undefined ? undefined : keysWrittenBy(work);
     const sent = {
       client,
       namespace,
@@ -318,7 +320,7 @@ export class Data {
         ? { readYourWrites, caller: options.turn?.caller, queue }
         : { readYourWrites, isRepeated: true },
     );
-    return andThen(response, (ended) => this.#receive(sent, ended));
+    return andThen(response, (result) => this.#receive(sent, result));
   }
 
   #receive(sent: SentStep, response: DataReply | CacheError): MaybeAsync<StepResponse> {
@@ -397,7 +399,7 @@ export class Data {
     const { isRelayed: isAtSource, config } = meta.of(namespace);
     if (isAtSource) return;
     for (const key of keysOf(command, args))
-      throwIfProblem(keyProblem(slots.stored(namespace, key)));
+      throwIfProblem(keyProblem(slots.storedKey(namespace, key)));
     if (
       command.writes !== true ||
       (command.group !== "string" && command.name !== "holdfast.set")
@@ -464,7 +466,7 @@ export function onlyReply(response: StepResponse): Reply {
 }
 
 /** Returns an error if a step of this size exceeds the limit. */
-export function tooLongForStep(bytes: number, clusterVersion: number): Rejection | undefined {
+export function checkStepSize(bytes: number, clusterVersion: number): Rejection | undefined {
   const bytesMax = clusterVersion < longStepsSince ? callBytesMax : limits.longStepBytesMax;
   if (bytes <= bytesMax) return undefined;
   const text = `the request exceeds the limit of ${bytesMax} bytes for one slot`;
@@ -472,12 +474,12 @@ export function tooLongForStep(bytes: number, clusterVersion: number): Rejection
 }
 
 /** The keys that the work may read. */
-function readBy(work: StepCall["work"]): readonly Uint8Array[] {
+function keysReadBy(work: StepCall["work"]): readonly Uint8Array[] {
   return keysOfWork(work, false);
 }
 
 /** The keys that the work may have changed. */
-function writtenBy(work: StepCall["work"]): readonly Uint8Array[] {
+function keysWrittenBy(work: StepCall["work"]): readonly Uint8Array[] {
   return keysOfWork(work, true);
 }
 

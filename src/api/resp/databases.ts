@@ -5,14 +5,14 @@ import { isDeepStrictEqual } from "node:util";
 import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
-import { needsVersion } from "../../model/cluster-version.js";
+import { versionRequiredError } from "../../model/cluster-version.js";
 import { limits } from "../../model/limits.js";
 import { grantsSince } from "../../model/memory/room.js";
 import {
   defaultNamespaceName,
+  findUnsupportedSetting,
   type NamespaceConfig,
   newNamespaceConfigAt,
-  tooNewIn,
 } from "../../model/namespace-config.js";
 import { parseNamespaceAssignments } from "../../model/namespace-schema.js";
 import type { Clock } from "../../ports/clock.js";
@@ -47,15 +47,15 @@ export class Databases {
   namespaceOf(database: number): string | undefined {
     if (database === 0) return defaultNamespaceName;
     const { namespaces, clusterVersion } = this.#options.node.state;
-    const own = [...namespaces.values()].find(({ config }) => config.redisDb === database);
-    if (own !== undefined) return own.name;
+    const assigned = [...namespaces.values()].find(({ config }) => config.redisDb === database);
+    if (assigned !== undefined) return assigned.name;
     const name = `db${database}`;
     const isFree = database > 0 && database <= autoCreatedMax && !namespaces.has(name);
     return isFree && clusterVersion >= versionNeeded ? name : undefined;
   }
 
   /** The database that an argument of SELECT names. @throws {CommandError} when there is none */
-  named(arg: Uint8Array | undefined, port: "cluster" | "proxy"): Database {
+  parseIndex(arg: Uint8Array | undefined, port: "cluster" | "proxy"): Database {
     const database = integerOf(arg);
     if (port === "cluster" && database !== 0) {
       throw new CommandError("ERR SELECT is not allowed in cluster mode");
@@ -114,9 +114,9 @@ export class Databases {
     if (!checked.ok) {
       return Promise.resolve(new CacheError("INVALID_ARGUMENT", checked.problems.join("; ")));
     }
-    const tooNew = tooNewIn(config, present);
+    const tooNew = findUnsupportedSetting(config, present);
     if (tooNew)
-      return Promise.resolve(needsVersion(tooNew.what, { needed: tooNew.needed, present }));
+      return Promise.resolve(versionRequiredError(tooNew.what, { needed: tooNew.needed, present }));
     const command = {
       kind: "set-namespace",
       name,

@@ -3,7 +3,7 @@
 // at once is queued. Hot path: bench:mix.
 
 import type { Socket } from "node:net";
-import { idleDescriptor, writeAtOnce } from "../../stream/descriptor.js";
+import { idleDescriptor, tryWrite } from "../../stream/descriptor.js";
 import { borrowedEvent } from "../../stream/frame-stream.js";
 import { takeOver } from "../../stream/read-buffer.js";
 import type { DeferredWrites, WriteTarget } from "./batch/deferred-writes.js";
@@ -74,7 +74,7 @@ class DirectSocket implements Wire, WriteTarget {
     if (this.#isBusy) this.#isBusy = idleDescriptor(this.#socket) < 0;
     // An error destroys the socket, and closes its descriptor, some time before it is reported.
     if (this.#isBusy || this.#socket.destroyed) return 0;
-    return writeAtOnce(this.#descriptor, bytes, start, length);
+    return tryWrite(this.#descriptor, bytes, start, length);
   }
 
   write(bytes: Uint8Array): boolean {

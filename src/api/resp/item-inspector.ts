@@ -3,7 +3,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import type { Instant } from "../../base/time.js";
-import type { Executed } from "../../driver/shard/shard-call.js";
+import type { ShardResult } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import { bytesOf } from "../../redis/types/args.js";
 import { type CollectionKind, kindOf, type ValueKind } from "../../redis/types/collections.js";
@@ -40,7 +40,7 @@ export type ItemDescription = Contents & {
 
 type Parts = {
   readonly shards: ClientCache;
-  readonly slots: Pick<OneSlots, "stored">;
+  readonly slots: Pick<OneSlots, "storedKey">;
   readonly data: Pick<Data, "step">;
 };
 
@@ -63,10 +63,10 @@ export class ItemInspector {
   /** @throws {CacheError} NOT_FOUND if the key is not cached */
   async describe(query: ItemQuery, deadline: Instant): Promise<ItemDescription> {
     const { namespace } = query;
-    const key = this.#parts.slots.stored(namespace, query.key);
+    const key = this.#parts.slots.storedKey(namespace, query.key);
     // Only reads for near caches return tags.
     const request = { kind: "get", namespace, key, readMode: "linearizable", near: true } as const;
-    const executed = await new Promise<Executed>((resolve) => {
+    const executed = await new Promise<ShardResult>((resolve) => {
       this.#parts.shards.execute(request, { deadline, mayForward: true, epoch: 0 }, resolve);
     });
     if (!executed.ok) throw executed.error;

@@ -12,7 +12,7 @@ import { matchesGlob } from "../../model/glob.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
-import { withoutAlias } from "../../model/one-slot.js";
+import { unaliasEmptyKey } from "../../model/one-slot.js";
 import type { Clock } from "../../ports/clock.js";
 import { headBytes, kindOf, type ValueKind } from "../../redis/types/collections.js";
 import type { NamespaceStatistics, StatsRow } from "../../service/admin/namespace-statistics.js";
@@ -58,12 +58,12 @@ export type KeyspaceOptions = {
 };
 
 /** Up to this many items, a count checks each item and excludes expired or invalidated ones. */
-const countedMax = 10_000;
+const exactCountMax = 10_000;
 /** The timeout for nodes to report their sizes. Unresponsive nodes are omitted. */
-const sizesMsMax = 100;
+const sizesTimeoutMs = 100;
 /** How long FLUSHDB waits for memory to be freed, and its polling interval. */
-const freedMsMax = 3000;
-const freedPauseMs = 50;
+const freeTimeoutMs = 3000;
+const freePollMs = 50;
 
 export class Keyspace {
   readonly #options: KeyspaceOptions;
@@ -102,12 +102,12 @@ export class Keyspace {
       this.#options.keys.scan(request, this.#deadline(), resolve);
     });
     if (response instanceof CacheError) return response;
-    const isAny = kind === undefined || response.isOfType === true;
+    const skipsTypeCheck = kind === undefined || response.isOfType === true;
     // The empty key was matched by its alias.
     const entries = response.entries
-      .map(({ key, head }) => ({ key: withoutAlias(key), head }))
+      .map(({ key, head }) => ({ key: unaliasEmptyKey(key), head }))
       .filter(({ key }) => key.length > 0 || matchesGlob(filter.pattern, key))
-      .filter(({ head }) => isAny || kindOf(head) === kind);
+      .filter(({ head }) => skipsTypeCheck || kindOf(head) === kind);
     const page = { cursor: response.cursor, keys: entries.map(({ key }) => key) };
     if (!hasTypes) return page;
     if (kind === undefined && response.isOfType === true) {
@@ -151,14 +151,14 @@ export class Keyspace {
     }
     const estimate =
       client.kind === "cluster" ? this.#localCount(namespace) : await this.#clusterCount(namespace);
-    if (estimate instanceof CacheError || estimate > countedMax) return estimate;
+    if (estimate instanceof CacheError || estimate > exactCountMax) return estimate;
     const keys = await this.all(client, allKeysFilter);
     return keys instanceof CacheError ? keys : keys.length;
   }
 
   /** Cluster-wide item counts by namespace, which may include expired or invalidated items. */
   async sizes(): Promise<ReadonlyMap<string, number>> {
-    const rows = await this.#sums("", after(this.#options.clock.now(), sizesMsMax));
+    const rows = await this.#queryStats("", after(this.#options.clock.now(), sizesTimeoutMs));
     if (rows instanceof CacheError) return new Map();
     return new Map(rows.map(({ namespace, counts }) => [namespace, counts.items]));
   }
@@ -168,7 +168,7 @@ export class Keyspace {
     const sizes = new Map(await this.sizes());
     for (const [, namespace] of this.#options.databases.all()) {
       const estimate = sizes.get(namespace) ?? 0;
-      if (estimate === 0 || estimate > countedMax) continue;
+      if (estimate === 0 || estimate > exactCountMax) continue;
       const client = { kind: "proxy", version: 2, tracker: undefined, namespace } as const;
       const keys = await this.all(client, allKeysFilter);
       if (!(keys instanceof CacheError)) sizes.set(namespace, keys.length);
@@ -181,11 +181,11 @@ export class Keyspace {
    * after a timeout.
    */
   async awaitFreed(namespaces: readonly string[]): Promise<void> {
-    const until = performance.now() + freedMsMax;
+    const until = performance.now() + freeTimeoutMs;
     while (performance.now() < until) {
       const sizes = await this.sizes();
-      if (namespaces.every((name) => (sizes.get(name) ?? 0) <= countedMax)) return;
-      await delay(freedPauseMs);
+      if (namespaces.every((name) => (sizes.get(name) ?? 0) <= exactCountMax)) return;
+      await delay(freePollMs);
     }
   }
 
@@ -227,13 +227,16 @@ export class Keyspace {
   }
 
   async #clusterCount(namespace: string): Promise<number | CacheError> {
-    const rows = await this.#sums(namespace);
+    const rows = await this.#queryStats(namespace);
     if (rows instanceof CacheError) return rows;
     return rows.reduce((sum, { counts }) => sum + counts.items, 0);
   }
 
   /** @param namespace empty means all */
-  #sums(namespace: string, deadline = this.#deadline()): Promise<readonly StatsRow[] | CacheError> {
+  #queryStats(
+    namespace: string,
+    deadline = this.#deadline(),
+  ): Promise<readonly StatsRow[] | CacheError> {
     const { statistics } = this.#options;
     return new Promise((resolve) => {
       statistics.query({ namespace, byShard: false }, deadline, (response) => {

@@ -5,10 +5,10 @@ import { createServer, type Server, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { Random } from "../../base/random.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { denial } from "../../model/access.js";
+import { denialReason } from "../../model/access.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { userIn } from "../../model/user.js";
+import { findUser } from "../../model/user.js";
 import { openFilesMax } from "../../platform/descriptor-watch.js";
 import type { OnSocket } from "../../platform/tls-listener.js";
 import type { Clock } from "../../ports/clock.js";
@@ -17,10 +17,7 @@ import { CommandIndex } from "../../redis/commands/command-index.js";
 import { bytesOf, textOf } from "../../redis/types/args.js";
 import { ReplyWriter } from "../../resp/reply-writer.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
-import {
-  countedByRole,
-  type NamespaceStatistics,
-} from "../../service/admin/namespace-statistics.js";
+import { type NamespaceStatistics, statsByRole } from "../../service/admin/namespace-statistics.js";
 import type { RunForwarder } from "../../service/batch/run-forwarder.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { FastPath } from "../../service/fast-path.js";
@@ -30,7 +27,7 @@ import type { KeyScan } from "../../service/key-scan.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { AccessGuard } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
-import { TurnShare } from "../admission/turn-share.js";
+import { TurnBudget } from "../admission/turn-budget.js";
 import { allCommands } from "./all-commands.js";
 import { BatchExecutor } from "./batch/batch-executor.js";
 import { CommandBatch } from "./batch/command-batch.js";
@@ -41,9 +38,9 @@ import { ClientMemory } from "./client-memory.js";
 import { isVisible } from "./client-visibility.js";
 import { ClusterView } from "./cluster-view.js";
 import { CommandStats } from "./command-stats.js";
-import { lineOf } from "./commands/client.js";
+import { clientInfoLine } from "./commands/client.js";
 import { Completion } from "./completion.js";
-import { Connection, type SharedParts } from "./connection.js";
+import { Connection, type SharedDeps } from "./connection.js";
 import { Data } from "./data.js";
 import { type Database, Databases } from "./databases.js";
 import { directSocket } from "./direct-socket.js";
@@ -51,8 +48,8 @@ import { Keyspace } from "./keyspace.js";
 import type { MaybeAsync } from "./maybe-async.js";
 import { NamespaceMetaCache } from "./namespace-meta.js";
 import { awaitedKeys, NodeInfo } from "./node-info.js";
-import { type PeerRequest, Peers, type Published } from "./peers.js";
-import { announcedKey, Notifications } from "./push/notifications.js";
+import { type PeerRequest, Peers, type PubSubMessage } from "./peers.js";
+import { Notifications, notificationKey } from "./push/notifications.js";
 import { PubSub } from "./push/pubsub.js";
 import { Tracking } from "./push/tracking.js";
 import { TrackingFeed } from "./push/tracking-feed.js";
@@ -86,7 +83,7 @@ export type RedisListenerOptions = {
   readonly isReady: () => boolean;
 };
 
-type Kind = "cluster" | "proxy";
+type PortKind = "cluster" | "proxy";
 
 /** The idle time after which a keepalive probe is sent. */
 const keepAliveMs = 60_000;
@@ -101,9 +98,9 @@ export class RedisListener {
   readonly #clients = new Map<number, Connection>();
   readonly #clientsMax: number;
   readonly #servers: Server[] = [];
-  readonly #open = new Set<Kind>();
+  readonly #openPorts = new Set<PortKind>();
   readonly #deferred = new DeferredWrites();
-  readonly #shared: SharedParts;
+  readonly #shared: SharedDeps;
   readonly #connections = { accepted: 0, rejected: 0 };
   /** Starts at a random value, since CLIENT LIST on the proxy port merges all nodes' clients. */
   #lastId: number;
@@ -127,7 +124,7 @@ export class RedisListener {
       joins: new JoinedWrites(),
       index: new CommandIndex(allCommands),
       traffic: { bytesIn: 0, bytesOut: 0 },
-      share: new TurnShare(),
+      share: new TurnBudget(),
       memory: new ClientMemory(),
     };
     const files = openFilesMax() ?? Number.POSITIVE_INFINITY;
@@ -142,17 +139,17 @@ export class RedisListener {
   }
 
   /** Listens on "host:port". @throws {Error} when the address cannot be bound */
-  listen(kind: Kind, address: string): Promise<void> {
+  listen(kind: PortKind, address: string): Promise<void> {
     const colon = address.lastIndexOf(":");
     const host = address.slice(0, colon).replace(/^\[|\]$/g, "");
     const accept = (socket: Socket): void => this.#accept(socket, kind, address);
     const secure = this.#options.secured?.(accept);
-    const alive = { keepAlive: true, keepAliveInitialDelay: keepAliveMs };
+    const keepAlive = { keepAlive: true, keepAliveInitialDelay: keepAliveMs };
     const options = {
       noDelay: true,
       allowHalfOpen: true,
       pauseOnConnect: secure === undefined,
-      ...alive,
+      ...keepAlive,
     };
     const server = createServer(options, secure ?? accept);
     return new Promise((resolve, reject) => {
@@ -160,7 +157,7 @@ export class RedisListener {
       server.listen({ host, port: Number(address.slice(colon + 1)), backlog: 1024 }, () => {
         server.off("error", reject);
         this.#servers.push(server);
-        this.#open.add(kind);
+        this.#openPorts.add(kind);
         resolve();
       });
     });
@@ -181,8 +178,8 @@ export class RedisListener {
       for (const client of this.#clients.values()) {
         const limitMs = client.isRunning ? limits.defaultDeadlineMs : drainMs;
         if (ms > drainMs + limitMs) client.destroy();
-        else if (ms > drainMs || arrivals.get(client) === client.arrivals) client.end();
-        arrivals.set(client, client.arrivals);
+        else if (ms > drainMs || arrivals.get(client) === client.chunksReceived) client.end();
+        arrivals.set(client, client.chunksReceived);
       }
       await delay(idleMs);
       if (ms > drainMs + limits.defaultDeadlineMs) return;
@@ -190,7 +187,7 @@ export class RedisListener {
   }
 
   /** The clients' time budget per turn. HTTP requests queue for it. */
-  get share(): TurnShare {
+  get share(): TurnBudget {
     return this.#shared.share;
   }
 
@@ -211,14 +208,14 @@ export class RedisListener {
   }
 
   /** Whether there is a command of this name. */
-  serves(name: string): boolean {
+  hasCommand(name: string): boolean {
     const bytes = bytesOf(name);
     return this.#shared.index.find(bytes, 0, bytes.length) !== undefined;
   }
 
   /** The database with this number. @throws {CommandError} when there is none */
   database(number: string): Database {
-    return this.#services.databases.named(bytesOf(number), "proxy");
+    return this.#services.databases.parseIndex(bytesOf(number), "proxy");
   }
 
   /** Whether replicas may serve reads in the namespace. */
@@ -238,7 +235,7 @@ export class RedisListener {
     return this.#register(wire, new Connection(wire, options, this.#shared));
   }
 
-  #accept(socket: Socket, kind: Kind, localAddress: string): void {
+  #accept(socket: Socket, kind: PortKind, localAddress: string): void {
     // A client that disconnects midway is not a server error.
     socket.on("error", () => undefined);
     if (this.#clients.size >= this.#clientsMax) {
@@ -252,8 +249,8 @@ export class RedisListener {
   }
 
   /** Serves a client that has connected to one of the ports. */
-  serve(wire: Wire, kind: Kind, address: string): void {
-    this.#open.add(kind);
+  serve(wire: Wire, kind: PortKind, address: string): void {
+    this.#openPorts.add(kind);
     const options = { id: ++this.#lastId, kind, localAddress: address, services: this.#services };
     this.#register(wire, new Connection(wire, options, this.#shared));
   }
@@ -277,8 +274,8 @@ export class RedisListener {
       map: () => node.map(),
       clusterVersion: () => node.state.clusterVersion,
       // Do not redirect clients to a port that could not be bound.
-      address: () => (this.#open.has("cluster") ? advertised : ""),
-      isConnected: (id) => node.options.ports.transport.factsOf(id) !== undefined,
+      address: () => (this.#openPorts.has("cluster") ? advertised : ""),
+      isConnected: (id) => node.options.ports.transport.peerInfo(id) !== undefined,
       receive: (request) => this.#receive(request),
       rows: ({ of, names, viewer }) => {
         if (of === "rejection") {
@@ -286,7 +283,7 @@ export class RedisListener {
         }
         if (of !== "client") return this.#services.pubsub.rows(of, names, viewer);
         const visible = [...this.#clients.values()].filter((one) => isVisible(one, viewer));
-        return visible.map((one) => ({ name: bytesOf(lineOf(one)), count: 1 }));
+        return visible.map((one) => ({ name: bytesOf(clientInfoLine(one)), count: 1 }));
       },
     });
   }
@@ -310,7 +307,7 @@ export class RedisListener {
     const notifications = new Notifications({ databases, slots, pubsub });
     node.options.engine.listen(notifications);
     const stats = new CommandStats(this.#rejections);
-    const publish = (message: Published): void => void pubsub.send([message]);
+    const publish = (message: PubSubMessage): void => void pubsub.send([message]);
     const completion = new Completion({ stats, meter: plain.meter, notifications, publish });
     const data = new Data({
       completion,
@@ -332,7 +329,7 @@ export class RedisListener {
       tracking,
       addressOf: (id) => peers.addressOf(id),
       isThrottled: () => node.isThrottled,
-      writesInWait: () => node.writesInWait,
+      deferredWrites: () => node.deferredWrites,
       primaryOf: (slot) => {
         const { shards, slotTable } = map();
         const shard = shards[slotTable[slot] ?? -1];
@@ -371,7 +368,7 @@ export class RedisListener {
     };
     const cluster = new ClusterView({ self, map, peers: this.#peers, isServed });
     node.onTick(() => {
-      if (this.#open.has("cluster")) cluster.generation();
+      if (this.#openPorts.has("cluster")) cluster.generation();
     });
     return cluster;
   }
@@ -379,15 +376,16 @@ export class RedisListener {
   #createPubSub(cluster: ClusterView): PubSub {
     const { node, slots } = this.#options;
     const pubsub = new PubSub(this.#peers, (name, namespace) => {
-      const user = userIn(node.state.users, name);
+      const user = findUser(node.state.users, name);
       return (
         user !== undefined &&
-        denial({ kind: "user", name, grants: user.grants }, "read", namespace) === undefined
+        denialReason({ kind: "user", name, grants: user.grants }, "read", namespace) === undefined
       );
     });
     node.onTick((now) => pubsub.remote.tick(now));
     pubsub.isForOtherNode = (published) => {
-      const key = node.state.settings.redisEvents === "node" ? announcedKey(published) : undefined;
+      const key =
+        node.state.settings.redisEvents === "node" ? notificationKey(published) : undefined;
       if (key === undefined) return false;
       const shard = node.map().slotTable[slots.slotsOf(published.namespace ?? "")(key)];
       return !cluster.advertises(shard as ShardId);
@@ -425,7 +423,7 @@ export class RedisListener {
    * Infers the namespace of a message from cluster version 3 or lower. Only a keyspace notification
    * names its database.
    */
-  #withNamespace(published: Omit<Published, "namespace">): Published {
+  #withNamespace(published: Omit<PubSubMessage, "namespace">): PubSubMessage {
     const database = /^__key(?:space|event)@(\d+)__:/.exec(textOf(published.channel))?.[1];
     const { databases } = this.#services;
     const namespace = database === undefined ? undefined : databases.namespaceOf(Number(database));
@@ -436,12 +434,12 @@ export class RedisListener {
     const { node, isReady } = this.#options;
     const items = new Map<string, number>();
     const sums = { hits: 0, misses: 0, evicted: 0, expired: 0 };
-    for (const { leads, stats, times } of countedByRole(node)) {
+    for (const { isPrimary, stats, times } of statsByRole(node)) {
       sums.hits += stats.hits * times;
       sums.misses += stats.misses * times;
       sums.evicted += stats.evictedForBytes * times;
       sums.expired += stats.expirations * times;
-      if (leads) items.set(stats.name, (items.get(stats.name) ?? 0) + stats.items * times);
+      if (isPrimary) items.set(stats.name, (items.get(stats.name) ?? 0) + stats.items * times);
     }
     return {
       ...sums,

@@ -29,7 +29,7 @@ type Part = {
 };
 
 /** Runs a read in parts. @param step requests one part from the shard */
-export function readLong(
+export function readInChunks(
   args: Args,
   step: (work: StepCall["work"]) => MaybeAsync<{ readonly replies: readonly Reply[] } | ErrorReply>,
 ): MaybeAsync<Reply> {
@@ -53,12 +53,12 @@ export function readLong(
 
 function partOf(replies: readonly Reply[]): Part {
   const bytesAt = (at: number): Uint8Array => encodedBytes(replies[at] ?? null);
-  const [total, count] = [numberIn(bytesAt(1)), numberIn(bytesAt(2))];
+  const [total, count] = [parseBulkNumber(bytesAt(1)), parseBulkNumber(bytesAt(2))];
   return { reply: bytesAt(0), total, count, mark: bytesAt(3) };
 }
 
 /** The number in an encoded string. */
-function numberIn(bytes: Uint8Array): number {
+function parseBulkNumber(bytes: Uint8Array): number {
   let at = 0;
   while (at < bytes.length && bytes[at++] !== newline);
   let value = 0;

@@ -24,11 +24,13 @@ export function inSequence<T>(
   from = 0,
 ): MaybeAsync<T | undefined> {
   for (let index = from; index < count; index++) {
-    const end = run(index);
-    if (end instanceof Promise) {
-      return end.then((late) => (late === undefined ? inSequence(count, run, index + 1) : late));
+    const result = run(index);
+    if (result instanceof Promise) {
+      return result.then((resolved) =>
+        resolved === undefined ? inSequence(count, run, index + 1) : resolved,
+      );
     }
-    if (end !== undefined) return end;
+    if (result !== undefined) return result;
   }
   return undefined;
 }

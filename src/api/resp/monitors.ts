@@ -5,7 +5,7 @@ import type { Reply } from "../../resp/reply.js";
 
 type Monitor = { push(message: Reply): void; may(action: "administer"): boolean; end(): void };
 
-type Completed = {
+type CompletedCommand = {
   readonly command: { readonly name: string };
   readonly args: Args;
   readonly database: number;
@@ -37,14 +37,16 @@ export class Monitors {
     this.#all.delete(monitor);
   }
 
-  show({ command: { name }, args, database, client }: Completed): void {
+  show({ command: { name }, args, database, client }: CompletedCommand): void {
     if (name === "monitor") return;
     let text = `${(Date.now() / 1000).toFixed(6)} [${database} ${client.address}]`;
     for (const [at, arg] of args.entries()) {
-      const room = lineBytesMax - text.length;
-      if (room <= 0) break;
-      const shown = isSecret(name, args, at) ? "(redacted)" : escaped(arg.subarray(0, room));
-      text += ` "${shown}${arg.length >= room ? "..." : ""}"`;
+      const bytesLeft = lineBytesMax - text.length;
+      if (bytesLeft <= 0) break;
+      const shown = isSecret(name, args, at)
+        ? "(redacted)"
+        : escapeBytes(arg.subarray(0, bytesLeft));
+      text += ` "${shown}${arg.length >= bytesLeft ? "..." : ""}"`;
     }
     for (const monitor of this.#all) {
       if (monitor.may("administer")) monitor.push({ kind: "status", text });
@@ -59,7 +61,7 @@ export function isSecret(command: string, args: Args, at: number): boolean {
   return at > 2 && /pass|auth/i.test(textOf(args[at - 1] as Uint8Array));
 }
 
-function escaped(bytes: Uint8Array): string {
+function escapeBytes(bytes: Uint8Array): string {
   return textOf(bytes).replace(/["\\]|[^ -~]/g, (char) => {
     return `\\${escapes[char] ?? `x${char.charCodeAt(0).toString(16).padStart(2, "0")}`}`;
   });

@@ -69,7 +69,7 @@ const resettable = [
   "bytesOut",
 ] as const;
 /** The window for measuring commands per second. */
-const rateMs = 1000;
+const rateWindowMs = 1000;
 
 export class NodeInfo {
   readonly #options: NodeInfoOptions;
@@ -90,7 +90,7 @@ export class NodeInfo {
 
   tick(now: number): void {
     const { at, commands: before } = this.#rate;
-    if (now - at < rateMs) return;
+    if (now - at < rateWindowMs) return;
     const { commands } = this.#options.stats;
     const perSecond = Math.round((1000 * Math.max(0, commands - before)) / (now - at));
     this.#rate = { at: now, commands, perSecond };
@@ -103,7 +103,7 @@ export class NodeInfo {
    * @param overrides field values specific to the client's database
    * @param isVisible whether the client may see the size of a namespace
    */
-  text(
+  format(
     names: readonly string[],
     items: ReadonlyMap<string, number> | undefined,
     overrides: Readonly<Record<string, string>>,
@@ -212,12 +212,12 @@ export class NodeInfo {
       total_system_memory: totalmem(),
       maxmemory: memoryMax,
     };
-    const both = Object.entries(sizes).flatMap(([name, bytes]) => [
+    const sizeFields = Object.entries(sizes).flatMap(([name, bytes]) => [
       [name, bytes],
       [`${name}_human`, humanSize(bytes)],
     ]);
     return {
-      ...Object.fromEntries(both),
+      ...Object.fromEntries(sizeFields),
       maxmemory_policy: "allkeys-lfu",
       mem_fragmentation_ratio: (memoryUsed === 0 ? 0 : rss / memoryUsed).toFixed(2),
       mem_clients_normal: clientBytes,
@@ -229,7 +229,7 @@ export class NodeInfo {
 
   #counts(now: Snapshot): Fields {
     const { stats, pubsub, tracking, notifications } = this.#options;
-    const retained = tracking.counts();
+    const tracked = tracking.counts();
     return {
       total_connections_received: now.accepted,
       total_commands_processed: stats.commands,
@@ -245,9 +245,9 @@ export class NodeInfo {
       pubsub_patterns: pubsub.count("pattern"),
       pubsubshard_channels: pubsub.count("shard"),
       dropped_notifications: notifications.dropped,
-      tracking_total_keys: retained.keys,
-      tracking_total_items: retained.items,
-      tracking_total_prefixes: retained.prefixes,
+      tracking_total_keys: tracked.keys,
+      tracking_total_items: tracked.items,
+      tracking_total_prefixes: tracked.prefixes,
       total_error_replies: stats.errors,
     };
   }
@@ -257,7 +257,7 @@ export class NodeInfo {
 export function awaitedKeys(
   clients: Iterable<{ readonly namespace: string; readonly waits: Pick<BlockingState, "awaited"> }>,
 ): Pick<Snapshot, "awaitedKeys" | "awaitedStreams"> {
-  const [all, ofGroups] = [new Set<string>(), new Set<string>()];
+  const [all, groupKeys] = [new Set<string>(), new Set<string>()];
   for (const {
     namespace,
     waits: { awaited },
@@ -265,10 +265,10 @@ export function awaitedKeys(
     for (const key of awaited === undefined ? [] : keysOf(awaited.command, awaited.args)) {
       const name = `${namespace} ${textOf(key)}`;
       all.add(name);
-      if (awaited?.command.name === "xreadgroup") ofGroups.add(name);
+      if (awaited?.command.name === "xreadgroup") groupKeys.add(name);
     }
   }
-  return { awaitedKeys: all.size, awaitedStreams: ofGroups.size };
+  return { awaitedKeys: all.size, awaitedStreams: groupKeys.size };
 }
 
 function humanSize(bytes: number): string {

@@ -4,6 +4,7 @@
 import {
   bytes,
   counter,
+  enumOf,
   flag,
   list,
   message,
@@ -13,9 +14,8 @@ import {
   text,
   union,
   type ValueOf,
-  word,
 } from "../../base/shape.js";
-import { after, type Instant, isSameInterval, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant, isSameInterval } from "../../base/time.js";
 import type { PeerCalls } from "../../driver/peer-calls.js";
 import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { ShardMap } from "../../model/shard-map.js";
@@ -26,7 +26,7 @@ import { andThen, type MaybeAsync } from "./maybe-async.js";
 import { countsUpdate, type RemoteSubscribersOptions } from "./push/remote-subscribers.js";
 
 /** A message for subscribers. */
-export type Published = {
+export type PubSubMessage = {
   /**
    * The namespace of the database that the message comes from. Only its readers receive it.
    * Undefined means unknown: below cluster version 4, other nodes do not send it.
@@ -76,7 +76,7 @@ const peerResponse = message(
 
 /** Lists a node's subscriptions, its clients, or (version 4) their rejections. */
 const rowsFields = struct({
-  of: word(["channel", "pattern", "shard", "client", "rejection"]),
+  of: enumOf(["channel", "pattern", "shard", "client", "rejection"]),
   /** Empty means all. */
   names: list(bytes),
   /** Restricts the result to the connections that this user may see; absent means all. */
@@ -104,8 +104,8 @@ export type PeersOptions = {
 };
 
 /** The response timeout for other nodes, and the interval between rounds of requests. */
-const responseMs = 1000;
-const roundMs = 1000;
+const responseTimeoutMs = 1000;
+const retryIntervalMs = 1000;
 /** How long a client waits for a node's address. Many clients time out after a second. */
 const addressWaitMs = 200;
 /**
@@ -133,8 +133,8 @@ export class Peers {
    * since a powered-off machine would delay every message.
    */
   readonly #timedOut = new Set<NodeId>();
-  #requestedAt: Instant = longAgo;
-  #checkedAt: Instant = longAgo;
+  #requestedAt: Instant = distantPast;
+  #checkedAt: Instant = distantPast;
   /** The last map for which all primaries' addresses were known. */
   #lastMap: ShardMap | undefined;
 
@@ -169,7 +169,7 @@ export class Peers {
   }
 
   /** The recently disconnected nodes, to which clients are not redirected. */
-  missed(): NodeId[] {
+  suspectedNodes(): NodeId[] {
     return [...this.#lostAt.keys()].filter((node) => this.#isSuspected(node));
   }
 
@@ -193,8 +193,8 @@ export class Peers {
     }
     const map = this.#options.map();
     const isSettled = map === this.#lastMap && this.#timedOut.size === 0;
-    if (isSettled || now < this.#requestedAt + roundMs) return;
-    const unknown = [...new Set([...this.#unknown(), ...this.#timedOut])];
+    if (isSettled || now < this.#requestedAt + retryIntervalMs) return;
+    const unknown = [...new Set([...this.#unresolvedNodes(), ...this.#timedOut])];
     if (unknown.length === 0) {
       this.#lastMap = map;
       return;
@@ -205,19 +205,21 @@ export class Peers {
 
   /** Resolves once all primaries' addresses are known, or after a short timeout. */
   async awaitAddresses(): Promise<void> {
-    const unknown = this.#unknown();
+    const unknown = this.#unresolvedNodes();
     if (unknown.length > 0) await this.#send({ kind: "address" }, unknown, addressWaitMs);
   }
 
   /** Sends messages to the subscribers of all other nodes. Resolves with their number. */
-  publish(messages: readonly Published[]): Promise<number> {
+  publish(messages: readonly PubSubMessage[]): Promise<number> {
     const [only] = messages;
     if (this.#options.clusterVersion() >= accessVersion) {
       return this.broadcast({ kind: "messages", messages });
     }
     // Batches are keyspace notifications, which need cluster version 3 themselves.
-    const isOne = only !== undefined && messages.length === 1;
-    return this.broadcast(isOne ? { kind: "publish", ...only } : { kind: "publish-all", messages });
+    const isSingle = only !== undefined && messages.length === 1;
+    return this.broadcast(
+      isSingle ? { kind: "publish", ...only } : { kind: "publish-all", messages },
+    );
   }
 
   /** The interface for sending this node's subscriber counts to the others. */
@@ -227,11 +229,12 @@ export class Peers {
       self,
       map,
       confirmsSubscriptions: () => clusterVersion() >= confirmedSubscriptionsSince,
-      reachable: () => (clusterVersion() < accessVersion ? [] : this.#others().filter(isConnected)),
+      reachable: () =>
+        clusterVersion() < accessVersion ? [] : this.#otherNodes().filter(isConnected),
       send: (to, update) =>
         new Promise((resolve) => {
           const payload = peerRequest.encode({ kind: "subscribers", ...update });
-          const deadline = after(clock.now(), responseMs);
+          const deadline = after(clock.now(), responseTimeoutMs);
           const request = {
             to,
             method: "door",
@@ -246,7 +249,7 @@ export class Peers {
 
   /** Sends a request to all other nodes. Resolves with the number of receivers there. */
   broadcast(body: PeerRequest): Promise<number> {
-    const others = this.#others();
+    const others = this.#otherNodes();
     if (this.#timedOut.size === 0) return this.#send(body, others);
     // Send to unresponsive nodes anyway, in case they are only slow.
     void this.#send(body, [...this.#timedOut], 1);
@@ -261,18 +264,18 @@ export class Peers {
     const { calls, clock, clusterVersion, rows } = this.#options;
     const all = [...rows(request)];
     const needed = request.of === "rejection" ? accessVersion : rowsVersion;
-    const others = this.#others().filter((node) => !this.#timedOut.has(node));
+    const others = this.#otherNodes().filter((node) => !this.#timedOut.has(node));
     if (others.length > 0 && clusterVersion() >= needed) {
       const isFiltered = clusterVersion() >= accessVersion;
       const requested = {
         method: isFiltered ? "door-rows-4" : "door-rows",
         payload: (isFiltered ? filteredRowsRequest : rowsRequest).encode(request),
-        deadline: after(clock.now(), responseMs),
+        deadline: after(clock.now(), responseTimeoutMs),
         decode: rowsResponse.decode,
       } as const;
       await new Promise<void>((resolve) => {
         queryNodes(calls, others, requested, {
-          take: (_from, remoteRows) => {
+          onResponse: (_from, remoteRows) => {
             for (const row of remoteRows) all.push(row);
           },
           done: () => resolve(),
@@ -287,22 +290,22 @@ export class Peers {
     return [...sums.values()];
   }
 
-  #others(): NodeId[] {
+  #otherNodes(): NodeId[] {
     const { nodes } = this.#options.map();
     const members = [...nodes.values()].filter(({ state }) => state !== "GONE");
     return members.map(({ id }) => id).filter((id) => id !== this.#options.self);
   }
 
   /** Primaries whose current incarnation has not announced its address. */
-  #unknown(): NodeId[] {
+  #unresolvedNodes(): NodeId[] {
     const { nodes, shards } = this.#options.map();
     const primaries = new Set(shards.map(({ primary }) => primary?.node));
-    return this.#others().filter((id) => {
+    return this.#otherNodes().filter((id) => {
       return primaries.has(id) && this.#addresses.get(id)?.of !== nodes.get(id)?.incarnation;
     });
   }
 
-  #send(body: PeerRequest, nodes: readonly NodeId[], waitMs = responseMs): Promise<number> {
+  #send(body: PeerRequest, nodes: readonly NodeId[], waitMs = responseTimeoutMs): Promise<number> {
     const { calls, clock, clusterVersion, map, isConnected } = this.#options;
     if (nodes.length === 0 || clusterVersion() < versionNeeded) return Promise.resolve(0);
     const request = {
@@ -314,14 +317,14 @@ export class Peers {
     return new Promise((resolve) => {
       let receivers = 0;
       queryNodes(calls, nodes, request, {
-        take: (from, response) => {
+        onResponse: (from, response) => {
           receivers += response.receivers;
           this.#timedOut.delete(from);
           const of = map().nodes.get(from)?.incarnation;
           if (of !== undefined) this.#addresses.set(from, { of, address: response.address });
         },
-        done: (silent) => {
-          for (const node of waitMs === responseMs ? silent : []) {
+        done: (unresponsive) => {
+          for (const node of waitMs === responseTimeoutMs ? unresponsive : []) {
             if (isConnected(node)) this.#timedOut.add(node);
             else this.#timedOut.delete(node);
           }

@@ -16,7 +16,7 @@ export type CommandPermission = Permission & {
   readonly databases?: "argument" | "any" | "every";
 };
 
-const open: CommandPermission = { scope: "connection", action: "none" };
+const unrestricted: CommandPermission = { scope: "connection", action: "none" };
 const ownConnection: CommandPermission = { scope: "connection", action: "see" };
 const read: CommandPermission = { scope: "namespace", action: "read" };
 const write: CommandPermission = { scope: "namespace", action: "write" };
@@ -26,8 +26,8 @@ const seeCluster: CommandPermission = { scope: "cluster", action: "see" };
 const readAny: CommandPermission = { scope: "cluster", action: "read", databases: "any" };
 
 /** Commands by permission. `name|subcommand` where a command has subcommands. */
-const declared: readonly (readonly [CommandPermission, commands: string])[] = [
-  [open, "auth hello quit reset"],
+const commandsByPermission: readonly (readonly [CommandPermission, commands: string])[] = [
+  [unrestricted, "auth hello quit reset"],
   [
     ownConnection,
     `ping echo readonly readwrite asking multi exec discard unwatch wait waitaof unsubscribe
@@ -65,7 +65,9 @@ const declared: readonly (readonly [CommandPermission, commands: string])[] = [
 
 /** The permissions of non-data commands. Those of data commands follow from their `writes` flag. */
 export const commandPermissions: ReadonlyMap<string, CommandPermission> = new Map(
-  declared.flatMap(([permission, names]) => names.split(/\s+/).map((name) => [name, permission])),
+  commandsByPermission.flatMap(([permission, names]) =>
+    names.split(/\s+/).map((name) => [name, permission]),
+  ),
 );
 
 /** The permission that a well-formed request needs; undefined means none is declared. */
@@ -79,7 +81,7 @@ export function permissionOf(command: Command, args: Args): CommandPermission | 
  * Why a client may not run a well-formed request; undefined if it may.
  * @param namespace the namespace that is selected when the request runs
  */
-export function denialOf(
+export function checkPermission(
   client: Client,
   namespace: string,
   command: Command,
@@ -93,9 +95,9 @@ export function denialOf(
   if (action === "none") return undefined;
   switch (which) {
     case "argument": {
-      const named = databases.namespaceOf(Number(textOf(args[1] ?? new Uint8Array(0))));
+      const target = databases.namespaceOf(Number(textOf(args[1] ?? new Uint8Array(0))));
       // SELECT itself reports a database that does not exist.
-      return named === undefined ? client.denial("see") : client.denial(action, named);
+      return target === undefined ? client.denial("see") : client.denial(action, target);
     }
     case "any":
       return readsAnyDatabase(client) ? undefined : client.denial(action, namespace);

@@ -45,7 +45,7 @@ export function runNative(
   const { data, completion } = client.services;
   const key = args[1] ?? emptyBytes;
   const isForReplicas = request.kind === "get" && request.readMode !== "linearizable";
-  const moved = data.redirection(client, key, isForReplicas);
+  const moved = data.checkRedirect(client, key, isForReplicas);
   if (moved !== undefined) return moved;
   return andThen(data.execute(request, { readYourWrites }), (response) => {
     const reply = nativeReply(response);
@@ -95,7 +95,7 @@ function setRequest(
   };
 }
 
-function increment(namespace: string, key: Uint8Array, by: bigint): DataRequest | undefined {
+function incrementRequest(namespace: string, key: Uint8Array, by: bigint): DataRequest | undefined {
   const delta = Number(by);
   if (!Number.isSafeInteger(delta)) return undefined;
   return {
@@ -132,19 +132,19 @@ function nativeRequest(
       const { condition, returnsOld, ttl } = setOptions(args, Date.now());
       if (returnsOld || ttl === "keep" || (typeof ttl === "number" && ttl <= 0)) return undefined;
       if (typeof condition === "object") return undefined;
-      const when = { NX: "if-absent", XX: "if-present" } as const;
-      const kind = condition === undefined ? "none" : when[condition];
-      const time = typeof ttl === "number" ? boundedTtl(ttl) : ttl;
-      return setRequest(namespace, key, value, time, { kind });
+      const conditionKinds = { NX: "if-absent", XX: "if-present" } as const;
+      const kind = condition === undefined ? "none" : conditionKinds[condition];
+      const effectiveTtl = typeof ttl === "number" ? boundedTtl(ttl) : ttl;
+      return setRequest(namespace, key, value, effectiveTtl, { kind });
     }
     case "incr":
-      return increment(namespace, key, 1n);
+      return incrementRequest(namespace, key, 1n);
     case "decr":
-      return increment(namespace, key, -1n);
+      return incrementRequest(namespace, key, -1n);
     case "incrby":
-      return increment(namespace, key, bigintOf(value));
+      return incrementRequest(namespace, key, bigintOf(value));
     case "decrby":
-      return increment(namespace, key, -bigintOf(value));
+      return incrementRequest(namespace, key, -bigintOf(value));
     case "del":
     case "unlink":
       return args.length === 2 ? { kind: "delete", namespace, key } : undefined;

@@ -5,26 +5,26 @@ import type { Instant } from "../../base/time.js";
 import { readModeOf } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { limits } from "../../model/limits.js";
-import { fullLease } from "../../model/settings.js";
+import { maxLeaseDuration } from "../../model/settings.js";
 import { type ErrorReply, errorReply } from "../../resp/reply.js";
 
 type Node = Pick<NodeDriver, "holdsLease" | "leaving" | "self" | "state">;
 /** After READONLY, a client is served stale reads without a lease. */
-type Connected = { readonly readsReplicas?: boolean; end(): void };
+type ConnectedClient = { readonly readsReplicas?: boolean; end(): void };
 
 /** A longer gap between ticks is a stall, after which the lease needs time to be renewed. */
 const tickMsMax = 1000;
 
 export class Readiness {
   readonly #node: Node;
-  readonly #clients: ReadonlyMap<number, Connected>;
+  readonly #clients: ReadonlyMap<number, ConnectedClient>;
   #tickedAt: Instant | undefined;
   /** The time since the lease was lost, or since the connections were last closed. */
   #unleasedMs = 0;
   #hasServed = false;
   #isDown = false;
 
-  constructor(node: Node, clients: ReadonlyMap<number, Connected>) {
+  constructor(node: Node, clients: ReadonlyMap<number, ConnectedClient>) {
     this.#node = node;
     this.#clients = clients;
   }
@@ -52,7 +52,8 @@ export class Readiness {
     }
     this.#unleasedMs += elapsedMs;
     // An election is shorter than this, and requests wait for it.
-    if (this.#unleasedMs < limits.defaultDeadlineMs + fullLease(this.#node.state.settings)) return;
+    if (this.#unleasedMs < limits.defaultDeadlineMs + maxLeaseDuration(this.#node.state.settings))
+      return;
     this.#unleasedMs = 0;
     this.#isDown = !this.#hasServed || !this.#servesStaleReads();
     // The clients of a starting node wait for `loading:0`.

@@ -16,7 +16,7 @@ export type RejectionsOptions = {
 };
 
 /** The known details of a rejected request. */
-type Rejected = {
+type RejectedRequest = {
   readonly command?: string | undefined;
   readonly namespace?: string | undefined;
 };
@@ -34,7 +34,7 @@ export class Rejections {
   }
 
   /** Ignores errors that Redis also returns. Logs the first of each reason and minute. */
-  note(error: ErrorReply, request: Rejected): void {
+  record(error: ErrorReply, request: RejectedRequest): void {
     const reason = reasonOf(error);
     if (reason === undefined) return;
     const { logger, metrics } = this.#options;

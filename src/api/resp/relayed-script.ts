@@ -4,13 +4,13 @@
 
 import { createHash } from "node:crypto";
 import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
-import { keysOf, malformed } from "../../redis/commands/command.js";
+import { keysOf, syntaxProblem } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { isKeyless, isListing, ScriptSlot } from "../../redis/script-rules.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
 import type { StepCall } from "../../redis/steps.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
-import { parseReply, repliesIn } from "../../resp/reply-parser.js";
+import { parseReply, splitArrayReply } from "../../resp/reply-parser.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 
 type Script = Extract<StepCall["work"], { kind: "script" }>;
@@ -55,24 +55,29 @@ const prologue = utf8(
 );
 const epilogue = utf8("\nend return {__calls, (__script())}");
 
-/** Returns a script with the same effects, whose reply {@link traceOf} reads. */
-export function instrumented(source: Uint8Array): Uint8Array {
+/** Returns a script with the same effects, whose reply {@link parseTrace} reads. */
+export function instrumentScript(source: Uint8Array): Uint8Array {
   const hasShebang = source[0] === 0x23 && source[1] === 0x21;
   const start = hasShebang ? source.indexOf(0x0a) + 1 : 0;
   return concatBytes([source.subarray(0, start), prologue, source.subarray(start), epilogue]);
 }
 
 /** Splits the source server's reply to an instrumented script. */
-export function traceOf(script: Script, response: Uint8Array, version: RespVersion): ScriptTrace {
-  const [trace, reply = utf8(version === 3 ? "_\r\n" : "$-1\r\n")] = repliesIn(response) ?? [];
+export function parseTrace(
+  script: Script,
+  response: Uint8Array,
+  version: RespVersion,
+): ScriptTrace {
+  const [trace, reply = utf8(version === 3 ? "_\r\n" : "$-1\r\n")] =
+    splitArrayReply(response) ?? [];
   if (trace === undefined) {
-    const sha = createHash("sha1").update(instrumented(script.source)).digest("hex");
+    const sha = createHash("sha1").update(instrumentScript(script.source)).digest("hex");
     const error = bytesOf(textOf(response).replaceAll(sha, script.sha));
     return { reply: error, messages: [], calls: [] };
   }
   // The script can modify the trace, so its shape is checked.
-  const calls = (repliesIn(trace) ?? []).map((call) =>
-    (repliesIn(call) ?? []).map(parseReply).filter((one) => one instanceof Uint8Array),
+  const calls = (splitArrayReply(trace) ?? []).map((call) =>
+    (splitArrayReply(call) ?? []).map(parseReply).filter((one) => one instanceof Uint8Array),
   );
   const messages = calls
     .filter((call) => /^s?publish$/.test(nameOf(call)))
@@ -96,12 +101,12 @@ export function incompatibilityOf(
     const command = itemCommand(bytesOf(name));
     const prefix = `script ${script.sha} calls ${name.replace(/[^\w.]/g, "?").toUpperCase()}`;
     if (command === undefined) return `${prefix}, which Holdfast does not support in scripts`;
-    if (malformed(command, call) !== undefined) continue;
+    if (syntaxProblem(command, call) !== undefined) continue;
     // An empty key stands for one that was too long to record.
     const keys = keysOf(command, call).filter(({ length }) => length > 0);
     const [first] = keys;
-    if (first === undefined || slot.borrowedFor(command, first) !== undefined) continue;
-    if (!slot.isPlaced) slot.moveTo(first);
+    if (first === undefined || slot.foreignValue(command, first) !== undefined) continue;
+    if (!slot.hasSlot) slot.moveTo(first);
     if (slot.foreignKey(keys) === undefined) continue;
     return `${prefix} on a key in another slot, which needs a common {tag} or one_slot=true`;
   }

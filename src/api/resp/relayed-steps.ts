@@ -9,8 +9,8 @@ import type { RelayRequest } from "../../model/relay.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
 import type { StepCall } from "../../redis/steps.js";
 import { crossSlot, unsupported } from "../../redis/types/args.js";
-import type { ImportGate, Relayed } from "../../service/import/import-gate.js";
-import { incompatibilityOf, instrumented, traceOf } from "./relayed-script.js";
+import type { ImportGate, RelayedReply } from "../../service/import/import-gate.js";
+import { incompatibilityOf, instrumentScript, parseTrace } from "./relayed-script.js";
 
 export type RelayedStep = Pick<StepCall, "version" | "watched" | "work"> & {
   readonly namespace: string;
@@ -39,7 +39,7 @@ export async function relayStep(
   gate: ImportGate,
   step: RelayedStep,
 ): Promise<Replies | CacheError | undefined> {
-  const response = await new Promise<Relayed | CacheError | undefined>((resolve) => {
+  const response = await new Promise<RelayedReply | CacheError | undefined>((resolve) => {
     gate.relay(requestOf(step), step, resolve);
   });
   if (response === undefined || response instanceof CacheError) return response;
@@ -50,11 +50,11 @@ export async function relayStep(
   if (step.waitMs !== undefined && isNull) await delay(Math.min(pollMs, step.waitMs));
   const { work, version, isOneSlot } = step;
   if (work.kind !== "script" || reply === undefined) return { messages: [], ...response };
-  const trace = traceOf(work, reply, version);
+  const trace = parseTrace(work, reply, version);
   // Rejecting the script halfway would leave its earlier writes, so the cutover is refused instead.
   const problem = incompatibilityOf(work, trace.calls, isOneSlot);
   if (problem !== undefined)
-    await new Promise<void>((done) => gate.note("script", problem, step, done));
+    await new Promise<void>((done) => gate.storeMarker("script", problem, step, done));
   return { isAborted: false, replies: [trace.reply], messages: trace.messages };
 }
 
@@ -69,6 +69,10 @@ function requestOf(step: RelayedStep): RelayRequest {
   if (work.kind === "part") return { ...rest, commands: [work.command] };
   if (work.kind === "copies") return { ...rest, commands: [] };
   const { source, keys, args, isRead } = work;
-  const head = [utf8(isRead ? "EVAL_RO" : "EVAL"), instrumented(source), utf8(String(keys.length))];
+  const head = [
+    utf8(isRead ? "EVAL_RO" : "EVAL"),
+    instrumentScript(source),
+    utf8(String(keys.length)),
+  ];
   return { ...rest, commands: [[...head, ...keys, ...args]] };
 }

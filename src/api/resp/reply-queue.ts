@@ -32,7 +32,7 @@ export class ReplyQueue {
   #entries: ReplyEntry[] = [];
   #bytes = 0;
   /** The rest of the first reply, once a part of it has been written. */
-  #rest: Generator<undefined> | undefined;
+  #remainingParts: Generator<undefined> | undefined;
   #isYielding = false;
   /** Invalidations that the timer has not checked yet. */
   #delayed: Set<ReplyEntry> | undefined;
@@ -70,7 +70,7 @@ export class ReplyQueue {
   }
 
   complete(entry: ReplyEntry, reply: Reply): void {
-    const bytes = bytesOf(reply);
+    const bytes = estimateSize(reply);
     this.#bytes += bytes - entry.bytes;
     entry.bytes = bytes;
     entry.reply = reply;
@@ -138,8 +138,8 @@ export class ReplyQueue {
   /** Returns whether the reply is complete. */
   #writeLong(writer: ReplyWriter, reply: Reply, portion: Portion): boolean {
     if (portion === "none" || (portion === "part" && this.#isYielding)) return false;
-    this.#rest ??= writeInParts(writer, reply);
-    while (this.#rest.next().done !== true) {
+    this.#remainingParts ??= writeInParts(writer, reply);
+    while (this.#remainingParts.next().done !== true) {
       if (portion === "all") continue;
       this.#isYielding = true;
       setImmediate(() => {
@@ -148,7 +148,7 @@ export class ReplyQueue {
       });
       return false;
     }
-    this.#rest = undefined;
+    this.#remainingParts = undefined;
     return true;
   }
 
@@ -161,7 +161,7 @@ export class ReplyQueue {
     const pending = this.#entries.findIndex(({ reply }) => reply === undefined);
     const ready = this.#entries.splice(0, pending < 0 ? this.#entries.length : pending);
     for (const { bytes } of ready) this.#bytes -= bytes;
-    this.#rest = undefined;
+    this.#remainingParts = undefined;
   }
 }
 
@@ -181,10 +181,10 @@ function* writeInParts(writer: ReplyWriter, reply: Reply): Generator<undefined> 
 }
 
 /** Estimates a reply's size in bytes. */
-function bytesOf(reply: Reply): number {
+function estimateSize(reply: Reply): number {
   if (typeof reply === "string" || reply instanceof Uint8Array) return reply.length;
   if (reply === null || typeof reply !== "object") return 0;
-  if (isList(reply)) return sumOf(reply);
+  if (isList(reply)) return totalSize(reply);
   switch (reply.kind) {
     case "encoded":
       return reply.bytes.length;
@@ -194,18 +194,18 @@ function bytesOf(reply: Reply): number {
       return reply.text.length;
     case "push":
     case "set":
-      return sumOf(reply.items);
+      return totalSize(reply.items);
     case "map":
     case "pairs":
     case "rows":
-      return sumOf(reply.entries.flat());
+      return totalSize(reply.entries.flat());
     default:
       return 0;
   }
 }
 
-function sumOf(replies: readonly Reply[]): number {
-  return replies.reduce<number>((sum, one) => sum + bytesOf(one), 0);
+function totalSize(replies: readonly Reply[]): number {
+  return replies.reduce<number>((sum, one) => sum + estimateSize(one), 0);
 }
 
 function isList(reply: Reply): reply is readonly Reply[] {

@@ -5,7 +5,7 @@
 import { keysOf } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import { RequestQueue } from "../../service/request-context.js";
-import { type Client, type Command, isClientCommand, type Queued } from "./client.js";
+import { type Client, type Command, isClientCommand, type QueuedCommand } from "./client.js";
 import { isScript } from "./commands/scripting.js";
 import { bulkCommandsMin } from "./transaction-plan.js";
 
@@ -20,7 +20,7 @@ export class ScriptPipeline {
   }
 
   /** Whether a request has to wait for those in flight. */
-  delays(client: Client, command: Command, args: Args): boolean {
+  mustDelay(client: Client, command: Command, args: Args): boolean {
     if (this.inFlight === 0 || command.name === "multi") return false;
     return this.inFlight >= inFlightMax || !mayQueue(client, command, args);
   }
@@ -47,7 +47,7 @@ export function mayQueue(client: Client, command: Command, args: Args): boolean 
   return keys.length === 1 || new Set(keys.map(slotOf)).size === 1;
 }
 
-function isOneSlotCommand({ command, args }: Queued): boolean {
+function isOneSlotCommand({ command, args }: QueuedCommand): boolean {
   if (isClientCommand(command)) return false;
   const keys = keysOf(command, args).length;
   return keys === 1 || (keys > 1 && command.spread === undefined);

@@ -15,7 +15,7 @@ const nodeHint =
   "persistence and network settings are managed by the node; see docs/operations/monitoring.md";
 
 /** Settings with a fixed value, each with a suggested alternative to changing it. */
-const fixed: Readonly<Record<string, readonly [value: string, instead: string]>> = {
+const fixedSettings: Readonly<Record<string, readonly [value: string, instead: string]>> = {
   save: ["", nodeHint],
   appendonly: ["no", nodeHint],
   databases: ["16", "set redis_db on a namespace to make it a database"],
@@ -26,7 +26,7 @@ const fixed: Readonly<Record<string, readonly [value: string, instead: string]>>
 };
 
 /** Settings that are stored but have no effect, with Redis's defaults. */
-const inert: Readonly<Record<string, string>> = {
+const noOpSettings: Readonly<Record<string, string>> = {
   "active-expire-effort": "1",
   activerehashing: "yes",
   "busy-reply-threshold": "5000",
@@ -79,7 +79,7 @@ type LiveSetting = {
   /** Checks permission to change the setting in a namespace. If absent, operators may change it. */
   readonly denial?: (client: Client, namespace: string, value: string) => ErrorReply | undefined;
   /** Validates a value. If absent, the setting accepts integers. */
-  readonly problem?: (value: string, client: Client) => string | undefined;
+  readonly validate?: (value: string, client: Client) => string | undefined;
   /** @throws {CommandError} when that fails */
   readonly write: (value: string, client: Client) => void | Promise<void>;
 };
@@ -108,7 +108,7 @@ const keyspaceEventsSetting: LiveSetting = {
     formatEventFlags(services.databases.configOf(namespace).keyspaceEvents),
   denial: (client, namespace) =>
     mayChangeEvents(client, namespace) ? undefined : client.denial("write", namespace),
-  problem: (value) =>
+  validate: (value) =>
     parseEventFlags(value) === undefined
       ? "Invalid event class character. Use 'Ag$lshzxeKEtdn'."
       : undefined,
@@ -131,7 +131,7 @@ const evictionSetting: LiveSetting = {
     value.toLowerCase() === redisPolicyOf(client.services.databases.configOf(namespace))
       ? undefined
       : client.denial("operate", namespace),
-  problem: (value, { services, namespace }) => {
+  validate: (value, { services, namespace }) => {
     const resolved = resolvePolicy(value, namespace, services.databases.configOf(namespace));
     return "problem" in resolved ? resolved.problem : undefined;
   },
@@ -162,7 +162,7 @@ export function liveSettings(
 
 export class Settings {
   readonly #live: Readonly<Record<string, LiveSetting>>;
-  readonly #values = new Map(Object.entries(inert));
+  readonly #values = new Map(Object.entries(noOpSettings));
 
   constructor(live: Readonly<Record<string, LiveSetting>>) {
     this.#live = live;
@@ -174,7 +174,9 @@ export class Settings {
     client: Client,
   ): (readonly [name: string, value: string])[] {
     const globs = patterns.map((pattern) => bytesOf(pattern.toLowerCase()));
-    const names = [fixed, inert, aliases, this.#live].flatMap((all) => Object.keys(all));
+    const names = [fixedSettings, noOpSettings, aliases, this.#live].flatMap((all) =>
+      Object.keys(all),
+    );
     return names
       .filter((name) => globs.some((glob) => matchesGlob(glob, bytesOf(name))))
       .sort()
@@ -214,7 +216,7 @@ export class Settings {
   }
 
   #valueOf(name: string, client: Client): string | undefined {
-    if (Object.hasOwn(fixed, name)) return fixed[name]?.[0];
+    if (Object.hasOwn(fixedSettings, name)) return fixedSettings[name]?.[0];
     if (Object.hasOwn(this.#live, name)) return this.#live[name]?.read(client);
     return this.#values.get(aliases[name] ?? name);
   }
@@ -227,9 +229,9 @@ export class Settings {
     }
     // Tools often set the current value as a precaution.
     if (current === value) return;
-    const custom = this.#live[name]?.problem;
+    const custom = this.#live[name]?.validate;
     const problem =
-      custom === undefined ? problemOf(name, { current, value }) : custom(value, client);
+      custom === undefined ? validateValue(name, { current, value }) : custom(value, client);
     if (problem === undefined) return;
     const where = `(possibly related to argument '${name}')`;
     throw new CommandError(`ERR CONFIG SET failed ${where} - ${problem}`);
@@ -240,11 +242,11 @@ function pairsOf(args: readonly string[]): (readonly [name: string, value: strin
   return args.flatMap((name, at) => (at % 2 === 0 ? [[name, args[at + 1] ?? ""] as const] : []));
 }
 
-function problemOf(
+function validateValue(
   name: string,
   { current, value }: { readonly current: string; readonly value: string },
 ): string | undefined {
-  if (Object.hasOwn(fixed, name)) return fixed[name]?.[1];
+  if (Object.hasOwn(fixedSettings, name)) return fixedSettings[name]?.[1];
   if (/^(?:yes|no)$/.test(current)) {
     return /^(?:yes|no)$/i.test(value) ? undefined : "argument must be 'yes' or 'no'";
   }

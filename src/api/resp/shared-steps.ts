@@ -69,7 +69,7 @@ function isServedElsewhere(command: ItemCommand, client: Client, meta: Namespace
 }
 
 /** How many commands at the head of a remote slot's queue may share a step. */
-export function sharedLength(
+export function batchableCount(
   queue: readonly SlotCommand[],
   client: Client,
   meta: NamespaceMeta,
@@ -84,9 +84,9 @@ export function sharedLength(
   const end = queue.findIndex((one, at) => {
     const { command, args, isTracked } = one;
     for (const arg of args) bytes += arg.length;
-    if (at === (isWrite ? writesMax : readsMax) || bytes > stepBytesMax || at === first.sharedMax)
+    if (at === (isWrite ? writesMax : readsMax) || bytes > stepBytesMax || at === first.batchMax)
       return true;
-    if (one.repeats || one.isPaused || isServedElsewhere(command, client, meta)) return true;
+    if (one.retrySeq || one.isPaused || isServedElsewhere(command, client, meta)) return true;
     if (isWrite) return !mayShareStep(command, args);
     return command.writes === true || isTracked !== first.isTracked;
   });

@@ -21,17 +21,17 @@ export type SlotCommand = {
   /** Whether its reply is merged with others, and so must be encoded. */
   readonly isPart: boolean;
   /** The request's reply queue entry; undefined while the request is being started. */
-  due: ReplyEntry | undefined;
+  replyEntry: ReplyEntry | undefined;
   /** Receives the reply of a part. */
   resolve: ((reply: Reply) => void) | undefined;
   /**
    * The maximum length of a step starting with this command, after one was rejected or cut short.
    */
-  sharedMax: number | undefined;
+  batchMax: number | undefined;
   /** Set after a forwarded run failed: the request sequence if it may have been applied, else 0. */
-  repeats: number | undefined;
+  retrySeq: number | undefined;
   /** The retry deadline of such a write. */
-  repeatUntil: number | undefined;
+  retryDeadline: number | undefined;
   /** Whether it keeps its place, but waits for {@link SlotQueues.resume}. */
   isPaused: boolean;
 };

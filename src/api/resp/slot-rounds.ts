@@ -5,23 +5,23 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { allOf, type MaybeAsync } from "./maybe-async.js";
 
 /** The maximum number of slots per round. */
-const slotsAtOnce = 256;
+const slotsPerRoundMax = 256;
 /** The first round of reads is smaller, since the size of remote values is not yet known. */
 const firstReadsMax = 64;
 const roundBytes = 2 * 1024 * 1024;
 
 /** The values that a request transfers. */
-type Values = {
+type Transfer = {
   /** Their total size so far. */
   readonly bytes: () => number;
   readonly isRead: boolean;
 };
-const noValues: Values = { bytes: () => 0, isRead: false };
+const noTransfer: Transfer = { bytes: () => 0, isRead: false };
 
-export function forSlots<S, T>(
+export function runInRounds<S, T>(
   slots: readonly S[],
   run: (slot: S) => MaybeAsync<T>,
-  { bytes, isRead }: Values = noValues,
+  { bytes, isRead }: Transfer = noTransfer,
 ): MaybeAsync<T[]> {
   const results: MaybeAsync<T>[] = [];
   const round = (count: number): MaybeAsync<T[]> => {
@@ -35,9 +35,9 @@ export function forSlots<S, T>(
     return Promise.all(results.slice(from)).then(async ({ length }) => {
       await nextTurn();
       // Remote values arrive over several turns, so more of them may be in flight.
-      const fitting = Math.ceil((4 * roundBytes * length) / (bytes() - before));
-      return round(Math.min(slotsAtOnce, fitting));
+      const slotBudget = Math.ceil((4 * roundBytes * length) / (bytes() - before));
+      return round(Math.min(slotsPerRoundMax, slotBudget));
     });
   };
-  return round(isRead ? firstReadsMax : slotsAtOnce);
+  return round(isRead ? firstReadsMax : slotsPerRoundMax);
 }

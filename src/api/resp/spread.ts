@@ -12,10 +12,10 @@ import {
 } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import { encodedBytes, isError, ok, type Reply } from "../../resp/reply.js";
-import { tooLong } from "../../resp/reply-writer.js";
+import { replyTooLong } from "../../resp/reply-writer.js";
 import { errorOf } from "./data.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
-import { forSlots } from "./slot-rounds.js";
+import { runInRounds } from "./slot-rounds.js";
 
 /** The part of a command that concerns one slot. */
 export type SlotKeys = {
@@ -56,19 +56,19 @@ export function runPerSlot(
   run: (args: Args, slot: Slot) => MaybeAsync<Reply>,
 ): MaybeAsync<Reply> {
   let [received, sent] = [0, 0];
-  let excess: Reply | undefined;
-  const bounded = (reply: Reply): Reply => {
+  let sizeError: Reply | undefined;
+  const enforceLimit = (reply: Reply): Reply => {
     received += encodedBytes(reply).length;
     if (received <= limits.respSpreadReplyBytesMax) return reply;
-    excess ??= errorOf(tooLong(limits.respSpreadReplyBytesMax));
-    return excess;
+    sizeError ??= errorOf(replyTooLong(limits.respSpreadReplyBytesMax));
+    return sizeError;
   };
   const runGroup = (group: SlotKeys): MaybeAsync<Reply> => {
     if (command.spread === "ok") for (const at of group.indexes) sent += args[at + 1]?.length ?? 0;
-    return excess ?? andThen(run(argsForSlot(command, args, group), group.slot), bounded);
+    return sizeError ?? andThen(run(argsForSlot(command, args, group), group.slot), enforceLimit);
   };
   const values = { bytes: () => received + sent, isRead: !command.writes };
-  const replies = forSlots(groups, runGroup, command.spread === "sum" ? undefined : values);
+  const replies = runInRounds(groups, runGroup, command.spread === "sum" ? undefined : values);
   return andThen(replies, (all) => mergeReplies(command, groups, all));
 }
 

@@ -48,10 +48,10 @@ function admitToTransaction(
 ): ErrorReply | undefined {
   try {
     if (command.name !== "select") check(client, transaction.selected.namespace, command, args);
-    else transaction.selected = client.services.databases.named(args[1], client.kind);
+    else transaction.selected = client.services.databases.parseIndex(args[1], client.kind);
     // Cluster clients expect a redirection at queue time, and treat an EXEC error as final.
     const [key] = client.kind === "cluster" ? keysOf(command, args) : [];
-    const moved = key && client.services.data.redirection(client, key);
+    const moved = key && client.services.data.checkRedirect(client, key);
     transaction.failed ||= moved !== undefined;
     return moved;
   } catch (error) {

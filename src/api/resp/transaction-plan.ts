@@ -8,8 +8,8 @@ import { type Args, CommandError } from "../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../resp/reply.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { WatchedKey } from "./client.js";
-import { type Client, type Command, isClientCommand, type Queued } from "./client.js";
-import { isScript, noScript, type ScriptCall, scriptCallOf } from "./commands/scripting.js";
+import { type Client, type Command, isClientCommand, type QueuedCommand } from "./client.js";
+import { isScript, noScript, parseScriptCall, type ScriptCall } from "./commands/scripting.js";
 import type { Database } from "./databases.js";
 import { argsForSlot, groupBySlot, mergeReplies } from "./spread.js";
 
@@ -39,7 +39,7 @@ export type Stage =
   /** Steps that start together. */
   | { readonly steps: readonly SlotStep[] }
   /** A command that this node serves, or that may concern any slot. */
-  | { readonly single: Queued; readonly position: number; readonly replies: Reply[] };
+  | { readonly single: QueuedCommand; readonly position: number; readonly replies: Reply[] };
 
 export type TransactionPlan = {
   readonly stages: readonly Stage[];
@@ -54,7 +54,7 @@ export type TransactionPlan = {
  */
 export const bulkCommandsMin = 64;
 
-const neverBetweenUnits: readonly string[] = ["pubsub", "cluster", "connection"];
+const keylessGroups: readonly string[] = ["pubsub", "cluster", "connection"];
 const keylessCommands = new Set(
   "time role command module function slowlog wait waitaof unwatch".split(" "),
 );
@@ -63,7 +63,7 @@ const keylessCommands = new Set(
 export function isIndependent(command: Command): boolean {
   const { name, group } = command;
   if (!isClientCommand(command)) return true;
-  return neverBetweenUnits.includes(group) || keylessCommands.has(name);
+  return keylessGroups.includes(group) || keylessCommands.has(name);
 }
 
 export function isBarrier(stage: Stage): boolean {
@@ -71,12 +71,12 @@ export function isBarrier(stage: Stage): boolean {
 }
 
 /** The cluster version from which a script without keys runs in the slot of its step. */
-const placedScriptsSince = 5;
+const scriptSlotSince = 5;
 
 /** @param watched one of the watched keys */
 export function planTransaction(
   client: Client,
-  queued: readonly Queued[],
+  queued: readonly QueuedCommand[],
   watched: WatchedKey | undefined,
 ): TransactionPlan {
   const planner = new Planner(client, queued.length >= bulkCommandsMin, watched);
@@ -89,7 +89,7 @@ class Planner {
   readonly #slots: OneSlots;
   readonly #stages: Stage[] = [];
   /** The steps that later commands may join, by database and slot. */
-  readonly #open = new Map<number, SlotStep>();
+  readonly #openSteps = new Map<number, SlotStep>();
   /** Independent commands, which run after the open steps. */
   readonly #deferred: Stage[] = [];
   /** Whether an earlier SCRIPT command in the transaction may change the script cache. */
@@ -98,13 +98,13 @@ class Planner {
   /** A watched key. A script without keys may write it, and so runs in its slot. */
   readonly #watched: WatchedKey | undefined;
   /** The last stage of steps, and the command that started it. */
-  #last: { readonly steps: SlotStep[]; readonly by: Queued } | undefined;
+  #last: { readonly steps: SlotStep[]; readonly startedBy: QueuedCommand } | undefined;
   #unit = 0;
   /** The index of the command being added. */
   #position = -1;
 
   constructor(client: Client, isBulk: boolean, watched: WatchedKey | undefined) {
-    const mayPlace = client.services.data.options.clusterVersion() >= placedScriptsSince;
+    const mayPlace = client.services.data.options.clusterVersion() >= scriptSlotSince;
     this.#watched = mayPlace ? watched : undefined;
     this.#isBulk = isBulk;
     this.#client = client;
@@ -112,7 +112,7 @@ class Planner {
   }
 
   /** Returns a getter for the command's reply. */
-  add(queued: Queued): () => Reply {
+  add(queued: QueuedCommand): () => Reply {
     const { command, args, namespace } = queued;
     const position = ++this.#position;
     // Every command carries its database.
@@ -132,10 +132,10 @@ class Planner {
     const unit = this.#newUnit();
     const replies = groups.map((group) => {
       const { pieces } = this.#stepFor(queued, group);
-      const own: Reply[] = [];
+      const partReplies: Reply[] = [];
       const part = argsForSlot(command, args, group);
-      pieces.push({ command, args: part, unit, position, replies: own });
-      return own;
+      pieces.push({ command, args: part, unit, position, replies: partReplies });
+      return partReplies;
     });
     return () =>
       mergeReplies(
@@ -156,14 +156,14 @@ class Planner {
     return this.#unit - 1;
   }
 
-  #addScript(queued: Queued): () => Reply {
+  #addScript(queued: QueuedCommand): () => Reply {
     const { command, args, namespace } = queued;
     if (this.#areScriptsChanged && command.name.startsWith("evalsha")) {
       return this.#addSingle(queued);
     }
     let script: ScriptCall | undefined;
     try {
-      script = scriptCallOf(this.#client, args);
+      script = parseScriptCall(this.#client, args);
     } catch (error) {
       if (!(error instanceof CommandError)) throw error;
       return () => errorReply(error.message);
@@ -181,7 +181,7 @@ class Planner {
   }
 
   #addPiece(
-    queued: Queued,
+    queued: QueuedCommand,
     place: Pick<SlotStep, "slot" | "key">,
     call: Omit<Piece, "position" | "replies">,
   ): () => Reply {
@@ -191,34 +191,37 @@ class Planner {
     return () => piece.replies[0] ?? null;
   }
 
-  #stepFor(queued: Queued, { slot, key }: Pick<SlotStep, "slot" | "key">): SlotStep {
+  #stepFor(queued: QueuedCommand, { slot, key }: Pick<SlotStep, "slot" | "key">): SlotStep {
     const { database, namespace, command } = queued;
     const name = database * slotCount + slot;
-    const open = this.#open.get(name);
+    const open = this.#openSteps.get(name);
     if (open !== undefined) return open;
     const step = { database, namespace, slot, key, pieces: [] };
-    this.#open.set(name, step);
+    this.#openSteps.set(name, step);
     const last = this.#last;
-    const isRun = this.#isBulk && last?.by.command === command && !isScript(command);
+    const isRun = this.#isBulk && last?.startedBy.command === command && !isScript(command);
     // Steps in the client's queue keep their order even though they start together.
-    if (last !== undefined && (last.by === queued || isRun || this.#client.queue !== undefined)) {
+    if (
+      last !== undefined &&
+      (last.startedBy === queued || isRun || this.#client.queue !== undefined)
+    ) {
       last.steps.push(step);
     } else {
-      this.#last = { steps: [step], by: queued };
+      this.#last = { steps: [step], startedBy: queued };
       this.#stages.push({ steps: this.#last.steps });
     }
     return step;
   }
 
-  #addSingle(single: Queued): () => Reply {
+  #addSingle(single: QueuedCommand): () => Reply {
     const replies: Reply[] = [];
-    if (!neverBetweenUnits.includes(single.command.group)) this.#newUnit();
+    if (!keylessGroups.includes(single.command.group)) this.#newUnit();
     const stage = { single, position: this.#position, replies };
     if (isIndependent(single.command)) this.#deferred.push(stage);
     // It must see the earlier commands, and none of the later ones.
     else {
       this.finish().push(stage);
-      this.#open.clear();
+      this.#openSteps.clear();
       this.#last = undefined;
     }
     return () => replies[0] ?? null;

@@ -8,21 +8,21 @@ import { keysOf } from "../../redis/commands/command.js";
 import type { StepCall } from "../../redis/steps.js";
 import { bytesOf, CommandError, crossSlot } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
-import { type Client, isClientCommand, type Queued, type WatchedKey } from "./client.js";
+import { type Client, isClientCommand, type QueuedCommand, type WatchedKey } from "./client.js";
 import { isScript } from "./commands/scripting.js";
 import {
   cachesReads,
+  checkStepSize,
   commandsOf,
   errorOf,
   type Rejection,
   type StepOptions,
   type StepResponse,
-  tooLongForStep,
 } from "./data.js";
 import type { Database } from "./databases.js";
 import { andThen, inSequence, type MaybeAsync, withCleanup } from "./maybe-async.js";
-import { denialOf } from "./permissions.js";
-import { forSlots } from "./slot-rounds.js";
+import { checkPermission } from "./permissions.js";
+import { runInRounds } from "./slot-rounds.js";
 import {
   isBarrier,
   isIndependent,
@@ -31,7 +31,7 @@ import {
   type SlotStep,
   type Stage,
 } from "./transaction-plan.js";
-import { failedWatchError, notAtomic, WatchGuard } from "./transaction-watch.js";
+import { failedWatchError, notAtomicError, WatchGuard } from "./transaction-watch.js";
 
 type Failure = ErrorReply & Partial<Rejection>;
 
@@ -47,22 +47,22 @@ const watchCrossSlot =
 /** The maximum scripts per step. More would block the node for too long. */
 const scriptsPerStepMax = 256;
 /** The cluster version from which a step may have several scripts. */
-const mixedSince = 3;
+const multiScriptSince = 3;
 /** From this cluster version on, a script's own error is a reply, and the script is undone. */
-const undoneSince = 4;
+const rollbackSince = 4;
 
 /** Matches ITEM_TOO_LARGE errors about a single item rather than the size of a step. */
 const singleItemError = /^ERR (?:value has|the item's footprint)/;
 
-/** Before `undoneSince`: matches errors of scripts that Redis would have run. Do not reword. */
-const notInRedis = /^CROSSSLOT |has had no effect/;
+/** Before `rollbackSince`: matches errors of scripts that Redis would have run. Do not reword. */
+const nonRedisError = /^CROSSSLOT |has had no effect/;
 
 /**
  * Nothing is awaited before the first step, which therefore takes effect in the turn of its EXEC.
  */
 export function runTransaction(
   client: Client,
-  queued: readonly Queued[],
+  queued: readonly QueuedCommand[],
   requested: readonly WatchedKey[],
 ): MaybeAsync<Reply> {
   // ⚑ failed-watch-aborts
@@ -71,7 +71,7 @@ export function runTransaction(
   const watched = requested.filter(({ failure }) => failure === undefined);
   // Roles may have changed since the commands were queued.
   for (const { namespace, command, args } of queued) {
-    const denied = denialOf(client, namespace, command, args);
+    const denied = checkPermission(client, namespace, command, args);
     if (denied !== undefined) return denied;
   }
   const key = watched.length === 0 ? keyOfOnlyStep(client, queued) : undefined;
@@ -79,7 +79,7 @@ export function runTransaction(
 }
 
 /** The first key of a transaction of data commands on one slot, which needs no plan. */
-function keyOfOnlyStep(client: Client, queued: readonly Queued[]): Uint8Array | undefined {
+function keyOfOnlyStep(client: Client, queued: readonly QueuedCommand[]): Uint8Array | undefined {
   const { slotOf } = client.services.data.options.meta.of(client.namespace);
   let first: Uint8Array | undefined;
   let slot: Slot | undefined;
@@ -89,9 +89,9 @@ function keyOfOnlyStep(client: Client, queued: readonly Queued[]): Uint8Array | 
     first ??= keys[0];
     if (keys.length === 0) return undefined;
     for (const key of keys) {
-      const own = slotOf(key);
-      slot ??= own;
-      if (own !== slot) return undefined;
+      const keySlot = slotOf(key);
+      slot ??= keySlot;
+      if (keySlot !== slot) return undefined;
     }
   }
   return first;
@@ -100,7 +100,7 @@ function keyOfOnlyStep(client: Client, queued: readonly Queued[]): Uint8Array | 
 function runOnlyStep(
   client: Client,
   key: Uint8Array,
-  queued: readonly Queued[],
+  queued: readonly QueuedCommand[],
 ): MaybeAsync<Reply> {
   const { data } = client.services;
   const work = commandsOf(queued.map(({ args }) => args));
@@ -121,7 +121,7 @@ function repliesOrError(response: StepResponse): Reply {
 
 function runStages(
   client: Client,
-  queued: readonly Queued[],
+  queued: readonly QueuedCommand[],
   watched: readonly WatchedKey[],
 ): MaybeAsync<Reply> {
   const { stages, replies } = planTransaction(client, queued, watched[0]);
@@ -129,7 +129,7 @@ function runStages(
   if (rejection !== undefined) return rejection;
   const { database, namespace } = client;
   const guard = new WatchGuard(client, stages, watched);
-  if (!guard.isAtomic) return notAtomic;
+  if (!guard.isAtomic) return notAtomicError;
   // Its scripts are in other slots, so the check would protect none of them.
   const writes = ({ pieces }: SlotStep): boolean =>
     pieces.some(({ script }) => script?.isRead === false);
@@ -143,8 +143,8 @@ function runStages(
   };
   return andThen(
     withCleanup(() => run.run(stages), restore),
-    (ended) => {
-      if (ended !== undefined) return ended;
+    (abortReply) => {
+      if (abortReply !== undefined) return abortReply;
       // Every command carries the database that is selected after it.
       const last = queued[queued.length - 1];
       if (last !== undefined && last.database !== database) select(client, last);
@@ -168,7 +168,7 @@ function stepsOf(stages: readonly Stage[]): SlotStep[] {
 /** Why the transaction cannot run with its keys in these slots; undefined if it can. */
 function slotRejection(
   client: Client,
-  queued: readonly Queued[],
+  queued: readonly QueuedCommand[],
   stages: readonly Stage[],
   watched: readonly WatchedKey[],
 ): ErrorReply | undefined {
@@ -177,7 +177,7 @@ function slotRejection(
     for (const pieces of unitsOf(step.pieces)) {
       let bytes = 0;
       for (const { args } of pieces) for (const arg of args) bytes += arg.length;
-      const tooLong = tooLongForStep(bytes, data.options.clusterVersion());
+      const tooLong = checkStepSize(bytes, data.options.clusterVersion());
       if (tooLong !== undefined) return tooLong;
     }
   }
@@ -194,7 +194,7 @@ function slotRejection(
   if (dataSlots.length > 0 && others.some((slot) => slot !== first))
     return errorReply(watchCrossSlot);
   const keys = queued.flatMap(({ command, args }) => keysOf(command, args));
-  const moved = keys.map((key) => data.redirection(client, key)).find((one) => one !== undefined);
+  const moved = keys.map((key) => data.checkRedirect(client, key)).find((one) => one !== undefined);
   if (moved === undefined) return undefined;
   return slotsOf(client.namespace, keys).size > 1 ? errorReply(crossSlot) : moved;
 }
@@ -230,15 +230,17 @@ class TransactionRun {
         this.publishBefore(stage.position);
         return this.#runSingle(stage.single).then((reply) => void stage.replies.push(reply));
       }
-      const ends = forSlots(stage.steps, (step) =>
+      const outcomes = runInRounds(stage.steps, (step) =>
         step === first ? undefined : this.#runStep(step, step === guarded ? this.#watched : []),
       );
-      return andThen(ends, (all) => (isOneStep ? all[0] : all.find((end) => end === watchFailed)));
+      return andThen(outcomes, (all) =>
+        isOneStep ? all[0] : all.find((end) => end === watchFailed),
+      );
     };
     if (this.#watched.length === 0) return inSequence(stages.length, runStage);
     const checked =
       first === undefined ? this.#checkWatched() : this.#runStep(first, this.#watched);
-    return andThen(checked, (ended) => ended ?? inSequence(stages.length, runStage));
+    return andThen(checked, (abortReply) => abortReply ?? inSequence(stages.length, runStage));
   }
 
   /** Sends the messages of the scripts before a position in the transaction. */
@@ -272,18 +274,20 @@ class TransactionRun {
     const isOneUnit = pieces[0]?.unit === pieces[pieces.length - 1]?.unit;
     const isDivisible = watched.length === 0 || this.#guard.mayDivide(namespace, unitsOf(pieces));
     if (!this.#mayJoin(namespace, pieces)) {
-      return isDivisible ? this.#runUnits(step, watched) : this.#store(step, pieces, notAtomic);
+      return isDivisible
+        ? this.#runUnits(step, watched)
+        : this.#storeReplies(step, pieces, notAtomicError);
     }
     return andThen(this.#send(step, pieces, watched), (response) => {
       if (isOneUnit) return this.#storeUnit(step, pieces, response);
       const isDivided = isDivisible && "kind" in response && this.#mayDivide(step, response);
-      return isDivided ? this.#runUnits(step, watched) : this.#store(step, pieces, response);
+      return isDivided ? this.#runUnits(step, watched) : this.#storeReplies(step, pieces, response);
     });
   }
 
   #storeUnit(step: SlotStep, unit: readonly Piece[], response: StepResponse): Reply | undefined {
     const isOwnError = "kind" in response && this.#isScriptError(unit[0], response);
-    if (!isOwnError) return this.#store(step, unit, response);
+    if (!isOwnError) return this.#storeReplies(step, unit, response);
     unit[0]?.replies.push(response);
     return undefined;
   }
@@ -292,11 +296,11 @@ class TransactionRun {
   async #runUnits(step: SlotStep, watched: readonly WatchedKey[]): Promise<Reply | undefined> {
     let firstFailure: Reply | undefined;
     for (const [at, part] of unitsOf(step.pieces).entries()) {
-      const checks = at === 0 || this.#guard.mayWrite(step.namespace, part);
-      const response = await this.#send(step, part, checks ? watched : []);
-      const ended = this.#storeUnit(step, part, response);
-      if (at === 0) firstFailure = ended;
-      if (ended === watchFailed) break;
+      const checksWatches = at === 0 || this.#guard.mayWrite(step.namespace, part);
+      const response = await this.#send(step, part, checksWatches ? watched : []);
+      const abortReply = this.#storeUnit(step, part, response);
+      if (at === 0) firstFailure = abortReply;
+      if (abortReply === watchFailed) break;
     }
     return firstFailure;
   }
@@ -305,14 +309,14 @@ class TransactionRun {
     const { clusterVersion, imports } = this.#client.services.data.options;
     const scripts = pieces.filter(({ script }) => script !== undefined).length;
     if (scripts === 0) return true;
-    if (scripts > scriptsPerStepMax || clusterVersion() < mixedSince) return false;
+    if (scripts > scriptsPerStepMax || clusterVersion() < multiScriptSince) return false;
     return !imports.relays(namespace);
   }
 
   /** Whether the units of a rejected step may succeed one by one. */
   #mayDivide({ namespace, pieces }: SlotStep, { code, text }: Failure): boolean {
     const { clusterVersion, imports } = this.#client.services.data.options;
-    if (clusterVersion() < undoneSince || imports.relays(namespace)) {
+    if (clusterVersion() < rollbackSince || imports.relays(namespace)) {
       return code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
     }
     if (code !== "ITEM_TOO_LARGE" || singleItemError.test(text)) return false;
@@ -326,7 +330,7 @@ class TransactionRun {
   #isScriptError(piece: Pick<Piece, "command"> | undefined, error: ErrorReply): boolean {
     if (piece === undefined || !isScript(piece.command)) return false;
     const version = this.#client.services.data.options.clusterVersion();
-    if (version >= undoneSince || notInRedis.test(error.text)) return false;
+    if (version >= rollbackSince || nonRedisError.test(error.text)) return false;
     return "code" in error && error.code === "INVALID_ARGUMENT";
   }
 
@@ -352,21 +356,26 @@ class TransactionRun {
     return this.#client.services.data.step(this.#client, step.key, options);
   }
 
-  #store(step: SlotStep, pieces: readonly Piece[], response: StepResponse): Reply | undefined {
+  #storeReplies(
+    step: SlotStep,
+    pieces: readonly Piece[],
+    response: StepResponse,
+  ): Reply | undefined {
     if ("kind" in response) {
       this.#reject(step.namespace, [step.slot], response);
       for (const { replies } of pieces) replies.push(response);
       return response;
     }
     // A null reply would make the client repeat what has already taken effect.
-    if (response.isAborted && this.#hasWritten) return this.#store(step, pieces, watchFailedLate);
+    if (response.isAborted && this.#hasWritten)
+      return this.#storeReplies(step, pieces, watchFailedLate);
     if (response.isAborted) return watchFailed;
     this.#hasWritten ||= pieces.some(({ command }) => command.writes === true);
     for (const [at, { replies }] of pieces.entries()) replies.push(response.replies[at] ?? null);
     return undefined;
   }
 
-  async #runSingle(single: Queued): Promise<Reply> {
+  async #runSingle(single: QueuedCommand): Promise<Reply> {
     const { command, args, namespace } = single;
     select(this.#client, single);
     if (isIndependent(command)) return serve(this.#client, single);
@@ -426,7 +435,7 @@ function workOf(pieces: readonly Piece[], home: Uint8Array): StepCall["work"] {
   };
 }
 
-async function serve(client: Client, { command, args }: Queued): Promise<Reply> {
+async function serve(client: Client, { command, args }: QueuedCommand): Promise<Reply> {
   try {
     if (!isClientCommand(command)) return await client.services.data.run(client, command, args);
     if (command.pushes === undefined) return (await command.serve(client, args)) ?? null;

@@ -6,28 +6,28 @@
 import { keysOf } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply } from "../../resp/reply.js";
-import { type Client, isClientCommand, type Queued, type WatchedKey } from "./client.js";
+import { type Client, isClientCommand, type QueuedCommand, type WatchedKey } from "./client.js";
 import { isScript } from "./commands/scripting.js";
 import { isBarrier, type Piece, type SlotStep, type Stage } from "./transaction-plan.js";
 
-export const notAtomic = errorReply(
+export const notAtomicError = errorReply(
   "EXECABORT Transaction discarded because its writes to watched keys cannot run as one atomic " +
     "operation; put them first, and declare the keys of scripts",
 );
 
 /** Commands that change the watched keys of their own transaction. */
-const invalidating = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
+const invalidatingCommands = new Set(["flushdb", "flushall", "holdfast.invalidate"]);
 
 /** Remembers a failed WATCH, since a pipelining client sends its transaction regardless. */
 export function recordFailedWatch(client: Client, keys: Args, failure: string): void {
   const { namespace, watched } = client;
-  const known = namesIn(watched, namespace);
+  const known = watchedNames(watched, namespace);
   for (const key of keys) {
     if (!known.has(textOf(key))) watched.push({ key: key.slice(), namespace, mark: "", failure });
   }
 }
 
-export function namesIn(watched: readonly WatchedKey[], namespace: string): Set<string> {
+export function watchedNames(watched: readonly WatchedKey[], namespace: string): Set<string> {
   return new Set(
     watched.filter((one) => one.namespace === namespace).map(({ key }) => textOf(key)),
   );
@@ -36,7 +36,7 @@ export function namesIn(watched: readonly WatchedKey[], namespace: string): Set<
 /** The reply of EXEC after a failed WATCH; undefined if no failure affects the transaction. */
 export function failedWatchError(
   client: Client,
-  queued: readonly Queued[],
+  queued: readonly QueuedCommand[],
   watched: readonly WatchedKey[],
 ): ErrorReply | undefined {
   const { data } = client.services;
@@ -79,7 +79,7 @@ export class WatchGuard {
       this.step = "steps" in stage ? stage.steps.find(isWatched) : undefined;
       this.isFirst = isFirst && this.step !== undefined;
       if (this.step !== undefined) break;
-      if ("single" in stage && invalidating.has(stage.single.command.name)) break;
+      if ("single" in stage && invalidatingCommands.has(stage.single.command.name)) break;
       isFirst &&= !isBarrier(stage);
     }
   }
@@ -87,14 +87,14 @@ export class WatchGuard {
   /** Whether nothing outside its step may write a watched key. */
   get isAtomic(): boolean {
     // ⚑ watched-writes-are-atomic
-    const isExposed = this.#stages.some((stage) =>
+    const hasUnguardedWrite = this.#stages.some((stage) =>
       "single" in stage
         ? this.mayWrite(stage.single.namespace, [stage.single])
         : stage.steps.some(
             (step) => step !== this.step && this.mayWrite(step.namespace, step.pieces),
           ),
     );
-    return !isExposed;
+    return !hasUnguardedWrite;
   }
 
   /**

@@ -6,7 +6,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import { type ClientId, clientId } from "../../model/ids.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
-import { lastIdsIn } from "../../redis/commands/stream-reads.js";
+import { lastIdIndexes } from "../../redis/commands/stream-reads.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
 import { Caller } from "../../service/request-context.js";
@@ -27,7 +27,7 @@ const unblockReplies = {
 export class BlockingState {
   readonly #id: ClientId;
   #lastSeq = 0;
-  #current: { readonly caller: Pick<Caller, "leave">; reply: Reply | undefined } | undefined;
+  #current: { readonly caller: Pick<Caller, "disconnect">; reply: Reply | undefined } | undefined;
 
   /** The command that is currently blocked. */
   awaited: { readonly command: ItemCommand; readonly args: Args } | undefined;
@@ -46,7 +46,7 @@ export class BlockingState {
   end(reason: keyof typeof unblockReplies | ErrorReply): boolean {
     if (this.#current === undefined) return false;
     this.#current.reply = typeof reason === "string" ? unblockReplies[reason] : reason;
-    this.#current.caller.leave();
+    this.#current.caller.disconnect();
     return true;
   }
 
@@ -54,7 +54,7 @@ export class BlockingState {
   begin(ms: number): { readonly signal: AbortSignal; readonly done: () => void } {
     const abort = new AbortController();
     const timer = ms === 0 ? undefined : setTimeout(() => abort.abort(), ms);
-    this.#current = { caller: { leave: () => abort.abort() }, reply: undefined };
+    this.#current = { caller: { disconnect: () => abort.abort() }, reply: undefined };
     const done = (): void => {
       clearTimeout(timer);
       this.#current = undefined;
@@ -71,12 +71,12 @@ export class BlockingState {
     const { command, ms } = requested;
     const caller = new Caller();
     let abort: ((reply: null) => void) | undefined;
-    const leave = (): void => {
+    const cancel = (): void => {
       // A read consumes nothing, so it need not wait for a remote primary to cancel it.
       if (command.writes !== true) abort?.(null);
-      caller.leave();
+      caller.disconnect();
     };
-    const current = { caller: { leave }, reply: undefined as Reply | undefined };
+    const current = { caller: { disconnect: cancel }, reply: undefined as Reply | undefined };
     this.#current = current;
     this.awaited = requested;
     const startedAt = performance.now();
@@ -116,39 +116,39 @@ async function withLastIds(
   client: DataClient,
   { command, args }: { readonly command: ItemCommand; readonly args: Args },
 ): Promise<Args | ErrorReply> {
-  const indexes = command.name === "xread" ? lastIdsIn(args) : new Map<number, number>();
-  const last = itemCommand(bytesOf("xrevrange"));
-  if (indexes.size === 0 || last === undefined) return args;
-  const fixed = [...args];
+  const indexes = command.name === "xread" ? lastIdIndexes(args) : new Map<number, number>();
+  const xrevrange = itemCommand(bytesOf("xrevrange"));
+  if (indexes.size === 0 || xrevrange === undefined) return args;
+  const resolved = [...args];
   for (const [key, from] of indexes) {
-    const requested = [last.name, args[key] ?? emptyBytes, "+", "-", "COUNT", "1"];
+    const requested = [xrevrange.name, args[key] ?? emptyBytes, "+", "-", "COUNT", "1"];
     const request = requested.map((arg) => (typeof arg === "string" ? bytesOf(arg) : arg));
-    const response = await data.run(client, last, request);
+    const response = await data.run(client, xrevrange, request);
     // Treating the stream as empty would return all its old entries to the client.
     if (isError(response)) return response;
-    const reply = encodedIn(response) ?? emptyBytes;
+    const reply = encodedBytesOf(response) ?? emptyBytes;
     // The entry is a list that begins with its id.
     const match = /^\*1\r\n\*2\r\n\$\d+\r\n(\d+-\d+)\r/.exec(textOf(reply.subarray(0, 64)));
-    fixed[from] = bytesOf(match?.[1] ?? "0-0");
+    resolved[from] = bytesOf(match?.[1] ?? "0-0");
   }
-  return fixed;
+  return resolved;
 }
 
 const minus = 0x2d;
 
-function encodedIn(reply: Reply): Uint8Array | undefined {
+function encodedBytesOf(reply: Reply): Uint8Array | undefined {
   const isEncoded = typeof reply === "object" && reply !== null && "kind" in reply;
   return isEncoded && reply.kind === "encoded" ? reply.bytes : undefined;
 }
 
 /** Whether the reply is null, in either version of the protocol. */
 function isNull(reply: Reply): boolean {
-  const bytes = encodedIn(reply);
+  const bytes = encodedBytesOf(reply);
   if (bytes === undefined) return reply === null;
   return bytes[0] === 0x5f || bytes[1] === minus;
 }
 
 function hasResult(reply: Reply): boolean {
-  const bytes = encodedIn(reply);
+  const bytes = encodedBytesOf(reply);
   return bytes !== undefined && bytes[0] !== minus && !isNull(reply);
 }

@@ -73,7 +73,7 @@ export function closeGracefully(socket: Wire): void {
 /**
  * Authenticates by client certificate, or anonymously if allowed; undefined if AUTH is required.
  */
-export function callerOn(socket: Wire, guard: AccessGuard): Caller | undefined {
+export function authenticateSocket(socket: Wire, guard: AccessGuard): Caller | undefined {
   try {
     const certificate = certificateOf(socket);
     return guard.authenticate({ address: socket.remoteAddress ?? "", certificate });

@@ -6,13 +6,13 @@ import { utf8 } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Sequence } from "../../model/ids.js";
 import { noSequence, ordinalOf } from "../../model/sequence.js";
-import { isReplaced, lastRenumbering, type Shard } from "../../model/shard-map.js";
+import { isShardIdReused, lastRenumbering, type Shard } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import { PreparedCall } from "../../redis/steps.js";
 import type { Data } from "./data.js";
 
 /** The polling interval while too few replicas are in sync. */
-const pauseMs = 100;
+const pollMs = 100;
 /** The number of epochs tracked per shard. Beyond this, WAIT guarantees nothing. */
 const epochsMax = 16;
 
@@ -23,10 +23,10 @@ export class WrittenShards {
   #earlier: Map<number, Sequence[]> | undefined;
   #namespaces: string[] = [];
   /** The version of the map at the first of these writes. */
-  #since = Number.POSITIVE_INFINITY;
+  #firstMapVersion = Number.POSITIVE_INFINITY;
 
   record(namespace: string, shard: number, sequence: number, mapVersion: number): void {
-    if (mapVersion < this.#since) this.#since = mapVersion;
+    if (mapVersion < this.#firstMapVersion) this.#firstMapVersion = mapVersion;
     while (this.#last.length <= shard) this.#last.push(noSequence);
     const before = this.#last[shard] ?? noSequence;
     this.#last[shard] = sequence;
@@ -49,29 +49,30 @@ export class WrittenShards {
     wait: { readonly wanted: number; readonly signal: AbortSignal },
   ): Promise<number> {
     const { wanted, signal } = wait;
-    const ended = new Promise<undefined>((resolve) => {
+    const aborted = new Promise<undefined>((resolve) => {
       signal.addEventListener("abort", () => resolve(undefined));
     });
     let replicas = unconfirmed;
     do {
       const counts = Promise.all(data.options.map().shards.map((one) => this.#count(data, one)));
-      const round = await Promise.race([counts, ended]);
+      const round = await Promise.race([counts, aborted]);
       if (round === undefined) return replicas;
       // Shards without writes from this client count only if it wrote to none.
       const written = round.filter((count) => count !== undefined);
       const { shards } = data.options.map();
       // A merge has given the last shard another id.
-      const isGone = this.#last.length > shards.length && lastRenumbering(shards) > this.#since;
-      if (isGone) written.push(lost);
+      const isRenumbered =
+        this.#last.length > shards.length && lastRenumbering(shards) > this.#firstMapVersion;
+      if (isRenumbered) written.push(lost);
       const inSync = shards.map(({ inSync }) => inSync.length - 1);
       replicas = Math.min(...(written.length > 0 ? written : inSync));
       // Waiting cannot restore a write that a failover has lost.
       if (Math.max(0, replicas) >= wanted || written.includes(lost)) {
         [this.#last, this.#earlier, this.#namespaces] = [[], undefined, []];
-        this.#since = Number.POSITIVE_INFINITY;
+        this.#firstMapVersion = Number.POSITIVE_INFINITY;
         return replicas;
       }
-      await Promise.race([delay(pauseMs), ended]);
+      await Promise.race([delay(pollMs), aborted]);
     } while (!signal.aborted);
     return replicas;
   }
@@ -81,8 +82,8 @@ export class WrittenShards {
     const last = (this.#last[shard.id] ?? noSequence) as Sequence;
     if (last === noSequence) return undefined;
     // The slots of writes before a merge are no longer known.
-    if (isReplaced(this.#since, shard)) return lost;
-    const target = this.#keyIn(data, shard);
+    if (isShardIdReused(this.#firstMapVersion, shard)) return lost;
+    const target = this.#findKeyIn(data, shard);
     const seen = [...(this.#earlier?.get(shard.id) ?? []), last];
     if (target === undefined || seen.length > epochsMax + 1) return lost;
     const work = { kind: "copies" } as const;
@@ -110,7 +111,7 @@ export class WrittenShards {
   }
 
   /** Finds any key in the shard, since requests are routed by key. */
-  #keyIn(data: Data, { slots }: Shard): { namespace: string; key: Uint8Array } | undefined {
+  #findKeyIn(data: Data, { slots }: Shard): { namespace: string; key: Uint8Array } | undefined {
     for (const namespace of this.#namespaces) {
       const slotOf = data.options.slots.slotsOf(namespace);
       const tries = data.options.slots.homeOf(namespace) === undefined ? 16 * slotCount : 1;

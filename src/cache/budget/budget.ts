@@ -3,20 +3,20 @@
 
 import type { ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import type { RoomAccount } from "../../model/memory/room.js";
+import type { MemoryAccount } from "../../model/memory/room.js";
 import type { Eviction } from "../../model/shard-store.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
-import type { Holder, ShardState } from "../shard-state.js";
+import type { ItemHolder, ShardState } from "../shard-state.js";
 import type { Demand, Shortage } from "./demand.js";
 import { evictForGrants, evictForNodes } from "./node-room.js";
-import { type Choice, type Shortfall, Victims } from "./victims.js";
+import { type Shortfall, type VictimSelection, Victims } from "./victims.js";
 
 /**
  * The maximum number of surplus items that one write evicts, which takes a fraction of a
  * millisecond.
  */
-const excessStep = 256;
+const excessPerWriteMax = 256;
 
 /** The margin for writes that help drain a namespace: a fraction of its limits, and a minimum. */
 const margin = { part: 1 / 4, bytes: 1024 * 1024, items: 1024 };
@@ -54,7 +54,7 @@ export function evictionsFor(
   namespace: Namespace,
   demand: Demand,
 ): readonly Eviction[] | Shortage {
-  const choice: Choice = { evictions: [], items: [] };
+  const choice: VictimSelection = { evictions: [], items: [] };
   const writer = { state, namespace };
   return (
     enforceLimits(writer, demand, choice) ??
@@ -66,7 +66,11 @@ export function evictionsFor(
 /**
  * Chooses expired items first, then the policy's victims. Returns undefined if the write then fits.
  */
-function enforceLimits(writer: Holder, demand: Demand, choice: Choice): Shortage | undefined {
+function enforceLimits(
+  writer: ItemHolder,
+  demand: Demand,
+  choice: VictimSelection,
+): Shortage | undefined {
   const { state, namespace } = writer;
   const { growth, replaced, now } = demand;
   const shortfall = shortfallOf(namespace, growth.bytes, growth.items, demand.largest);
@@ -78,17 +82,17 @@ function enforceLimits(writer: Holder, demand: Demand, choice: Choice): Shortage
   }
   const victims = new Victims(writer, shortfall, replaced, limits.evictionsPerWriteMax + 1, choice);
   // A write need not evict all the surplus of a shrunken share, if it does not add to it.
-  victims.tolerate(shortfallOf(namespace, 0, 0), excessStep);
+  victims.tolerate(shortfallOf(namespace, 0, 0), excessPerWriteMax);
   victims.takeExpired(now);
   victims.takeColdest(now);
   const { length } = choice.items;
   if (length > limits.evictionsPerWriteMax) return "later";
-  if (victims.areEnough || isOnlyItem(namespace, demand, length)) return undefined;
+  if (victims.isSufficient || isOnlyItem(namespace, demand, length)) return undefined;
   const isAllDirty = state.dirty.sizeOf(namespace.id).items >= namespace.budget.held.items;
-  if (!victims.areTruncated || !namespace.evicts || isAllDirty) {
+  if (!victims.isTruncated || !namespace.evicts || isAllDirty) {
     return demand.mayExceedLimit && isWithinMargin(namespace, shortfall) ? undefined : "never";
   }
-  return victims.areNearlyEnough ? undefined : "later";
+  return victims.isNearlySufficient ? undefined : "later";
 }
 
 /** The margin by which a write that helps drain a namespace may exceed this limit. */
@@ -111,11 +115,11 @@ function isOnlyItem({ budget }: Namespace, { growth, replaced }: Demand, evicted
  * Up to `max` evictions for an exceeded budget, a waiting write or a full node. Costs nothing if
  * usage has not grown and no budget has shrunk since the last call.
  */
-export function overflow(state: ShardState, max: number): readonly Eviction[] {
+export function excessEvictions(state: ShardState, max: number): readonly Eviction[] {
   const evictions: Eviction[] = [];
   for (const namespace of state.watchlist.overBudget()) {
     if (evictions.length >= max) break;
-    evictions.push(...overflowOf(state, namespace, max - evictions.length));
+    evictions.push(...excessEvictionsIn(state, namespace, max - evictions.length));
   }
   // One item must not be chosen twice, so evictions for exceeded grants wait for the next call.
   return evictions.length > 0 || !state.accounts.some(hasDebt)
@@ -123,9 +127,13 @@ export function overflow(state: ShardState, max: number): readonly Eviction[] {
     : evictForGrants(state, max);
 }
 
-const hasDebt = ({ debt }: RoomAccount): boolean => debt > 0;
+const hasDebt = ({ bytesToEvict }: MemoryAccount): boolean => bytesToEvict > 0;
 
-function overflowOf(state: ShardState, namespace: Namespace, max: number): readonly Eviction[] {
+function excessEvictionsIn(
+  state: ShardState,
+  namespace: Namespace,
+  max: number,
+): readonly Eviction[] {
   const { budget } = namespace;
   // While items are pending after a split or merge, the hottest ones arrive first.
   if (!budget.isShared && state.waitingItems !== undefined) return noEvictions;
@@ -134,11 +142,11 @@ function overflowOf(state: ShardState, namespace: Namespace, max: number): reado
   // The last item may exceed the node's share, and a waiting write may be about to replace it.
   const keepsOne = budget.isShared && budget.shortBy === 0;
   const maximum = keepsOne ? Math.min(max, budget.held.items - 1) : max;
-  const choice: Choice = { evictions: [], items: [] };
+  const choice: VictimSelection = { evictions: [], items: [] };
   const victims = new Victims({ state, namespace }, shortfall, noItems, maximum, choice);
   victims.takeColdest(0 as ShardTime);
   budget.shortBy = Math.max(0, budget.shortBy - (bytes - shortfall.bytes));
   const hasClean = state.dirty.sizeOf(namespace.id).items < namespace.heldItems();
-  budget.isBehind ||= victims.areTruncated && (victims.hasSkippedNonPrimary || hasClean);
+  budget.isBehind ||= victims.isTruncated && (victims.hasSkippedNonPrimary || hasClean);
   return choice.evictions;
 }

@@ -21,22 +21,22 @@ export class Heat {
   #now = 0;
 
   /** Sets the node's memory for items. Nothing is sampled before the first call. */
-  sizeFor(capacity: number): void {
+  setCapacity(capacity: number): void {
     if (this.#scale > 0) return;
     this.#quantum = Math.ceil(capacity / sampleSize);
     this.#scale = 2 ** 31 / this.#quantum;
   }
 
   read(owner: WorkingSet, hash: number, bytes: number): void {
-    if (this.#isSampled(hash, bytes)) this.#enter(owner, hash, bytes, this.#now);
+    if (this.#isSampled(hash, bytes)) this.#record(owner, hash, bytes, this.#now);
   }
 
   /** Records a change in an item's footprint. 0 means that the item is absent. */
-  resized(owner: WorkingSet, hash: number, before: number, after: number): void {
+  onResized(owner: WorkingSet, hash: number, before: number, after: number): void {
     if (owner.hotBytes === 0 || !this.#isSampled(hash, before)) return;
     const entry = this.#entries.get(hash | 0);
     if (entry?.owner !== owner) return;
-    if (this.#isSampled(hash, after)) this.#enter(owner, hash, after, entry.readAt);
+    if (this.#isSampled(hash, after)) this.#record(owner, hash, after, entry.readAt);
     else this.#remove(hash | 0, entry);
   }
 
@@ -67,7 +67,7 @@ export class Heat {
     return Math.imul(hash, 0x9e3779b1) >>> 1 < bytes * this.#scale;
   }
 
-  #enter(owner: WorkingSet, hash: number, size: number, readAt: number): void {
+  #record(owner: WorkingSet, hash: number, size: number, readAt: number): void {
     const bytes = Math.max(size, this.#quantum);
     const entry = this.#entries.get(hash | 0);
     if (entry?.owner === owner && entry.bytes === bytes) {

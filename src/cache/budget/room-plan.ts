@@ -4,14 +4,14 @@
 import type { NodeId, ShardId } from "../../model/ids.js";
 import {
   evictionScore,
-  pinnedOf,
+  type MemoryGrant,
   poolFraction,
-  type RoomTerms,
   type ShardUsage,
+  unevictableBytesOf,
 } from "../../model/memory/room.js";
 
 /** A node is full when less than this fraction is free. */
-const fullPart = 0.05;
+const fullFraction = 0.05;
 /**
  * Past this threshold, the node is full for writes that are large relative to a primary's share of
  * the free space.
@@ -25,15 +25,15 @@ const advanceFraction = { one: 1 / 3, all: 1 / 2 };
 /** The pool's guaranteed size, regardless of fixed namespaces: at most this fraction of memory. */
 const poolFloor = { part: 1 / 32, bytes: 1024 * 1024 };
 /** Memory moves to an evicting primary from one whose score per slot is this many times higher. */
-const unevenFrom = 1.25;
+const imbalanceRatio = 1.25;
 /**
  * From this ratio on, a primary with little cold data waits for that memory instead of evicting.
  */
-const defers = { from: 2, belowPart: 1 / 12 };
+const deferral = { from: 2, belowPart: 1 / 12 };
 /** The fraction of the memory that moves between primaries in one round. */
-const movedPart = 1 / 64;
+const moveFraction = 1 / 64;
 /** The fraction of the memory that new writes may take in replicas that cannot fit. */
-const rejectedPart = 1 / 64;
+const rejectedFraction = 1 / 64;
 /** The bytes to evict are assigned in this many increments. */
 const increments = 16;
 
@@ -43,7 +43,7 @@ export type PlannedReplica = {
   readonly primary: NodeId | undefined;
   /** The shard's usage, which a lagging or resynchronizing replica will soon reach. */
   readonly usage: ShardUsage;
-  readonly bytesHere: number;
+  readonly localBytes: number;
   readonly isComplete: boolean;
   /** A read replica in another region. It only uses memory that the others leave free. */
   readonly isFollower?: boolean;
@@ -63,10 +63,10 @@ export type Claimant = {
   readonly isSilent: boolean;
 };
 
-export type RoomBasis = {
+export type GrantPlanInput = {
   readonly capacity: number;
   /** The size of all local items, including those of replicas that are being dropped or loaded. */
-  readonly bytesHere: number;
+  readonly localBytes: number;
   readonly replicas: readonly PlannedReplica[];
   readonly claimants: readonly Claimant[];
 };
@@ -74,7 +74,7 @@ export type RoomBasis = {
 export type RoomPlan = {
   /** One share per claimant. Negative room is the amount to evict. */
   readonly shares: readonly ({ readonly room: number } & Pick<
-    RoomTerms,
+    MemoryGrant,
     "hasColderPeer" | "defersToPeer"
   >)[];
   /** The memory available to additional replicas without eviction. */
@@ -98,50 +98,50 @@ export type RoomPlan = {
   readonly pinnedFill: number;
 };
 
-export function planRoom(input: RoomBasis): RoomPlan {
+export function planRoom(input: GrantPlanInput): RoomPlan {
   // ⚑ followers-displace-nothing
   const followers = input.replicas.filter(({ isFollower }) => isFollower);
-  const basis = without(followers, input);
+  const basis = excludeReplicas(followers, input);
   const { capacity, claimants } = basis;
-  const { counted, paused, rejected, pinnedNeeded, taken } = admit(basis);
+  const { counted, paused, rejected, pinnedNeeded, taken } = admitReplicas(basis);
   // A node with only read replicas keeps them until an item cannot be allocated.
-  const shed = counted.length === 0 ? [] : exceeding(capacity - taken, followers);
-  shed.push(...exceeding(capacity * rejectedPart, rejected));
+  const shed = counted.length === 0 ? [] : replicasOverLimit(capacity - taken, followers);
+  shed.push(...replicasOverLimit(capacity * rejectedFraction, rejected));
   const used = sum(counted, ({ usage }) => usage.bytes);
   const pool = sum(counted, ({ usage }) => usage.pool.bytes);
   const fixed = sum(counted, ({ usage }) => usage.fixed.bytes);
-  const target = Math.min(capacity, capacity * poolFraction + (used - pool) * (1 - poolFraction));
+  const free = targetOf(capacity, used - pool) - used;
   const floor = Math.min(poolFloor.bytes, capacity * poolFloor.part);
   const evictsFixed = pool <= floor && fixed > 0;
   const donors = claimants.map(({ node, isSilent }) => {
     const donor = donorOf(node, counted, evictsFixed);
     return isSilent ? { ...donor, bytes: 0 } : donor;
   });
-  const free = target - used;
   const largestWrite = Math.max(0, free + pool + fixed);
   // A grant would not reach an unresponsive primary, so nothing is evicted for its last request.
   const needs = claimants.map(({ wanted, isSilent }) =>
     wanted <= largestWrite && !isSilent ? wanted : 0,
   );
-  const stuck = sum(claimants, ({ held, isSilent }) => (isSilent ? held : 0));
-  const fullBelow = capacity * fullPart + stuck + sum(needs, (bytes) => bytes);
+  const unreclaimable = sum(claimants, ({ held, isSilent }) => (isSilent ? held : 0));
+  const margin = capacity * fullFraction;
+  const fullBelow = margin + unreclaimable + sum(needs, (bytes) => bytes);
   // Memory granted to unresponsive primaries cannot be regranted, but is no reason to evict.
-  const isFull = free < fullBelow - stuck;
+  const isFull = free < fullBelow - unreclaimable;
   const grantable = free - unexplainedBytes(basis, counted);
-  const spare = Math.max(0, grantable - capacity * fullPart) / Math.max(1, 2 * claimants.length);
+  const spare = Math.max(0, grantable - margin) / Math.max(1, 2 * claimants.length);
   const evictsFrom =
     free < fullBelow ? 0 : free < capacity * nearFullRatio ? Math.ceil(spare) : capacity;
-  const top = Math.max(0, ...donors.map(levelOf));
+  const top = Math.max(0, ...donors.map(scorePerSlot));
   const demands = claimants.map(({ isEvicting }, at) => {
     const donor = donors[at]!;
-    const gap = top - levelOf(donor) * unevenFrom;
+    const gap = top - scorePerSlot(donor) * imbalanceRatio;
     const moved = isFull && isEvicting && gap > 0 ? (gap * donor.slots) / 4 : 0;
-    return Math.max(needs[at]!, Math.min(moved, capacity * movedPart));
+    return Math.max(needs[at]!, Math.min(moved, capacity * moveFraction));
   });
   // Fixed-size namespaces keep their reservations while the pool has items to evict.
   const debtMax = evictsFixed || fixed === 0 ? used : Math.max(0, pool - floor / 2);
-  const debts = assign(Math.min(debtMax, sum(demands, (bytes) => bytes) - free), donors);
-  const rooms = divide(grantable, demands, basis);
+  const debts = assignEvictions(Math.min(debtMax, sum(demands, (bytes) => bytes) - free), donors);
+  const rooms = divideFreeMemory(grantable, demands, basis);
   const reserved = sum(counted, (replica) => replica.reserved);
   const poolPinned = sum(counted, ({ usage }) => usage.poolPinned);
   const pinnedMax = Math.max(capacity * poolFraction - reserved, capacity * poolFloor.part);
@@ -149,10 +149,10 @@ export function planRoom(input: RoomBasis): RoomPlan {
   return {
     shares: donors.map((donor, at) => ({
       room: Math.floor(debts[at]! > 0 ? -debts[at]! : rooms[at]!),
-      hasColderPeer: levelOf(donor) < top,
+      hasColderPeer: scorePerSlot(donor) < top,
       defersToPeer:
-        donor.score < capacity * defers.belowPart &&
-        (top - levelOf(donor) * defers.from) * donor.slots > capacity * movedPart,
+        donor.score < capacity * deferral.belowPart &&
+        (top - scorePerSlot(donor) * deferral.from) * donor.slots > capacity * moveFraction,
     })),
     freeBytes: Math.max(0, Math.floor(free)),
     pinnedRoom: Math.floor(pinnedMax - poolPinned),
@@ -169,19 +169,26 @@ export function planRoom(input: RoomBasis): RoomPlan {
   };
 }
 
-function without(excluded: readonly PlannedReplica[], basis: RoomBasis): RoomBasis {
+function excludeReplicas(
+  excluded: readonly PlannedReplica[],
+  basis: GrantPlanInput,
+): GrantPlanInput {
   if (excluded.length === 0) return basis;
   const absent = new Set(excluded);
   const replicas = basis.replicas.filter((replica) => !absent.has(replica));
-  return { ...basis, replicas, bytesHere: basis.bytesHere - sum(excluded, (one) => one.bytesHere) };
+  return {
+    ...basis,
+    replicas,
+    localBytes: basis.localBytes - sum(excluded, (one) => one.localBytes),
+  };
 }
 
 /** The replicas that do not fit into this many bytes. Complete ones are kept first. */
-function exceeding(bytes: number, replicas: readonly PlannedReplica[]): ShardId[] {
+function replicasOverLimit(bytes: number, replicas: readonly PlannedReplica[]): ShardId[] {
   const shards: ShardId[] = [];
   let left = Math.max(0, bytes);
   for (const one of replicas.toSorted((a, b) => Number(b.isComplete) - Number(a.isComplete))) {
-    if (one.bytesHere <= left) left -= one.bytesHere;
+    if (one.localBytes <= left) left -= one.localBytes;
     else shards.push(one.shard);
   }
   return shards;
@@ -191,37 +198,37 @@ function exceeding(bytes: number, replicas: readonly PlannedReplica[]): ShardId[
  * Memory is freed for an incomplete replica unless its unevictable items would not fit. Its
  * catch-up starts once that memory is free, so that no transfer is wasted.
  */
-function admit({ capacity, replicas, bytesHere }: RoomBasis) {
+function admitReplicas({ capacity, replicas, localBytes }: GrantPlanInput) {
   const counted = replicas.filter(({ isComplete }) => isComplete);
   const paused: ShardId[] = [];
   const rejected: PlannedReplica[] = [];
-  let pinned = sum(counted, ({ usage }) => pinnedOf(usage));
+  let pinned = sum(counted, ({ usage }) => unevictableBytesOf(usage));
   let pinnedNeeded = pinned;
-  let taken = bytesHere;
+  let taken = localBytes;
   for (const replica of replicas) {
     if (replica.isComplete) continue;
-    const more = pinnedOf(replica.usage);
-    const missing = Math.max(0, replica.usage.bytes - replica.bytesHere);
-    pinnedNeeded += more;
+    const pinnedBytes = unevictableBytesOf(replica.usage);
+    const missing = Math.max(0, replica.usage.bytes - replica.localBytes);
+    pinnedNeeded += pinnedBytes;
     // ⚑ no-eviction-if-write-cannot-fit
-    const canFit = pinned + more <= capacity;
+    const canFit = pinned + pinnedBytes <= capacity;
     // ⚑ room-before-filling
     const fitsNow = canFit && taken + missing <= capacity;
     if (fitsNow) taken += missing;
     else paused.push(replica.shard);
-    if (canFit) pinned += more;
+    if (canFit) pinned += pinnedBytes;
     (canFit ? counted : rejected).push(replica);
   }
   return { counted, paused, rejected, pinnedNeeded, taken };
 }
 
 /** Local usage that reports and grants do not explain, such as evictions still in transit. */
-function unexplainedBytes(basis: RoomBasis, counted: readonly PlannedReplica[]): number {
+function unexplainedBytes(basis: GrantPlanInput, counted: readonly PlannedReplica[]): number {
   const excess = new Map<NodeId | undefined, number>();
-  for (const { primary, usage, bytesHere } of counted) {
-    excess.set(primary, (excess.get(primary) ?? 0) + Math.max(0, bytesHere - usage.bytes));
+  for (const { primary, usage, localBytes } of counted) {
+    excess.set(primary, (excess.get(primary) ?? 0) + Math.max(0, localBytes - usage.bytes));
   }
-  const uncounted = basis.bytesHere - sum(counted, ({ bytesHere }) => bytesHere);
+  const uncounted = basis.localBytes - sum(counted, ({ localBytes }) => localBytes);
   const ungranted = sum(basis.claimants, ({ node, held }) =>
     Math.max(0, (excess.get(node) ?? 0) - held),
   );
@@ -245,16 +252,16 @@ function donorOf(node: NodeId, replicas: readonly PlannedReplica[], evictsFixed:
   };
 }
 
-function levelOf({ bytes, score, slots }: Donor): number {
+function scorePerSlot({ bytes, score, slots }: Donor): number {
   return bytes > 0 ? Math.max(1, score) / slots : 0;
 }
 
 /** Incrementally assigns the bytes to evict to the primary with the most cold data per slot. */
-function assign(debt: number, before: readonly Donor[]): number[] {
+function assignEvictions(debt: number, before: readonly Donor[]): number[] {
   const donors = before.map((donor) => ({ ...donor }));
   const piece = Math.ceil(debt / increments);
   for (let left = debt; left > 0 && donors.length > 0; ) {
-    const donor = donors.reduce((a, b) => (levelOf(b) > levelOf(a) ? b : a));
+    const donor = donors.reduce((a, b) => (scorePerSlot(b) > scorePerSlot(a) ? b : a));
     const bytes = Math.min(piece, left, donor.bytes);
     if (bytes <= 0) break;
     donor.bytes -= bytes;
@@ -265,30 +272,35 @@ function assign(debt: number, before: readonly Donor[]): number[] {
 }
 
 /** Requests are granted in order, and the remainder is divided equally. */
-function divide(
+function divideFreeMemory(
   free: number,
   demands: readonly number[],
-  { claimants, capacity }: RoomBasis,
+  { claimants, capacity }: GrantPlanInput,
 ): number[] {
   let left = Math.max(0, free);
-  const met = demands.map((demand) => {
+  const granted = demands.map((demand) => {
     const bytes = Math.min(left, demand);
     left -= bytes;
     return bytes;
   });
-  const each = Math.min(left, capacity * advanceFraction.all) / claimants.length;
-  const advance = Math.min(each, capacity * advanceFraction.one);
+  const equalShare = Math.min(left, capacity * advanceFraction.all) / claimants.length;
+  const advance = Math.min(equalShare, capacity * advanceFraction.one);
   // ⚑ room-is-granted-once
   let unclaimed = Math.max(0, free - sum(claimants, ({ held }) => held));
   return claimants.map(({ held }, at) => {
-    const room = Math.min(met[at]! + advance, held + unclaimed);
+    const room = Math.min(granted[at]! + advance, held + unclaimed);
     unclaimed -= Math.max(0, room - held);
     return room;
   });
 }
 
-function sum<T>(all: readonly T[], of: (one: T) => number): number {
+/** The bytes to fill. The pool gets only a fraction of what the other namespaces leave. */
+function targetOf(capacity: number, unpooled: number): number {
+  return Math.min(capacity, capacity * poolFraction + unpooled * (1 - poolFraction));
+}
+
+function sum<T>(all: readonly T[], select: (one: T) => number): number {
   let total = 0;
-  for (const one of all) total += of(one);
+  for (const one of all) total += select(one);
   return total;
 }

@@ -49,7 +49,7 @@ export class Budget {
   readonly members = new Set<Member>();
   /** The `max_bytes_pct` of a pooled namespace; 0 for a fixed size. */
   weight = 0;
-  /** {@link SharedBudgets.grown} at its last hit or write. */
+  /** {@link SharedBudgets.growthClock} at its last hit or write. */
   usedAt = 0;
   /** The time of its last hit; see `Heat.now`. */
   hitAt = Number.NEGATIVE_INFINITY;
@@ -116,7 +116,7 @@ export class Budget {
   }
 
   /** @param spare the upper bound on the headroom for writes */
-  overdraw(overdraft: Amount, spare: Amount): void {
+  setOverdraft(overdraft: Amount, spare: Amount): void {
     this.overdraft = overdraft;
     this.#shrunkFor = unlimited;
     this.#extra = amountOf((measure) => {
@@ -130,13 +130,13 @@ export class Budget {
   applyLimits(before: Amount, now: Amount): void {
     if (this.overdraft === zeroAmount) return;
     const from = amountOf((measure) => Math.min(before[measure], this.#shrunkFor[measure]));
-    const shrunk = (amount: Amount): Amount =>
+    const scaleDown = (amount: Amount): Amount =>
       amountOf((measure) => {
-        const part = now[measure] < from[measure] ? now[measure] / from[measure] : 1;
-        return Math.floor(amount[measure] * part);
+        const fraction = now[measure] < from[measure] ? now[measure] / from[measure] : 1;
+        return Math.floor(amount[measure] * fraction);
       });
-    this.overdraft = shrunk(this.overdraft);
-    this.#extra = shrunk(this.#extra);
+    this.overdraft = scaleDown(this.overdraft);
+    this.#extra = scaleDown(this.#extra);
     this.#shrunkFor = amountOf((measure) => Math.min(now[measure], from[measure]));
   }
 
@@ -184,12 +184,12 @@ export class SharedBudgets {
   #weights: ReadonlyMap<NamespaceId, number> = new Map();
 
   /** Cumulative bytes added by writes: a logical clock for ageing idle namespaces. */
-  grown = 0;
+  growthClock = 0;
 
   /** Advances and returns the growth clock. */
   grow(bytes: number): number {
-    if (bytes > 0) this.grown += bytes;
-    return this.grown;
+    if (bytes > 0) this.growthClock += bytes;
+    return this.growthClock;
   }
 
   all(): Iterable<Budget> {
@@ -232,7 +232,7 @@ export class SharedBudgets {
     if (budget === undefined) {
       budget = new Budget(namespace, true);
       budget.weight = this.weightOf(namespace);
-      budget.usedAt = this.grown;
+      budget.usedAt = this.growthClock;
       this.#budgets.set(namespace, budget);
     }
     return budget;
@@ -259,7 +259,7 @@ export class SharedBudgets {
       const overNow = subtract(budget.held, budget.share);
       if (overNow.bytes === over.bytes && overNow.items === over.items) continue;
       // Any excess with another cause still counts as excess.
-      budget.overdraw(subtract(overNow, subtract(over, overdraft)), spareOf(budget.namespace));
+      budget.setOverdraft(subtract(overNow, subtract(over, overdraft)), spareOf(budget.namespace));
       this.overBudget.add(budget);
       isSet = true;
     }
@@ -270,13 +270,13 @@ export class SharedBudgets {
   endOverdrafts(): void {
     for (const budget of this.#budgets.values()) {
       if (budget.overdraft === zeroAmount) continue;
-      budget.overdraw(zeroAmount, zeroAmount);
+      budget.setOverdraft(zeroAmount, zeroAmount);
       this.overBudget.add(budget);
     }
   }
 
   /** Call this when no further eviction is possible or needed. */
-  settle(): void {
+  finishEviction(): void {
     for (const budget of this.overBudget) {
       budget.endWait();
       if (!budget.isBehind) this.overBudget.delete(budget);
@@ -300,8 +300,8 @@ export class SharedBudgets {
   }
 }
 
-function amountOf(of: (measure: keyof Amount) => number): Amount {
-  return { bytes: of("bytes"), items: of("items") };
+function amountOf(select: (measure: keyof Amount) => number): Amount {
+  return { bytes: select("bytes"), items: select("items") };
 }
 
 /** Subtracts, clamping at zero. */
@@ -315,6 +315,6 @@ export function limitsOf({ maxBytes, maxItems }: StoredConfig): Amount {
 
 /** A shard's share, capped by the nodes' memory. `eviction: none` keeps all of it. */
 export function shareOf({ config, ...shares }: ResolvedNamespace, allowance: number): Amount {
-  const part = config.eviction === "none" ? 1 : allowance;
-  return { bytes: Math.floor(shares.shareBytes * part), items: shares.shareItems };
+  const fraction = config.eviction === "none" ? 1 : allowance;
+  return { bytes: Math.floor(shares.shareBytes * fraction), items: shares.shareItems };
 }

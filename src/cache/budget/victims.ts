@@ -3,11 +3,11 @@
 // reorder items but removes none. Hot path: bench:mix.
 
 import type { ShardTime } from "../../model/ids.js";
-import type { RoomAccount } from "../../model/memory/room.js";
+import type { MemoryAccount } from "../../model/memory/room.js";
 import type { Eviction } from "../../model/shard-store.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { NodeOrder } from "../eviction/node-order.js";
-import type { Holder } from "../shard-state.js";
+import type { ItemHolder } from "../shard-state.js";
 import type { Amount } from "./shared-budget.js";
 
 /** Limits on expired items evicted ahead of the policy's victims, and on slots scanned for them. */
@@ -32,38 +32,38 @@ export type Shortfall = { bytes: number; items: number };
 const noShortfall: Shortfall = { bytes: 0, items: 0 };
 
 /** The victims of one write so far, as records and as items. */
-export type Choice = { readonly evictions: Eviction[]; readonly items: Handle[] };
+export type VictimSelection = { readonly evictions: Eviction[]; readonly items: Handle[] };
 
 /** Restricts a choice to one node: only shards with a replica there reduce the shortfall. */
 export type Scope = {
-  readonly account: RoomAccount;
+  readonly account: MemoryAccount;
   /** Hot items of at least this many bytes are skipped. */
-  readonly sparesFrom: number;
+  readonly hugeBytes: number;
 };
 
 export class Victims {
   /** Whether a later selection could find more victims. */
-  areTruncated = false;
+  isTruncated = false;
   /**
    * Whether items of replicas that supply no victims were skipped. Unlike dirty items, these
    * decrease over time.
    */
   hasSkippedNonPrimary = false;
-  readonly #writer: Holder;
+  readonly #writer: ItemHolder;
   readonly #shortfall: Shortfall;
   readonly #replaced: readonly Handle[];
   readonly #max: number;
   readonly #evictions: Eviction[];
-  readonly #taken: Handle[];
+  readonly #selected: Handle[];
   readonly #scope: Scope | undefined;
   #unrelated = 0;
   /** Items that the current visit must skip: replaced items, and the victims of earlier visits. */
-  #spared: ReadonlySet<Handle> | undefined = undefined;
+  #excluded: ReadonlySet<Handle> | undefined = undefined;
   /** Skipped items: dirty items, and items of replicas that supply no victims. */
   #dirty: Handle[] | undefined = undefined;
   #nonPrimary: Handle[] | undefined = undefined;
   /** Items skipped because they are out of scope. */
-  #foreign: Handle[] | undefined = undefined;
+  #outOfScope: Handle[] | undefined = undefined;
   #skipCount = 0;
   #excess = noShortfall;
   #excessFrom: number;
@@ -73,15 +73,15 @@ export class Victims {
    * @param max the limit on victims in `choice`, including those already there
    */
   constructor(
-    writer: Holder,
+    writer: ItemHolder,
     shortfall: Shortfall,
     replaced: readonly Handle[],
     max: number,
-    choice: Choice,
+    choice: VictimSelection,
     scope?: Scope,
   ) {
     this.#evictions = choice.evictions;
-    this.#taken = choice.items;
+    this.#selected = choice.items;
     this.#scope = scope;
     this.#writer = writer;
     this.#shortfall = shortfall;
@@ -96,7 +96,7 @@ export class Victims {
     this.#excessFrom = from;
   }
 
-  get areEnough(): boolean {
+  get isSufficient(): boolean {
     const shortfall = this.#shortfall;
     const left = this.#tolerated();
     if (shortfall.bytes > Math.max(0, left.bytes)) return false;
@@ -104,11 +104,11 @@ export class Victims {
   }
 
   /** Whether the remaining shortfall is small enough to evict later. */
-  get areNearlyEnough(): boolean {
+  get isNearlySufficient(): boolean {
     const { budget, evicts } = this.#writer.namespace;
     const { bytes, items } = this.#shortfall;
     if (!evicts || budget.shortBy > 0) return false;
-    const room = this.#scope?.account.terms.capacity;
+    const room = this.#scope?.account.grant.capacity;
     if (room !== undefined) return bytes <= room * slackFraction ** 2;
     return (
       bytes <= budget.share.bytes * slackFraction && items <= budget.share.items * slackFraction
@@ -121,14 +121,15 @@ export class Victims {
     if (!index.hasDue(now)) return;
     this.#beginVisit();
     index.visitDue(now, expiredMax, (item) => {
-      if (!this.areEnough && items.owner(item) === writer.namespace.owner) this.#take(writer, item);
+      if (!this.isSufficient && items.owner(item) === writer.namespace.owner)
+        this.#take(writer, item);
     });
   }
 
   /** @param now the time of this shard, for a namespace that may evict only dead items */
   takeColdest(now: ShardTime): void {
     const { state, namespace } = this.#writer;
-    if (this.areEnough) return;
+    if (this.isSufficient) return;
     const { isShared } = namespace.budget;
     if (!isShared || !namespace.evicts) this.#takeOwn(now);
     const node = isShared ? state.memory.orderOf(namespace.id) : undefined;
@@ -152,10 +153,10 @@ export class Victims {
       return !this.#isDone() && (evicts || ++visited < deadVisitMax);
     });
     this.#setSkippedAside();
-    if (this.#isDone() || !evicts || (order.shared === 0 && namespace.waiting === undefined))
+    if (this.#isDone() || !evicts || (order.sharedCount === 0 && namespace.waiting === undefined))
       return;
     state.withdrawSome(namespace);
-    this.areTruncated = true;
+    this.isTruncated = true;
   }
 
   #takeShared(node: NodeOrder, now: ShardTime): void {
@@ -170,12 +171,12 @@ export class Victims {
       if (holder === undefined || !suppliesVictims) {
         this.hasSkippedNonPrimary = true;
         this.#nonPrimary = this.#skip(item, this.#nonPrimary);
-        return !this.areTruncated;
+        return !this.isTruncated;
       }
       const { state, namespace } = holder;
       if (!this.#isWorthEvicting(holder)) {
-        this.#foreign = this.#skip(item, this.#foreign);
-        return !this.areTruncated;
+        this.#outOfScope = this.#skip(item, this.#outOfScope);
+        return !this.isTruncated;
       }
       const time = state === writer.state ? now : (0 as ShardTime);
       // A shard may have a newer config than the writing shard.
@@ -186,7 +187,7 @@ export class Victims {
     this.#setSkippedAside();
   }
 
-  #isInScope({ state }: Holder): boolean {
+  #isInScope({ state }: ItemHolder): boolean {
     return this.#scope === undefined || state.accounts.includes(this.#scope.account);
   }
 
@@ -194,10 +195,10 @@ export class Victims {
    * A colder item outside the scope is also evicted if one of its own nodes is full: that space is
    * soon needed, and the node's order stays intact.
    */
-  #isWorthEvicting(holder: Holder): boolean {
+  #isWorthEvicting(holder: ItemHolder): boolean {
     if (this.#isInScope(holder)) return true;
     // ⚑ only-full-nodes-evict
-    const isUnderPressure = holder.state.accounts.some(({ terms }) => terms.isFull);
+    const isUnderPressure = holder.state.accounts.some(({ grant }) => grant.isFull);
     return isUnderPressure && this.#unrelated < unrelatedMax;
   }
 
@@ -205,47 +206,50 @@ export class Victims {
    * An item awaiting migration after a split or merge is not checked against its successor's
    * records.
    */
-  #isDead({ state, namespace }: Holder, item: Handle, now: ShardTime): boolean {
+  #isDead({ state, namespace }: ItemHolder, item: Handle, now: ShardTime): boolean {
     return state.items.owner(item) === namespace.owner && !state.isLive(namespace, item, now);
   }
 
   /**
    * Moves the coldest items of shards that are not yet in the node's order to its cold end, where
    * the policy ranks them. Returns whether any item was moved.
-   * @param isLast whether the node's order is exhausted, so that those shards must supply all
+   * @param isExhausted whether the node's order is exhausted, so that those shards must supply all
    * victims
    */
-  #mergePending(node: NodeOrder, isLast: boolean): boolean {
+  #mergePending(node: NodeOrder, isExhausted: boolean): boolean {
     const { state, namespace } = this.#writer;
     const { held } = namespace.budget;
     const { unmergedOwners } = node;
     if (unmergedOwners.size === 0 && state.waitingItems === undefined) return false;
-    const need = this.#need(held);
+    const need = this.#estimateEviction(held);
     // A new shard may have no item yet.
     if (!unmergedOwners.has(namespace.owner))
       state.waitingItems?.moveColdest(state, namespace.id, need);
     let hasMoved = false;
-    const each = 1 / unmergedOwners.size;
+    const equalShare = 1 / unmergedOwners.size;
     for (const owner of unmergedOwners) {
       const holder = state.holders[owner];
       if (holder === undefined) continue;
-      if (isLast ? !this.#isInScope(holder) : held.items === 0 || !this.#isWorthEvicting(holder))
+      if (
+        isExhausted ? !this.#isInScope(holder) : held.items === 0 || !this.#isWorthEvicting(holder)
+      )
         continue;
       const { namespace: unmerged } = holder;
-      const { owed } = unmerged.order;
-      if (isLast) Object.assign(owed, { bytes: need.bytes * each, items: need.items * each });
+      const { deficit } = unmerged.order;
+      if (isExhausted)
+        Object.assign(deficit, { bytes: need.bytes * equalShare, items: need.items * equalShare });
       else {
-        owed.bytes += ((need.bytes + node.overshoot) * unmerged.heldBytes()) / held.bytes;
-        owed.items += (need.items * unmerged.heldItems()) / held.items;
+        deficit.bytes += ((need.bytes + node.overshoot) * unmerged.heldBytes()) / held.bytes;
+        deficit.items += (need.items * unmerged.heldItems()) / held.items;
       }
-      const max = this.#max * (isLast ? each : unmerged.heldItems() / held.items);
-      if (this.#mergeColdest(holder, owed, max)) hasMoved = true;
+      const max = this.#max * (isExhausted ? equalShare : unmerged.heldItems() / held.items);
+      if (this.#mergeColdest(holder, deficit, max)) hasMoved = true;
     }
     return hasMoved;
   }
 
   /** Estimates how much this selection will evict from a budget with this usage. */
-  #need(held: Amount): Amount {
+  #estimateEviction(held: Amount): Amount {
     const [shortfall, excess, count] = [this.#shortfall, this.#excess, this.#excessFrom];
     const bytesLeft = Math.max(0, excess.bytes - (count * held.bytes) / held.items);
     const itemsLeft = Math.max(0, excess.items - count);
@@ -256,7 +260,7 @@ export class Victims {
   }
 
   /** Moves a shard's coldest items into the node's order, up to its share of the evictions. */
-  #mergeColdest(holder: Holder, owed: { bytes: number; items: number }, max: number): boolean {
+  #mergeColdest(holder: ItemHolder, owed: { bytes: number; items: number }, max: number): boolean {
     const { state, namespace } = holder;
     const { order } = namespace;
     if (owed.bytes <= 0 && owed.items <= 0) return false;
@@ -264,7 +268,7 @@ export class Victims {
     const coldest: Handle[] = [];
     this.#beginVisit();
     order.visitOwn((item) => {
-      if (!this.#isEvictable(holder, item)) return !this.areTruncated;
+      if (!this.#isEvictable(holder, item)) return !this.isTruncated;
       if (owed.bytes > 0) owed.bytes -= state.items.bytes(item);
       if (owed.items > 0) owed.items--;
       return coldest.push(item) < max && (owed.bytes > 0 || owed.items > 0);
@@ -274,10 +278,10 @@ export class Victims {
     return coldest.length > 0;
   }
 
-  #isEvictable({ state, namespace }: Holder, item: Handle): boolean {
-    if (this.#spared?.has(item)) return false;
+  #isEvictable({ state, namespace }: ItemHolder, item: Handle): boolean {
+    if (this.#excluded?.has(item)) return false;
     const { items, memory } = state;
-    const isHuge = this.#scope !== undefined && items.bytes(item) >= this.#scope.sparesFrom;
+    const isHuge = this.#scope !== undefined && items.bytes(item) >= this.#scope.hugeBytes;
     if (isHuge && memory.heat.isHot(items.computeHash(item))) return false;
     // ⚑ dirty-is-not-evicted
     const isDirty = state.isDirty(namespace, item);
@@ -292,7 +296,7 @@ export class Victims {
     return !mustStay;
   }
 
-  #take(holder: Holder, item: Handle): void {
+  #take(holder: ItemHolder, item: Handle): void {
     if (!this.#isEvictable(holder, item)) return;
     const { state, namespace } = holder;
     const shortfall = this.#shortfall;
@@ -301,15 +305,15 @@ export class Victims {
       shortfall.bytes -= bytes;
       shortfall.items--;
     } else this.#unrelated++;
-    this.#taken.push(item);
+    this.#selected.push(item);
     const key = state.items.key(item);
     this.#evictions.push({ kind: "evict", namespace: namespace.id, key, shard: state.shard });
   }
 
   #skip(item: Handle, skipped: Handle[] = []): Handle[] {
     skipped.push(item);
-    const max = this.areNearlyEnough ? skipLimits.usual : skipLimits.max;
-    if (++this.#skipCount >= max) this.areTruncated = true;
+    const max = this.isNearlySufficient ? skipLimits.usual : skipLimits.max;
+    if (++this.#skipCount >= max) this.isTruncated = true;
     return skipped;
   }
 
@@ -317,23 +321,23 @@ export class Victims {
   #setSkippedAside(): void {
     const { memory } = this.#writer.state;
     for (const item of this.#nonPrimary?.reverse() ?? []) memory.orderOfItem(item)?.withdraw(item);
-    for (const item of this.#dirty ?? []) memory.orderOfItem(item)?.spare(item);
-    for (const item of this.#foreign ?? []) memory.orderOfItem(item)?.setAside(item);
-    this.#foreign = undefined;
+    for (const item of this.#dirty ?? []) memory.orderOfItem(item)?.promote(item);
+    for (const item of this.#outOfScope ?? []) memory.orderOfItem(item)?.setAside(item);
+    this.#outOfScope = undefined;
     this.#nonPrimary = undefined;
     this.#dirty = undefined;
   }
 
   #beginVisit(): void {
-    if (this.#taken.length + this.#replaced.length === (this.#spared?.size ?? 0)) return;
-    this.#spared = new Set([...this.#taken, ...this.#replaced]);
+    if (this.#selected.length + this.#replaced.length === (this.#excluded?.size ?? 0)) return;
+    this.#excluded = new Set([...this.#selected, ...this.#replaced]);
   }
 
   #isDone(): boolean {
-    return this.areTruncated || this.#taken.length >= this.#max || this.areEnough;
+    return this.isTruncated || this.#selected.length >= this.#max || this.isSufficient;
   }
 
   #tolerated(): Shortfall {
-    return this.#taken.length >= this.#excessFrom ? this.#excess : noShortfall;
+    return this.#selected.length >= this.#excessFrom ? this.#excess : noShortfall;
   }
 }

@@ -55,7 +55,7 @@ class Period {
   reads = 0;
   misses = 0;
   /** The number of reads outside pauses, and how many of them were sampled. */
-  watchedReads = 0;
+  observedReads = 0;
   sampledReads = 0;
   readonly simulatedMisses = new Float64Array(curveScales.length);
 }
@@ -63,7 +63,7 @@ class Period {
 export class CurveSampler {
   readonly budget: SampledBudget;
   /** The target key count of the largest miniature cache. */
-  keysWanted: number;
+  targetKeys: number;
   readonly pace = new SamplingPace();
   /** One in this many keys is sampled. Always a power of two. */
   #weight = 1;
@@ -73,7 +73,7 @@ export class CurveSampler {
   #miniatures: readonly MiniatureCache[];
   #threshold = 2 ** 32;
   #period = new Period();
-  #periodBefore = new Period();
+  #previousPeriod = new Period();
   /** The last read: −1 if it was not sampled, else a bit for each miniature that missed it. */
   #lastMissed = -1;
   readonly #loading = new Uint32Array(loadSlots);
@@ -81,7 +81,7 @@ export class CurveSampler {
   readonly #streaks = new Uint8Array(streakSlots);
   /** Recently active shards and their clocks, used to determine which items are dead. */
   readonly #shards = new Map<number, { shard: SampledShard; now: ShardTime }>();
-  readonly #isSwept = (lifetime: Lifetime): boolean => {
+  readonly #isDead = (lifetime: Lifetime): boolean => {
     const seen = this.#shards.get(lifetime.owner);
     return seen !== undefined && !isAlive(lifetime, seen.shard, seen.now);
   };
@@ -90,10 +90,10 @@ export class CurveSampler {
     readonly budget: SampledBudget;
     readonly settings: ResolvedNamespace;
     readonly items: ItemLayout;
-    readonly keysWanted: number;
+    readonly targetKeys: number;
   }) {
     this.budget = parts.budget;
-    this.keysWanted = parts.keysWanted;
+    this.targetKeys = parts.targetKeys;
     this.#items = parts.items;
     this.#settings = parts.settings;
     this.#miniatures = this.#emptyMiniatures();
@@ -115,7 +115,7 @@ export class CurveSampler {
     if (item === none) period.misses++;
     this.#lastMissed = -1;
     if (this.pace.isPaused) return;
-    period.watchedReads++;
+    period.observedReads++;
     if (this.#isSampled(hash)) this.#simulateRead(shard, hash, item, now);
   }
 
@@ -124,59 +124,60 @@ export class CurveSampler {
     const period = this.#period;
     period.reads--;
     if (!isHit) period.misses--;
-    if (!this.pace.isPaused) period.watchedReads--;
+    if (!this.pace.isPaused) period.observedReads--;
     if (this.#lastMissed >= 0) this.#count(this.#lastMissed, -1);
     this.#lastMissed = -1;
   }
 
-  written(shard: SampledShard, hash: number, item: Handle, now: ShardTime): void {
+  recordWrite(shard: SampledShard, hash: number, item: Handle, now: ShardTime): void {
     if (this.pace.isPaused || !this.#isSampled(hash)) return;
     const slot = hash % loadSlots;
     const isLoad = this.#loading[slot] === hash;
     // The cost of a load was already charged to its read.
     if (isLoad) this.#loading[slot] = 0;
-    else if (!this.#begin(shard, hash, now)) return;
+    else if (!this.#beginRequest(shard, hash, now)) return;
     const lifetime = this.#lifetimeOf(shard, item);
     const written = { hash, bytes: this.#items.bytes(item), lifetime };
     for (const [scale, miniature] of this.#miniatures.entries()) {
       // A cache that had the item would not have loaded it.
       if (isLoad && isAlive(miniature.lifetimeOf(hash), shard, now)) continue;
-      miniature.sweep(this.#isSwept);
+      miniature.sweep(this.#isDead);
       miniature.write(written, this.#capacityAt(scale));
     }
   }
 
-  touched(hash: number, expiresAt: ShardTime): void {
+  recordTouch(hash: number, expiresAt: ShardTime): void {
     if (!this.#isSampled(hash)) return;
     for (const miniature of this.#miniatures) miniature.touch(hash, expiresAt);
   }
 
   /** Records a delete, whether or not the real cache had the key. */
-  deleted(hash: number): void {
+  recordDelete(hash: number): void {
     if (!this.#isSampled(hash)) return;
-    for (const miniature of this.#miniatures) miniature.forget(hash);
+    for (const miniature of this.#miniatures) miniature.remove(hash);
   }
 
   /** Advances time by `ms`. */
   advance(ms: number): void {
     // Use hysteresis, so that a size near the threshold does not make the sampling rate oscillate.
-    const weight = Math.max(this.pace.weightMin, this.#weightFor(0.75 * this.keysWanted));
+    const weight = Math.max(this.pace.weightMin, this.#weightFor(0.75 * this.targetKeys));
     if (weight < this.#weight) this.#resample(weight);
     // Do not retain the state of a shard that has left.
     this.#shards.clear();
     this.#period.ms += ms;
     if (this.#period.ms < periodMs) return;
-    this.#periodBefore = this.#period;
+    this.#previousPeriod = this.#period;
     this.#period = new Period();
   }
 
   counts(): CurveCounts {
-    const sum = (of: (period: Period) => number) => of(this.#period) + of(this.#periodBefore);
+    const sum = (select: (period: Period) => number) =>
+      select(this.#period) + select(this.#previousPeriod);
     const readsPerWatched =
       sum(({ reads }) => reads) /
       Math.max(
         1,
-        sum((one) => one.watchedReads),
+        sum((one) => one.observedReads),
       );
     return {
       maxBytes: this.#settings.config.maxBytes,
@@ -223,7 +224,7 @@ export class CurveSampler {
     // Simulating every hit of a sampled hot key would dominate the cost without changing the
     // result.
     if (streak < streakMax || this.#weight === 1) {
-      if (!this.#begin(shard, hash, now)) return;
+      if (!this.#beginRequest(shard, hash, now)) return;
       missed = this.#readMiniatures(shard, hash, item, now);
       this.#streakHashes[slot] = hash;
       this.#streaks[slot] = missed === 0 && item !== none ? Math.min(streak + 1, streakMax) : 0;
@@ -263,7 +264,7 @@ export class CurveSampler {
   }
 
   /** Applies config changes before a request. Returns whether its key is still sampled. */
-  #begin(shard: SampledShard, hash: number, now: ShardTime): boolean {
+  #beginRequest(shard: SampledShard, hash: number, now: ShardTime): boolean {
     if (shard.settings.version > this.#settings.version) this.#configure(shard.settings);
     if (++this.#simulated % streakSlots === 0) this.#streaks.fill(0);
     const seen = this.#shards.get(shard.owner);
@@ -271,7 +272,7 @@ export class CurveSampler {
     else this.#shards.set(shard.owner, { shard, now });
     const work = this.#settings.config.eviction === "adaptive" ? adaptiveWork : 1;
     this.pace.spend(work, this.#weight, this.#itemsAt(1) / this.#weight >= 2 * keysMin);
-    const weight = Math.max(this.pace.weightMin, this.#weightFor(this.keysWanted));
+    const weight = Math.max(this.pace.weightMin, this.#weightFor(this.targetKeys));
     if (weight > this.#weight) this.#resample(weight);
     return this.#isSampled(hash);
   }
@@ -285,7 +286,7 @@ export class CurveSampler {
     } else if (maxBytes === before.maxBytes && maxItems === before.maxItems) return;
     // The existing counts no longer describe this namespace.
     this.#period = new Period();
-    this.#periodBefore = new Period();
+    this.#previousPeriod = new Period();
   }
 
   #emptyMiniatures(): readonly MiniatureCache[] {
@@ -299,7 +300,7 @@ export class CurveSampler {
     const items =
       this.#settings.config.maxItems > 0 ? share.items / this.#weight : Number.POSITIVE_INFINITY;
     const bytes = (share.bytes * curveScales[scale]!) / this.#weight;
-    return { bytes, items: Math.min(items, 2 * this.keysWanted) };
+    return { bytes, items: Math.min(items, 2 * this.targetKeys) };
   }
 
   #lifetimeOf({ owner }: SampledShard, item: Handle): Lifetime {

@@ -25,10 +25,10 @@ export class CurveSamplers implements CurveObserver {
     const { size } = this.#samplers;
     if (!this.#isStarted || size >= limits.curvesMax) return undefined;
     if (size >= limits.curvesMax / 2 && isNearlyEmpty(budget)) return undefined;
-    const keysWanted = keysPerSampler(size + 1);
-    budget.sampler = new CurveSampler({ budget, settings, items: this.#items, keysWanted });
+    const targetKeys = keysPerSampler(size + 1);
+    budget.sampler = new CurveSampler({ budget, settings, items: this.#items, targetKeys });
     this.#samplers.add(budget.sampler);
-    for (const sampler of this.#samplers) sampler.keysWanted = keysWanted;
+    for (const sampler of this.#samplers) sampler.targetKeys = targetKeys;
     return budget.sampler;
   }
 
@@ -43,7 +43,7 @@ export class CurveSamplers implements CurveObserver {
     const undersampled = [...this.#samplers].filter(({ pace }) => pace.needsSamples).length;
     const work = (limits.curveWorkPerSecond * ms) / 1000 / Math.max(1, undersampled);
     for (const sampler of this.#samplers) {
-      sampler.keysWanted = keysPerSampler(this.#samplers.size);
+      sampler.targetKeys = keysPerSampler(this.#samplers.size);
       sampler.pace.refill(ms, work);
       sampler.advance(ms);
     }

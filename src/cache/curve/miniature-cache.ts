@@ -7,8 +7,8 @@ import { AdaptiveOrder } from "../eviction/adaptive-order.js";
 import { createOrder } from "../eviction/create-order.js";
 import type { PolicyOrder } from "../eviction/eviction-order.js";
 import { type Handle, none } from "../eviction/item-access.js";
-import { RuleTrials } from "../eviction/rule-trials.js";
 import { ShadowCache } from "../eviction/shadow-cache.js";
+import { ShadowCaches } from "../eviction/shadow-caches.js";
 
 /** The fields that determine an item's lifetime, in its shard's time and sequences. */
 export type Lifetime = {
@@ -25,10 +25,10 @@ const sweptPerWrite = 8;
 
 export class MiniatureCache {
   readonly #keys: ShadowCache<PolicyOrder>;
-  readonly #trials: RuleTrials | undefined;
+  readonly #shadows: ShadowCaches | undefined;
   /** Indexed by key handle. */
   readonly #lifetimes: (Lifetime | undefined)[] = [undefined];
-  #swept: Handle = none;
+  #sweepCursor: Handle = none;
   /**
    * Whether the cache has evicted nothing since it started or grew. If so, a key may be missing
    * only because it was written before then.
@@ -36,16 +36,16 @@ export class MiniatureCache {
   isFilling = true;
 
   constructor(policy: EvictionPolicy, keysMax: number) {
-    const trials = policy === "adaptive" ? new RuleTrials() : undefined;
-    this.#trials = trials;
-    const evicted = (_hash: number, key: Handle): void => {
+    const shadows = policy === "adaptive" ? new ShadowCaches() : undefined;
+    this.#shadows = shadows;
+    const onEvicted = (_hash: number, key: Handle): void => {
       this.isFilling = false;
       this.#lifetimes[key] = undefined;
     };
     this.#keys = new ShadowCache(
       (keys) =>
-        trials === undefined ? createOrder(policy, keys) : new AdaptiveOrder(keys, trials),
-      evicted,
+        shadows === undefined ? createOrder(policy, keys) : new AdaptiveOrder(keys, shadows),
+      onEvicted,
       keysMax,
     );
   }
@@ -72,7 +72,7 @@ export class MiniatureCache {
   ): void {
     const { hash, bytes, lifetime } = item;
     if (bytes > capacity.bytes) {
-      this.forget(hash);
+      this.remove(hash);
       return;
     }
     const keys = this.#keys;
@@ -87,18 +87,19 @@ export class MiniatureCache {
     if (lifetime !== undefined) this.#lifetimes[key] = { ...lifetime, expiresAt };
   }
 
-  forget(hash: number): void {
+  remove(hash: number): void {
     this.#lifetimes[this.#keys.find(hash)] = undefined;
-    this.#keys.forget(hash);
+    this.#keys.remove(hash);
   }
 
   /** Checks the next few items, and removes the dead ones. */
   sweep(isDead: (lifetime: Lifetime) => boolean): void {
     const lifetimes = this.#lifetimes;
     for (let step = 0; step < sweptPerWrite; step++) {
-      this.#swept = this.#swept + 1 < lifetimes.length ? this.#swept + 1 : none;
-      const lifetime = lifetimes[this.#swept];
-      if (lifetime !== undefined && isDead(lifetime)) this.forget(this.#keys.keyHash(this.#swept));
+      this.#sweepCursor = this.#sweepCursor + 1 < lifetimes.length ? this.#sweepCursor + 1 : none;
+      const lifetime = lifetimes[this.#sweepCursor];
+      if (lifetime !== undefined && isDead(lifetime))
+        this.remove(this.#keys.keyHash(this.#sweepCursor));
     }
   }
 
@@ -106,10 +107,10 @@ export class MiniatureCache {
    * Sets how many keys each sampled key represents, and removes keys that are no longer sampled.
    */
   resample(weight: number, isSampled: (hash: number) => boolean): void {
-    if (this.#trials !== undefined) this.#trials.weight = weight;
+    if (this.#shadows !== undefined) this.#shadows.weight = weight;
     for (let key = 1; key < this.#lifetimes.length; key++) {
       const hash = this.#keys.keyHash(key);
-      if (this.#lifetimes[key] !== undefined && !isSampled(hash)) this.forget(hash);
+      if (this.#lifetimes[key] !== undefined && !isSampled(hash)) this.remove(hash);
     }
   }
 }

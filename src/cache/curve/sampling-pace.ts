@@ -7,7 +7,7 @@ import { limits } from "../../model/limits.js";
 /** The maximum work credit, which is also the length of a burst between pauses. */
 const creditMax = 8 * limits.curveWorkPerSecond;
 /** The credit that a sampler gets after halving its sample, to test whether that suffices. */
-const creditOnTrial = limits.curveWorkPerSecond / 2;
+const creditAfterShrink = limits.curveWorkPerSecond / 2;
 /** A sample doubles after it has needed less than a third of its share for this long. */
 const cooldownMs = 20_000;
 
@@ -35,7 +35,7 @@ export class SamplingPace {
     if (this.#credit >= 0) return;
     if (mayShrink) {
       this.weightMin = 2 * weight;
-      this.#credit = creditOnTrial;
+      this.#credit = creditAfterShrink;
     } else this.isPaused = true;
   }
 

@@ -15,7 +15,9 @@ export class AccessBuffer {
   readonly items = new Uint32Array(accessesMax);
   readonly hashes = new Uint32Array(accessesMax);
   count = 0;
-  /** The values read by {@link AccessBuffer.fetch}, stored so that the compiler keeps the reads. */
+  /**
+   * The values read by {@link AccessBuffer.prefetch}, stored so that the compiler keeps the reads.
+   */
   fetched = 0;
 
   get isFull(): boolean {
@@ -28,12 +30,12 @@ export class AccessBuffer {
   }
 
   /** Updates the buffer after an item is relocated. */
-  moved(from: Handle, to: Handle): void {
+  onMoved(from: Handle, to: Handle): void {
     for (let i = 0; i < this.count; i++) if (this.items[i] === from) this.items[i] = to;
   }
 
   /** Visits the items in access order. */
-  each(use: (item: Handle) => void): void {
+  visitAll(use: (item: Handle) => void): void {
     for (let i = 0; i < this.count; i++) use(this.items[i]!);
   }
 
@@ -41,7 +43,7 @@ export class AccessBuffer {
    * Prefetches the list neighbours of all items into the CPU cache. The second loop is tight, so
    * that its loads overlap.
    */
-  fetch(items: ItemAccess): void {
+  prefetch(items: ItemAccess): void {
     const { count } = this;
     for (let i = 0; i < count; i++) {
       const item = this.items[i]!;

@@ -6,32 +6,34 @@
 
 import { assert } from "../../base/assert.js";
 import type { AccessBuffer } from "./access-buffer.js";
+import type { EvictionAlgorithm, Visit } from "./algorithm.js";
+import { EnsembleOrder } from "./ensemble-order.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import type { Handle, ItemAccess } from "./item-access.js";
-import type { Rule, Visit } from "./rule.js";
-import { RuleTrials } from "./rule-trials.js";
 import { SegmentedOrder } from "./segmented-order.js";
-import { VotedOrder } from "./voted-order.js";
+import { ShadowCaches } from "./shadow-caches.js";
 
 /** The item limit for the ensemble, since shadow caches have no byte limit before first use. */
-const votedMax = 4096;
+const ensembleItemsMax = 4096;
 
 export class AdaptiveOrder implements PolicyOrder {
   readonly #items: ItemAccess;
-  readonly #trials: RuleTrials;
-  #order: VotedOrder | SegmentedOrder;
+  readonly #shadows: ShadowCaches;
+  #order: EnsembleOrder | SegmentedOrder;
   /** The algorithms for a large cache, indexed like the shadow caches. */
-  #rules: readonly Rule[] = [];
+  #algorithms: readonly EvictionAlgorithm[] = [];
   #current = 0;
   /** Whether any item was accessed locally, as opposed to only replicated. */
-  #isUsed = false;
+  #isAccessed = false;
   /** Its size in bytes when full. Unknown before the first eviction. */
   #capacity = Number.POSITIVE_INFINITY;
 
-  constructor(items: ItemAccess, trials = new RuleTrials()) {
+  constructor(items: ItemAccess, shadows = new ShadowCaches()) {
     this.#items = items;
-    this.#trials = trials;
-    this.#order = trials.samplesAllKeys ? new VotedOrder(items, trials) : this.#withBestRule();
+    this.#shadows = shadows;
+    this.#order = shadows.samplesAllKeys
+      ? new EnsembleOrder(items, shadows)
+      : this.#createBestOrder();
   }
 
   get size(): number {
@@ -39,7 +41,7 @@ export class AdaptiveOrder implements PolicyOrder {
   }
 
   get tableBytes(): number {
-    return this.#order.tableBytes + this.#trials.tableBytes;
+    return this.#order.tableBytes + this.#shadows.tableBytes;
   }
 
   insert(item: Handle): void {
@@ -48,7 +50,7 @@ export class AdaptiveOrder implements PolicyOrder {
 
   seed(item: Handle, frequency: number): void {
     // Before the first access, the shadow caches cannot determine their sample size.
-    if (this.#isUsed) this.#addToTrials(item, frequency);
+    if (this.#isAccessed) this.#seedShadows(item, frequency);
     this.#order.seed(item, frequency);
     this.#afterInsert();
   }
@@ -57,7 +59,7 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#recordRequest(item);
     this.#order.adopt(item, frequency);
     this.#afterInsert();
-    this.#trials.setItemCount(this.size);
+    this.#shadows.setItemCount(this.size);
   }
 
   hit(item: Handle): void {
@@ -66,22 +68,22 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#selectOrder();
   }
 
-  hitAll(uses: AccessBuffer): void {
+  hitAll(accesses: AccessBuffer): void {
     const order = this.#order;
-    if (order instanceof VotedOrder) {
+    if (order instanceof EnsembleOrder) {
       // Apply hits one at a time, since each may change which keys the shadow caches hold.
-      uses.each((item) => this.hit(item));
+      accesses.visitAll((item) => this.hit(item));
       return;
     }
-    const { items, hashes, count } = uses;
-    this.#markUsed();
-    for (let i = 0; i < count; i++) this.#feedTrials(items[i]!, hashes[i]!);
-    order.hitAll(uses);
+    const { items, hashes, count } = accesses;
+    this.#markAccessed();
+    for (let i = 0; i < count; i++) this.#simulateRequest(items[i]!, hashes[i]!);
+    order.hitAll(accesses);
     this.#selectOrder();
   }
 
-  spare(item: Handle): void {
-    if (this.#order instanceof SegmentedOrder) this.#order.spare(item);
+  promote(item: Handle): void {
+    if (this.#order instanceof SegmentedOrder) this.#order.promote(item);
   }
 
   remove(item: Handle, evicted: boolean): void {
@@ -89,17 +91,17 @@ export class AdaptiveOrder implements PolicyOrder {
       this.#capacity = this.#order.bytes;
     } else {
       const hash = this.#items.keyHash(item);
-      if (this.#trials.isSampled(hash)) this.#trials.forgotten(hash);
+      if (this.#shadows.isSampled(hash)) this.#shadows.recordRemoval(hash);
     }
     this.#order.remove(item, evicted);
   }
 
-  moved(from: Handle, to: Handle): void {
-    this.#order.moved(from, to);
+  onMoved(from: Handle, to: Handle): void {
+    this.#order.onMoved(from, to);
   }
 
-  grew(item: Handle, bytes: number): void {
-    this.#order.grew(item, bytes);
+  onResized(item: Handle, bytes: number): void {
+    this.#order.onResized(item, bytes);
   }
 
   visit(visit: Visit): void {
@@ -124,21 +126,21 @@ export class AdaptiveOrder implements PolicyOrder {
 
   checkInvariants(): void {
     this.#order.checkInvariants();
-    this.#trials.checkInvariants();
+    this.#shadows.checkInvariants();
     const order = this.#order;
-    if (order instanceof VotedOrder) return;
-    assert(order.rule === this.#rules[this.#current], "the current rule governs");
+    if (order instanceof EnsembleOrder) return;
+    assert(order.algorithm === this.#algorithms[this.#current], "the selected algorithm is in use");
   }
 
   /** Simulates a request for an item in the shadow caches. */
   #recordRequest(item: Handle): void {
-    this.#markUsed();
-    this.#feedTrials(item, this.#items.keyHash(item));
+    this.#markAccessed();
+    this.#simulateRequest(item, this.#items.keyHash(item));
   }
 
-  #feedTrials(item: Handle, hash: number): void {
-    if (!this.#trials.isSampled(hash)) return;
-    this.#trials.requested(hash, this.#items.bytes(item), this.#capacity);
+  #simulateRequest(item: Handle, hash: number): void {
+    if (!this.#shadows.isSampled(hash)) return;
+    this.#shadows.recordRequest(hash, this.#items.bytes(item), this.#capacity);
   }
 
   #afterInsert(): void {
@@ -146,62 +148,65 @@ export class AdaptiveOrder implements PolicyOrder {
     this.#selectOrder();
   }
 
-  #markUsed(): void {
-    if (this.#isUsed) return;
-    this.#isUsed = true;
-    this.#addAllToTrials();
+  #markAccessed(): void {
+    if (this.#isAccessed) return;
+    this.#isAccessed = true;
+    this.#seedAllShadows();
   }
 
   /** Items that were copied, or ranked by another policy, are unknown to the shadow caches. */
-  #addAllToTrials(): void {
-    if (this.size === 0 || this.size > votedMax) return;
+  #seedAllShadows(): void {
+    if (this.size === 0 || this.size > ensembleItemsMax) return;
     // First adjust the size of the frequency counters.
-    this.#trials.setItemCount(this.size);
+    this.#shadows.setItemCount(this.size);
     this.#order.visitHottest((item) => {
-      this.#addToTrials(item, this.#order.frequency(item));
+      this.#seedShadows(item, this.#order.frequency(item));
       return true;
     });
-    if (this.#order instanceof VotedOrder) this.#order.recount();
+    if (this.#order instanceof EnsembleOrder) this.#order.recount();
   }
 
-  #addToTrials(item: Handle, frequency: number): void {
+  #seedShadows(item: Handle, frequency: number): void {
     const hash = this.#items.keyHash(item);
-    if (!this.#trials.isSampled(hash)) return;
-    this.#trials.addExisting(hash, this.#items.bytes(item), frequency);
+    if (!this.#shadows.isSampled(hash)) return;
+    this.#shadows.addExisting(hash, this.#items.bytes(item), frequency);
   }
 
   /** Switches between the ensemble and a single algorithm, or to the best algorithm. */
   #selectOrder(): void {
-    const trials = this.#trials;
+    const shadows = this.#shadows;
     const order = this.#order;
-    const isVoted = order instanceof VotedOrder;
+    const isEnsemble = order instanceof EnsembleOrder;
     // A switch visits all items, so use hysteresis.
-    const votes = trials.samplesAllKeys && this.size <= (isVoted ? votedMax : votedMax / 2);
-    if (votes !== isVoted) {
-      this.#replace(votes);
-    } else if (!isVoted && this.#current !== trials.best) {
-      this.#current = trials.best;
-      order.setRule(this.#rules[this.#current]!);
+    const useEnsemble =
+      shadows.samplesAllKeys && this.size <= (isEnsemble ? ensembleItemsMax : ensembleItemsMax / 2);
+    if (useEnsemble !== isEnsemble) {
+      this.#rebuildOrder(useEnsemble);
+    } else if (!isEnsemble && this.#current !== shadows.best) {
+      this.#current = shadows.best;
+      order.setAlgorithm(this.#algorithms[this.#current]!);
     }
   }
 
   /** Moves all items into a new ensemble or single-algorithm order. */
-  #replace(votes: boolean): void {
+  #rebuildOrder(useEnsemble: boolean): void {
     const old = this.#order;
     const items: [Handle, number][] = [];
     old.visitHottest((item) => items.push([item, old.frequency(item)]) > 0);
-    const order = votes ? new VotedOrder(this.#items, this.#trials) : this.#withBestRule();
-    if (order instanceof SegmentedOrder) order.expect(items.length);
+    const order = useEnsemble
+      ? new EnsembleOrder(this.#items, this.#shadows)
+      : this.#createBestOrder();
+    if (order instanceof SegmentedOrder) order.reserve(items.length);
     for (const [item, frequency] of items) order.seed(item, frequency);
     this.#order = order;
-    if (votes) this.#addAllToTrials();
+    if (useEnsemble) this.#seedAllShadows();
   }
 
-  #withBestRule(): SegmentedOrder {
-    this.#current = this.#trials.best;
+  #createBestOrder(): SegmentedOrder {
+    this.#current = this.#shadows.best;
     return new SegmentedOrder(this.#items, { ghosts: true, sketch: true }, (context) => {
-      this.#rules = this.#trials.rulesFor(context);
-      return this.#rules[this.#current]!;
+      this.#algorithms = this.#shadows.createAlgorithms(context);
+      return this.#algorithms[this.#current]!;
     });
   }
 }

@@ -6,10 +6,10 @@ import { AdaptiveOrder } from "./adaptive-order.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import type { ItemAccess } from "./item-access.js";
 import { LfuOrder } from "./lfu-order.js";
-import { LruRule } from "./lru-rule.js";
-import { S3FifoRule } from "./s3fifo-rule.js";
+import { LruAlgorithm } from "./lru.js";
+import { S3FifoAlgorithm } from "./s3fifo.js";
 import { SegmentedOrder } from "./segmented-order.js";
-import { TinyLfuRule } from "./tinylfu-rule.js";
+import { TinyLfuAlgorithm } from "./tinylfu.js";
 import { persistentMark, VolatileOrder } from "./volatile-order.js";
 import { WindowClimber } from "./window-climber.js";
 
@@ -22,17 +22,17 @@ export function createOrder(policy: EvictionPolicy, items: ItemAccess): PolicyOr
     case "lru":
     case "none":
       return new SegmentedOrder(items, { ghosts: false, sketch: false }, ({ segments }) => {
-        return new LruRule(segments);
+        return new LruAlgorithm(segments);
       });
     case "lfu":
       return new LfuOrder(items);
     case "tinylfu":
       return new SegmentedOrder(items, { ghosts: false, sketch: true }, ({ segments, sketch }) => {
-        return new TinyLfuRule(segments, sketch, { window: new WindowClimber() });
+        return new TinyLfuAlgorithm(segments, sketch, { window: new WindowClimber() });
       });
     case "s3fifo":
       return new SegmentedOrder(items, { ghosts: true, sketch: false }, ({ segments, ghosts }) => {
-        return new S3FifoRule(segments, ghosts);
+        return new S3FifoAlgorithm(segments, ghosts);
       });
     case "adaptive":
       return new AdaptiveOrder(items);

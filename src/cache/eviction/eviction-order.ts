@@ -31,9 +31,9 @@ export interface EvictionOrder {
   /** Call this before removing the item. `evicted` marks an eviction. */
   remove(item: Handle, evicted: boolean): void;
   /** Call this after relocating an item, with its links and mark, to `to`. */
-  moved(from: Handle, to: Handle): void;
+  onMoved(from: Handle, to: Handle): void;
   /** Records a change in the item's size. */
-  grew(item: Handle, bytes: number): void;
+  onResized(item: Handle, bytes: number): void;
   /** Visits all items in the order of eviction, while `visit` returns true. */
   visit(visit: (item: Handle) => boolean): void;
   /** Approximately the last item to be evicted; `none` without items. */
@@ -54,9 +54,9 @@ export interface EvictionOrder {
 /** The order of one policy, which may be notified of several uses at once. */
 export interface PolicyOrder extends EvictionOrder {
   /** Does the same as `hit` for each use. */
-  hitAll(uses: AccessBuffer): void;
+  hitAll(accesses: AccessBuffer): void;
   /** Moves a just-used item away from the cold end, for policies in which an access does not. */
-  spare?(item: Handle): void;
+  promote?(item: Handle): void;
   /** Visits the items that `visit` leaves out, since the policy never evicts them. */
   visitExempt?(visit: (item: Handle) => boolean): void;
 }

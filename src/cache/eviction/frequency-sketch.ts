@@ -27,7 +27,7 @@ const rows = 4;
 const stepSalt = 0x9e3779b9;
 
 /** Scratch space for the counter indexes of one or more keys. */
-const counterNumbers = new Uint32Array(rows * accessesMax);
+const counterIndexes = new Uint32Array(rows * accessesMax);
 
 /** Counts up to 15 requests for each key. */
 export class FrequencySketch {
@@ -41,7 +41,7 @@ export class FrequencySketch {
   #keys = 1;
   #requests = 0;
   /** Words before this one are halved. The table's length when no halving is in progress. */
-  #halved = 0;
+  #agingCursor = 0;
   /** The values prefetched by {@link FrequencySketch.addAll}. */
   fetched = 0;
 
@@ -79,16 +79,16 @@ export class FrequencySketch {
 
   /** Counts a request. */
   add(hash: number): void {
-    this.#find(hash, 0);
+    this.#locateCounters(hash, 0);
     this.#increment(0);
   }
 
   /** Counts these requests, up to {@link accessesMax}. Their counters are read at the same time. */
   addAll(hashes: Uint32Array, count: number): void {
-    for (let i = 0; i < count; i++) this.#find(hashes[i]!, i * rows);
+    for (let i = 0; i < count; i++) this.#locateCounters(hashes[i]!, i * rows);
     let fetched = 0;
     for (let i = 0; i < count * rows; i++) {
-      const counter = counterNumbers[i]!;
+      const counter = counterIndexes[i]!;
       fetched ^= this.#regions[counter >>> 15]![(counter >>> 3) & (regionWords - 1)]!;
     }
     this.fetched = fetched;
@@ -97,23 +97,23 @@ export class FrequencySketch {
 
   /** Halves all counters gradually. */
   age(): void {
-    if (this.#halved < this.#length) return;
+    if (this.#agingCursor < this.#length) return;
     this.#requests >>>= 1;
-    this.#halved = 0;
+    this.#agingCursor = 0;
   }
 
   /** The estimated number of requests, 0 to 15. */
   estimate(hash: number): number {
-    this.#find(hash, 0);
+    this.#locateCounters(hash, 0);
     return this.#min(0);
   }
 
   /** Stores a key's counter indexes in the scratch array, starting at `first`. */
-  #find(hash: number, first: number): void {
-    const one = mix32(hash);
-    const step = mix32(one ^ stepSalt) | 1;
-    for (let row = 0, at = one; row < rows; row++, at = (at + step) >>> 0) {
-      counterNumbers[first + row] = this.#counter(at);
+  #locateCounters(hash: number, first: number): void {
+    const mixed = mix32(hash);
+    const step = mix32(mixed ^ stepSalt) | 1;
+    for (let row = 0, at = mixed; row < rows; row++, at = (at + step) >>> 0) {
+      counterIndexes[first + row] = this.#counter(at);
     }
   }
 
@@ -121,7 +121,7 @@ export class FrequencySketch {
   #min(first: number): number {
     let min = counterMax;
     for (let at = first; at < first + rows; at++) {
-      const counter = counterNumbers[at]!;
+      const counter = counterIndexes[at]!;
       const word = this.#regions[counter >>> 15]![(counter >>> 3) & (regionWords - 1)]!;
       const count = (word >>> ((counter & 7) << 2)) & counterMax;
       if (count < min) min = count;
@@ -134,13 +134,13 @@ export class FrequencySketch {
    * update), since higher ones include other keys.
    */
   #increment(first: number): void {
-    if (this.#halved < this.#length) this.#halve(wordsPerRequest);
+    if (this.#agingCursor < this.#length) this.#halve(wordsPerRequest);
     const min = this.#min(first);
     if (min === counterMax) return;
     const isDense = this.#length < this.#keys * wordsPerKey;
     const highest = isDense ? min : counterMax - 1;
     for (let at = first; at < first + rows; at++) {
-      const counter = counterNumbers[at]!;
+      const counter = counterIndexes[at]!;
       const shift = (counter & 7) << 2;
       const words = this.#regions[counter >>> 15]!;
       const wordIndex = (counter >>> 3) & (regionWords - 1);
@@ -177,17 +177,17 @@ export class FrequencySketch {
   #updateGeometry(): void {
     const { length } = this.#regions;
     this.#length = length === 1 ? this.#regions[0]!.length : length * regionWords;
-    this.#halved = this.#length;
+    this.#agingCursor = this.#length;
     this.#mask = 2 ** (32 - Math.clz32(this.#length - 1)) * countersPerWord - 1;
   }
 
   #halve(words: number): void {
-    const end = Math.min(this.#length, this.#halved + words);
-    for (let at = this.#halved; at < end; at++) {
+    const end = Math.min(this.#length, this.#agingCursor + words);
+    for (let at = this.#agingCursor; at < end; at++) {
       const region = this.#regions[at >>> 12]!;
       const word = at & (regionWords - 1);
       region[word] = (region[word]! >>> 1) & 0x77777777;
     }
-    this.#halved = end;
+    this.#agingCursor = end;
   }
 }

@@ -6,7 +6,7 @@ import { mix32 } from "../../base/hash.js";
 import { largeKeys } from "./frequency-sketch.js";
 
 /** Each order has two ghost lists. */
-export type GhostStream = 0 | 1;
+export type GhostListId = 0 | 1;
 
 const bucketSlots = 4;
 /** The layout of a slot: the fingerprint, one bit for the list, and the time. */
@@ -69,11 +69,11 @@ class GhostList {
     this.counts[at] = 0;
   }
 
-  /** Adds `by` to the key count of a step. */
-  count(step: number, by: number): void {
+  /** Adds `delta` to the key count of a step. */
+  count(step: number, delta: number): void {
     const at = step & (this.counts.length - 1);
-    this.counts[at] = this.counts[at]! + by;
-    this.size += by;
+    this.counts[at] = this.counts[at]! + delta;
+    this.size += delta;
   }
 }
 
@@ -114,15 +114,15 @@ export class GhostTable {
   }
 
   /** The number of keys in a list. */
-  size(stream: GhostStream): number {
-    return this.#lists[stream].size;
+  size(listId: GhostListId): number {
+    return this.#lists[listId].size;
   }
 
   /** Adds a key that was just evicted. */
-  add(hash: number, stream: GhostStream): void {
-    const list = this.#lists[stream];
-    const spread = mix32(hash);
-    const at = this.#vacate(spread);
+  add(hash: number, listId: GhostListId): void {
+    const list = this.#lists[listId];
+    const mixed = mix32(hash);
+    const at = this.#vacate(mixed);
     const now = this.#now(list);
     while (now - list.oldest >= Math.min(this.#layout.stepsMax, list.counts.length)) {
       list.dropOldest();
@@ -131,24 +131,24 @@ export class GhostTable {
     list.count(now, 1);
     const { fingerprintBits, timeMask } = this.#layout;
     const time = now & timeMask;
-    this.#slots[at] = (((time << 1) | stream) << fingerprintBits) | this.#fingerprint(spread);
+    this.#slots[at] = (((time << 1) | listId) << fingerprintBits) | this.#fingerprint(mixed);
   }
 
   /** Removes a key that is in the cache again. Returns whether it was in this list. */
-  take(hash: number, stream: GhostStream): boolean {
-    const spread = mix32(hash);
-    const first = this.#bucket(spread);
+  take(hash: number, listId: GhostListId): boolean {
+    const mixed = mix32(hash);
+    const first = this.#bucket(mixed);
     for (let at = first; at < first + bucketSlots; at++) {
       const slot = this.#slots[at]!;
-      if (!this.#isKey(slot, spread) || this.#streamOf(slot) !== stream) continue;
+      if (!this.#isKey(slot, mixed) || this.#listIdOf(slot) !== listId) continue;
       return this.#clearSlot(at);
     }
     return false;
   }
 
   /** Removes the oldest keys of a list until about `max` are left. */
-  limit(stream: GhostStream, max: number): void {
-    const list = this.#lists[stream];
+  limit(listId: GhostListId, max: number): void {
+    const list = this.#lists[listId];
     const wanted = Math.max(0, Math.floor(max));
     for (const now = this.#now(list); list.size > wanted && list.oldest <= now; ) {
       const oldest = list.counts[list.oldest & (list.counts.length - 1)]!;
@@ -159,13 +159,13 @@ export class GhostTable {
   }
 
   /** Frees a slot in the key's bucket: its own, else an unused one, else the oldest. */
-  #vacate(spread: number): number {
-    const first = this.#bucket(spread);
+  #vacate(mixed: number): number {
+    const first = this.#bucket(mixed);
     let best = first;
     let age = -1;
     for (let at = first; at < first + bucketSlots; at++) {
       const slot = this.#slots[at]!;
-      const slotAge = this.#isKey(slot, spread) ? Number.POSITIVE_INFINITY : this.#ageOf(slot);
+      const slotAge = this.#isKey(slot, mixed) ? Number.POSITIVE_INFINITY : this.#ageOf(slot);
       if (slotAge <= age) continue;
       age = slotAge;
       best = at;
@@ -180,7 +180,7 @@ export class GhostTable {
     const age = this.#ageOf(slot);
     this.#slots[at] = 0;
     if (age === unlisted) return false;
-    const list = this.#lists[this.#streamOf(slot)];
+    const list = this.#lists[this.#listIdOf(slot)];
     list.count(this.#now(list) - age, -1);
     return true;
   }
@@ -189,30 +189,30 @@ export class GhostTable {
   #ageOf(slot: number): number {
     if (slot === 0) return unlisted;
     const { fingerprintBits, timeMask } = this.#layout;
-    const list = this.#lists[this.#streamOf(slot)];
+    const list = this.#lists[this.#listIdOf(slot)];
     const now = this.#now(list);
     const age = (now - (slot >>> (fingerprintBits + 1))) & timeMask;
     return age <= now - list.oldest ? age : unlisted;
   }
 
-  #bucket(spread: number): number {
-    return Math.floor((spread / 0x1_0000_0000) * this.#buckets) * bucketSlots;
+  #bucket(mixed: number): number {
+    return Math.floor((mixed / 0x1_0000_0000) * this.#buckets) * bucketSlots;
   }
 
   #now(list: GhostList): number {
     return Math.floor(list.added / this.#step);
   }
 
-  #streamOf(slot: number): GhostStream {
-    return ((slot >>> this.#layout.fingerprintBits) & 1) as GhostStream;
+  #listIdOf(slot: number): GhostListId {
+    return ((slot >>> this.#layout.fingerprintBits) & 1) as GhostListId;
   }
 
   /** The low bits of the hash, since the high ones choose the bucket. Never 0. */
-  #fingerprint(spread: number): number {
-    return spread & ((1 << this.#layout.fingerprintBits) - 1) || 1;
+  #fingerprint(mixed: number): number {
+    return mixed & ((1 << this.#layout.fingerprintBits) - 1) || 1;
   }
 
-  #isKey(slot: number, spread: number): boolean {
-    return (slot & ((1 << this.#layout.fingerprintBits) - 1)) === this.#fingerprint(spread);
+  #isKey(slot: number, mixed: number): boolean {
+    return (slot & ((1 << this.#layout.fingerprintBits) - 1)) === this.#fingerprint(mixed);
   }
 }

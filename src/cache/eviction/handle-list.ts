@@ -72,7 +72,7 @@ export class HandleList {
   }
 
   /** Relinks the list after an item and its links were copied to `to`. */
-  moved(to: Handle): void {
+  onMoved(to: Handle): void {
     const items = this.#items;
     const colder = items.colder(to);
     const hotter = items.hotter(to);
@@ -83,7 +83,7 @@ export class HandleList {
   }
 
   /** Records a change in the size of a listed item. */
-  grew(bytes: number): void {
+  onResized(bytes: number): void {
     this.#bytes += bytes;
   }
 

@@ -6,10 +6,10 @@
 
 import { assert } from "../../base/assert.js";
 import type { AccessBuffer } from "./access-buffer.js";
+import type { Visit } from "./algorithm.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import type { Visit } from "./rule.js";
 
 /** The minimum number of evictions before an unchanged age counts as stuck, for small orders. */
 const stuckEvictionsMin = 64;
@@ -66,17 +66,17 @@ export class LfuOrder implements PolicyOrder {
 
   hit(item: Handle): void {
     const frequency = this.#frequency(item);
-    this.#take(item);
+    this.#unlink(item);
     this.#add(item, Math.min(frequency + 1, this.#ringMask));
   }
 
-  hitAll(uses: AccessBuffer): void {
-    uses.each((item) => this.hit(item));
+  hitAll(accesses: AccessBuffer): void {
+    accesses.visitAll((item) => this.hit(item));
   }
 
   remove(item: Handle, evicted: boolean): void {
     const last = this.#items.mark(item);
-    this.#take(item);
+    this.#unlink(item);
     if (!evicted) return;
     const before = this.#age;
     // Never advance past a remaining item: on a backup, victims need not have the lowest priority.
@@ -86,12 +86,12 @@ export class LfuOrder implements PolicyOrder {
     this.#evictionsAtAge = this.#age === before ? this.#evictionsAtAge + 1 : 0;
   }
 
-  moved(_from: Handle, to: Handle): void {
-    this.#listOf(to).moved(to);
+  onMoved(_from: Handle, to: Handle): void {
+    this.#listOf(to).onMoved(to);
   }
 
-  grew(item: Handle, bytes: number): void {
-    this.#listOf(item).grew(bytes);
+  onResized(item: Handle, bytes: number): void {
+    this.#listOf(item).onResized(bytes);
   }
 
   visit(visit: Visit): void {
@@ -158,7 +158,7 @@ export class LfuOrder implements PolicyOrder {
     this.#size++;
   }
 
-  #take(item: Handle): void {
+  #unlink(item: Handle): void {
     const index = this.#items.mark(item);
     const list = this.#listOf(item);
     list.remove(item);

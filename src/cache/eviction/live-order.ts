@@ -4,15 +4,15 @@
 import { assert } from "../../base/assert.js";
 import { type EvictionPolicy, isVolatile } from "../../model/namespace-config.js";
 import { AccessBuffer } from "./access-buffer.js";
+import type { Visit } from "./algorithm.js";
 import { createOrder } from "./create-order.js";
 import type { EvictionOrder, PolicyOrder } from "./eviction-order.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import type { Visit } from "./rule.js";
 
 /**
  * The bit of a mark that indicates in which of two orders an item is. Orders use the other seven.
  */
-const sideBit = 0x80;
+const orderBit = 0x80;
 
 /** The number of items migrated per operation during a policy change. */
 const itemsPerBatch = 8;
@@ -21,7 +21,7 @@ const itemsPerBatch = 8;
 const batchingItemsMin = 4096;
 
 /** The item accessor for one of the two orders. */
-class Side implements ItemAccess {
+class MarkedItemAccess implements ItemAccess {
   readonly bit: number;
   readonly #items: ItemAccess;
 
@@ -47,7 +47,7 @@ class Side implements ItemAccess {
   }
 
   mark(item: Handle): number {
-    return this.#items.mark(item) & ~sideBit;
+    return this.#items.mark(item) & ~orderBit;
   }
 
   setMark(item: Handle, mark: number): void {
@@ -70,7 +70,7 @@ class Side implements ItemAccess {
 /** Ranks the items by the latest policy, and keeps all items when it changes. */
 export class LiveOrder implements EvictionOrder {
   readonly #items: ItemAccess;
-  #side: Side;
+  #access: MarkedItemAccess;
   /** Created lazily for the first item, since most shards of most namespaces never have one. */
   #instance: PolicyOrder | undefined = undefined;
   /** The previous order, as long as it has items. */
@@ -86,13 +86,13 @@ export class LiveOrder implements EvictionOrder {
 
   constructor(items: ItemAccess, policy: EvictionPolicy) {
     this.#items = items;
-    this.#side = new Side(items, 0);
+    this.#access = new MarkedItemAccess(items, 0);
     this.#policy = policy;
     this.#targetPolicy = policy;
   }
 
   #order(): PolicyOrder {
-    this.#instance ??= createOrder(this.#targetPolicy, this.#side);
+    this.#instance ??= createOrder(this.#targetPolicy, this.#access);
     return this.#instance;
   }
 
@@ -104,12 +104,12 @@ export class LiveOrder implements EvictionOrder {
     return (this.#instance?.tableBytes ?? 0) + (this.#old?.tableBytes ?? 0);
   }
 
-  /** Whether items still have to move. Call {@link LiveOrder.convert} when idle. */
-  get converting(): boolean {
+  /** Whether items still have to move. Call {@link LiveOrder.migrate} when idle. */
+  get isMigrating(): boolean {
     return this.#old !== undefined;
   }
 
-  /** Changes the policy. Items migrate during later operations and in `convert`. */
+  /** Changes the policy. Items migrate during later operations and in `migrate`. */
   switchTo(policy: EvictionPolicy): void {
     this.#flushAccesses();
     this.#policy = policy;
@@ -120,7 +120,7 @@ export class LiveOrder implements EvictionOrder {
    * Moves this many items, the hottest first, each to the cold end of the new order. So everything
    * left in the old order is colder, and is evicted first.
    */
-  convert(items: number): void {
+  migrate(items: number): void {
     const old = this.#old;
     if (old === undefined) return;
     for (let i = 0; i < items && old.size > 0; i++) {
@@ -142,7 +142,7 @@ export class LiveOrder implements EvictionOrder {
   insert(item: Handle): void {
     this.#flushAccesses();
     this.#order().insert(item);
-    if (this.#old !== undefined) this.convert(itemsPerBatch);
+    if (this.#old !== undefined) this.migrate(itemsPerBatch);
   }
 
   seed(item: Handle, frequency: number): void {
@@ -157,7 +157,7 @@ export class LiveOrder implements EvictionOrder {
 
   hit(item: Handle): void {
     if (this.#old === undefined) {
-      this.#use(item);
+      this.#recordAccess(item);
       return;
     }
     if (this.#isOld(item)) {
@@ -166,27 +166,27 @@ export class LiveOrder implements EvictionOrder {
       this.#order().adopt(item, frequency);
     }
     this.#order().hit(item);
-    this.convert(itemsPerBatch);
+    this.migrate(itemsPerBatch);
   }
 
-  /** See {@link PolicyOrder.spare}. */
-  spare(item: Handle): void {
-    this.#orderOf(item).spare?.(item);
+  /** See {@link PolicyOrder.promote}. */
+  promote(item: Handle): void {
+    this.#orderOf(item).promote?.(item);
   }
 
   remove(item: Handle, evicted: boolean): void {
     this.#flushAccesses();
     this.#orderOf(item).remove(item, evicted);
-    if (this.#old !== undefined) this.convert(itemsPerBatch);
+    if (this.#old !== undefined) this.migrate(itemsPerBatch);
   }
 
-  moved(from: Handle, to: Handle): void {
-    this.#accesses?.moved(from, to);
-    this.#orderOf(to).moved(from, to);
+  onMoved(from: Handle, to: Handle): void {
+    this.#accesses?.onMoved(from, to);
+    this.#orderOf(to).onMoved(from, to);
   }
 
-  grew(item: Handle, bytes: number): void {
-    this.#orderOf(item).grew(item, bytes);
+  onResized(item: Handle, bytes: number): void {
+    this.#orderOf(item).onResized(item, bytes);
   }
 
   visit(visit: Visit): void {
@@ -203,13 +203,13 @@ export class LiveOrder implements EvictionOrder {
 
   #visitBoth(visit: Visit, withExempt: boolean): void {
     let isDone = false;
-    const until: Visit = (item) => {
+    const visitUntilDone: Visit = (item) => {
       isDone = !visit(item);
       return !isDone;
     };
     for (const order of [this.#old, this.#order()]) {
-      if (!isDone) order?.visit(until);
-      if (!isDone && withExempt) order?.visitExempt?.(until);
+      if (!isDone) order?.visit(visitUntilDone);
+      if (!isDone && withExempt) order?.visitExempt?.(visitUntilDone);
     }
   }
 
@@ -221,12 +221,12 @@ export class LiveOrder implements EvictionOrder {
   visitHottest(visit: Visit): void {
     this.#flushAccesses();
     let isDone = false;
-    const until: Visit = (item) => {
+    const visitUntilDone: Visit = (item) => {
       isDone = !visit(item);
       return !isDone;
     };
-    this.#order().visitHottest(until);
-    if (!isDone) this.#old?.visitHottest(until);
+    this.#order().visitHottest(visitUntilDone);
+    if (!isDone) this.#old?.visitHottest(visitUntilDone);
   }
 
   mostUsed(): readonly number[] {
@@ -243,11 +243,11 @@ export class LiveOrder implements EvictionOrder {
     this.#flushAccesses();
     this.#instance?.checkInvariants();
     this.#old?.checkInvariants();
-    const sized = this.#old === undefined || this.#old.size > 0;
-    assert(sized, "an order that is left has items, or is gone");
+    const isValid = this.#old === undefined || this.#old.size > 0;
+    assert(isValid, "an order that is left has items, or is gone");
   }
 
-  #use(item: Handle): void {
+  #recordAccess(item: Handle): void {
     if (this.#accesses === undefined) {
       this.#order().hit(item);
       if (this.#order().size >= batchingItemsMin) this.#accesses = new AccessBuffer();
@@ -261,7 +261,7 @@ export class LiveOrder implements EvictionOrder {
   #flushAccesses(): void {
     const pending = this.#accesses;
     if (pending === undefined || pending.count === 0) return;
-    pending.fetch(this.#items);
+    pending.prefetch(this.#items);
     this.#order().hitAll(pending);
     pending.count = 0;
   }
@@ -270,12 +270,12 @@ export class LiveOrder implements EvictionOrder {
     if (this.#policy === this.#targetPolicy) return;
     this.#targetPolicy = this.#policy;
     if (this.size > 0) this.#old = this.#instance;
-    this.#side = new Side(this.#items, this.#side.bit ^ sideBit);
+    this.#access = new MarkedItemAccess(this.#items, this.#access.bit ^ orderBit);
     this.#instance = undefined;
   }
 
   #isOld(item: Handle): boolean {
-    return (this.#items.mark(item) & sideBit) !== this.#side.bit;
+    return (this.#items.mark(item) & orderBit) !== this.#access.bit;
   }
 
   #orderOf(item: Handle): PolicyOrder {

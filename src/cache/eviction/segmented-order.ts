@@ -2,23 +2,23 @@
 // segments.ts. Hot path: bench:hit-ratio.
 
 import type { AccessBuffer } from "./access-buffer.js";
+import type { EvictionAlgorithm, Visit } from "./algorithm.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import { FrequencySketch } from "./frequency-sketch.js";
 import { GhostTable } from "./ghost-table.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 import { RecentUses } from "./recent-uses.js";
-import type { Rule, Visit } from "./rule.js";
 import { main, OrderSegments, young } from "./segments.js";
 
 /** The data structures of an algorithm. Tables are maintained only if it needs them. */
-export type RuleContext = {
+export type AlgorithmContext = {
   readonly segments: OrderSegments;
   readonly ghosts: GhostTable;
   readonly sketch: FrequencySketch;
 };
 
 /** Which tables to keep. */
-export type Needs = {
+export type RequiredTables = {
   readonly ghosts: boolean;
   readonly sketch: boolean;
 };
@@ -29,33 +29,37 @@ const largeItems = 32_768;
 const trackedItemsMin = 4096;
 
 export class SegmentedOrder implements PolicyOrder {
-  readonly context: RuleContext;
+  readonly context: AlgorithmContext;
   readonly #segments: OrderSegments;
-  readonly #needs: Needs;
+  readonly #required: RequiredTables;
   /** The current algorithm, which may change at any time. */
-  rule: Rule;
+  algorithm: EvictionAlgorithm;
   #isLarge = false;
   /** Created when there are many items. */
   #recent: RecentUses | undefined;
 
-  constructor(items: ItemAccess, needs: Needs, rule: (context: RuleContext) => Rule) {
+  constructor(
+    items: ItemAccess,
+    required: RequiredTables,
+    algorithm: (context: AlgorithmContext) => EvictionAlgorithm,
+  ) {
     this.#segments = new OrderSegments(items);
-    this.#needs = needs;
+    this.#required = required;
     const sketch = new FrequencySketch();
     this.context = { segments: this.#segments, ghosts: new GhostTable(), sketch };
-    this.rule = rule(this.context);
+    this.algorithm = algorithm(this.context);
   }
 
   /**
    * Presizes the sketch before a bulk insert, since growing it later makes the counts inaccurate.
    */
-  expect(items: number): void {
+  reserve(items: number): void {
     if (this.#hasSketch()) this.context.sketch.ensure(items);
   }
 
-  setRule(rule: Rule): void {
-    rule.takeOver?.(this.rule);
-    this.rule = rule;
+  setAlgorithm(algorithm: EvictionAlgorithm): void {
+    algorithm.takeOver?.(this.algorithm);
+    this.algorithm = algorithm;
     if (!this.#isLarge) return;
     if (!this.#hasGhosts()) this.context.ghosts.clear();
     if (!this.#hasSketch()) this.context.sketch.restart(1);
@@ -80,68 +84,68 @@ export class SegmentedOrder implements PolicyOrder {
 
   seed(item: Handle, frequency: number): void {
     this.#prepare(item, frequency);
-    const segment = this.rule.seeds?.(frequency) ?? main;
+    const segment = this.algorithm.seedSegment?.(frequency) ?? main;
     this.#segments.placeColdest(item, segment, Math.min(1, frequency));
   }
 
   adopt(item: Handle, frequency: number): void {
     this.#prepare(item, frequency);
-    this.rule.requested?.(false);
-    this.rule.insert(item);
+    this.algorithm.recordRequest?.(false);
+    this.algorithm.insert(item);
   }
 
   hit(item: Handle): void {
-    this.rule.requested?.(true);
+    this.algorithm.recordRequest?.(true);
     if (this.#hasSketch()) this.context.sketch.add(this.#segments.items.keyHash(item));
     this.#recent?.record(this.#segments.items.keyHash(item));
-    this.rule.hit(item);
+    this.algorithm.hit(item);
   }
 
   hitAll({ items, hashes, count }: AccessBuffer): void {
     if (this.#hasSketch()) this.context.sketch.addAll(hashes, count);
     for (let i = 0; i < count; i++) {
-      this.rule.requested?.(true);
+      this.algorithm.recordRequest?.(true);
       this.#recent?.record(hashes[i]!);
-      this.rule.hit(items[i]!);
+      this.algorithm.hit(items[i]!);
     }
   }
 
-  spare(item: Handle): void {
-    this.rule.spare?.(item);
+  promote(item: Handle): void {
+    this.algorithm.promote?.(item);
   }
 
   remove(item: Handle, evicted: boolean): void {
     const segments = this.#segments;
     if (evicted) {
-      this.rule.evicting(item);
+      this.algorithm.onEvict(item);
       if (this.#hasGhosts()) {
-        const stream = segments.segmentOf(item) === young ? 0 : 1;
+        const listId = segments.segmentOf(item) === young ? 0 : 1;
         this.context.ghosts.ensure(segments.size);
-        this.context.ghosts.add(segments.items.keyHash(item), stream);
+        this.context.ghosts.add(segments.items.keyHash(item), listId);
       }
     }
     segments.remove(item);
   }
 
-  moved(_from: Handle, to: Handle): void {
-    this.#segments.list(this.#segments.segmentOf(to)).moved(to);
+  onMoved(_from: Handle, to: Handle): void {
+    this.#segments.list(this.#segments.segmentOf(to)).onMoved(to);
   }
 
-  grew(item: Handle, bytes: number): void {
-    this.#segments.list(this.#segments.segmentOf(item)).grew(bytes);
+  onResized(item: Handle, bytes: number): void {
+    this.#segments.list(this.#segments.segmentOf(item)).onResized(bytes);
   }
 
   visit(visit: Visit): void {
-    this.rule.visit(visit);
+    this.algorithm.visit(visit);
   }
 
   hottest(): Handle {
-    return this.rule.hottest();
+    return this.algorithm.hottest();
   }
 
   visitHottest(visit: Visit): void {
     const segments = this.#segments;
-    const hottest = this.rule.hottest();
+    const hottest = this.algorithm.hottest();
     if (hottest === none) return;
     const first = segments.list(segments.segmentOf(hottest));
     const rest = [segments.retained, segments.main, segments.young].filter(
@@ -161,11 +165,11 @@ export class SegmentedOrder implements PolicyOrder {
 
   /** A large order keeps only the table that its algorithm needs. */
   #hasGhosts(): boolean {
-    return this.#needs.ghosts && (!this.#isLarge || this.rule.usesGhosts === true);
+    return this.#required.ghosts && (!this.#isLarge || this.algorithm.usesGhosts === true);
   }
 
   #hasSketch(): boolean {
-    return this.#needs.sketch && (!this.#isLarge || this.rule.usesGhosts !== true);
+    return this.#required.sketch && (!this.#isLarge || this.algorithm.usesGhosts !== true);
   }
 
   /** Grows the tables for another item, and counts its requests. */

@@ -9,7 +9,7 @@ import { type Handle, type ItemAccess, none } from "./item-access.js";
 export const young = 0;
 export const main = 1;
 export const retained = 2;
-export type SegmentName = typeof young | typeof main | typeof retained;
+export type SegmentId = typeof young | typeof main | typeof retained;
 
 const segmentMask = 0b11;
 const usesShift = 2;
@@ -23,8 +23,8 @@ export class OrderSegments {
   main: HandleList;
   retained: HandleList;
   /** The segment for each list number in a mark, and the number for each segment. */
-  #segments: readonly SegmentName[] = [young, main, retained];
-  #names: readonly SegmentName[] = [young, main, retained];
+  #segments: readonly SegmentId[] = [young, main, retained];
+  #listNumbers: readonly SegmentId[] = [young, main, retained];
 
   constructor(items: ItemAccess) {
     this.items = items;
@@ -41,17 +41,17 @@ export class OrderSegments {
     return this.young.bytes + this.main.bytes + this.retained.bytes;
   }
 
-  segmentOf(item: Handle): SegmentName {
+  segmentOf(item: Handle): SegmentId {
     return this.#segments[this.items.mark(item) & segmentMask]!;
   }
 
   /** Changes which lists are `young`, `main` and `retained`. */
-  rename(...from: readonly [SegmentName, SegmentName, SegmentName]): void {
+  swapLists(...from: readonly [SegmentId, SegmentId, SegmentId]): void {
     const [first, second, third] = from;
-    const names = this.#names;
-    this.#names = from.map((segment) => names[segment]!);
+    const names = this.#listNumbers;
+    this.#listNumbers = from.map((segment) => names[segment]!);
     this.#segments = [0, 1, 2].map(
-      (name) => this.#names.indexOf(name as SegmentName) as SegmentName,
+      (name) => this.#listNumbers.indexOf(name as SegmentId) as SegmentId,
     );
     [this.young, this.main, this.retained] = [
       this.list(first),
@@ -65,29 +65,29 @@ export class OrderSegments {
     return this.items.mark(item) >>> usesShift;
   }
 
-  used(item: Handle): void {
+  recordUse(item: Handle): void {
     const mark = this.items.mark(item);
     if (mark >>> usesShift < usesMax) this.items.setMark(item, mark + (1 << usesShift));
   }
 
-  list(segment: SegmentName): HandleList {
+  list(segment: SegmentId): HandleList {
     return segment === young ? this.young : segment === main ? this.main : this.retained;
   }
 
   /** Adds an item at the hot end of a list. */
-  place(item: Handle, segment: SegmentName, uses: number): void {
+  place(item: Handle, segment: SegmentId, uses: number): void {
     this.#setMark(item, segment, uses);
     this.list(segment).addHottest(item);
   }
 
   /** Adds an item at the cold end of a list. */
-  placeColdest(item: Handle, segment: SegmentName, uses: number): void {
+  placeColdest(item: Handle, segment: SegmentId, uses: number): void {
     this.#setMark(item, segment, uses);
     this.list(segment).addColdest(item);
   }
 
   /** Moves an item to the hot end of a list. */
-  move(item: Handle, segment: SegmentName, uses: number): void {
+  move(item: Handle, segment: SegmentId, uses: number): void {
     const from = this.segmentOf(item);
     if (from === segment) {
       this.#setMark(item, segment, uses);
@@ -103,7 +103,7 @@ export class OrderSegments {
   }
 
   /** The hottest item of the first non-empty list. */
-  hottest(first: SegmentName, second: SegmentName, third: SegmentName): Handle {
+  hottest(first: SegmentId, second: SegmentId, third: SegmentId): Handle {
     return this.list(first).hottest || this.list(second).hottest || this.list(third).hottest;
   }
 
@@ -131,7 +131,7 @@ export class OrderSegments {
     }
   }
 
-  #setMark(item: Handle, segment: SegmentName, uses: number): void {
-    this.items.setMark(item, this.#names[segment]! | (uses << usesShift));
+  #setMark(item: Handle, segment: SegmentId, uses: number): void {
+    this.items.setMark(item, this.#listNumbers[segment]! | (uses << usesShift));
   }
 }

@@ -23,10 +23,10 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
   #index = new Uint16Array(entriesMin);
   #free: Handle = none;
   /** The number of entries ever used. Entry 0 stands for none. */
-  #fresh = 1;
+  #nextUnused = 1;
   #bytes = 0;
   readonly order: Order;
-  readonly #evicted: (hash: number, key: Handle) => void;
+  readonly #onEvicted: (hash: number, key: Handle) => void;
   readonly #keysMax: number;
 
   /**
@@ -40,7 +40,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
   ) {
     this.#keysMax = keysMax;
     this.order = order(this);
-    this.#evicted = evicted;
+    this.#onEvicted = evicted;
   }
 
   get size(): number {
@@ -57,7 +57,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
     if (entry !== none) {
       const grown = bytes - this.bytes(entry);
       if (grown !== 0) {
-        this.order.grew(entry, grown);
+        this.order.onResized(entry, grown);
         this.#sizes[entry] = bytes;
         this.#bytes += grown;
       }
@@ -86,14 +86,14 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
   }
 
   /** Removes a key that the real cache removed other than by eviction. */
-  forget(hash: number): void {
+  remove(hash: number): void {
     const entry = this.find(hash);
     if (entry !== none) this.#drop(entry, false);
   }
 
   /** Removes all keys for which `predicate` is false. */
   retain(predicate: (hash: number) => boolean): void {
-    for (let item = 1; item < this.#fresh; item++) {
+    for (let item = 1; item < this.#nextUnused; item++) {
       const hash = this.#hashes[item]!;
       if (this.find(hash) === item && !predicate(hash)) this.#drop(item, false);
     }
@@ -144,7 +144,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
       });
       const hash = this.#hashes[victim]!;
       this.#drop(victim, true);
-      this.#evicted(hash, victim);
+      this.#onEvicted(hash, victim);
     }
   }
 
@@ -157,8 +157,8 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
     if (item !== none) {
       this.#free = this.#chain[item]!;
     } else {
-      if (this.#fresh === this.#colder.length) this.#grow();
-      item = this.#fresh++;
+      if (this.#nextUnused === this.#colder.length) this.#grow();
+      item = this.#nextUnused++;
     }
     const bucket = this.#bucket(hash);
     this.#hashes[item] = hash;
@@ -198,7 +198,7 @@ export class ShadowCache<Order extends EvictionOrder = SegmentedOrder> implement
     this.#sizes = copyInto(new Uint32Array(entries), this.#sizes);
     this.#index = new Uint16Array(entries);
     // No entry is free here, so each belongs to a chain.
-    for (let item = 1; item < this.#fresh; item++) {
+    for (let item = 1; item < this.#nextUnused; item++) {
       const bucket = this.#bucket(this.#hashes[item]!);
       this.#chain[item] = this.#index[bucket]!;
       this.#index[bucket] = item;

@@ -4,10 +4,10 @@
 
 import { assert } from "../../base/assert.js";
 import type { EvictionPolicy } from "../../model/namespace-config.js";
+import type { Visit } from "./algorithm.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
 import { LiveOrder } from "./live-order.js";
 import type { NodeOrder } from "./node-order.js";
-import type { Visit } from "./rule.js";
 
 export interface SharedItems extends ItemAccess {
   /** The item's owner id, which identifies its namespace and replica. */
@@ -32,7 +32,7 @@ export class ShardOrder {
   #policy: EvictionPolicy;
   #version = 0;
   /** Whether items that are written or used are ranked in the node's order. */
-  #shares = false;
+  #usesNodeOrder = false;
   /** Whether writes of other shards may evict its items. */
   #isEvictableByOthers = false;
   /** Whether the shard's own order selects victims. On a backup it only tracks items. */
@@ -40,9 +40,9 @@ export class ShardOrder {
   /** Whether the replica has been dropped, in which case its own order is discarded. */
   #isRetired = false;
   /** How many of its items are in the node's order. */
-  shared = 0;
+  sharedCount = 0;
   /** The shard's unmet share of the node's evictions. Negative if it is ahead. */
-  readonly owed = { bytes: 0, items: 0 };
+  readonly deficit = { bytes: 0, items: 0 };
 
   constructor(items: SharedItems, policy: EvictionPolicy) {
     this.#items = items;
@@ -51,7 +51,7 @@ export class ShardOrder {
   }
 
   get size(): number {
-    return this.shared + this.#own.size;
+    return this.sharedCount + this.#own.size;
   }
 
   /** The memory of its own order's tables. */
@@ -59,8 +59,8 @@ export class ShardOrder {
     return this.#own.tableBytes;
   }
 
-  get shares(): boolean {
-    return this.#shares;
+  get usesNodeOrder(): boolean {
+    return this.#usesNodeOrder;
   }
 
   get suppliesVictims(): boolean {
@@ -86,9 +86,9 @@ export class ShardOrder {
     this.#syncPolicy();
   }
 
-  setRole(shares: boolean, suppliesVictims: boolean): void {
-    if (shares !== this.#shares) this.#choosesVictims = false;
-    this.#shares = shares && !this.#isRetired;
+  setRole(usesNodeOrder: boolean, suppliesVictims: boolean): void {
+    if (usesNodeOrder !== this.#usesNodeOrder) this.#choosesVictims = false;
+    this.#usesNodeOrder = usesNodeOrder && !this.#isRetired;
     this.#isEvictableByOthers = suppliesVictims && !this.#isRetired;
     this.#syncPolicy();
   }
@@ -101,29 +101,29 @@ export class ShardOrder {
 
   /** Adds a new item. `isRequested` is false if it was only replicated. */
   insert(item: Handle, isRequested: boolean): void {
-    const order = this.#shares ? this.#enterNode(item) : this.#enterOwn();
+    const order = this.#usesNodeOrder ? this.#addToNode(item) : this.#addToOwn();
     if (isRequested) order.insert(item);
     else order.adopt(item, 1);
   }
 
   /** Adds an item of another replica, which is evicted before the earlier ones. */
   seed(item: Handle, frequency: number): void {
-    this.#enterOwn().seed(item, frequency);
+    this.#addToOwn().seed(item, frequency);
   }
 
   hit(item: Handle): void {
-    const shares = this.#shares;
-    if (this.#items.isShared(item) !== shares) {
-      const frequency = this.#take(item);
-      (shares ? this.#enterNode(item) : this.#enterOwn()).adopt(item, frequency);
+    const usesNodeOrder = this.#usesNodeOrder;
+    if (this.#items.isShared(item) !== usesNodeOrder) {
+      const frequency = this.#detach(item);
+      (usesNodeOrder ? this.#addToNode(item) : this.#addToOwn()).adopt(item, frequency);
     }
-    (shares ? this.node.order : this.#own).hit(item);
+    (usesNodeOrder ? this.node.order : this.#own).hit(item);
   }
 
   /** @param evicted whether the removal is an eviction */
   remove(item: Handle, evicted: boolean): void {
     if (this.#items.isShared(item)) {
-      this.shared--;
+      this.sharedCount--;
       this.#items.setShared(item, false);
       // Another primary's choice of victims does not reflect this order's ranking.
       const isChosen = evicted && this.#isEvictableByOthers;
@@ -131,24 +131,24 @@ export class ShardOrder {
       if (isChosen) this.node.evictions++;
     } else if (!this.#isRetired) {
       this.#own.remove(item, evicted);
-      if (this.#shares) this.#own.shrink();
+      if (this.#usesNodeOrder) this.#own.shrink();
     }
   }
 
   /** Moves an item to a new shard's order, preserving its position in the node's order. */
   transfer(item: Handle, to: ShardOrder): void {
-    if (to.#shares && this.#items.isShared(item)) {
-      this.shared--;
-      to.shared++;
-    } else to.seed(item, this.#take(item));
+    if (to.#usesNodeOrder && this.#items.isShared(item)) {
+      this.sharedCount--;
+      to.sharedCount++;
+    } else to.seed(item, this.#detach(item));
   }
 
-  moved(from: Handle, to: Handle): void {
-    if (!this.#isRetired || this.#items.isShared(to)) this.#orderOf(to).moved(from, to);
+  onMoved(from: Handle, to: Handle): void {
+    if (!this.#isRetired || this.#items.isShared(to)) this.#orderOf(to).onMoved(from, to);
   }
 
-  grew(item: Handle, bytes: number): void {
-    this.#orderOf(item).grew(item, bytes);
+  onResized(item: Handle, bytes: number): void {
+    this.#orderOf(item).onResized(item, bytes);
   }
 
   frequency(item: Handle): number {
@@ -159,37 +159,40 @@ export class ShardOrder {
   mergeColdest(items: readonly Handle[]): void {
     for (let at = items.length - 1; at >= 0; at--) {
       const item = items[at]!;
-      const frequency = this.#take(item);
-      this.#enterNode(item).seed(item, frequency);
+      const frequency = this.#detach(item);
+      this.#addToNode(item).seed(item, frequency);
     }
     // Other shards have covered the amount that this shard could not evict.
-    const { owed } = this;
-    Object.assign(owed, { bytes: Math.min(0, owed.bytes), items: Math.min(0, owed.items) });
+    const { deficit } = this;
+    Object.assign(deficit, {
+      bytes: Math.min(0, deficit.bytes),
+      items: Math.min(0, deficit.items),
+    });
     if (this.#own.size === 0) this.node.unmergedOwners.delete(this.#owner);
   }
 
   /** Moves an unevictable item away from the cold end. */
-  spare(item: Handle): void {
+  promote(item: Handle): void {
     this.hit(item);
-    this.#orderOf(item).spare(item);
+    this.#orderOf(item).promote(item);
   }
 
   /** Removes an item from the node's order, if present. It ranks below items already withdrawn. */
   withdraw(item: Handle): void {
     if (!this.#items.isShared(item)) return;
-    const frequency = this.#take(item);
+    const frequency = this.#detach(item);
     if (!this.#isRetired) this.seed(item, frequency);
   }
 
   /** Sets aside an item from the cold end. It is warmer than the items set aside earlier. */
   setAside(item: Handle): void {
-    const frequency = this.#take(item);
-    this.#enterOwn().adopt(item, frequency);
+    const frequency = this.#detach(item);
+    this.#addToOwn().adopt(item, frequency);
   }
 
   /** Visits the items of its own order, to choose victims. */
   visitOwn(visit: Visit): void {
-    if (!this.#choosesVictims && !this.#shares) {
+    if (!this.#choosesVictims && !this.#usesNodeOrder) {
       this.#choosesVictims = true;
       this.#syncPolicy();
     }
@@ -213,33 +216,35 @@ export class ShardOrder {
 
   /** Whether {@link visitAll} is quick. */
   get isListable(): boolean {
-    return this.shared === 0 || this.node.order.size <= listingMax;
+    return this.sharedCount === 0 || this.node.order.size <= listingMax;
   }
 
   /** Visits all of its items, in approximate eviction order. */
   visitAll(visit: (item: Handle) => void): void {
-    const each = (item: Handle): boolean => {
+    const visitEach = (item: Handle): boolean => {
       visit(item);
       return true;
     };
-    this.#own.visitAll(each);
-    if (this.shared > 0) this.node.order.visitAll(this.#filtered(each, Number.POSITIVE_INFINITY));
+    this.#own.visitAll(visitEach);
+    if (this.sharedCount > 0)
+      this.node.order.visitAll(this.#filtered(visitEach, Number.POSITIVE_INFINITY));
   }
 
   /** Visits the items that would be evicted last, within a bounded search. */
   visitHottest(visit: Visit): void {
-    let isWanted = true;
-    const until: Visit = (item) => {
-      isWanted = visit(item);
-      return isWanted;
+    let shouldContinue = true;
+    const visitUntilDone: Visit = (item) => {
+      shouldContinue = visit(item);
+      return shouldContinue;
     };
-    if (this.shared > 0) this.node.order.visitHottest(this.#filtered(until, listingMax));
-    if (isWanted) this.#own.visitHottest(visit);
+    if (this.sharedCount > 0)
+      this.node.order.visitHottest(this.#filtered(visitUntilDone, listingMax));
+    if (shouldContinue) this.#own.visitHottest(visit);
   }
 
   /** Hashes of the most used keys. Some may have been removed, or belong to other shards. */
   mostUsed(): readonly number[] {
-    return [...(this.shared > 0 ? this.node.order.mostUsed() : []), ...this.#own.mostUsed()];
+    return [...(this.sharedCount > 0 ? this.node.order.mostUsed() : []), ...this.#own.mostUsed()];
   }
 
   /** @throws {AssertionError} when links or counts are wrong; `items` are those of the index */
@@ -247,15 +252,15 @@ export class ShardOrder {
     this.#own.checkInvariants();
     assert(this.size === items.length, "the policy counts its items");
     const shared = items.filter((item) => this.#items.isShared(item));
-    assert(shared.length === this.shared, "an item knows which order it is in");
+    assert(shared.length === this.sharedCount, "an item knows which order it is in");
     const hasUnmerged = this.#isEvictableByOthers && this.#own.size > 0;
     assert(
       !hasUnmerged || this.node.unmergedOwners.has(this.#owner),
       "the node's order knows who has more items",
     );
     // Otherwise checking every shard would take quadratic time.
-    if (!this.isListable && 4 * this.shared < this.node.order.size) return;
-    if (this.shared > 0) this.node.order.checkInvariants();
+    if (!this.isListable && 4 * this.sharedCount < this.node.order.size) return;
+    if (this.sharedCount > 0) this.node.order.checkInvariants();
     const seen = new Set<Handle>();
     this.visitAll((item) => seen.add(item));
     assert(seen.size === items.length, "the policy orders as many items as the table holds");
@@ -270,7 +275,7 @@ export class ShardOrder {
   #syncPolicy(): void {
     if (this.#isRetired) return;
     this.#own.switchTo(this.#ownPolicy());
-    if (this.#shares || this.#isEvictableByOthers)
+    if (this.#usesNodeOrder || this.#isEvictableByOthers)
       this.#node?.configure(this.#version, this.#policy);
     if (this.#isEvictableByOthers && this.#own.size > 0) this.node.unmergedOwners.add(this.#owner);
     else this.#node?.unmergedOwners.delete(this.#owner);
@@ -281,19 +286,19 @@ export class ShardOrder {
   }
 
   /** Removes an item from its order, to put it into the other. Returns its frequency. */
-  #take(item: Handle): number {
+  #detach(item: Handle): number {
     const frequency = this.frequency(item);
     this.remove(item, false);
     return frequency;
   }
 
-  #enterNode(item: Handle): LiveOrder {
-    this.shared++;
+  #addToNode(item: Handle): LiveOrder {
+    this.sharedCount++;
     this.#items.setShared(item, true);
     return this.node.order;
   }
 
-  #enterOwn(): LiveOrder {
+  #addToOwn(): LiveOrder {
     if (this.#isEvictableByOthers) this.node.unmergedOwners.add(this.#owner);
     return this.#own;
   }

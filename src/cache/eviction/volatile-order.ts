@@ -3,10 +3,10 @@
 
 import { assert } from "../../base/assert.js";
 import type { AccessBuffer } from "./access-buffer.js";
+import type { Visit } from "./algorithm.js";
 import type { PolicyOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import type { Handle, ItemAccess } from "./item-access.js";
-import type { Visit } from "./rule.js";
 
 /** The mark of an item without a TTL. The order of the others uses only lower ones. */
 export const persistentMark = 64;
@@ -47,31 +47,31 @@ export class VolatileOrder implements PolicyOrder {
 
   /** Every TTL change is also an access, so items move between the two orders here. */
   hit(item: Handle): void {
-    const isListed = this.#isListed(item);
-    if (isListed === this.#hasTtl(item)) {
+    const isPersistent = this.#isPersistent(item);
+    if (isPersistent === this.#hasTtl(item)) {
       this.remove(item, false);
       this.insert(item);
-    } else if (isListed) this.#persistent.moveToHottest(item);
+    } else if (isPersistent) this.#persistent.moveToHottest(item);
     else this.#expiring.hit(item);
   }
 
-  hitAll(uses: AccessBuffer): void {
-    uses.each((item) => this.hit(item));
+  hitAll(accesses: AccessBuffer): void {
+    accesses.visitAll((item) => this.hit(item));
   }
 
   remove(item: Handle, evicted: boolean): void {
-    if (this.#isListed(item)) this.#persistent.remove(item);
+    if (this.#isPersistent(item)) this.#persistent.remove(item);
     else this.#expiring.remove(item, evicted);
   }
 
-  moved(from: Handle, to: Handle): void {
-    if (this.#isListed(to)) this.#persistent.moved(to);
-    else this.#expiring.moved(from, to);
+  onMoved(from: Handle, to: Handle): void {
+    if (this.#isPersistent(to)) this.#persistent.onMoved(to);
+    else this.#expiring.onMoved(from, to);
   }
 
-  grew(item: Handle, bytes: number): void {
-    if (this.#isListed(item)) this.#persistent.grew(bytes);
-    else this.#expiring.grew(item, bytes);
+  onResized(item: Handle, bytes: number): void {
+    if (this.#isPersistent(item)) this.#persistent.onResized(bytes);
+    else this.#expiring.onResized(item, bytes);
   }
 
   visit(visit: Visit): void {
@@ -96,13 +96,16 @@ export class VolatileOrder implements PolicyOrder {
   }
 
   frequency(item: Handle): number {
-    return this.#isListed(item) ? 1 : this.#expiring.frequency(item);
+    return this.#isPersistent(item) ? 1 : this.#expiring.frequency(item);
   }
 
   checkInvariants(): void {
     this.#expiring.checkInvariants();
     this.#persistent.checkInvariants((item) => {
-      assert(this.#isListed(item) && !this.#hasTtl(item), "only items without a TTL are exempt");
+      assert(
+        this.#isPersistent(item) && !this.#hasTtl(item),
+        "only items without a TTL are exempt",
+      );
     });
   }
 
@@ -110,7 +113,7 @@ export class VolatileOrder implements PolicyOrder {
     return this.#items.expiresAt?.(item) !== 0;
   }
 
-  #isListed(item: Handle): boolean {
+  #isPersistent(item: Handle): boolean {
     return this.#items.mark(item) === persistentMark;
   }
 

@@ -3,7 +3,7 @@
 // Cache Management" (Middleware 2018), with the constants of the Caffeine library.
 // Hot path: bench:hit-ratio.
 
-import { probationShare, windowShare } from "./tinylfu-rule.js";
+import { probationShare, windowShare } from "./tinylfu.js";
 
 const stepShare = 0.0625;
 /** Each step is this much shorter than the last. */
@@ -30,7 +30,7 @@ export class WindowClimber {
    * Counts a request in a full cache with this many items. Returns by how much the share has
    * changed.
    */
-  requested(hit: boolean, items: number): number {
+  recordRequest(hit: boolean, items: number): number {
     if (hit) this.#hits++;
     if (++this.#requests < items * requestsPerItem) return 0;
     const ratio = this.#hits / this.#requests;

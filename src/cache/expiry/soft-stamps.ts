@@ -106,7 +106,7 @@ export class SoftStamps implements SoftMarks {
   }
 
   /** The last mark that affects a value with these tags whose load began at `stamp`. */
-  of(
+  markFor(
     stamp: number,
     tags: readonly string[],
     isLoaded = true,

@@ -53,7 +53,7 @@ export class InvalidationStamps implements NamespaceStamps {
    * The mark for a tagged item that has survived all invalidations so far. It equals `newest`, but
    * is raised after a rewind, when existing marks may exceed the sequences of new records.
    */
-  #survivor = 0 as Sequence;
+  #checkedMark = 0 as Sequence;
   readonly #owner: TagOwner;
   readonly #tags: TagStamps;
 
@@ -130,7 +130,7 @@ export class InvalidationStamps implements NamespaceStamps {
    */
   recheck(): void {
     // ⚑ survivors-checked-again
-    this.#survivor++;
+    this.#checkedMark++;
   }
 
   /**
@@ -143,12 +143,12 @@ export class InvalidationStamps implements NamespaceStamps {
     // ⚑ gap-kills-expiring
     if (stamp < this.expiring && items.expiresAt(item) !== 0) return this.expiring;
     if (!items.isTagged(item)) return stamp < this.all ? this.#invalidatedByFlush(stamp) : alive;
-    return items.survived(item) >= this.#survivor ? alive : this.#invalidatedByTag(items, item);
+    return items.checkedAt(item) >= this.#checkedMark ? alive : this.#invalidatedByTag(items, item);
   }
 
   #advanceNewest(sequence: Sequence): void {
     this.newest = sequence;
-    if (sequence > this.#survivor) this.#survivor = sequence;
+    if (sequence > this.#checkedMark) this.#checkedMark = sequence;
   }
 
   #invalidatedByFlush(stamp: Sequence): Sequence {
@@ -168,7 +168,7 @@ export class InvalidationStamps implements NamespaceStamps {
     if (stamp < this.all) invalidation = Math.min(invalidation, this.#invalidatedByFlush(stamp));
     if (stamp < this.floor) invalidation = Math.min(invalidation, this.floorRaisedAt);
     if (invalidation !== Number.POSITIVE_INFINITY) return invalidation as Sequence;
-    items.setSurvived(item, this.#survivor);
+    items.setCheckedAt(item, this.#checkedMark);
     return alive;
   }
 

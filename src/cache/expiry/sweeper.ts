@@ -2,7 +2,7 @@
 // acknowledged sequence, since later records may be rolled back.
 
 import type { Sequence } from "../../model/ids.js";
-import { walkEnd } from "../../model/shard-store.js";
+import { scanEnd } from "../../model/shard-store.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import { itemsAt, lastInvalidation } from "../shard-queries.js";
@@ -38,7 +38,7 @@ export class Sweeper {
   readonly #expire = (item: Handle) => {
     if (this.#state.counts) this.#state.ownerOf(item).counts.expirations++;
     this.#state.notifyRemoval(item, undefined, this.#state.expirations.through);
-    this.#state.take(item, false);
+    this.#state.remove(item, false);
   };
 
   constructor(state: ShardState) {
@@ -142,10 +142,10 @@ export class Sweeper {
           this.#state.isDirty(namespace, item)
         )
           continue;
-        this.#state.take(item, false);
+        this.#state.remove(item, false);
         freed++;
       }
-      if (this.#cursor === walkEnd) this.#endPass();
+      if (this.#cursor === scanEnd) this.#endPass();
     }
     range.length = 0;
     return freed;
@@ -189,6 +189,6 @@ export class Sweeper {
 
   #removeIfEmpty(namespace: Namespace): void {
     if (namespace.droppedAt === 0 || namespace.items > 0) return;
-    this.#state.forget(namespace);
+    this.#state.removeNamespace(namespace);
   }
 }

@@ -16,7 +16,7 @@ export function dueUnit(expiresAt: number): number {
 }
 
 /** The stored value for a unit: the number of units after the base, clamped to at least 1. */
-export function columnOf(unit: number, base: number): number {
+export function encodeDueUnit(unit: number, base: number): number {
   return Math.min(columnMax, Math.max(1, unit - base));
 }
 

@@ -11,7 +11,7 @@ import type { SegmentTable } from "./segment-table.js";
 import { IndexSegments } from "./segments.js";
 import { pageSlots } from "./slot-pages.js";
 
-const hashes = 2 ** 32;
+const hashSpace = 2 ** 32;
 /** Two adjacent segments merge when they have this many items together. */
 const mergedSize = 640;
 /** How many bits deeper the directory may be than for equally filled segments. */
@@ -22,13 +22,13 @@ const runMin = 128;
 /** The maximum depth to preallocate for expected items, enough for about 20 million. */
 const expectedBitsMax = 14;
 /** The maximum number of slots that one search for expired items examines. */
-const dueSlots = 8192;
+const expiryScanSlots = 8192;
 
 /**
  * The number of hashes in a segment of this depth. Exponentiation would take as long as a look-up.
  */
 function widthAt(depth: number): number {
-  return hashes / (1 << depth);
+  return hashSpace / (1 << depth);
 }
 
 /** Finds items by the hash of their keys. Several items may share a hash. */
@@ -45,14 +45,14 @@ export class HashIndex {
   #size = 0;
   /** Where `next` continues: the slot, and the hash as a signed integer. */
   #slot = 0;
-  #sought = 0;
+  #seekHash = 0;
   /** A lower bound on the time unit of the next expiry. */
-  #due = neverDue;
+  #nextExpiry = neverDue;
   /** The hash where the search for expired items continues. */
-  #dueFrom = 0;
+  #expiryCursor = 0;
   readonly #matches: Handle[] = [];
   /** The length of the current ascending run of inserts, and its first and last hash, halved. */
-  #run = 0;
+  #runLength = 0;
   #runFrom = 0;
   #runTo = 0;
   /** The number of items inserted in long runs. The rest are spread evenly over all hashes. */
@@ -62,7 +62,7 @@ export class HashIndex {
     this.#items = items;
     this.#table = table;
     this.#segments = new IndexSegments(items, table);
-    this.#beginEmpty();
+    this.#reset();
   }
 
   get size(): number {
@@ -77,14 +77,14 @@ export class HashIndex {
     const table = this.#table;
     const segment = this.#segmentOf(hash);
     const tag = table.tagOf(segment, hash);
-    this.#sought = hash | 0;
+    this.#seekHash = hash | 0;
     return this.#match(segment, tag, table.home(segment, tag));
   }
 
   /** The next item after the one that `seek` or `next` found. Nothing may change in between. */
   next(): Handle {
-    const segment = this.#segmentOf(this.#sought);
-    const tag = this.#table.tagOf(segment, this.#sought);
+    const segment = this.#segmentOf(this.#seekHash);
+    const tag = this.#table.tagOf(segment, this.#seekHash);
     return this.#match(segment, tag, this.#slot + 1);
   }
 
@@ -98,7 +98,7 @@ export class HashIndex {
     }
     const table = this.#table;
     this.#segments.add(segment, table.tagOf(segment, hash), item, expiresAt);
-    this.#due = Math.min(this.#due, table.dues[table.row(segment)]!);
+    this.#nextExpiry = Math.min(this.#nextExpiry, table.nextExpiries[table.row(segment)]!);
     this.#size++;
   }
 
@@ -112,17 +112,17 @@ export class HashIndex {
   }
 
   /** Updates the index after an item has moved in memory. */
-  moved(hash: number, from: Handle, to: Handle): void {
+  onMoved(hash: number, from: Handle, to: Handle): void {
     const segment = this.#segmentOf(hash);
     this.#segments.replace(segment, this.#table.tagOf(segment, hash), from, to);
   }
 
   /** Updates an item's expiry: shard time in ms, or 0 for never. */
-  expiresAt(hash: number, item: Handle, expiresAt: number): void {
+  setExpiry(hash: number, item: Handle, expiresAt: number): void {
     const table = this.#table;
     const segment = this.#segmentOf(hash);
-    this.#segments.expiresAt(segment, table.tagOf(segment, hash), item, expiresAt);
-    this.#due = Math.min(this.#due, table.dues[table.row(segment)]!);
+    this.#segments.setExpiry(segment, table.tagOf(segment, hash), item, expiresAt);
+    this.#nextExpiry = Math.min(this.#nextExpiry, table.nextExpiries[table.row(segment)]!);
   }
 
   /**
@@ -133,22 +133,22 @@ export class HashIndex {
    */
   range(from: number, out: Handle[], max = Number.POSITIVE_INFINITY): number {
     out.length = 0;
-    if (from >= hashes) return hashes;
+    if (from >= hashSpace) return hashSpace;
     const segment = this.#segmentOf(from);
     const tag = this.#segments.collect(segment, from, out, max);
-    return tag < 0 ? this.#endOf(segment, from) : this.#hashOf(segment, from, tag);
+    return tag < 0 ? this.#rangeEnd(segment, from) : this.#hashOf(segment, from, tag);
   }
 
   /** Whether some item has expired by `now`. May notice an expiry about a second late. */
   hasDue(now: number): boolean {
     const unit = Math.floor(now / dueUnitMs);
     this.#segments.now = unit;
-    if (unit < this.#due) return false;
-    this.#findDue(now, unit, 1, dueSlots);
+    if (unit < this.#nextExpiry) return false;
+    this.#findExpired(now, unit, 1, expiryScanSlots);
     const item = this.#matches[0];
     if (item === undefined) return false;
     // Start the next search for expired items at this item.
-    this.#dueFrom = this.#items.computeHash(item);
+    this.#expiryCursor = this.#items.computeHash(item);
     return true;
   }
 
@@ -164,8 +164,8 @@ export class HashIndex {
   ): number {
     const unit = dueUnit(now);
     this.#segments.now = unit;
-    if (unit < this.#due || limits.max <= 0) return 0;
-    this.#findDue(now, unit, limits.max, limits.slotsMax);
+    if (unit < this.#nextExpiry || limits.max <= 0) return 0;
+    this.#findExpired(now, unit, limits.max, limits.slotsMax);
     for (const item of this.#matches) visit(item);
     return this.#matches.length;
   }
@@ -182,27 +182,27 @@ export class HashIndex {
   }
 
   #releaseSegments(): void {
-    for (let from = 0; from < hashes; ) {
+    for (let from = 0; from < hashSpace; ) {
       const segment = this.#segmentOf(from);
-      from = this.#endOf(segment, from);
+      from = this.#rangeEnd(segment, from);
       this.#table.delete(segment);
     }
-    this.#beginEmpty();
+    this.#reset();
   }
 
-  #beginEmpty(): void {
+  #reset(): void {
     if (this.#bits > 1) this.#directory = new Uint32Array(2);
     this.#directory.fill(this.#table.empty);
     this.#bits = 1;
     this.#segmentCount = 1;
     this.#depths.fill(0);
     this.#depths[0] = 1;
-    this.#run = 0;
+    this.#runLength = 0;
     this.#runFrom = 0;
     this.#runTo = 0;
     this.#inRuns = 0;
-    this.#due = neverDue;
-    this.#dueFrom = 0;
+    this.#nextExpiry = neverDue;
+    this.#expiryCursor = 0;
   }
 
   /** @throws {AssertionError} when an item would not be found, or a count is wrong */
@@ -210,12 +210,15 @@ export class HashIndex {
     const table = this.#table;
     let size = 0;
     let segments = 0;
-    for (let from = 0; from < hashes; ) {
+    for (let from = 0; from < hashSpace; ) {
       const segment = this.#segmentOf(from);
       this.#segments.checkInvariants(segment);
       const row = table.row(segment);
-      assert(this.#due <= table.dues[row]!, "the index knows when something may be due");
-      const end = this.#endOf(segment, from);
+      assert(
+        this.#nextExpiry <= table.nextExpiries[row]!,
+        "the index knows when something may be due",
+      );
+      const end = this.#rangeEnd(segment, from);
       const width = widthAt(table.depth(segment));
       assert(end - from === width, "a segment begins where its range does");
       assert(this.#segmentOf(end - 1) === segment, "a segment has its whole range");
@@ -238,14 +241,14 @@ export class HashIndex {
   #recordOrder(hash: number): void {
     const half = hash >>> 1;
     if (half <= this.#runTo) {
-      this.#run = 0;
+      this.#runLength = 0;
       this.#runFrom = half;
     }
     this.#runTo = half;
-    if (++this.#run < runMin) return;
-    this.#inRuns += this.#run === runMin ? runMin : 1;
+    if (++this.#runLength < runMin) return;
+    this.#inRuns += this.#runLength === runMin ? runMin : 1;
     const spread = Math.max(0, this.#size - this.#inRuns);
-    const expected = spread + (this.#run * (hashes / 2)) / (half - this.#runFrom + 1);
+    const expected = spread + (this.#runLength * (hashSpace / 2)) / (half - this.#runFrom + 1);
     for (let segment = this.#segmentOf(hash); ; segment = this.#segmentOf(hash)) {
       const depth = this.#table.depth(segment);
       if (this.#segments.reserve(segment, expected / (1 << depth))) return;
@@ -274,13 +277,13 @@ export class HashIndex {
   }
 
   /** Visits each segment at most once, and fills `#matches` with up to `max` expired items. */
-  #findDue(now: number, unit: number, max: number, slotsMax: number): void {
+  #findExpired(now: number, unit: number, max: number, slotsMax: number): void {
     const table = this.#table;
     const matches = this.#matches;
     matches.length = 0;
     let slots = slotsMax;
     let due = neverDue;
-    let from = this.#dueFrom;
+    let from = this.#expiryCursor;
     // If the search started mid-segment, that segment is revisited at the end.
     for (
       let i = 0;
@@ -289,25 +292,25 @@ export class HashIndex {
     ) {
       const segment = this.#segmentOf(from);
       const row = table.row(segment);
-      const end = this.#endOf(segment, from);
-      if (table.dues[row]! <= unit) {
+      const end = this.#rangeEnd(segment, from);
+      if (table.nextExpiries[row]! <= unit) {
         if (slots <= 0) {
-          this.#dueFrom = from;
+          this.#expiryCursor = from;
           return;
         }
         slots -= table.slots(segment);
         const first = table.tagOf(segment, from);
         const tag = this.#segments.collectDue(segment, now, first, matches, max);
         if (matches.length >= max) {
-          this.#dueFrom = (tag < 0 ? end : this.#hashOf(segment, from, tag)) % hashes;
+          this.#expiryCursor = (tag < 0 ? end : this.#hashOf(segment, from, tag)) % hashSpace;
           return;
         }
       }
-      due = Math.min(due, table.dues[row]!);
-      from = end % hashes;
+      due = Math.min(due, table.nextExpiries[row]!);
+      from = end % hashSpace;
     }
-    this.#dueFrom = from;
-    this.#due = due;
+    this.#expiryCursor = from;
+    this.#nextExpiry = due;
   }
 
   /** Splits a segment, unless the directory would become too large for so few segments. */
@@ -327,7 +330,7 @@ export class HashIndex {
       this.#directory = new Uint32Array(2 * old.length).map((_, i) => old[i >>> 1]!);
       this.#bits++;
     }
-    const end = this.#endOf(segment, hash);
+    const end = this.#rangeEnd(segment, hash);
     const right = this.#segments.split(segment);
     this.#segmentCount++;
     this.#depths[depth]!--;
@@ -341,7 +344,7 @@ export class HashIndex {
     const depth = table.depth(segment);
     if (depth === 0) return;
     const width = widthAt(depth);
-    const from = this.#endOf(segment, hash) - width;
+    const from = this.#rangeEnd(segment, hash) - width;
     const isLeft = (from / width) % 2 === 0;
     const other = this.#segmentOf(isLeft ? from + width : from - width);
     const size = table.sizes[table.row(segment)]! + table.sizes[table.row(other)]!;
@@ -372,7 +375,7 @@ export class HashIndex {
   }
 
   /** The first hash after the range of the segment that contains `hash`. */
-  #endOf(segment: number, hash: number): number {
+  #rangeEnd(segment: number, hash: number): number {
     const width = widthAt(this.#table.depth(segment));
     return (Math.floor(hash / width) + 1) * width;
   }

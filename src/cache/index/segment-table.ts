@@ -16,7 +16,7 @@ const spareSlots = 16;
 const homesMax = 0x1_0000;
 
 /** Scratch space for entries being moved between slots, two words each. */
-export let moving = new Uint32Array(4096);
+export let scratchEntries = new Uint32Array(4096);
 
 /** A segment is identified by the offset of its record. */
 export class SegmentTable {
@@ -27,7 +27,7 @@ export class SegmentTable {
   /** The base of each segment's stored expiries, in units. */
   bases = new Float64Array(2);
   /** A lower bound on the time unit of each segment's next expiry. */
-  dues = new Float64Array(2);
+  nextExpiries = new Float64Array(2);
   #pageCounts = new Uint32Array(2);
   readonly #free: number[] = [];
   #end = 0;
@@ -58,7 +58,7 @@ export class SegmentTable {
     this.sizes[row] = 0;
     this.#pageCounts[row] = 0;
     this.bases[row] = 0;
-    this.dues[row] = neverDue;
+    this.nextExpiries[row] = neverDue;
     this.count++;
     return segment;
   }
@@ -102,13 +102,13 @@ export class SegmentTable {
     return this.pages.wordOf(page) + 2 * (slot & (pageSlots - 1));
   }
 
-  /** Copies all entries to `moving`, after the first `count`. */
-  take(segment: number, count: number): void {
+  /** Copies all entries to `scratchEntries`, after the first `count`. */
+  copyToScratch(segment: number, count: number): void {
     const size = this.sizes[this.row(segment)]!;
-    if (moving.length < 2 * (count + size)) {
+    if (scratchEntries.length < 2 * (count + size)) {
       const wider = new Uint32Array(4 * (count + size));
-      wider.set(moving);
-      moving = wider;
+      wider.set(scratchEntries);
+      scratchEntries = wider;
     }
     const slots = this.slots(segment);
     let to = 2 * count;
@@ -118,8 +118,8 @@ export class SegmentTable {
       for (let at = first; at < first + 2 * pageSlots; at += 2) {
         const item = region[at + 1]!;
         if (item === none) continue;
-        moving[to] = region[at]!;
-        moving[to + 1] = item;
+        scratchEntries[to] = region[at]!;
+        scratchEntries[to + 1] = item;
         to += 2;
       }
     }
@@ -138,11 +138,11 @@ export class SegmentTable {
       const word = this.wordOf(segment, first);
       region.fill(0, word, word + 2 * pageSlots);
       for (; at < 2 * to; at += 2) {
-        const next = Math.max(slot + 1, this.home(segment, moving[at]! >>> 16));
+        const next = Math.max(slot + 1, this.home(segment, scratchEntries[at]! >>> 16));
         if (next >= first + pageSlots) break;
         slot = next;
-        region[word + 2 * (slot - first)] = moving[at]!;
-        region[word + 2 * (slot - first) + 1] = moving[at + 1]!;
+        region[word + 2 * (slot - first)] = scratchEntries[at]!;
+        region[word + 2 * (slot - first) + 1] = scratchEntries[at + 1]!;
       }
     }
   }
@@ -157,7 +157,7 @@ export class SegmentTable {
     this.records[segment] = (homes << depthBits) | this.depth(segment);
     let slot = -1;
     for (let at = 2 * from; at < 2 * to; at += 2) {
-      slot = Math.max(slot + 1, Math.imul(moving[at]! >>> 16, homes) >>> 16);
+      slot = Math.max(slot + 1, Math.imul(scratchEntries[at]! >>> 16, homes) >>> 16);
     }
     return slot < slots - 1;
   }
@@ -167,8 +167,8 @@ export class SegmentTable {
     let count = this.#pageCounts[row]!;
     for (; count < pages; count++) {
       if (count > 0 && count % recordPages === 0) {
-        const more = this.#addRecord();
-        this.records[this.#pageWord(segment, count - 1) + linkWord - recordPages] = more;
+        const overflow = this.#addRecord();
+        this.records[this.#pageWord(segment, count - 1) + linkWord - recordPages] = overflow;
       }
       const word = this.#pageWord(segment, count);
       this.records[word] = this.pages.add(word);
@@ -208,7 +208,7 @@ export class SegmentTable {
     this.records = wider(new Uint32Array(rows * recordWords), this.records);
     this.sizes = wider(new Uint32Array(rows), this.sizes);
     this.bases = wider(new Float64Array(rows), this.bases);
-    this.dues = wider(new Float64Array(rows), this.dues);
+    this.nextExpiries = wider(new Float64Array(rows), this.nextExpiries);
     this.#pageCounts = wider(new Uint32Array(rows), this.#pageCounts);
   }
 }

@@ -4,9 +4,9 @@
 
 import { assert } from "../../base/assert.js";
 import { type Handle, none } from "../eviction/item-access.js";
-import { columnMax, columnOf, driftMax, dueUnit, neverDue } from "./due-column.js";
+import { columnMax, driftMax, dueUnit, encodeDueUnit, neverDue } from "./due-column.js";
 import type { IndexedItems } from "./indexed-items.js";
-import { moving, type SegmentTable } from "./segment-table.js";
+import { type SegmentTable, scratchEntries } from "./segment-table.js";
 import { pageSlots } from "./slot-pages.js";
 
 /** The load factor at which a segment gets another page. */
@@ -123,7 +123,7 @@ export class IndexSegments {
     this.table.regionOf(segment, slot)[this.table.wordOf(segment, slot) + 1] = to;
   }
 
-  expiresAt(segment: number, tag: number, item: Handle, expiresAt: number): void {
+  setExpiry(segment: number, tag: number, item: Handle, expiresAt: number): void {
     const slot = this.#slotOf(segment, tag, item);
     const word = (tag << 16) | this.#encodeExpiry(segment, expiresAt);
     this.table.regionOf(segment, slot)[this.table.wordOf(segment, slot)] = word;
@@ -132,17 +132,17 @@ export class IndexSegments {
   /** Makes a segment the left half of its range, and returns the right half. */
   split(segment: number): number {
     const { table } = this;
-    table.take(segment, 0);
+    table.copyToScratch(segment, 0);
     const size = table.sizes[table.row(segment)]!;
     let middle = 0;
-    while (middle < size && moving[2 * middle]! >>> 31 === 0) middle++;
+    while (middle < size && scratchEntries[2 * middle]! >>> 31 === 0) middle++;
     const depth = table.depth(segment) + 1;
     const right = table.create(depth);
     table.bases[table.row(right)] = table.bases[table.row(segment)]!;
-    table.dues[table.row(right)] = table.dues[table.row(segment)]!;
+    table.nextExpiries[table.row(right)] = table.nextExpiries[table.row(segment)]!;
     table.setDepth(segment, depth);
-    this.#deepen(segment, 0, middle);
-    this.#deepen(right, middle, size);
+    this.#retag(segment, 0, middle);
+    this.#retag(right, middle, size);
     table.fill(segment, pagesFor(middle), 0, middle);
     table.fill(right, pagesFor(size - middle), middle, size);
     return right;
@@ -155,15 +155,18 @@ export class IndexSegments {
     this.#rebase(left, base);
     this.#rebase(right, base);
     const row = table.row(left);
-    table.dues[row] = Math.min(table.dues[row]!, table.dues[table.row(right)]!);
+    table.nextExpiries[row] = Math.min(
+      table.nextExpiries[row]!,
+      table.nextExpiries[table.row(right)]!,
+    );
     const middle = table.sizes[row]!;
     const size = middle + table.sizes[table.row(right)]!;
-    table.take(left, 0);
-    table.take(right, middle);
+    table.copyToScratch(left, 0);
+    table.copyToScratch(right, middle);
     for (let at = 0; at < 2 * size; at += 2) {
-      const word = moving[at]!;
+      const word = scratchEntries[at]!;
       const half = at < 2 * middle ? 0 : 0x8000_0000;
-      moving[at] = half | ((word >>> 1) & 0x7fff_0000) | (word & columnMax);
+      scratchEntries[at] = half | ((word >>> 1) & 0x7fff_0000) | (word & columnMax);
     }
     table.delete(right);
     table.setDepth(left, table.depth(left) - 1);
@@ -179,7 +182,7 @@ export class IndexSegments {
     const first = table.tagOf(segment, from);
     const slots = table.slots(segment);
     let before = -1;
-    let equals = 0;
+    let sameTag = 0;
     for (let slot = table.home(segment, first); slot < slots; slot++) {
       const region = table.regionOf(segment, slot);
       const at = table.wordOf(segment, slot);
@@ -188,11 +191,11 @@ export class IndexSegments {
       if (item === none || tag < first) continue;
       if (tag === first && this.#items.computeHash(item) < from) continue;
       if (out.length >= max && tag !== before) return tag;
-      equals = tag === before ? equals + 1 : 0;
+      sameTag = tag === before ? sameTag + 1 : 0;
       before = tag;
       out.push(item);
       // Slots are not ordered within equal tags.
-      if (equals > 0) this.#sink(out, equals);
+      if (sameTag > 0) this.#insertSorted(out, sameTag);
     }
     return -1;
   }
@@ -230,13 +233,13 @@ export class IndexSegments {
         } else {
           // The stored expiry was too early, or its time unit has not ended yet.
           const storedUnit = dueUnit(expiresAt);
-          region[at] = (word & ~columnMax) | columnOf(storedUnit, base);
+          region[at] = (word & ~columnMax) | encodeDueUnit(storedUnit, base);
           due = Math.min(due, storedUnit, base + columnMax);
         }
       }
       slot = (slot | lastInPage) + 1;
     }
-    if (from === 0 && out.length === before) table.dues[row] = due;
+    if (from === 0 && out.length === before) table.nextExpiries[row] = due;
     return -1;
   }
 
@@ -274,7 +277,7 @@ export class IndexSegments {
       const storedUnit = table.bases[row]! + column;
       assert(column === 1 || storedUnit <= dueUnit(expiresAt), "nothing is filed late");
       const due = Math.min(dueUnit(expiresAt), storedUnit);
-      assert(table.dues[row]! <= due, "a segment knows when something may be due");
+      assert(table.nextExpiries[row]! <= due, "a segment knows when something may be due");
     }
     assert(gap === slots - 1, "the last slot is empty");
     assert(size === table.sizes[row], "a segment counts its items");
@@ -298,64 +301,64 @@ export class IndexSegments {
 
   #resize(segment: number, pages: number): void {
     const size = this.table.sizes[this.table.row(segment)]!;
-    this.table.take(segment, 0);
+    this.table.copyToScratch(segment, 0);
     this.table.fill(segment, pages, 0, size);
   }
 
   #encodeExpiry(segment: number, expiresAt: number): number {
     if (expiresAt === 0) return 0;
-    const { bases, dues } = this.table;
+    const { bases, nextExpiries } = this.table;
     const row = this.table.row(segment);
     const unit = dueUnit(expiresAt);
-    if (dues[row] === neverDue) {
+    if (nextExpiries[row] === neverDue) {
       bases[row] = unit - this.now > unitsAheadMax ? unit - driftMax : this.now;
     }
-    dues[row] = Math.min(dues[row]!, unit, bases[row]! + columnMax);
-    return columnOf(unit, bases[row]!);
+    nextExpiries[row] = Math.min(nextExpiries[row]!, unit, bases[row]! + columnMax);
+    return encodeDueUnit(unit, bases[row]!);
   }
 
   /** Converts all stored expiries to another base. Out-of-range values are clamped. */
   #rebase(segment: number, base: number): void {
     const { table } = this;
     const row = table.row(segment);
-    const by = base - table.bases[row]!;
-    if (by === 0) return;
+    const delta = base - table.bases[row]!;
+    if (delta === 0) return;
     const slots = table.slots(segment);
     for (let slot = 0; slot < slots; slot++) {
       const region = table.regionOf(segment, slot);
       const at = table.wordOf(segment, slot);
       const column = region[at]! & columnMax;
-      if (column > 1) region[at] = (region[at]! & ~columnMax) | columnOf(column, by);
+      if (column > 1) region[at] = (region[at]! & ~columnMax) | encodeDueUnit(column, delta);
     }
     table.bases[row] = base;
-    if (table.dues[row] !== neverDue) {
-      table.dues[row] = Math.min(table.dues[row]!, base + columnMax);
+    if (table.nextExpiries[row] !== neverDue) {
+      table.nextExpiries[row] = Math.min(table.nextExpiries[row]!, base + columnMax);
     }
   }
 
   /** Computes new tags for entries whose segment is now one bit deeper. */
-  #deepen(segment: number, from: number, to: number): void {
+  #retag(segment: number, from: number, to: number): void {
     for (let at = 2 * from; at < 2 * to; at += 2) {
-      const item = moving[at + 1]!;
-      const column = moving[at]! & columnMax;
+      const item = scratchEntries[at + 1]!;
+      const column = scratchEntries[at]! & columnMax;
       const tag = this.table.tagOf(segment, this.#items.computeHash(item));
       let cursor = at;
       // Only entries that had equal tags can be out of order.
-      for (; cursor > 2 * from && moving[cursor - 2]! >>> 16 > tag; cursor -= 2) {
-        moving[cursor] = moving[cursor - 2]!;
-        moving[cursor + 1] = moving[cursor - 1]!;
+      for (; cursor > 2 * from && scratchEntries[cursor - 2]! >>> 16 > tag; cursor -= 2) {
+        scratchEntries[cursor] = scratchEntries[cursor - 2]!;
+        scratchEntries[cursor + 1] = scratchEntries[cursor - 1]!;
       }
-      moving[cursor] = (tag << 16) | column;
-      moving[cursor + 1] = item;
+      scratchEntries[cursor] = (tag << 16) | column;
+      scratchEntries[cursor + 1] = item;
     }
   }
 
-  /** Moves the last item of `out` to its place among the `equals` items before it. */
-  #sink(out: Handle[], equals: number): void {
+  /** Moves the last item of `out` to its place among the `sameTag` items before it. */
+  #insertSorted(out: Handle[], sameTag: number): void {
     const item = out[out.length - 1]!;
     const hash = this.#items.computeHash(item);
     let at = out.length - 1;
-    const min = at - equals;
+    const min = at - sameTag;
     for (; at > min && this.#items.computeHash(out[at - 1]!) > hash; at--) {
       out[at] = out[at - 1]!;
     }

@@ -32,11 +32,11 @@ export class IndexPages {
   /** Adds a page. `owner` is what {@link IndexPages.remove} returns when the page moves. */
   add(owner: number): number {
     const page = this.#count++;
-    if (page === this.#owners.length) this.#setOwners(2 * page);
+    if (page === this.#owners.length) this.#resizeOwners(2 * page);
     this.#owners[page] = owner;
     const region = this.regions[page >>> 4];
     if (region === undefined) this.regions.push(new Uint32Array(regionPages * pageWords));
-    else if (this.wordOf(page) === region.length) this.#setFirst(2 * page);
+    else if (this.wordOf(page) === region.length) this.#resizeFirstRegion(2 * page);
     return page;
   }
 
@@ -54,21 +54,21 @@ export class IndexPages {
     if (this.regions.length > ((last + regionPages / 2) >>> 4) + 1) this.regions.pop();
     const first = this.regions[0]!.length / pageWords;
     if (this.regions.length === 1 && last >= pagesMin && 4 * last <= first) {
-      this.#setFirst(first / 2);
+      this.#resizeFirstRegion(first / 2);
     }
     if (4 * last <= this.#owners.length && last >= pagesMin) {
-      this.#setOwners(this.#owners.length / 2);
+      this.#resizeOwners(this.#owners.length / 2);
     }
     return page === last ? 0 : owner;
   }
 
-  #setFirst(pages: number): void {
+  #resizeFirstRegion(pages: number): void {
     const region = new Uint32Array(pages * pageWords);
     region.set(this.regions[0]!.subarray(0, region.length));
     this.regions[0] = region;
   }
 
-  #setOwners(pages: number): void {
+  #resizeOwners(pages: number): void {
     const owners = new Uint32Array(pages);
     owners.set(this.#owners.subarray(0, pages));
     this.#owners = owners;

@@ -4,14 +4,14 @@
 import type { Epoch } from "../../model/ids.js";
 
 /** The placeholder code for an epoch when all real codes are in use. */
-export const uncoded = 63;
+export const noEpochCode = 63;
 const cacheSlots = 64;
 
 /** A reference-counted table of the epochs in use, indexed by code. */
 export class EpochCodes {
-  readonly #epochs = new Float64Array(uncoded);
+  readonly #epochs = new Float64Array(noEpochCode);
   /** The number of items with each code. */
-  readonly #items = new Uint32Array(uncoded + 1);
+  readonly #refCounts = new Uint32Array(noEpochCode + 1);
   /** Caches each epoch's code by its low bits, since writes alternate between shards. */
   readonly #codeCache = new Uint8Array(cacheSlots);
 
@@ -19,17 +19,17 @@ export class EpochCodes {
     return this.#epochs[code]! as Epoch;
   }
 
-  /** The code of an epoch, or {@link uncoded}. It stays valid as long as an item has it. */
+  /** The code of an epoch, or {@link noEpochCode}. It stays valid as long as an item has it. */
   codeOf(epoch: number): number {
     const cached = this.#codeCache[epoch & (cacheSlots - 1)]!;
-    return this.#epochs[cached] === epoch ? cached : this.#seek(epoch);
+    return this.#epochs[cached] === epoch ? cached : this.#findOrAssign(epoch);
   }
 
-  #seek(epoch: number): number {
+  #findOrAssign(epoch: number): number {
     let code = this.#epochs.indexOf(epoch);
     if (code < 0) {
-      code = this.#items.indexOf(0);
-      if (code < 0 || code === uncoded) return uncoded;
+      code = this.#refCounts.indexOf(0);
+      if (code < 0 || code === noEpochCode) return noEpochCode;
       this.#epochs[code] = epoch;
     }
     this.#codeCache[epoch & (cacheSlots - 1)] = code;
@@ -38,11 +38,11 @@ export class EpochCodes {
 
   /** Counts one more item that uses this code. */
   add(code: number): void {
-    this.#items[code]!++;
+    this.#refCounts[code]!++;
   }
 
   /** Counts one fewer item that uses this code. */
   remove(code: number): void {
-    this.#items[code]!--;
+    this.#refCounts[code]!--;
   }
 }

@@ -17,8 +17,8 @@ export class ItemAllocator {
   readonly #arena: Arena;
   readonly #pieces: Pieces;
   #slot: Handle = none;
-  #first: Handle = none;
-  #content = 0;
+  #firstPiece: Handle = none;
+  #contentBytes = 0;
   /** Reserved for the other items of a group. */
   #group = new Reservations();
   /** Reserved for the items of earlier groups, which are stored later. */
@@ -31,7 +31,7 @@ export class ItemAllocator {
   }
 
   /** The size of an item's contents, with a head if it needs one (item-head.ts). */
-  contentOf(key: number, value: number, extras: number): number {
+  contentBytes(key: number, value: number, extras: number): number {
     const plain = key + value + extras;
     const isShort = key <= shortKeyMax && value <= shortValueMax && plain <= this.inlineMax;
     return isShort ? plain : headBytes + plain;
@@ -51,15 +51,15 @@ export class ItemAllocator {
    */
   reserve(content: number): boolean {
     // Replacing an item of the same size leaves the reservation unchanged.
-    const isReserved = content === this.#content && this.#slot !== none;
+    const isReserved = content === this.#contentBytes && this.#slot !== none;
     if (isReserved && this.#group.isEmpty) return true;
     this.release();
-    this.#content = content;
+    this.#contentBytes = content;
     this.#slot = this.#allocateSlot(content);
     if (this.#slot === none || content <= this.inlineMax) return this.#slot !== none;
-    this.#first = this.#pieces.allocate(content);
-    if (this.#first === none) this.release();
-    return this.#first !== none;
+    this.#firstPiece = this.#pieces.allocate(content);
+    if (this.#firstPiece === none) this.release();
+    return this.#firstPiece !== none;
   }
 
   /** Adds a reservation for one more item. Returns false if out of memory. */
@@ -108,9 +108,9 @@ export class ItemAllocator {
   release(): void {
     this.#free(this.#group);
     if (this.#slot !== none) this.#arena.free(this.#slot);
-    this.#pieces.free(this.#first);
+    this.#pieces.free(this.#firstPiece);
     this.#slot = none;
-    this.#first = none;
+    this.#firstPiece = none;
   }
 
   /** Tracks a relocated slot. Returns whether it is the reserved slot, which holds no item yet. */
@@ -118,7 +118,7 @@ export class ItemAllocator {
     if (this.#group.onMoved(from, to)) return true;
     // ⚑ deferred-room-follows-moves
     for (const reserved of this.#detached) if (reserved.onMoved(from, to)) return true;
-    if (from === this.#first) this.#first = to;
+    if (from === this.#firstPiece) this.#firstPiece = to;
     if (from !== this.#slot) return false;
     this.#slot = to;
     return true;
@@ -128,7 +128,7 @@ export class ItemAllocator {
   takeSlot(content: number): Handle {
     const retained = this.#group.isEmpty ? none : this.#group.take("slot", content);
     if (retained !== none) return retained;
-    if (this.#slot === none || content !== this.#content) return this.#allocateSlot(content);
+    if (this.#slot === none || content !== this.#contentBytes) return this.#allocateSlot(content);
     const slot = this.#slot;
     this.#slot = none;
     return slot;
@@ -138,9 +138,10 @@ export class ItemAllocator {
   takePieces(content: number): Handle {
     const retained = this.#group.take("first", content);
     if (retained !== none) return retained;
-    if (this.#first === none || content !== this.#content) return this.#pieces.allocate(content);
-    const first = this.#first;
-    this.#first = none;
+    if (this.#firstPiece === none || content !== this.#contentBytes)
+      return this.#pieces.allocate(content);
+    const first = this.#firstPiece;
+    this.#firstPiece = none;
     return first;
   }
 

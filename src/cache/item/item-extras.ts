@@ -10,11 +10,11 @@ import { pooledCopy } from "../../base/byte-pool.js";
 import type { ValueOf } from "../../base/shape.js";
 import { hasOptionalFields, optionalFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
-import type { ItemCopy } from "../../model/shard-store.js";
+import type { TransferredItem } from "../../model/shard-store.js";
 import { footprintOf } from "../footprint.js";
 
 /** The fields stored in an item. Its time follows from its version (write-times.ts). */
-export type StoredFields = Omit<ItemCopy, "namespace" | "key" | "frequency" | "writtenAt">;
+export type StoredFields = Omit<TransferredItem, "namespace" | "key" | "frequency" | "writtenAt">;
 
 /** The stored fields except the version, which comes from the record's sequence. */
 export type ItemContent = Omit<StoredFields, "version">;
@@ -24,7 +24,7 @@ export type OptionalFields = ValueOf<typeof optionalFields>;
 export type Extras = {
   /** The version's epoch, and the difference from the stamp to the version. */
   readonly epoch: number;
-  readonly back: number;
+  readonly stampDelta: number;
   readonly tags: readonly string[];
   readonly optionalFields: OptionalFields;
 };
@@ -39,7 +39,7 @@ const taggedHeadBytes = 13;
 
 export const noExtras: Extras = {
   epoch: 0,
-  back: 0,
+  stampDelta: 0,
   tags: [],
   optionalFields: optionalFields.usual,
 };
@@ -77,54 +77,54 @@ export function decodeExtras(bytes: Uint8Array, at: number): Extras {
   const count = bytes[at + tagsOffset]!;
   const reader = new Reader(bytes, at + (count > 0 ? taggedHeadBytes : survivedOffset));
   const epoch = reader.varint();
-  const back = reader.varint();
+  const stampDelta = reader.varint();
   const tags: string[] = [];
   for (let i = 0; i < count; i++) tags.push(reader.string());
   const fields = optionalFields.read(reader);
-  if (fields.pages === undefined) return { epoch, back, tags, optionalFields: fields };
+  if (fields.pages === undefined) return { epoch, stampDelta, tags, optionalFields: fields };
   // Copy the id: the step's record refers to it, and is logged after these bytes are overwritten.
   const pages = { id: pooledCopy(fields.pages.id), footprint: fields.pages.footprint };
-  return { epoch, back, tags, optionalFields: { ...fields, pages } };
+  return { epoch, stampDelta, tags, optionalFields: { ...fields, pages } };
 }
 
-/** {@link Extras.back} alone, which every read of a modified item needs. */
-export function stampDeltaIn(bytes: Uint8Array, at: number): number {
+/** {@link Extras.stampDelta} alone, which every read of a modified item needs. */
+export function readStampDelta(bytes: Uint8Array, at: number): number {
   const reader = new Reader(
     bytes,
-    at + (tagCountIn(bytes, at) > 0 ? taggedHeadBytes : survivedOffset),
+    at + (readTagCount(bytes, at) > 0 ? taggedHeadBytes : survivedOffset),
   );
   reader.varint();
   return reader.varint();
 }
 
-export function chargeIn(bytes: Uint8Array, at: number): number {
+export function readFootprint(bytes: Uint8Array, at: number): number {
   const high = (bytes[at + 2]! | (bytes[at + 3]! << 8)) << 16;
   return (bytes[at]! | (bytes[at + 1]! << 8) | high) >>> 0;
 }
 
-export function tagCountIn(bytes: Uint8Array, at: number): number {
+export function readTagCount(bytes: Uint8Array, at: number): number {
   return bytes[at + tagsOffset]!;
 }
 
 /** The start of a tagged item's first tag. Each tag is length-prefixed. */
-export function firstTagIn(bytes: Uint8Array, at: number): number {
+export function firstTagOffset(bytes: Uint8Array, at: number): number {
   let start = at + taggedHeadBytes;
   for (let varints = 0; varints < 2; start++) if (bytes[start]! < 0x80) varints++;
   return start;
 }
 
 /** The last invalidation that a tagged item was checked against and survived; 0 means none. */
-export function survivedIn(bytes: Uint8Array, at: number): Sequence {
+export function readCheckedAt(bytes: Uint8Array, at: number): Sequence {
   for (let i = 0; i < 8; i++) floatBytes[i] = bytes[at + survivedOffset + i]!;
   return float[0]! as Sequence;
 }
 
-export function setSurvived(bytes: Uint8Array, at: number, sequence: Sequence): void {
+export function writeCheckedAt(bytes: Uint8Array, at: number, sequence: Sequence): void {
   float[0] = sequence;
   for (let i = 0; i < 8; i++) bytes[at + survivedOffset + i] = floatBytes[i]!;
 }
 
 /** When an item with these contents may be removed: expiry plus grace period; 0 means never. */
-export function endOf({ expiresAt, graceMs }: ItemContent): number {
+export function removalTimeOf({ expiresAt, graceMs }: ItemContent): number {
   return expiresAt === 0 ? 0 : expiresAt + graceMs;
 }

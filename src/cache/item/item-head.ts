@@ -21,7 +21,7 @@ const head = new Uint8Array(headBytes);
 const headView = new DataView(head.buffer);
 
 /** The result is valid until the next call: allocating would add 20% to the cost of a store. */
-export function itemHead(keyLength: number, valueLength: number, hash: number): Uint8Array {
+export function encodeHead(keyLength: number, valueLength: number, hash: number): Uint8Array {
   headView.setUint16(0, keyLength, true);
   headView.setUint16(2, valueLength, true);
   headView.setUint32(4, hash, true);
@@ -29,12 +29,12 @@ export function itemHead(keyLength: number, valueLength: number, hash: number): 
 }
 
 /** The key's length in a head that begins at `at`. */
-export function keyLengthIn(bytes: Uint8Array, at: number): number {
+export function readKeyLength(bytes: Uint8Array, at: number): number {
   // The longest length wraps to 0.
   return bytes[at]! | (bytes[at + 1]! << 8) || keyLengthMax;
 }
 
-export function valueLengthIn(bytes: Uint8Array, at: number): number {
+export function readValueLength(bytes: Uint8Array, at: number): number {
   return bytes[at + 2]! | (bytes[at + 3]! << 8);
 }
 
@@ -43,7 +43,7 @@ export function setValueLength(bytes: Uint8Array, at: number, length: number): v
   bytes[at + 3] = length >>> 8;
 }
 
-export function keyHashIn(bytes: Uint8Array, at: number): number {
+export function readKeyHash(bytes: Uint8Array, at: number): number {
   const low = bytes[at + 4]! | (bytes[at + 5]! << 8);
   return (low | (bytes[at + 6]! << 16) | (bytes[at + 7]! << 24)) >>> 0;
 }

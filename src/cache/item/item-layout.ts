@@ -25,33 +25,33 @@ import { type Handle, none } from "../eviction/item-access.js";
 import type { SharedItems } from "../eviction/shard-order.js";
 import { plainFootprint } from "../footprint.js";
 import type { Arena } from "../memory/arena.js";
-import { EpochCodes, uncoded } from "./epoch-codes.js";
+import { EpochCodes, noEpochCode } from "./epoch-codes.js";
 import { ItemAllocator } from "./item-allocator.js";
 import {
-  chargeIn,
   decodeExtras,
   deltaMax,
   type Extras,
   encodeExtras,
-  firstTagIn,
+  firstTagOffset,
   type ItemContent,
   noExtras,
   type OptionalFields,
+  readCheckedAt,
+  readFootprint,
+  readStampDelta,
+  readTagCount,
   type StoredFields,
-  setSurvived,
-  stampDeltaIn,
-  survivedIn,
-  tagCountIn,
+  writeCheckedAt,
 } from "./item-extras.js";
 import {
+  encodeHead,
   headBytes,
-  itemHead,
-  keyHashIn,
-  keyLengthIn,
+  readKeyHash,
+  readKeyLength,
+  readValueLength,
   setValueLength,
   shortKeyMax,
   shortValueMax,
-  valueLengthIn,
 } from "./item-head.js";
 import { LargeItems } from "./large-items.js";
 import { headerBytes, Pieces } from "./pieces.js";
@@ -94,7 +94,7 @@ export class ItemLayout implements SharedItems {
   readonly #words: readonly Uint32Array[];
   readonly #bytes: readonly Uint8Array[];
   readonly #views: readonly DataView[];
-  readonly room: ItemAllocator;
+  readonly allocator: ItemAllocator;
   readonly #epochs = new EpochCodes();
   readonly #pieces: Pieces;
   readonly #large: LargeItems;
@@ -115,7 +115,7 @@ export class ItemLayout implements SharedItems {
     this.#views = arena.views;
     this.#pieces = new Pieces(arena);
     this.#large = new LargeItems(this.#pieces);
-    this.room = new ItemAllocator(arena, this.#pieces);
+    this.allocator = new ItemAllocator(arena, this.#pieces);
   }
 
   /** Sets the hash seed for an owner's keys. */
@@ -128,27 +128,27 @@ export class ItemLayout implements SharedItems {
     this.#seeds[owner] = seed;
   }
 
-  /** The size of an item's contents, for {@link ItemLayout.room}. */
-  contentOf(keyLength: number, fields: ItemContent, version: Sequence): number {
-    const extras = encodeExtras(keyLength, fields, version, this.#codeOf(version) !== uncoded);
-    return this.room.contentOf(keyLength, fields.value.length, extras.length);
+  /** The size of an item's contents, for {@link ItemLayout.allocator}. */
+  contentBytes(keyLength: number, fields: ItemContent, version: Sequence): number {
+    const extras = encodeExtras(keyLength, fields, version, this.#codeOf(version) !== noEpochCode);
+    return this.allocator.contentBytes(keyLength, fields.value.length, extras.length);
   }
 
   /** Writes a new item, which is in no list yet. Returns {@link none} if out of memory. */
   create(owner: number, key: Uint8Array, fields: ItemContent, version: Sequence): Handle {
     const { value } = fields;
     const epoch = this.#codeOf(version);
-    const extras = encodeExtras(key.length, fields, version, epoch !== uncoded);
-    const content = this.room.contentOf(key.length, value.length, extras.length);
+    const extras = encodeExtras(key.length, fields, version, epoch !== noEpochCode);
+    const content = this.allocator.contentBytes(key.length, value.length, extras.length);
     const isShort = content === key.length + value.length + extras.length;
-    const isInline = content <= this.room.inlineMax;
-    const item = this.room.takeSlot(content);
+    const isInline = content <= this.allocator.inlineMax;
+    const item = this.allocator.takeSlot(content);
     if (item === none) return none;
     const head = isShort
       ? noBytes
-      : itemHead(key.length, value.length, hashRange(key, 0, key.length, this.#seeds[owner]!));
+      : encodeHead(key.length, value.length, hashRange(key, 0, key.length, this.#seeds[owner]!));
     if (!isInline) {
-      const first = this.room.takePieces(content);
+      const first = this.allocator.takePieces(content);
       if (first === none) {
         this.#arena.free(item);
         return none;
@@ -184,16 +184,16 @@ export class ItemLayout implements SharedItems {
     const { source: bytes, start: key, length: keyLength } = this;
     const { value } = fields;
     const epoch = this.#codeOf(version);
-    const extras = encodeExtras(keyLength, fields, version, epoch !== uncoded);
+    const extras = encodeExtras(keyLength, fields, version, epoch !== noEpochCode);
     const at = (item & slotMask) << 1;
     const words = this.#words[item >>> regionShift]!;
     const word = words[at + 5]!;
     const hasHead = key > (at << 2) + headerBytes;
-    const oldLength = hasHead ? valueLengthIn(bytes, key - headBytes) : word >>> valueShift;
+    const oldLength = hasHead ? readValueLength(bytes, key - headBytes) : word >>> valueShift;
     if (value.length !== oldLength || extras.length > 0 || (word & extrasBit) !== 0) {
       const plain = keyLength + value.length + extras.length;
-      const content = this.room.contentOf(keyLength, value.length, extras.length);
-      if (hasHead !== content > plain || !this.room.fits(item, content)) return false;
+      const content = this.allocator.contentBytes(keyLength, value.length, extras.length);
+      if (hasHead !== content > plain || !this.allocator.fits(item, content)) return false;
       if (hasHead) setValueLength(bytes, key - headBytes, value.length);
       else words[at + 5] = (word & ~(shortValueMax << valueShift)) | (value.length << valueShift);
     }
@@ -211,8 +211,8 @@ export class ItemLayout implements SharedItems {
     this.#locateKey(item);
     const keyLength = this.length;
     const head = ((this.#word(item, 4) >>> keyShift) & keyMask) === 0 ? headBytes : 0;
-    const content = this.room.contentOf(keyLength, length, 0);
-    if (content !== head + keyLength + length || !this.room.fits(item, content)) return false;
+    const content = this.allocator.contentBytes(keyLength, length, 0);
+    if (content !== head + keyLength + length || !this.allocator.fits(item, content)) return false;
     return headerBytes + head + keyLength + peak <= this.#arena.slotBytes(item);
   }
 
@@ -247,14 +247,14 @@ export class ItemLayout implements SharedItems {
   }
 
   /** Handles a relocated slot. Returns whether it holds an item, whose owner must be notified. */
-  moved(from: Handle, to: Handle): boolean {
-    if (this.room.onMoved(from, to)) return false;
+  onMoved(from: Handle, to: Handle): boolean {
+    if (this.allocator.onMoved(from, to)) return false;
     if (this.#pieces.isPiece(to)) {
-      this.#pieces.moved(to);
+      this.#pieces.onMoved(to);
       return false;
     }
     this.#lastItem = none;
-    if (this.#isLarge(to)) this.#large.moved(to);
+    if (this.#isLarge(to)) this.#large.onMoved(to);
     return true;
   }
 
@@ -277,7 +277,7 @@ export class ItemLayout implements SharedItems {
   }
 
   /** Like {@link matches}, for a key in a frame. */
-  holds(item: Handle, owner: number, plain: PlainItem): boolean {
+  matchesPlain(item: Handle, owner: number, plain: PlainItem): boolean {
     const at = (item & slotMask) << 1;
     const word = this.#words[item >>> regionShift]![at + 4]!;
     if (word >>> ownerShift !== owner) return false;
@@ -300,7 +300,7 @@ export class ItemLayout implements SharedItems {
     if (((words[at + 4]! >>> keyShift) & keyMask) === 0 || (word & extrasBit) !== 0) return false;
     if (word >>> valueShift !== plain.valueEnd - plain.valueAt) return false;
     const { sequence } = plain;
-    return sequence - plain.stamp < deltaMax && this.#codeOf(sequence) !== uncoded;
+    return sequence - plain.stamp < deltaMax && this.#codeOf(sequence) !== noEpochCode;
   }
 
   /** Like {@link overwrite}, for a record that satisfies {@link isSameSize}. */
@@ -331,7 +331,7 @@ export class ItemLayout implements SharedItems {
   }
 
   /** The item that {@link matches} found last, if it has this hash; otherwise {@link none}. */
-  foundLast(hash: number): Handle {
+  lastMatch(hash: number): Handle {
     return (hash | 0) === this.#lastHash ? this.#lastItem : none;
   }
 
@@ -393,7 +393,7 @@ export class ItemLayout implements SharedItems {
 
   version(item: Handle): Sequence {
     const code = (this.#word(item, 5) >>> epochShift) & epochMask;
-    const epoch = code === uncoded ? this.extras(item).epoch : this.#epochs.epochOf(code);
+    const epoch = code === noEpochCode ? this.extras(item).epoch : this.#epochs.epochOf(code);
     return (epoch * two32 + this.#word(item, 2)) as Sequence;
   }
 
@@ -402,11 +402,11 @@ export class ItemLayout implements SharedItems {
   }
 
   stamp(item: Handle): Sequence {
-    const back = (this.#word(item, 5) >>> deltaShift) & deltaMax;
+    const delta = (this.#word(item, 5) >>> deltaShift) & deltaMax;
     const version = this.version(item);
-    if (back < deltaMax) return (version - back) as Sequence;
+    if (delta < deltaMax) return (version - delta) as Sequence;
     const at = this.#locateExtras(item);
-    return (version - stampDeltaIn(this.source, at)) as Sequence;
+    return (version - readStampDelta(this.source, at)) as Sequence;
   }
 
   /** Shard time; 0 means never. */
@@ -445,25 +445,25 @@ export class ItemLayout implements SharedItems {
 
   isTagged(item: Handle): boolean {
     const at = this.#locateExtras(item);
-    return at >= 0 && tagCountIn(this.source, at) > 0;
+    return at >= 0 && readTagCount(this.source, at) > 0;
   }
 
   /** Locates an item's length-prefixed tags at `start` in `source`, and returns their count. */
   locateTags(item: Handle): number {
     const at = this.#locateExtras(item);
-    this.start = firstTagIn(this.source, at);
-    return tagCountIn(this.source, at);
+    this.start = firstTagOffset(this.source, at);
+    return readTagCount(this.source, at);
   }
 
   /** The last invalidation that a tagged item was checked against and survived; 0 means none. */
-  survived(item: Handle): Sequence {
+  checkedAt(item: Handle): Sequence {
     const at = this.#locateExtras(item);
-    return survivedIn(this.source, at);
+    return readCheckedAt(this.source, at);
   }
 
-  setSurvived(item: Handle, sequence: Sequence): void {
+  setCheckedAt(item: Handle, sequence: Sequence): void {
     const at = this.#locateExtras(item);
-    setSurvived(this.source, at, sequence);
+    writeCheckedAt(this.source, at, sequence);
     if (this.#isLarge(item)) this.#large.setExtras(item, this.source);
   }
 
@@ -475,11 +475,11 @@ export class ItemLayout implements SharedItems {
     if (length > 0 && (word & extrasBit) === 0)
       return plainFootprint(length + (word >>> valueShift));
     const extras = this.#locateExtras(item);
-    if (extras >= 0) return chargeIn(this.source, extras);
+    if (extras >= 0) return readFootprint(this.source, extras);
     this.#locateKey(item);
     const value = this.#isLarge(item)
       ? this.#large.valueLength(item)
-      : valueLengthIn(this.source, this.start - headBytes);
+      : readValueLength(this.source, this.start - headBytes);
     return plainFootprint(this.length + value);
   }
 
@@ -492,10 +492,10 @@ export class ItemLayout implements SharedItems {
     const at = (item & slotMask) << 1;
     const word = this.#words[item >>> regionShift]![at + 4]!;
     const length = (word >>> keyShift) & keyMask;
-    if (length === 0 && this.#isLarge(item)) return keyHashIn(this.#large.head(item), 0);
+    if (length === 0 && this.#isLarge(item)) return readKeyHash(this.#large.head(item), 0);
     const bytes = this.#bytes[item >>> regionShift]!;
     const start = (at << 2) + headerBytes;
-    if (length === 0) return keyHashIn(bytes, start);
+    if (length === 0) return readKeyHash(bytes, start);
     return hashRange(bytes, start, start + length, this.#seeds[word >>> ownerShift]!);
   }
 
@@ -509,12 +509,12 @@ export class ItemLayout implements SharedItems {
       this.start = (at << 2) + headerBytes + length;
       this.length = words[at + 5]! >>> valueShift;
     } else if (this.#isLarge(item)) {
-      this.#expose(this.#large.value(item));
+      this.#setSource(this.#large.value(item));
     } else {
       this.#locateKey(item);
       const head = this.start - headBytes;
       this.start += this.length;
-      this.length = valueLengthIn(this.source, head);
+      this.length = readValueLength(this.source, head);
     }
   }
 
@@ -537,7 +537,7 @@ export class ItemLayout implements SharedItems {
     writer.part(this.source, this.start, this.length);
   }
 
-  rare(item: Handle): RareFields {
+  rareFields(item: Handle): RareFields {
     const { tags, optionalFields } = this.extras(item);
     return { expiresAt: this.expiresAt(item), tags, insync: this.insync(item), ...optionalFields };
   }
@@ -563,7 +563,7 @@ export class ItemLayout implements SharedItems {
   }
 
   hasEpochCode(version: Sequence): boolean {
-    return this.#codeOf(version) !== uncoded;
+    return this.#codeOf(version) !== noEpochCode;
   }
 
   /** Keeps the code of the version's epoch assigned until the returned function is called. */
@@ -594,7 +594,7 @@ export class ItemLayout implements SharedItems {
     epoch: number,
     extras: boolean,
   ): void {
-    const back = Math.min(version - fields.stamp, deltaMax);
+    const delta = Math.min(version - fields.stamp, deltaMax);
     const expires = Math.min(fields.expiresAt, timeMax);
     words[at + 2] = version;
     words[at + 3] = expires;
@@ -602,7 +602,7 @@ export class ItemLayout implements SharedItems {
     words[at + 5] =
       (words[at + 5]! & ((shortValueMax << valueShift) | sharedBit | markMask)) |
       (epoch << epochShift) |
-      (back << deltaShift) |
+      (delta << deltaShift) |
       (fields.insync ? insyncBit : 0) |
       (extras ? extrasBit : 0);
   }
@@ -610,7 +610,7 @@ export class ItemLayout implements SharedItems {
   /** Finds the key, like {@link locate} for the value. */
   #locateKey(item: Handle): void {
     if (this.#isLarge(item)) {
-      this.#expose(this.#large.key(item));
+      this.#setSource(this.#large.key(item));
       return;
     }
     const at = (item & slotMask) << 1;
@@ -619,12 +619,12 @@ export class ItemLayout implements SharedItems {
     this.start = (at << 2) + headerBytes;
     this.length = length;
     if (length > 0) return;
-    this.length = keyLengthIn(this.source, this.start);
+    this.length = readKeyLength(this.source, this.start);
     this.start += headBytes;
   }
 
   /** Points the result of {@link locate} at these bytes. */
-  #expose(bytes: Uint8Array): void {
+  #setSource(bytes: Uint8Array): void {
     this.source = bytes;
     this.start = 0;
     this.length = bytes.length;
@@ -634,7 +634,7 @@ export class ItemLayout implements SharedItems {
   #locateExtras(item: Handle): number {
     if (!this.hasExtras(item)) return -1;
     if (this.#isLarge(item)) {
-      this.#expose(this.#large.extras(item));
+      this.#setSource(this.#large.extras(item));
       return 0;
     }
     this.locate(item);

@@ -6,7 +6,7 @@
 // The pieces contain head, key, extras and value, so the first has the parts that are read often.
 
 import type { Handle } from "../eviction/item-access.js";
-import { headBytes, keyLengthIn } from "./item-head.js";
+import { headBytes, readKeyLength } from "./item-head.js";
 import { firstPieceWord, type Pieces } from "./pieces.js";
 
 const valueLengthWord = firstPieceWord + 1;
@@ -50,7 +50,7 @@ export class LargeItems {
   }
 
   /** Call this after the item's slot was copied to `to`. */
-  moved(to: Handle): void {
+  onMoved(to: Handle): void {
     this.#pieces.attach(this.#pieces.word(to, firstPieceWord), to);
   }
 
@@ -87,7 +87,7 @@ export class LargeItems {
   }
 
   #keyLength(item: Handle): number {
-    return keyLengthIn(this.head(item), 0);
+    return readKeyLength(this.head(item), 0);
   }
 
   #copy(item: Handle, offset: number, length: number): Uint8Array {

@@ -70,7 +70,7 @@ export class Pieces {
   }
 
   /** Updates a piece's neighbours after it is relocated. */
-  moved(to: Handle): void {
+  onMoved(to: Handle): void {
     const [previous, next] = [this.word(to, 0), this.word(to, 1)];
     if (next !== none) this.setWord(next, 0, to);
     if (previous !== none) this.setWord(previous, this.isPiece(previous) ? 1 : firstPieceWord, to);
@@ -78,20 +78,20 @@ export class Pieces {
 
   /** Overwrites the contents from `offset` on. */
   write(first: Handle, offset: number, from: Uint8Array): void {
-    this.#each(first, { offset, length: from.length }, (bytes, at, done, length) => {
+    this.#forEachPiece(first, { offset, length: from.length }, (bytes, at, done, length) => {
       bytes.set(from.subarray(done, done + length), at);
     });
   }
 
   copy(first: Handle, offset: number, length: number): Uint8Array {
     const copy = new Uint8Array(length);
-    this.#each(first, { offset, length }, (bytes, at, done, part) => {
+    this.#forEachPiece(first, { offset, length }, (bytes, at, done, part) => {
       copy.set(bytes.subarray(at, at + part), done);
     });
     return copy;
   }
 
-  #each(
+  #forEachPiece(
     first: Handle,
     { offset, length }: { readonly offset: number; readonly length: number },
     visit: (bytes: Uint8Array, at: number, done: number, length: number) => void,

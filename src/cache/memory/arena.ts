@@ -3,7 +3,7 @@
 
 import { assert } from "../../base/assert.js";
 import { type Handle, none } from "../eviction/item-access.js";
-import { Compactor, type Moved } from "./compactor.js";
+import { Compactor, type OnMoved } from "./compactor.js";
 import { type AllocateBuffer, allocateBuffer, HeldMemory } from "./held-memory.js";
 import { Regions, regionPagesMax } from "./regions.js";
 import { classFor, slotBytesMaxOf, slotBytesMin } from "./size-class.js";
@@ -84,8 +84,8 @@ export class Arena {
   }
 
   /** Sets how much of the limit is currently used elsewhere. */
-  setAside(bytes: number): void {
-    this.#memory.setAside(bytes);
+  setExternalBytes(bytes: number): void {
+    this.#memory.setExternalBytes(bytes);
   }
 
   free(slot: Handle): void {
@@ -103,7 +103,7 @@ export class Arena {
    * Returns the number of moves; 0 if there is nothing worth moving. About one move for each freed
    * slot keeps up with any change of sizes.
    */
-  compact(slotsMax: number, moved: Moved): number {
+  compact(slotsMax: number, moved: OnMoved): number {
     return this.#compactor.run(slotsMax, moved);
   }
 

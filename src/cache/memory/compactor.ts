@@ -6,10 +6,10 @@ import { type Regions, regionPagesMax } from "./regions.js";
 import type { SlotPages } from "./slot-pages.js";
 
 /** Each size class keeps one page of free slots, plus one per this many pages. */
-const slotsPerSpare = 128;
+const pagesPerSpare = 128;
 
 /** Called after the slot `from` was copied to `to`. It must not allocate or free anything. */
-export type Moved = (from: Handle, to: Handle) => void;
+export type OnMoved = (from: Handle, to: Handle) => void;
 
 /** Empties one page or one region at a time, from which no slots are allocated meanwhile. */
 export class Compactor {
@@ -26,9 +26,9 @@ export class Compactor {
   /**
    * Moves at most `slotsMax` slots. Returns 0 if nothing is worth moving, or memory is exhausted.
    */
-  run(slotsMax: number, moved: Moved): number {
+  run(slotsMax: number, onMoved: OnMoved): number {
     let done = 0;
-    while (done < slotsMax && (this.#isActive() || this.#choose())) {
+    while (done < slotsMax && (this.#isActive() || this.#chooseTarget())) {
       const from = this.#pages.firstUsed(
         this.#regions.isEvacuating ? this.#regions.evacuatingPage(0) : this.#page,
       );
@@ -38,7 +38,7 @@ export class Compactor {
         break;
       }
       this.#copy(from, to);
-      moved(from, to);
+      onMoved(from, to);
       this.#pages.free(from);
       done++;
     }
@@ -62,8 +62,8 @@ export class Compactor {
     return this.#regions.isEvacuating || this.#pages.isWithheld(this.#page);
   }
 
-  #choose(): boolean {
-    this.#page = this.#pages.sparse(slotsPerSpare);
+  #chooseTarget(): boolean {
+    this.#page = this.#pages.findSparsePage(pagesPerSpare);
     if (this.#page !== 0) {
       this.#pages.withhold(this.#page);
       return true;
@@ -73,9 +73,9 @@ export class Compactor {
     return true;
   }
 
-  #eachEvacuating(act: (page: number) => void): void {
+  #eachEvacuating(visit: (page: number) => void): void {
     for (let page = this.#regions.evacuatingPage(0); page !== 0; ) {
-      act(page);
+      visit(page);
       page = this.#regions.evacuatingPage((page % regionPagesMax) + 1);
     }
   }

@@ -36,7 +36,7 @@ export class HeldMemory {
   }
 
   /** Sets how much of the limit is currently used elsewhere. */
-  setAside(bytes: number): void {
+  setExternalBytes(bytes: number): void {
     this.#externalBytes = bytes;
   }
 

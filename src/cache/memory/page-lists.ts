@@ -18,22 +18,22 @@ const withheld = listCount + 1;
 /** Doubly linked lists of pages by number; number 0 means none. */
 export class PageLists {
   /** For each size class, a bitmap of the non-empty page lists. */
-  readonly #filled = new Uint16Array(slotUnits.length);
+  readonly #nonEmpty = new Uint16Array(slotUnits.length);
   readonly #heads = new Uint32Array(slotUnits.length * listCount);
   // Indexed by page.
   #list = new Uint8Array(2 * regionPagesMax).fill(unlisted);
-  #before = new Uint32Array(2 * regionPagesMax);
-  #after = new Uint32Array(2 * regionPagesMax);
+  #previous = new Uint32Array(2 * regionPagesMax);
+  #next = new Uint32Array(2 * regionPagesMax);
 
   /** A page of the highest list; 0 means all lists are empty. */
   fullest(sizeClass: number): number {
-    const filled = this.#filled[sizeClass]!;
+    const filled = this.#nonEmpty[sizeClass]!;
     return filled === 0 ? 0 : this.#heads[sizeClass * listCount + 31 - Math.clz32(filled)]!;
   }
 
   /** A page of the lowest list; 0 means all lists are empty. */
   emptiest(sizeClass: number): number {
-    const filled = this.#filled[sizeClass]!;
+    const filled = this.#nonEmpty[sizeClass]!;
     if (filled === 0) return 0;
     return this.#heads[sizeClass * listCount + 31 - Math.clz32(filled & -filled)]!;
   }
@@ -49,11 +49,11 @@ export class PageLists {
     if (list === unlisted) return;
     const at = sizeClass * listCount + list;
     const head = this.#heads[at]!;
-    this.#before[page] = 0;
-    this.#after[page] = head;
-    this.#before[head] = page;
+    this.#previous[page] = 0;
+    this.#next[page] = head;
+    this.#previous[head] = page;
     this.#heads[at] = page;
-    this.#filled[sizeClass]! |= 1 << list;
+    this.#nonEmpty[sizeClass]! |= 1 << list;
   }
 
   isWithheld(page: number): boolean {
@@ -77,11 +77,11 @@ export class PageLists {
     list.set(this.#list);
     this.#list = list;
     const before = new Uint32Array(pages);
-    before.set(this.#before);
-    this.#before = before;
+    before.set(this.#previous);
+    this.#previous = before;
     const after = new Uint32Array(pages);
-    after.set(this.#after);
-    this.#after = after;
+    after.set(this.#next);
+    this.#next = after;
   }
 
   /**
@@ -92,11 +92,11 @@ export class PageLists {
     for (let at = 0; at < this.#heads.length; at++) {
       const sizeClass = Math.floor(at / listCount);
       const list = at % listCount;
-      const isFilled = (this.#filled[sizeClass]! & (1 << list)) !== 0;
+      const isFilled = (this.#nonEmpty[sizeClass]! & (1 << list)) !== 0;
       assert(isFilled === (this.#heads[at] !== 0), "a list that has pages is known to");
       let before = 0;
-      for (let page = this.#heads[at]!; page !== 0; page = this.#after[page]!) {
-        assert(this.#before[page] === before, "neighbours in a list of pages agree");
+      for (let page = this.#heads[at]!; page !== 0; page = this.#next[page]!) {
+        assert(this.#previous[page] === before, "neighbours in a list of pages agree");
         assert(this.#list[page] === list, "a page knows its list");
         visit(page, sizeClass, list);
         before = page;
@@ -107,14 +107,14 @@ export class PageLists {
   #unlink(page: number, sizeClass: number): void {
     const list = this.#list[page]!;
     if (list >= unlisted) return;
-    const before = this.#before[page]!;
-    const after = this.#after[page]!;
-    this.#before[after] = before;
+    const before = this.#previous[page]!;
+    const after = this.#next[page]!;
+    this.#previous[after] = before;
     if (before !== 0) {
-      this.#after[before] = after;
+      this.#next[before] = after;
       return;
     }
     this.#heads[sizeClass * listCount + list] = after;
-    if (after === 0) this.#filled[sizeClass]! &= ~(1 << list);
+    if (after === 0) this.#nonEmpty[sizeClass]! &= ~(1 << list);
   }
 }

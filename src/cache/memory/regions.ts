@@ -78,13 +78,13 @@ export class Regions {
 
   free(page: number): void {
     const number = Math.floor(page / regionPagesMax);
-    const region = this.#at(number);
+    const region = this.#regionAt(number);
     region.taken[page % regionPagesMax] = 0;
     region.used--;
     this.#used--;
     if (region.used > 0) return;
     if (number === this.#evacuating) this.#drop(number);
-    else if (this.#isWasteful()) this.dropEmpty();
+    else if (this.#hasExcessPages()) this.dropEmpty();
   }
 
   /** Frees every region without a used page. */
@@ -100,8 +100,8 @@ export class Regions {
    * moved slots would be moved back and forth forever.
    */
   beginEvacuation(): boolean {
-    if (this.#isWasteful()) this.dropEmpty();
-    if (!this.#isWasteful()) return false;
+    if (this.#hasExcessPages()) this.dropEmpty();
+    if (!this.#hasExcessPages()) return false;
     let min = 0;
     for (let number = 1; number < this.#regions.length; number++) {
       const used = this.#regions[number]?.used;
@@ -109,7 +109,7 @@ export class Regions {
         min = number;
       }
     }
-    const region = this.#at(min);
+    const region = this.#regionAt(min);
     const freeElsewhere = this.#touched - this.#used - (region.touched - region.used);
     const room = Math.floor(this.#memory.freeBytes / this.#pageBytes);
     if (region.used > freeElsewhere + room) return false;
@@ -125,7 +125,7 @@ export class Regions {
 
   /** The first used page at or after `index` in the region being emptied; 0 means none. */
   evacuatingPage(index: number): number {
-    const taken = this.#at(this.#evacuating).taken.indexOf(1, index);
+    const taken = this.#regionAt(this.#evacuating).taken.indexOf(1, index);
     return taken < 0 ? 0 : this.#evacuating * regionPagesMax + taken;
   }
 
@@ -146,14 +146,14 @@ export class Regions {
     assert(touched === this.#touched, "regions add up their touched pages");
   }
 
-  #at(number: number): Region {
+  #regionAt(number: number): Region {
     const region = this.#regions[number];
     assert(region !== undefined, () => `region ${number} exists`);
     return region;
   }
 
   /** Whether the free pages exceed the spare allowance. */
-  #isWasteful(): boolean {
+  #hasExcessPages(): boolean {
     return this.#touched - this.#used > sparePages + this.#used / usedPerSpare;
   }
 
@@ -212,7 +212,7 @@ export class Regions {
   }
 
   #drop(number: number): void {
-    const { touched } = this.#at(number);
+    const { touched } = this.#regionAt(number);
     this.#touched -= touched;
     this.#memory.release(touched * this.#pageBytes);
     this.#regions[number] = undefined;

@@ -62,7 +62,7 @@ export class SlotPages {
     this.#freeSlots[sizeClass]!--;
     const units = slotUnits[sizeClass]!;
     this.#usedUnits += units;
-    this.#count(page, sizeClass, this.#used[page]! + 1);
+    this.#setUsed(page, sizeClass, this.#used[page]! + 1);
     return this.#handle(page, (word * 32 + lowestBit(free)) * units);
   }
 
@@ -82,7 +82,7 @@ export class SlotPages {
     this.#freeSlots[sizeClass]!++;
     this.#usedUnits -= units;
     const used = this.#used[page]! - 1;
-    if (used > 0) this.#count(page, sizeClass, used);
+    if (used > 0) this.#setUsed(page, sizeClass, used);
     else this.#close(page, sizeClass);
   }
 
@@ -113,7 +113,7 @@ export class SlotPages {
     this.#firstWord[page] = 0;
     this.#pages[sizeClass]!++;
     this.#freeSlots[sizeClass]! += capacity;
-    this.#count(page, sizeClass, 0);
+    this.#setUsed(page, sizeClass, 0);
     return true;
   }
 
@@ -130,7 +130,7 @@ export class SlotPages {
   offer(page: number): void {
     const sizeClass = this.#sizeClass[page]!;
     this.#lists.release(page, sizeClass);
-    this.#count(page, sizeClass, this.#used[page]!);
+    this.#setUsed(page, sizeClass, this.#used[page]!);
   }
 
   /** The lowest used slot of a page that has any. */
@@ -147,7 +147,7 @@ export class SlotPages {
    * Picks a page to evacuate from the class with the most free slots beyond its spare allowance
    * (one page in `pagesPerSpare`); 0 means none. The page's slots fit into others of its class.
    */
-  sparse(pagesPerSpare: number): number {
+  findSparsePage(pagesPerSpare: number): number {
     let max = 1;
     let sparsest = 0;
     for (let sizeClass = 0; sizeClass < slotUnits.length; sizeClass++) {
@@ -202,7 +202,7 @@ export class SlotPages {
     return (((page >>> 7) << 22) | ((page & 127) << this.#pageShift) | units) >>> 0;
   }
 
-  #count(page: number, sizeClass: number, used: number): void {
+  #setUsed(page: number, sizeClass: number, used: number): void {
     this.#used[page] = used;
     const isFull = used === this.#capacity[sizeClass];
     this.#lists.put(page, sizeClass, isFull ? listCount : used >>> this.#listShift[sizeClass]!);

@@ -14,12 +14,12 @@ export type TagChange = {
 
 const rowsMin = 16;
 /** Numbers per row. */
-const width = 4;
+const rowWidth = 4;
 
 /** A double-ended queue; it returns copies of the changes. */
 export class TagChanges {
   /** A ring buffer of rows. Its capacity is a power of two. */
-  #rows = new Float64Array(rowsMin * width);
+  #rows = new Float64Array(rowsMin * rowWidth);
   #head = 0;
   #length = 0;
 
@@ -28,7 +28,7 @@ export class TagChanges {
   }
 
   push({ sequence, number, before, after }: TagChange): void {
-    if (this.#length * width === this.#rows.length) this.#resize(this.#length * 2);
+    if (this.#length * rowWidth === this.#rows.length) this.#resize(this.#length * 2);
     const row = this.#rowAt(this.#length++);
     this.#rows[row] = sequence;
     this.#rows[row + 1] = number;
@@ -66,7 +66,7 @@ export class TagChanges {
   }
 
   clear(): void {
-    this.#rows = new Float64Array(rowsMin * width);
+    this.#rows = new Float64Array(rowsMin * rowWidth);
     this.#head = 0;
     this.#length = 0;
   }
@@ -76,19 +76,19 @@ export class TagChanges {
   }
 
   #rowAt(index: number): number {
-    return (this.#head + index * width) & (this.#rows.length - 1);
+    return (this.#head + index * rowWidth) & (this.#rows.length - 1);
   }
 
   #shrink(): void {
-    const rows = this.#rows.length / width;
+    const rows = this.#rows.length / rowWidth;
     if (rows > rowsMin && this.#length < rows / 8) this.#resize(rows / 2);
   }
 
   #resize(rows: number): void {
-    const moved = new Float64Array(rows * width);
-    const end = Math.min(this.#rows.length, this.#head + this.#length * width);
+    const moved = new Float64Array(rows * rowWidth);
+    const end = Math.min(this.#rows.length, this.#head + this.#length * rowWidth);
     moved.set(this.#rows.subarray(this.#head, end));
-    const left = this.#length * width - (end - this.#head);
+    const left = this.#length * rowWidth - (end - this.#head);
     moved.set(this.#rows.subarray(0, left), end - this.#head);
     this.#rows = moved;
     this.#head = 0;

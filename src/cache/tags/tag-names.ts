@@ -27,7 +27,7 @@ export class TagNames {
   #owners = new Float64Array(numbersMin);
   /** The start of the text. For a free number, the next free one. */
   #starts = new Uint32Array(numbersMin);
-  #uses = new Uint32Array(numbersMin);
+  #refCounts = new Uint32Array(numbersMin);
   /** Hash table of numbers with linear probing, with twice as many buckets as numbers. */
   #buckets = new Uint32Array(2 * numbersMin);
   #texts = new Uint8Array(textsMin);
@@ -66,20 +66,20 @@ export class TagNames {
     const hash = hashRange(text, 0, text.length, owner.seed);
     const existing = this.#buckets[this.#bucketOf(owner, hash, text, 0, text.length)]!;
     const number = existing || this.#add(owner, hash, text);
-    this.#uses[number]!++;
+    this.#refCounts[number]!++;
     return number;
   }
 
   /** Increments the reference count of a number that is in use. */
   retain(number: number): void {
-    assert(this.#uses[number]! > 0, () => `tag ${number} is in use`);
-    this.#uses[number]!++;
+    assert(this.#refCounts[number]! > 0, () => `tag ${number} is in use`);
+    this.#refCounts[number]!++;
   }
 
   /** Decrements the reference count, and removes the tag at zero. */
   release(number: number): void {
-    assert(this.#uses[number]! > 0, () => `tag ${number} is in use`);
-    if (--this.#uses[number]! === 0) this.#remove(number);
+    assert(this.#refCounts[number]! > 0, () => `tag ${number} is in use`);
+    if (--this.#refCounts[number]! === 0) this.#remove(number);
   }
 
   /** The text of a number in use. The view is valid until another tag gets a number. */
@@ -100,10 +100,10 @@ export class TagNames {
     let texts = 0;
     for (const number of numbers) {
       const home = this.#hashes[number]! & (this.#buckets.length - 1);
-      for (let bucket = home; this.#buckets[bucket] !== number; bucket = this.#after(bucket)) {
+      for (let bucket = home; this.#buckets[bucket] !== number; bucket = this.#nextBucket(bucket)) {
         assert(this.#buckets[bucket] !== 0, "a tag is found from its hash on");
       }
-      assert(this.#uses[number]! > 0, "a tag with a number is in use");
+      assert(this.#refCounts[number]! > 0, "a tag with a number is in use");
       texts += lengthBytes + this.#lengthOf(number);
     }
     assert(texts === this.#textsUsed, "the texts in use are counted");
@@ -111,7 +111,7 @@ export class TagNames {
 
   /** The bucket that holds the tag's number, or the empty bucket where it belongs. */
   #bucketOf(owner: TagOwner, hash: number, bytes: Uint8Array, start: number, end: number): number {
-    for (let bucket = hash & (this.#buckets.length - 1); ; bucket = this.#after(bucket)) {
+    for (let bucket = hash & (this.#buckets.length - 1); ; bucket = this.#nextBucket(bucket)) {
       const number = this.#buckets[bucket]!;
       if (number === 0) return bucket;
       if (this.#hashes[number] !== hash || this.#owners[number] !== owner.id) continue;
@@ -119,7 +119,7 @@ export class TagNames {
     }
   }
 
-  #after(bucket: number): number {
+  #nextBucket(bucket: number): number {
     return (bucket + 1) & (this.#buckets.length - 1);
   }
 
@@ -137,7 +137,7 @@ export class TagNames {
   }
 
   #add(owner: TagOwner, hash: number, text: Uint8Array): number {
-    const number = this.#take();
+    const number = this.#allocateNumber();
     this.#hashes[number] = hash;
     this.#owners[number] = owner.id;
     this.#starts[number] = this.#write(text);
@@ -147,7 +147,7 @@ export class TagNames {
     return number;
   }
 
-  #take(): number {
+  #allocateNumber(): number {
     const number = this.#free;
     if (number !== 0) {
       this.#free = this.#starts[number]!;
@@ -159,31 +159,31 @@ export class TagNames {
 
   #grow(): void {
     const length = 2 * this.#hashes.length;
-    const grown = <T extends Uint32Array | Float64Array>(to: T, from: T): T => {
+    const copyInto = <T extends Uint32Array | Float64Array>(to: T, from: T): T => {
       to.set(from);
       return to;
     };
-    this.#hashes = grown(new Uint32Array(length), this.#hashes);
-    this.#owners = grown(new Float64Array(length), this.#owners);
-    this.#starts = grown(new Uint32Array(length), this.#starts);
-    this.#uses = grown(new Uint32Array(length), this.#uses);
-    const placed = this.#buckets;
+    this.#hashes = copyInto(new Uint32Array(length), this.#hashes);
+    this.#owners = copyInto(new Float64Array(length), this.#owners);
+    this.#starts = copyInto(new Uint32Array(length), this.#starts);
+    this.#refCounts = copyInto(new Uint32Array(length), this.#refCounts);
+    const oldBuckets = this.#buckets;
     this.#buckets = new Uint32Array(2 * length);
-    for (const number of placed) if (number !== 0) this.#insert(number);
+    for (const number of oldBuckets) if (number !== 0) this.#insert(number);
   }
 
   #insert(number: number): void {
     let bucket = this.#hashes[number]! & (this.#buckets.length - 1);
-    while (this.#buckets[bucket] !== 0) bucket = this.#after(bucket);
+    while (this.#buckets[bucket] !== 0) bucket = this.#nextBucket(bucket);
     this.#buckets[bucket] = number;
   }
 
   #remove(number: number): void {
     const mask = this.#buckets.length - 1;
     let hole = this.#hashes[number]! & mask;
-    while (this.#buckets[hole] !== number) hole = this.#after(hole);
+    while (this.#buckets[hole] !== number) hole = this.#nextBucket(hole);
     // Backward-shift deletion keeps later entries reachable by linear probing.
-    for (let at = this.#after(hole); this.#buckets[at] !== 0; at = this.#after(at)) {
+    for (let at = this.#nextBucket(hole); this.#buckets[at] !== 0; at = this.#nextBucket(at)) {
       const home = this.#hashes[this.#buckets[at]!]! & mask;
       if (((at - home) & mask) < ((at - hole) & mask)) continue;
       this.#buckets[hole] = this.#buckets[at]!;
@@ -201,7 +201,7 @@ export class TagNames {
     this.#hashes = new Uint32Array(numbersMin);
     this.#owners = new Float64Array(numbersMin);
     this.#starts = new Uint32Array(numbersMin);
-    this.#uses = new Uint32Array(numbersMin);
+    this.#refCounts = new Uint32Array(numbersMin);
     this.#buckets = new Uint32Array(2 * numbersMin);
     this.#texts = new Uint8Array(textsMin);
     this.#textsEnd = 0;
@@ -223,9 +223,9 @@ export class TagNames {
   }
 
   /** Moves the texts in use to a new buffer of twice the required size. */
-  #compact(more: number): void {
+  #compact(extraBytes: number): void {
     const before = this.#texts;
-    const texts = new Uint8Array(Math.max(textsMin, 2 * (this.#textsUsed + more)));
+    const texts = new Uint8Array(Math.max(textsMin, 2 * (this.#textsUsed + extraBytes)));
     let end = 0;
     for (const number of this.#buckets) {
       if (number === 0) continue;

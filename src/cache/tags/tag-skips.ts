@@ -10,7 +10,7 @@ import { hash32 } from "../../base/hash.js";
 import type { Instant } from "../../base/time.js";
 import type { NamespaceId, Sequence } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
-import { walkEnd } from "../../model/shard-store.js";
+import { scanEnd } from "../../model/shard-store.js";
 import type { HashedTag, TagSkipping } from "../../model/tag-skips.js";
 import type { Handle } from "../eviction/item-access.js";
 import type { ItemLayout } from "../item/item-layout.js";
@@ -47,7 +47,7 @@ export class TagSkips implements TagSkipping {
   readonly #stamps: TagStamps;
   /** The same for all tags of a namespace, and for all tags of the shard. */
   readonly #discarded = new Map<NamespaceId, Sequence>();
-  #all = noSequence;
+  #allSkippedAt = noSequence;
   #owner: TagOwner | undefined = undefined;
 
   constructor(host: Host) {
@@ -60,11 +60,11 @@ export class TagSkips implements TagSkipping {
     this.skippedAt = -1;
     this.#stamps.clear();
     this.#discarded.clear();
-    this.#all = noSequence;
+    this.#allSkippedAt = noSequence;
   }
 
   /** Call this for every item that is written. */
-  written({ seed }: TagOwner, tags: readonly string[]): void {
+  recordWrite({ seed }: TagOwner, tags: readonly string[]): void {
     if (this.#filter === undefined && this.#next === undefined) return;
     for (const tag of tags) {
       const hash = hash32(utf8(tag)) ^ seed;
@@ -86,7 +86,7 @@ export class TagSkips implements TagSkipping {
     const { size, capacity } = next.filter;
     const mayGrow = capacity < this.#host.index.size * capacityPerItemMax;
     if (size > capacity * scanFillMax && mayGrow) this.#startBuild(2 * capacity);
-    else if (next.cursor === walkEnd) next.base = last;
+    else if (next.cursor === scanEnd) next.base = last;
     return next.base;
   }
 
@@ -106,7 +106,7 @@ export class TagSkips implements TagSkipping {
   }
 
   skipAll(last: Sequence): void {
-    this.#all = last;
+    this.#allSkippedAt = last;
     this.skippedAt = last;
   }
 
@@ -114,8 +114,8 @@ export class TagSkips implements TagSkipping {
   staleBy(owner: TagOwner, stamp: number, tags: readonly string[]): number {
     if (tags.length === 0 || stamp > this.skippedAt) return 0;
     // ⚑ forgotten-skips-outdate-loads
-    const forgotten = this.#discarded.get(owner.id) ?? 0;
-    let skipped = Math.max(this.#all, forgotten);
+    const discarded = this.#discarded.get(owner.id) ?? 0;
+    let skipped = Math.max(this.#allSkippedAt, discarded);
     for (const tag of tags) skipped = Math.max(skipped, this.#stamps.of(owner, tag));
     // ⚑ equal-stamp-precedes-skip
     return stamp <= skipped ? skipped : 0;
@@ -128,7 +128,7 @@ export class TagSkips implements TagSkipping {
     const through = this.#stamps.discardable(limits.tagsRememberedMax, memory.tagsMax);
     if (through === noSequence) return;
     this.#stamps.acknowledge(through);
-    this.#stamps.forget(through, (id, stamp) => {
+    this.#stamps.discardThrough(through, (id, stamp) => {
       if (stamp > (this.#discarded.get(id) ?? 0)) this.#discarded.set(id, stamp);
     });
   }
@@ -142,7 +142,7 @@ export class TagSkips implements TagSkipping {
   #scan(next: Build, max: number): void {
     const host = this.#host;
     const range: Handle[] = [];
-    for (let left = max; left > 0 && next.cursor < walkEnd; left -= Math.max(1, range.length)) {
+    for (let left = max; left > 0 && next.cursor < scanEnd; left -= Math.max(1, range.length)) {
       next.cursor = host.range(next.cursor, range, left);
       for (const item of range) {
         // ⚑ filter-sees-items

@@ -105,7 +105,7 @@ export class TagStamps {
   /** Like {@link invalidate}, for an invalidation without a record. It is never undone. */
   record(owner: TagOwner, text: Uint8Array, stamp: Sequence, now: number): void {
     const number = this.#names.find(owner, text);
-    if (number === 0) this.learn(owner, text, stamp);
+    if (number === 0) this.importStamp(owner, text, stamp);
     else this.#set(number, stamp);
     this.#markTime(stamp, now);
   }
@@ -122,7 +122,7 @@ export class TagStamps {
    * Imports a stamp from another replica at the same sequence. No rewind goes below that from now
    * on.
    */
-  learn(owner: TagOwner, text: Uint8Array, stamp: Sequence): void {
+  importStamp(owner: TagOwner, text: Uint8Array, stamp: Sequence): void {
     const number = this.#names.use(owner, text);
     if (stamp > this.at(number)) this.#set(number, stamp);
     this.#names.release(number);
@@ -163,9 +163,9 @@ export class TagStamps {
    * tags. Returns 0 if there are none.
    */
   discardable(max: number, nodeMax = Number.POSITIVE_INFINITY): Sequence {
-    this.#age(nodeMax);
+    this.#ageGenerations(nodeMax);
     if (this.#discardable !== none) return this.#discardable;
-    if (this.#size > Math.min(max, nodeMax)) this.#discardable = this.endOf(discardedFraction);
+    if (this.#size > Math.min(max, nodeMax)) this.#discardable = this.quantile(discardedFraction);
     else if (this.#outdated !== none) this.#discardable = this.#outdated;
     this.#outdated = none;
     return this.#discardable;
@@ -175,10 +175,13 @@ export class TagStamps {
    * Discards all stamps up to `through`. The items that they invalidated must already be freed.
    * Calls `notify` with the stamps of each namespace.
    */
-  forget(through: Sequence, notify: (namespace: NamespaceId, stamp: Sequence) => void): void {
+  discardThrough(
+    through: Sequence,
+    notify: (namespace: NamespaceId, stamp: Sequence) => void,
+  ): void {
     assert(through <= this.#acked, "only acknowledged stamps are forgotten");
     this.#discardable = none;
-    this.#each((number, stamp) => {
+    this.#forEachStamp((number, stamp) => {
       if (stamp > through) return;
       notify(this.#names.ownerOf(number), stamp);
       this.#set(number, none);
@@ -186,15 +189,15 @@ export class TagStamps {
   }
 
   /** Discards the tags of a deleted namespace. No rewind restores it. */
-  forgetNamespace(namespace: NamespaceId): void {
-    const isOurs = (number: number) => this.#names.ownerOf(number) === namespace;
-    this.#each((number) => {
-      if (isOurs(number)) this.#set(number, none);
+  dropNamespace(namespace: NamespaceId): void {
+    const isInNamespace = (number: number) => this.#names.ownerOf(number) === namespace;
+    this.#forEachStamp((number) => {
+      if (isInNamespace(number)) this.#set(number, none);
     });
     for (let left = this.#changes.length; left > 0; left--) {
       const change = this.#changes.shift();
       if (change === undefined) return;
-      if (!isOurs(change.number)) this.#changes.push(change);
+      if (!isInNamespace(change.number)) this.#changes.push(change);
       else {
         this.#ackedStamps.delete(change.number);
         this.#names.release(change.number);
@@ -203,7 +206,7 @@ export class TagStamps {
   }
 
   clear(): void {
-    this.#each((number) => this.#set(number, none));
+    this.#forEachStamp((number) => this.#set(number, none));
     for (const { number } of this.#changes) this.#names.release(number);
     this.#changes.clear();
     this.#ackedStamps.clear();
@@ -217,7 +220,7 @@ export class TagStamps {
 
   /** Copies the state of another shard on this node. This one must be empty. */
   inherit(from: TagStamps): void {
-    from.#each((number, stamp) => this.#set(number, stamp));
+    from.#forEachStamp((number, stamp) => this.#set(number, stamp));
     for (const change of from.#changes) {
       this.#changes.push(change);
       this.#names.retain(change.number);
@@ -230,7 +233,7 @@ export class TagStamps {
   /** The stamps up to a sequence, oldest first. */
   upTo(through: Sequence): TagStamp[] {
     const stamps: TagStamp[] = [];
-    this.#each((number, stamp) => {
+    this.#forEachStamp((number, stamp) => {
       if (stamp <= through) stamps.push({ number, stamp });
     });
     return stamps.sort((a, b) => a.stamp - b.stamp);
@@ -239,7 +242,7 @@ export class TagStamps {
   /** The numbers of all tags with a stamp, by namespace, and sorted by stamp if requested. */
   byNamespace(isSorted: boolean): Map<NamespaceId, number[]> {
     const numbers = new Map<NamespaceId, number[]>();
-    this.#each((number) => {
+    this.#forEachStamp((number) => {
       const owner = this.#names.ownerOf(number);
       const existing = numbers.get(owner);
       if (existing === undefined) numbers.set(owner, [number]);
@@ -250,7 +253,7 @@ export class TagStamps {
   }
 
   /** The sequence below which about this fraction of the stamps lies. */
-  endOf(part: number): Sequence {
+  quantile(fraction: number): Sequence {
     const samples: number[] = [];
     const step = Math.max(1, Math.floor((this.#pages.length * pageStamps) / samplesMax));
     for (let number = 0; number < this.#pages.length * pageStamps; number += step) {
@@ -258,13 +261,13 @@ export class TagStamps {
       if (stamp !== none) samples.push(stamp);
     }
     samples.sort((a, b) => a - b);
-    return (samples[Math.floor(samples.length * part)] ?? none) as Sequence;
+    return (samples[Math.floor(samples.length * fraction)] ?? none) as Sequence;
   }
 
   /** @throws {AssertionError} when a count is wrong */
   checkInvariants(): void {
     let size = 0;
-    this.#each(() => size++);
+    this.#forEachStamp(() => size++);
     assert(size === this.#size, "the stamps of tags are counted");
     const changed = new Set<number>();
     for (const { sequence, number } of this.#changes) {
@@ -279,8 +282,8 @@ export class TagStamps {
   /** The stamp of this tag that invalidated an item, preferring an acknowledged one. */
   #invalidatingStamp(number: number, last: Sequence, stamp: Sequence): Sequence {
     if (last <= this.#acked) return last;
-    const settled = this.#ackedStamps.get(number) ?? none;
-    return settled > stamp ? settled : last;
+    const acked = this.#ackedStamps.get(number) ?? none;
+    return acked > stamp ? acked : last;
   }
 
   /** Changes a stamp so that it can be undone. The caller has taken a reference to the number. */
@@ -317,7 +320,7 @@ export class TagStamps {
   }
 
   /** Visits all stamps, and frees empty pages. `visit` may remove the stamp. */
-  #each(visit: (number: number, stamp: Sequence) => void): void {
+  #forEachStamp(visit: (number: number, stamp: Sequence) => void): void {
     for (const [at, page] of this.#pages.entries()) {
       if (page === undefined) continue;
       let isEmpty = true;
@@ -334,7 +337,7 @@ export class TagStamps {
   }
 
   /** Shards have different tags, so their own counts do not bound the node's memory. */
-  #age(nodeMax: number): void {
+  #ageGenerations(nodeMax: number): void {
     const { added } = this.#names;
     const last = this.#generations.at(-1);
     if (last !== undefined && added - last.added < nodeMax * generationFraction) return;

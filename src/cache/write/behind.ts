@@ -2,7 +2,7 @@
 
 import { emptyBytes, utf8 } from "../../base/bytes.js";
 import { type DirtyRecord, type MutationOutcome, rareFields } from "../../model/data-record.js";
-import type { BehindRequest } from "../../model/data-request.js";
+import type { WriteBehindRequest } from "../../model/data-request.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Evaluation } from "../../model/shard-store.js";
@@ -11,7 +11,7 @@ import { neverFresh } from "../expiry/expirations.js";
 import { staleness } from "../expiry/stale.js";
 import { footprintOf } from "../footprint.js";
 import type { ItemContent } from "../item/item-extras.js";
-import { type Decision, done, type Target } from "./decision.js";
+import { type Decision, storedOutcome, type Target } from "./decision.js";
 import {
   checkCondition,
   checkIncrement,
@@ -21,15 +21,15 @@ import {
   refuse,
 } from "./request-check.js";
 import { planEvictions } from "./room.js";
-import { sumOf } from "./set.js";
+import { incrementedValue } from "./set.js";
 
 /** The fraction of a shard's share that dirty items may fill. Everything else is evictable. */
 const dirtyFraction = 1 / 2;
 
-const unread: Evaluation = {
+const needsOriginRead: Evaluation = {
   kind: "answer",
   status: "UNREAD",
-  outcome: { ...done, status: "MISS" },
+  outcome: { ...storedOutcome, status: "MISS" },
   version: 0 as Sequence,
   dependsOn: 0 as Sequence,
   insync: false,
@@ -38,18 +38,18 @@ const unread: Evaluation = {
 export function decideWriteBehind(
   decision: Decision,
   target: Target,
-  { key, ttl, change }: BehindRequest,
+  { key, ttl, change }: WriteBehindRequest,
 ): Evaluation {
   const problem = checkTtl(ttl) ?? checkChange(change);
   if (problem !== undefined) return problem;
   const isGone = change.kind === "delete";
   const isPlain = isGone || (change.kind === "set" && change.condition.kind === "none");
   // ⚑ base-is-known
-  if (!isPlain && !hasBase(decision, target)) return unread;
-  if (change.kind === "set" && !decision.holds(change.condition, target)) {
-    return decision.withOutcomeRecord(decision.notMet(target, true));
+  if (!isPlain && !hasBaseValue(decision, target)) return needsOriginRead;
+  if (change.kind === "set" && !decision.meetsCondition(change.condition, target)) {
+    return decision.withOutcomeRecord(decision.conditionFailed(target, true));
   }
-  const sum = change.kind === "increment" ? sumOf(decision, target, change) : undefined;
+  const sum = change.kind === "increment" ? incrementedValue(decision, target, change) : undefined;
   if (typeof sum === "object") return sum;
   const expiresAt = decision.expiry(target, ttl);
   const status = sum === undefined ? "STORED" : "INCREMENTED";
@@ -68,7 +68,7 @@ export function decideWriteBehind(
   return { kind: "apply", records, insync: true, outcome, existed: target.live !== none };
 }
 
-function checkChange(change: BehindRequest["change"]): RequestRefusal | undefined {
+function checkChange(change: WriteBehindRequest["change"]): RequestRefusal | undefined {
   if (change.kind === "increment") return checkIncrement(change);
   return change.kind === "set"
     ? (checkValue(change.value) ?? checkCondition(change.condition))
@@ -79,7 +79,7 @@ function checkChange(change: BehindRequest["change"]): RequestRefusal | undefine
  * Whether the cache holds the origin's current or pending value. A clean item from before the fence
  * may predate a change that the shard sent before it lost data.
  */
-function hasBase({ state, namespace, now }: Decision, { present, live }: Target): boolean {
+function hasBaseValue({ state, namespace, now }: Decision, { present, live }: Target): boolean {
   if (present === none) return false;
   if (state.isDirty(namespace, present)) return true;
   const isCached = live !== none || staleness(state, namespace, present, now) === "negative";

@@ -11,7 +11,7 @@ import type { Evaluation, EvaluationContext, Eviction } from "../../model/shard-
 import { type Handle, none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { ShardState } from "../shard-state.js";
-import { expiresAt } from "./ttl.js";
+import { computeExpiry } from "./ttl.js";
 
 /** A key's hash and current item. */
 export type Target = {
@@ -23,13 +23,17 @@ export type Target = {
 };
 
 /** A write's identity and write concern. */
-export type Writer = {
+export type WriterOptions = {
   readonly identity?: RequestIdentity | undefined;
   readonly writeConcern?: WriteConcern | undefined;
 };
 
 /** The outcome of a write that has nothing to report. */
-export const done: MutationOutcome = { status: "STORED", value: 0, expiresAt: 0 as ShardTime };
+export const storedOutcome: MutationOutcome = {
+  status: "STORED",
+  value: 0,
+  expiresAt: 0 as ShardTime,
+};
 
 /** Only another write-behind write may replace a dirty item. */
 export const dirtyMessage =
@@ -45,9 +49,14 @@ export class Decision {
   elsewhere: readonly Eviction[] = [];
   /** Whether the write runs although the namespace is full and nothing can be evicted. */
   mayExceedLimit = false;
-  readonly #writer: Writer;
+  readonly #writer: WriterOptions;
 
-  constructor(state: ShardState, namespace: Namespace, writer: Writer, context: EvaluationContext) {
+  constructor(
+    state: ShardState,
+    namespace: Namespace,
+    writer: WriterOptions,
+    context: EvaluationContext,
+  ) {
     this.state = state;
     this.namespace = namespace;
     this.now = context.now;
@@ -66,7 +75,7 @@ export class Decision {
   /** @param jitterPct undefined means the namespace's default */
   expiry({ hash }: Target, ttl: TtlChoice, jitterPct?: number): ShardTime {
     const { now, last } = this;
-    return expiresAt({ ttl, jitterPct, config: this.namespace.config, now, hash, last });
+    return computeExpiry({ ttl, jitterPct, config: this.namespace.config, now, hash, last });
   }
 
   /** Whether the response waits for every in-sync replica, by the effective write concern. */
@@ -83,7 +92,7 @@ export class Decision {
     return { clientId, requestSeq, ackedUpTo, outcome };
   }
 
-  holds(condition: SetCondition, { live }: Target): boolean {
+  meetsCondition(condition: SetCondition, { live }: Target): boolean {
     const { items } = this.state;
     switch (condition.kind) {
       case "none":
@@ -105,7 +114,7 @@ export class Decision {
    * The response to a write whose condition does not hold.
    * @param staleBy the record that made its value stale, or 0
    */
-  notMet(target: Target, insync: boolean, staleBy = 0): Evaluation {
+  conditionFailed(target: Target, insync: boolean, staleBy = 0): Evaluation {
     const { items } = this.state;
     const { live } = target;
     const version = live === none ? (0 as Sequence) : items.version(live);

@@ -12,7 +12,7 @@ import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
   type Fetch,
-  type Fetched,
+  type FetchResult,
   type LongJob,
   type LongOutcome,
   type LongWrite,
@@ -34,8 +34,8 @@ import { ReadAhead } from "./read-ahead.js";
 import { checkKey, checkTtl, checkValue } from "./request-check.js";
 import { withOwnChanges } from "./step-keys.js";
 import { DraftPages } from "./step-pages.js";
-import { readOnly, sizeOf, tooManyBytes, tooManyKeys } from "./step-view.js";
-import { expiresAt } from "./ttl.js";
+import { pageChangeBytes, readOnlyError, tooManyBytes, tooManyKeys } from "./step-view.js";
+import { computeExpiry } from "./ttl.js";
 
 /** Runs a job and returns its outcome. @param fetch blocks until the primary has responded */
 export function runDetached(
@@ -62,17 +62,17 @@ class Entry implements StepItem {
   newTags: readonly string[] | undefined = undefined;
   expiry: ShardTime | undefined = undefined;
   pages: DraftPages | undefined = undefined;
-  readonly #fetch: (request: Fetch) => Fetched;
-  #fetched: Fetched | undefined;
+  readonly #fetch: (request: Fetch) => FetchResult;
+  #fetched: FetchResult | undefined;
   #value: Uint8Array | undefined;
 
-  constructor(key: Uint8Array, fetch: (request: Fetch) => Fetched) {
+  constructor(key: Uint8Array, fetch: (request: Fetch) => FetchResult) {
     this.key = key;
     this.#fetch = fetch;
   }
 
   /** The item before the operation. */
-  get stored(): Extract<Fetched, { kind: "item" }> | undefined {
+  get stored(): Extract<FetchResult, { kind: "item" }> | undefined {
     this.#fetched ??= this.#fetch({ kind: "item", key: this.key });
     return this.#fetched.kind === "item" ? this.#fetched : undefined;
   }
@@ -113,7 +113,7 @@ class Entry implements StepItem {
   }
 }
 
-function contentsOf(fetched: Fetched): Uint8Array | undefined {
+function contentsOf(fetched: FetchResult): Uint8Array | undefined {
   return fetched.kind === "contents" ? fetched.value : undefined;
 }
 
@@ -129,7 +129,7 @@ class DetachedView implements StepItems {
   readonly mayDefer = false;
   readonly expect: (keys: readonly Uint8Array[]) => void;
   readonly #isRead: boolean;
-  readonly #fetch: (request: Fetch) => Fetched;
+  readonly #fetch: (request: Fetch) => FetchResult;
   readonly #entries = new Map<string, Entry>();
   /** The keys that pages belonged to before the operation; RENAME moves them. */
   readonly #owners = new Map<DraftPages, Uint8Array>();
@@ -255,7 +255,7 @@ class DetachedView implements StepItems {
 
   #pageWrites(pages: DraftPages): LongWrite["pages"] {
     const changes = pages.changes();
-    for (const change of changes) this.#count(sizeOf(change));
+    for (const change of changes) this.#count(pageChangeBytes(change));
     return { of: this.#owners.get(pages), changes };
   }
 
@@ -282,7 +282,7 @@ class DetachedView implements StepItems {
   }
 
   #entryForWrite(key: Uint8Array): Entry {
-    if (this.#isRead) throw readOnly();
+    if (this.#isRead) throw readOnlyError();
     const entry = this.#entryOf(key);
     const keysMax = limits.longStepChangesMax;
     if (this.#entries.size > keysMax) throw tooManyKeys(keysMax);
@@ -293,6 +293,13 @@ class DetachedView implements StepItems {
     assertValid(checkTtl(ttl));
     const { now, last, namespace } = this;
     const jitterPct = ttl === "default" ? undefined : 0;
-    return expiresAt({ ttl, jitterPct, config: namespace.config, now, hash: hash32(key), last });
+    return computeExpiry({
+      ttl,
+      jitterPct,
+      config: namespace.config,
+      now,
+      hash: hash32(key),
+      last,
+    });
   }
 }

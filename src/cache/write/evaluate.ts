@@ -10,7 +10,7 @@ import { codedResult, type StepProgram } from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import { decideWriteBehind } from "./behind.js";
-import { Decision, dirtyMessage, type Writer } from "./decision.js";
+import { Decision, dirtyMessage, type WriterOptions } from "./decision.js";
 import { decideFill } from "./fill.js";
 import { decideDelete, decideInvalidation } from "./invalidate.js";
 import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
@@ -24,12 +24,13 @@ export function evaluate(
   context: EvaluationContext,
   program: StepProgram | undefined,
 ): Evaluation {
-  const writer: Writer = request.kind === "delete" || request.kind === "invalidate" ? {} : request;
+  const writer: WriterOptions =
+    request.kind === "delete" || request.kind === "invalidate" ? {} : request;
   // This must come first: a retry of a successful mutation must never be rejected.
   const repeated =
     writer.identity && replayResponse(state, request, writer, writer.identity, context);
   if (repeated !== undefined) return repeated;
-  const namespace = state.named(request.namespace);
+  const namespace = state.findByName(request.namespace);
   if (namespace === undefined) {
     return refuse(
       "UNKNOWN_NAMESPACE",
@@ -61,7 +62,7 @@ function decide(
   // ⚑ dirty-is-not-replaced
   if (isWrite && target.present !== none && state.isDirty(namespace, target.present)) {
     const isLoaded = request.kind === "set" && request.loadStamp !== undefined;
-    return isLoaded ? decision.notMet(target, true) : refuse("ORIGIN_BUSY", dirtyMessage);
+    return isLoaded ? decision.conditionFailed(target, true) : refuse("ORIGIN_BUSY", dirtyMessage);
   }
   switch (request.kind) {
     case "set":
@@ -85,7 +86,7 @@ function decide(
 function replayResponse(
   state: ShardState,
   { kind, namespace }: MutationRequest,
-  { writeConcern }: Writer,
+  { writeConcern }: WriterOptions,
   identity: RequestIdentity,
   { retained }: EvaluationContext,
 ): Evaluation | undefined {
@@ -103,7 +104,7 @@ function replayResponse(
   // ⚑ large-result-is-retained
   const result = logged ?? retained?.find(identity, version);
   if (kind === "step" && result === undefined) return refuse("INDETERMINATE", replyLostText);
-  const concern = writeConcern ?? state.named(namespace)?.config.writeConcern ?? "insync";
+  const concern = writeConcern ?? state.findByName(namespace)?.config.writeConcern ?? "insync";
   return {
     kind: "answer",
     status: "REPEATED",

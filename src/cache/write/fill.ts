@@ -8,7 +8,7 @@ import type { FillRequest, SetRequest, TtlChoice } from "../../model/data-reques
 import { limits } from "../../model/limits.js";
 import type { StoredConfig } from "../../model/namespace-config.js";
 import type { Evaluation } from "../../model/shard-store.js";
-import { type Decision, done, type Target } from "./decision.js";
+import { type Decision, storedOutcome, type Target } from "./decision.js";
 import { decideSet, outdatedBy } from "./set.js";
 
 /**
@@ -17,7 +17,7 @@ import { decideSet, outdatedBy } from "./set.js";
  */
 const loadedJitterPct = 10;
 
-const superseded: MutationOutcome = { ...done, status: "CONDITION_NOT_MET" };
+const superseded: MutationOutcome = { ...storedOutcome, status: "CONDITION_NOT_MET" };
 
 /**
  * Stores a loaded value if its lease is still valid. The load began at the lease's stamp. In every
@@ -29,16 +29,16 @@ export function decideFill(decision: Decision, target: Target, request: FillRequ
   const { hash } = target;
   const lease = state.leases.at(hash);
   // ⚑ fill-needs-load-lease
-  if (lease?.stamp !== request.lease) return decision.notMet(target, false);
+  if (lease?.stamp !== request.lease) return decision.conditionFailed(target, false);
   const records = [{ kind: "lease-end", hash } as const];
   if (storesNothing(request, namespace.config)) {
     // A caller that arrived after a change must not see the earlier state.
     const isStale = outdatedBy(decision, target, request.lease, request.tags) > 0;
-    const outcome = isStale ? superseded : done;
+    const outcome = isStale ? superseded : storedOutcome;
     return { kind: "apply", records, insync: false, outcome, existed: false };
   }
   const isNegative = request.loaded.kind === "not-found";
-  const stored = decideSet(decision, target, setOfFill(request, namespace.config), isNegative);
+  const stored = decideSet(decision, target, toSetRequest(request, namespace.config), isNegative);
   if (stored.kind === "apply") namespace.recordLoad(decision.now - lease.from);
   // End the lease unless a retry may succeed, since it would never be used.
   if (stored.kind === "refuse") return isRetryable(stored.code) ? stored : { ...stored, records };
@@ -54,7 +54,7 @@ function storesNothing({ loaded, ttl }: FillRequest, config: StoredConfig): bool
 }
 
 /** The set that corresponds to a fill, without its lease. */
-function setOfFill(fill: FillRequest, config: StoredConfig): SetRequest {
+function toSetRequest(fill: FillRequest, config: StoredConfig): SetRequest {
   const { loaded, lease } = fill;
   return {
     value: loaded.kind === "value" ? loaded.value : emptyBytes,

@@ -4,7 +4,7 @@ import type { DataRecord } from "../../model/data-record.js";
 import type { DeleteRequest, InvalidateShardRequest } from "../../model/data-request.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import { none } from "../eviction/item-access.js";
-import { type Decision, done, type Target } from "./decision.js";
+import { type Decision, storedOutcome, type Target } from "./decision.js";
 import { checkTags, refuse } from "./request-check.js";
 
 const gapRecordsSince = 5;
@@ -19,7 +19,7 @@ export function decideDelete(
     kind: "apply",
     records: [{ kind: soft ? "soften-key" : "delete", namespace: namespace.id, key }],
     insync: true,
-    outcome: done,
+    outcome: storedOutcome,
     // ⚑ delete-in-sync
     existed: live !== none,
   };
@@ -46,7 +46,7 @@ export function decideInvalidation(
     kind: "apply",
     records: recordsOf(decision, request, tags),
     insync: true,
-    outcome: done,
+    outcome: storedOutcome,
     // ⚑ invalidation-in-sync
     existed: decision.namespace.heldItems() > 0,
   };

@@ -6,7 +6,7 @@ import { byteText } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import {
   type Fetch,
-  type Fetched,
+  type FetchResult,
   fetchRequest,
   fetchResponse,
 } from "../../model/long-steps/messages.js";
@@ -21,7 +21,7 @@ export class ReadAhead {
   readonly #roundTrip: (request: Uint8Array) => Uint8Array;
   #bytes = 0;
   /** Prefetched responses that have not been consumed. */
-  readonly #prefetched = new Map<string, Fetched>();
+  readonly #prefetched = new Map<string, FetchResult>();
   readonly #requested = new Set<string>();
   /** For each expected key, the list that last included it and its index there. */
   readonly #expected = new Map<string, readonly [keys: readonly Uint8Array[], at: number]>();
@@ -41,7 +41,7 @@ export class ReadAhead {
   }
 
   /** @throws {CacheError} on a conflict, or when the operation reads too much */
-  readonly fetch = (request: Fetch): Fetched => {
+  readonly fetch = (request: Fetch): FetchResult => {
     const name = nameOf(request);
     const prefetched = this.#prefetched.get(name);
     if (prefetched !== undefined && this.#prefetched.delete(name)) return prefetched;

@@ -6,20 +6,22 @@ import type { Handle } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import type { Decision } from "./decision.js";
 
-/** The expiry that a live item gets if `wanted` is requested. The limit never shortens its TTL. */
+/**
+ * The expiry that a live item gets if `requested` is requested. The limit never shortens its TTL.
+ */
 export function renewedExpiry(
   { state, namespace, now }: Decision,
   item: Handle,
-  wanted: ShardTime,
+  requested: ShardTime,
 ): ShardTime {
   const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;
-  const present = state.items.expiresAt(item);
+  const current = state.items.expiresAt(item);
   // ⚑ link-bounds-renewals
-  if (lagMs === 0 || present === 0) return wanted;
+  if (lagMs === 0 || current === 0) return requested;
   // ⚑ link-caught-up-allows-renewals
   const validAt = Math.max(state.writtenAt(item), now - lagMs);
   const limit = Math.floor(validAt + namespace.config.ttlMaxMs);
-  return Math.min(wanted, Math.max(present, limit)) as ShardTime;
+  return Math.min(requested, Math.max(current, limit)) as ShardTime;
 }
 
 /**
@@ -33,14 +35,14 @@ export function renewedStamp({ state, namespace }: Decision, item: Handle): Sequ
 /**
  * Whether the item survived a link's gap for lack of a TTL, so that setting one requires a rewrite.
  */
-export function isSpared({ state, namespace }: Decision, item: Handle): boolean {
+export function hasSurvivedGap({ state, namespace }: Decision, item: Handle): boolean {
   // ⚑ spared-survives-expire
   return state.items.stamp(item) < namespace.stamps.expiring;
 }
 
 /** Whether neither rule can affect a renewal to this TTL. */
 export function mayRenewTo(state: ShardState, id: NamespaceId, ttlMs: number): boolean {
-  const namespace = state.used(id);
+  const namespace = state.usedNamespace(id);
   if (namespace === undefined) return false;
   if (namespace.stamps.expiring !== 0 && namespace.persistentBytes > 0) return false;
   const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;

@@ -99,7 +99,7 @@ export function checkRecords(records: readonly DataRecord[]): RequestRefusal | u
 }
 
 /** The integer that a value represents as decimal text, or undefined. */
-export function decimalOf(value: Uint8Array): number | undefined {
+export function parseDecimal(value: Uint8Array): number | undefined {
   if (value.length === 0 || value.length > 17) return undefined;
   const text = fromUtf8(value);
   const number = /^(0|-?[1-9]\d*)$/.test(text) ? Number(text) : Number.NaN;

@@ -1,6 +1,6 @@
 // Checks that a write fits its namespace's budget and the node's memory, and plans evictions.
 
-import { needsVersion, supportedVersions } from "../../model/cluster-version.js";
+import { supportedVersions, versionRequiredError } from "../../model/cluster-version.js";
 import { type EvictRecord, hasOptionalFields, rareFields } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Evaluation, Eviction } from "../../model/shard-store.js";
@@ -16,8 +16,10 @@ import type { ShardState } from "../shard-state.js";
 import type { Decision } from "./decision.js";
 import { refuse } from "./request-check.js";
 
+const writePending = "an earlier large write is pending; retry";
+
 /** An item that a write stores, and the item that it replaces, or `none`. */
-export type Stored = NewItem & { readonly replaced: Handle };
+export type ItemWrite = NewItem & { readonly replaced: Handle };
 
 const nodeFull =
   "a node that hosts this shard is full and has nothing to evict; add memory or nodes";
@@ -29,7 +31,7 @@ type Refusal = Extract<Evaluation, { kind: "refuse" }>;
  * If the node has no memory for an item, it evicts at least this many times its size,
  * since not all freed memory has the size that is needed.
  */
-const shortByItems = 4;
+const oomEvictionFactor = 4;
 
 /**
  * Returns the evictions in a write's own shard that make space for it, or a rejection. Evictions in
@@ -39,7 +41,7 @@ const shortByItems = 4;
  */
 export function planEvictions(
   decision: Decision,
-  items: readonly Stored[],
+  items: readonly ItemWrite[],
   pages: readonly NewItem[] = [],
   deleted: readonly Handle[] = noItems,
 ): readonly EvictRecord[] | Refusal {
@@ -61,7 +63,7 @@ export function planEvictions(
     const isPaged = paged !== undefined;
     const isBounded = !isPaged || grown > 0;
     const refusal =
-      checkFields(state, item) ?? (isBounded ? tooLarge(decision, bytes, isPaged) : undefined);
+      checkFields(state, item) ?? (isBounded ? checkItemSize(decision, bytes, isPaged) : undefined);
     if (refusal !== undefined) return refusal;
     written += bytes - (paged?.footprint ?? 0);
     stored += bytes;
@@ -78,15 +80,15 @@ export function planEvictions(
     replaced.push(item);
   }
   const { mayExceedLimit } = decision;
-  if (lacksDisk(decision)) return refuse("OUT_OF_MEMORY", diskFull);
+  if (isDiskFull(decision)) return refuse("OUT_OF_MEMORY", diskFull);
   const demand: Demand = { growth, replaced, now, largest, isPersistent, mayExceedLimit };
   const overLimit =
     items.length > 1 && !mayExceedLimit
-      ? exceedsBudget(namespace, { bytes: stored, items: items.length }, demand)
+      ? checkBudget(namespace, { bytes: stored, items: items.length }, demand)
       : undefined;
   if (overLimit !== undefined) return overLimit;
   if (awaitsDeferred(state, namespace, growth.bytes)) {
-    return { ...refuse("OVERLOADED", "an earlier large write is pending; retry"), isEarly: true };
+    return { ...refuse("OVERLOADED", writePending), awaitsEviction: true };
   }
   const victims = evictionsFor(state, namespace, demand);
   if (typeof victims === "string") return refusalFor(victims, decision, growth);
@@ -108,7 +110,7 @@ export function planEvictions(
   return evictions;
 }
 
-function lacksDisk({ state, namespace, mayExceedLimit }: Decision): boolean {
+function isDiskFull({ state, namespace, mayExceedLimit }: Decision): boolean {
   return state.isDiskFull && !mayExceedLimit && state.durable.includes(namespace.id);
 }
 
@@ -116,29 +118,34 @@ function lacksDisk({ state, namespace, mayExceedLimit }: Decision): boolean {
 function outOfMemory({ state, namespace }: Decision, written: number): Refusal {
   const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
   // With grants, pooled namespaces are evicted. Many writes may wait, and each needs memory.
-  const own = namespace.host.accounts.at(-1);
-  const donor = own ?? (namespace.evicts ? namespace.budget : undefined);
-  if (donor) donor.shortBy = Math.max(donor.shortBy + written, shortByItems * written);
-  if (!namespace.evicts) return { ...refuse("OUT_OF_MEMORY", text), isEarly: own !== undefined };
-  return wait(state, namespace, zeroAmount, text);
+  const localAccount = namespace.host.accounts.at(-1);
+  const donor = localAccount ?? (namespace.evicts ? namespace.budget : undefined);
+  if (donor) donor.shortBy = Math.max(donor.shortBy + written, oomEvictionFactor * written);
+  if (!namespace.evicts)
+    return { ...refuse("OUT_OF_MEMORY", text), awaitsEviction: localAccount !== undefined };
+  return deferWrite(state, namespace, zeroAmount, text);
 }
 
 function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: Amount): Refusal {
   const { settings, config } = namespace;
-  if (shortage === "later") return wait(state, namespace, growth, "the write needs many evictions");
+  if (shortage === "later")
+    return deferWrite(state, namespace, growth, "the write needs many evictions");
   if (shortage === "node-later") {
     const text = "a node that hosts this shard is evicting items for the write; try again";
-    return { ...refuse("OVERLOADED", text), isEarly: true };
+    return { ...refuse("OVERLOADED", text), awaitsEviction: true };
   }
   if (namespace.mayRefuse) {
     const reason = namespace.evicts ? "of keys without a TTL and has" : "and has";
     const text = `namespace ${settings.name} is full ${reason} eviction=${config.eviction}`;
     const full = refuse("OUT_OF_MEMORY", shortage === "never" ? text : `${text}: ${nodeFull}`);
-    return { ...full, isEarly: mayHaveDeadItems(namespace) || state.memory.deferred.size > 0 };
+    return {
+      ...full,
+      awaitsEviction: mayHaveDeadItems(namespace) || state.memory.deferred.size > 0,
+    };
   }
   if (shortage === "node-full") return refuse("OUT_OF_MEMORY", nodeFull);
   if (canEvictElsewhere(namespace))
-    return wait(state, namespace, growth, "the namespace exceeds its memory limit");
+    return deferWrite(state, namespace, growth, "the namespace exceeds its memory limit");
   return refuse(
     "ORIGIN_BUSY",
     `namespace ${settings.name} is full of unflushed write-behind items`,
@@ -150,12 +157,12 @@ function checkFields({ rules }: ShardState, item: NewItem["item"]): Refusal | un
   if (rules.clusterVersion === supportedVersions.newest) return undefined;
   const versions = { needed: rareFields.neededVersion(item), present: rules.clusterVersion };
   if (versions.needed <= versions.present) return undefined;
-  const { code, message } = needsVersion("a field of this item", versions);
+  const { code, message } = versionRequiredError("a field of this item", versions);
   return refuse(code, message);
 }
 
 /** @param isPaged exempts the item from `max_item_bytes`, since no change writes all of it */
-function tooLarge(decision: Decision, bytes: number, isPaged: boolean): Refusal | undefined {
+function checkItemSize(decision: Decision, bytes: number, isPaged: boolean): Refusal | undefined {
   const { namespace, mayExceedLimit } = decision;
   const max = namespace.itemBytesMax(isPaged);
   // A full namespace may consist of a single stream.
@@ -170,7 +177,7 @@ function tooLarge(decision: Decision, bytes: number, isPaged: boolean): Refusal 
 }
 
 /** A step is one record, so all of its items must fit at the same time. */
-function exceedsBudget(
+function checkBudget(
   namespace: Namespace,
   stored: Amount,
   { growth, largest }: Demand,
@@ -199,7 +206,12 @@ function canEvictElsewhere(namespace: Namespace): boolean {
 }
 
 /** Defers a write, and triggers eviction to make space for it. */
-function wait(state: ShardState, namespace: Namespace, growth: Amount, reason: string): Refusal {
+function deferWrite(
+  state: ShardState,
+  namespace: Namespace,
+  growth: Amount,
+  reason: string,
+): Refusal {
   const { budget } = namespace;
   const { wanted } = budget;
   const itemsMax = namespace.config.maxItems > 0 ? budget.itemsMax : 0;
@@ -211,5 +223,5 @@ function wait(state: ShardState, namespace: Namespace, growth: Amount, reason: s
   }
   state.watchlist.add(namespace);
   const refusal = refuse("OVERLOADED", `${reason}: eviction is in progress, try again`);
-  return { ...refusal, isEarly: true };
+  return { ...refusal, awaitsEviction: true };
 }

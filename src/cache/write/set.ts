@@ -20,13 +20,13 @@ import type { Evaluation } from "../../model/shard-store.js";
 import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import type { Namespace } from "../namespace.js";
-import { type Decision, done, type Target } from "./decision.js";
-import { isSpared, renewedExpiry, renewedStamp } from "./renewal.js";
+import { type Decision, storedOutcome, type Target } from "./decision.js";
+import { hasSurvivedGap, renewedExpiry, renewedStamp } from "./renewal.js";
 import {
   checkIncrement,
   checkSet,
   checkTtl,
-  decimalOf,
+  parseDecimal,
   type RequestRefusal,
   refuse,
 } from "./request-check.js";
@@ -50,8 +50,8 @@ export function decideSet(
   const loadStamp = isOldest ? (namespace.stamps.createdAt ?? earliestStamp) : request.loadStamp;
   const staleBy =
     loadStamp === undefined ? 0 : outdatedBy(decision, target, loadStamp, tags, ignoreDeletes);
-  if (staleBy > 0 || !decision.holds(condition, target)) {
-    return decision.notMet(target, insync, staleBy);
+  if (staleBy > 0 || !decision.meetsCondition(condition, target)) {
+    return decision.conditionFailed(target, insync, staleBy);
   }
   const expiry = decision.expiry(target, request.ttl, request.ttlJitterPct);
   const outcome: MutationOutcome = { status: "STORED", value: 0, expiresAt: expiry };
@@ -86,8 +86,8 @@ export function outdatedBy(
   ignoreDeletes = false,
 ): number {
   // A stamp from before a merge may be the other shard's, so it is refused in either case.
-  const deleted = ignoreDeletes ? state.past.tables.through : state.deletedAt(hash);
-  const softened = namespace.soft.of(loadStamp, tags)?.sequence ?? 0;
+  const deleted = ignoreDeletes ? state.mergeHistory.tables.through : state.deletedAt(hash);
+  const softened = namespace.soft.markFor(loadStamp, tags)?.sequence ?? 0;
   const invalidated = namespace.stamps.staleBy(loadStamp, tags);
   const skipped = state.skips.staleBy(namespace, loadStamp, tags);
   return Math.max(loadStamp < deleted ? deleted : 0, invalidated, softened, skipped);
@@ -104,14 +104,15 @@ export function decideIncrement(
   target: Target,
   request: IncrementRequest,
 ): Evaluation {
-  const sum = checkTtl(request.ttl) ?? checkIncrement(request) ?? sumOf(decision, target, request);
+  const sum =
+    checkTtl(request.ttl) ?? checkIncrement(request) ?? incrementedValue(decision, target, request);
   if (typeof sum !== "number") return sum;
   const { state, namespace } = decision;
   const item = target.live === none ? undefined : state.items.fields(target.live);
   const expiry = item?.expiresAt ?? decision.expiry(target, request.ttl);
   const outcome: MutationOutcome = { status: "INCREMENTED", value: sum, expiresAt: expiry };
   return planWrite(decision, target, outcome, {
-    ...(item === undefined ? freshFields(namespace) : rareFields.of(item)),
+    ...(item === undefined ? defaultFields(namespace) : rareFields.of(item)),
     kind: "set",
     namespace: namespace.id,
     key: request.key,
@@ -124,12 +125,12 @@ export function decideIncrement(
 }
 
 /** Returns a counter's value after an increment. */
-export function sumOf(
+export function incrementedValue(
   { state }: Decision,
   { live }: Target,
   { initial, delta }: Pick<IncrementRequest, "initial" | "delta">,
 ): number | RequestRefusal {
-  const before = live === none ? initial : decimalOf(state.items.value(live));
+  const before = live === none ? initial : parseDecimal(state.items.value(live));
   if (before === undefined) return refuse("NOT_AN_INTEGER", "the value is not a decimal integer");
   if (Number.isSafeInteger(before + delta)) return before + delta;
   return refuse("NOT_AN_INTEGER", `${before} + ${delta} is not a safe integer`);
@@ -144,7 +145,7 @@ export function decideTouch(decision: Decision, target: Target, request: TouchRe
     return {
       kind: "answer",
       status: "MISS",
-      outcome: { ...done, status: "MISS" },
+      outcome: { ...storedOutcome, status: "MISS" },
       version: 0 as Sequence,
       dependsOn,
       insync: insync || dependsOn > 0,
@@ -152,7 +153,7 @@ export function decideTouch(decision: Decision, target: Target, request: TouchRe
   }
   const expiry = renewedExpiry(decision, target.live, decision.expiry(target, request.ttl));
   const outcome: MutationOutcome = { status: "TOUCHED", value: 0, expiresAt: expiry };
-  if (isSpared(decision, target.live)) {
+  if (hasSurvivedGap(decision, target.live)) {
     const item = decision.state.items.fields(target.live);
     return planWrite(decision, target, outcome, {
       ...rareFields.of(item),
@@ -179,7 +180,7 @@ export function decideTouch(decision: Decision, target: Target, request: TouchRe
 }
 
 /** The default values of an item's optional fields. */
-function freshFields({ config }: Namespace): RareFields {
+function defaultFields({ config }: Namespace): RareFields {
   return { ...rareFields.usual, graceMs: config.ttlGraceMs };
 }
 

@@ -3,7 +3,7 @@
 // large value. Hot path: bench:mix.
 
 import { pooledCopy } from "../../base/byte-pool.js";
-import type { GroupChange, PagesOf, rareFields } from "../../model/data-record.js";
+import type { GroupChange, PageRef, rareFields } from "../../model/data-record.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { StepItem } from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
@@ -90,7 +90,7 @@ export class Draft implements StepItem {
   }
 
   /** The pages of the stored value, unless the step has replaced it. */
-  get storedPages(): PagesOf | undefined {
+  get storedPages(): PageRef | undefined {
     return this.exists && this.change !== "set"
       ? this.#storedExtras().optionalFields.pages
       : undefined;

@@ -4,7 +4,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { PageChange, PageEdit, PagesOf } from "../../model/data-record.js";
+import type { PageChange, PageEdit, PageRef } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { pageKey } from "../../model/page-key.js";
@@ -14,12 +14,12 @@ import { plainFootprint } from "../footprint.js";
 import type { Namespace } from "../namespace.js";
 import type { NewItem } from "../node-memory.js";
 import {
-  edited,
   fitsInPlace,
   pageBuffer,
   pageItem,
   persistentPage,
   viewOf,
+  withEdits,
 } from "../page-edits.js";
 import type { ShardState } from "../shard-state.js";
 
@@ -65,7 +65,7 @@ export function tooManyPages(pagesMax: number): CacheError {
 }
 
 /** The pages of an item as a shard stores them. */
-export function storedPages(state: ShardState, namespace: Namespace, pages: PagesOf): DraftPages {
+export function storedPages(state: ShardState, namespace: Namespace, pages: PageRef): DraftPages {
   return new DraftPages(pages, (page) => {
     page.handle = state.find(namespace, pageKey(pages.id, page.number, lookupKey));
     return page.handle === none ? undefined : viewOf(state, page.handle);
@@ -82,7 +82,7 @@ export class DraftPages implements StepPages {
   #lastUsed: Page | undefined = undefined;
 
   /** @param read undefined means that no page is stored yet */
-  constructor({ id, footprint }: PagesOf, read: ReadPage | undefined, allocate = pageBuffer) {
+  constructor({ id, footprint }: PageRef, read: ReadPage | undefined, allocate = pageBuffer) {
     this.#allocate = allocate;
     this.#id = id;
     this.#footprint = footprint;
@@ -115,9 +115,9 @@ export class DraftPages implements StepPages {
   }
 
   /** The page metadata that the owning item stores after the step. */
-  state(): PagesOf {
+  state(): PageRef {
     let footprint = this.#footprint;
-    for (const page of this.#changed) footprint += this.#chargeOf(page) - page.charged;
+    for (const page of this.#changed) footprint += this.#footprintOf(page) - page.charged;
     return { id: this.#id, footprint };
   }
 
@@ -167,7 +167,7 @@ export class DraftPages implements StepPages {
   #contents(page: Page): Uint8Array | undefined {
     const { bytes, edits, applied } = page;
     if (bytes === undefined || edits === undefined || applied === edits.length) return bytes;
-    page.bytes = edited(bytes, edits, applied, page.isOwn, this.#allocate);
+    page.bytes = withEdits(bytes, edits, applied, page.isOwn, this.#allocate);
     page.isOwn = true;
     if (page.change === "write") page.edits = undefined;
     page.applied = page.edits?.length ?? 0;
@@ -177,7 +177,7 @@ export class DraftPages implements StepPages {
   #add(page: Page, edit: PageEdit): void {
     this.#recordChanged(page);
     const { edits } = page;
-    const earlier = edits === undefined ? -1 : overwrittenBy(edit, edits);
+    const earlier = edits === undefined ? -1 : findOverwritten(edit, edits);
     if (edits === undefined) page.edits = [edit];
     else if (earlier < 0) edits.push(edit);
     else {
@@ -209,17 +209,17 @@ export class DraftPages implements StepPages {
     if (this.#changed.length >= limits.longStepPagesMax)
       throw tooManyPages(limits.longStepPagesMax);
     this.#changed.push(page);
-    page.charged = this.#chargeOf(page);
+    page.charged = this.#footprintOf(page);
     page.change = "edit";
   }
 
-  #chargeOf({ bytes, length }: Page): number {
+  #footprintOf({ bytes, length }: Page): number {
     return bytes === undefined ? 0 : plainFootprint(this.#id.length + 4 + length);
   }
 }
 
 /** The index of a recent edit of exactly the same bytes, such as a row's count; −1 means none. */
-function overwrittenBy({ at, removed, added }: PageEdit, edits: readonly PageEdit[]): number {
+function findOverwritten({ at, removed, added }: PageEdit, edits: readonly PageEdit[]): number {
   if (added.length !== removed) return -1;
   for (let i = edits.length - 1; i >= 0 && i >= edits.length - lookBackMax; i--) {
     const other = edits[i] as PageEdit;

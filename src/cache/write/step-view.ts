@@ -4,14 +4,14 @@
 import { bytesEqual, byteText, emptyBytes, utf8Length } from "../../base/bytes.js";
 import { assertValid } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { GroupChange, PageChange, PagesOf } from "../../model/data-record.js";
+import type { GroupChange, PageChange, PageRef } from "../../model/data-record.js";
 import type { StepRequest, TtlChoice } from "../../model/data-request.js";
 import type { Sequence, ShardTime, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { exceedsSlice, longStepsSince } from "../../model/long-steps/signals.js";
-import { withAlias } from "../../model/one-slot.js";
+import { longStepsSince, sliceExceededError } from "../../model/long-steps/signals.js";
+import { aliasEmptyKey } from "../../model/one-slot.js";
 import { pagesId } from "../../model/page-key.js";
-import { walkEnd } from "../../model/shard-store.js";
+import { scanEnd } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
 import type {
   StepItem,
@@ -23,11 +23,11 @@ import type {
 } from "../../model/step.js";
 import { type Handle, none } from "../eviction/item-access.js";
 import type { NewItem } from "../node-memory.js";
-import { keysFrom } from "../walk.js";
+import { scanKeys } from "../scan.js";
 import { type Decision, dirtyMessage, type Target } from "./decision.js";
-import { isSpared, renewedExpiry } from "./renewal.js";
+import { hasSurvivedGap, renewedExpiry } from "./renewal.js";
 import { checkItemTags, checkKey, checkTtl, checkValue } from "./request-check.js";
-import type { Stored } from "./room.js";
+import type { ItemWrite } from "./room.js";
 import { Draft } from "./step-draft.js";
 import { withOwnChanges } from "./step-keys.js";
 import { DraftPages, storedPages, tooManyPages } from "./step-pages.js";
@@ -77,7 +77,7 @@ export class StepView implements StepItems {
   #bytes = 0;
   #keysMax: number;
   /** How many items were given new pages. */
-  #paged = 0;
+  #pagedItems = 0;
   #command = 1;
   #isCounting = true;
 
@@ -93,7 +93,7 @@ export class StepView implements StepItems {
     this.#keysMax = this.mayDefer ? limits.longStepChangesMax : limits.stepChangesMax;
     this.hasWaited = (request.waitedMs ?? 0) > 0;
     // ⚑ steps-keep-their-clock
-    this.#behindMs = decision.state.past.behindMs(this.#slot);
+    this.#behindMs = decision.state.mergeHistory.behindMs(this.#slot);
     this.now = (now - this.#behindMs) as ShardTime;
   }
 
@@ -143,7 +143,7 @@ export class StepView implements StepItems {
   }
 
   newPages(): StepPages {
-    const id = pagesId(this.#slot, this.last, this.#paged++);
+    const id = pagesId(this.#slot, this.last, this.#pagedItems++);
     return new DraftPages({ id, footprint: 0 }, undefined);
   }
 
@@ -174,7 +174,7 @@ export class StepView implements StepItems {
     if (draft.change !== "set") {
       draft.change = "touch";
       draft.expiry = renewedExpiry(this.#decision, live, draft.expiry);
-      if (isSpared(this.#decision, live)) {
+      if (hasSurvivedGap(this.#decision, live)) {
         this.set(key, draft.value, { ttl: "keep", tags: [], pages: this.pages(key) });
       }
     }
@@ -188,9 +188,9 @@ export class StepView implements StepItems {
   keys(cursor: number, looks: number, pattern: Uint8Array): StepKeys {
     const { state, namespace, now } = this.#decision;
     const query = { prefix: emptyBytes, pattern, looks, headBytes: 0 };
-    const { entries, to, dependsOn } = keysFrom(state, namespace, cursor % walkEnd, query, now);
+    const { entries, to, dependsOn } = scanKeys(state, namespace, cursor % scanEnd, query, now);
     this.#dependOn(dependsOn);
-    const stored = { keys: entries.map(({ key }) => key), cursor: to < walkEnd ? to : 0 };
+    const stored = { keys: entries.map(({ key }) => key), cursor: to < scanEnd ? to : 0 };
     const used = { find: (key: Uint8Array) => this.#findDraft(key), all: () => this.#drafts };
     return withOwnChanges(stored, pattern, used);
   }
@@ -200,7 +200,7 @@ export class StepView implements StepItems {
     this.#byKey = undefined;
     this.#lastUsed = undefined;
     this.#bytes = 0;
-    this.#paged = 0;
+    this.#pagedItems = 0;
     this.awaits = undefined;
   }
 
@@ -217,7 +217,7 @@ export class StepView implements StepItems {
     // A timeout is a blocking request's final result, so a duplicate must get it too.
     // ⚑ timeout-is-recorded
     if (!this.#request.waitMs) return;
-    this.awaits = { ...wait, keys: wait.keys.map(withAlias) };
+    this.awaits = { ...wait, keys: wait.keys.map(aliasEmptyKey) };
   }
 
   awaitReplicas(): void {
@@ -245,8 +245,8 @@ export class StepView implements StepItems {
   }
 
   /** The stored items that the result of {@link changes} replaces and deletes. */
-  displaced(changes: readonly GroupChange[]): { items: Stored[]; deleted: Handle[] } {
-    const items: Stored[] = [];
+  displaced(changes: readonly GroupChange[]): { items: ItemWrite[]; deleted: Handle[] } {
+    const items: ItemWrite[] = [];
     const deleted: Handle[] = [];
     let at = 0;
     for (const { change, key, target } of this.#drafts) {
@@ -275,7 +275,7 @@ export class StepView implements StepItems {
       if (change !== "set" || pages === undefined) continue;
       for (const one of pages.changes()) {
         written.push(one);
-        this.#count(sizeOf(one));
+        this.#count(pageChangeBytes(one));
       }
     }
     // No replica could decode a record with more pages.
@@ -312,17 +312,17 @@ export class StepView implements StepItems {
     this.#bytes += bytes;
     if (this.#bytes <= limits.stepBytesMax) return;
     if (!this.mayDefer) throw tooManyBytes(limits.stepBytesMax);
-    if (!this.isReplay) throw exceedsSlice();
+    if (!this.isReplay) throw sliceExceededError();
     if (this.#bytes > limits.longStepBytesMax) throw tooManyBytes(limits.longStepBytesMax);
   }
 
-  #pagesOf(pages: PagesOf): DraftPages {
+  #pagesOf(pages: PageRef): DraftPages {
     const { state, namespace } = this.#decision;
     return storedPages(state, namespace, pages);
   }
 
   #draftForWrite(key: Uint8Array): Draft {
-    if (this.#request.isRead) throw readOnly();
+    if (this.#request.isRead) throw readOnlyError();
     const draft = this.#draftOf(key);
     if (this.#decision.state.dirty.has(this.#decision.namespace.id, draft.key)) {
       throw new CacheError("ORIGIN_BUSY", dirtyMessage);
@@ -334,7 +334,7 @@ export class StepView implements StepItems {
 
   #draftOf(key: Uint8Array): Draft {
     if (this.#lastKey === key && this.#lastUsed !== undefined) return this.#lastUsed;
-    const stored = withAlias(key);
+    const stored = aliasEmptyKey(key);
     this.#lastUsed = this.#findDraft(stored) ?? this.#add(stored);
     this.#lastKey = key;
     return this.#lastUsed;
@@ -395,7 +395,7 @@ export class StepView implements StepItems {
 }
 
 /** The bytes that a change takes in a record. */
-export function sizeOf(change: PageChange): number {
+export function pageChangeBytes(change: PageChange): number {
   const { key } = change;
   if (change.kind === "remove") return key.length;
   if (change.kind === "write") return key.length + change.value.length;
@@ -410,6 +410,6 @@ export function tooManyKeys(keysMax: number): CacheError {
   return new CacheError("ITEM_TOO_LARGE", `an atomic operation uses at most ${keysMax} keys`);
 }
 
-export function readOnly(): CacheError {
+export function readOnlyError(): CacheError {
   return new CacheError("INVALID_ARGUMENT", "cannot write in a read-only operation");
 }

@@ -2,20 +2,20 @@
 // reads and writes through a view, and the buffered changes become one record.
 
 import { CacheError } from "../../model/cache-error.js";
-import { needsVersion } from "../../model/cluster-version.js";
+import { versionRequiredError } from "../../model/cluster-version.js";
 import type { GroupRecord } from "../../model/data-record.js";
 import type { StepRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import type { StepProgram } from "../../model/step.js";
 import { reusePageBuffers } from "../page-edits.js";
-import { type Decision, done } from "./decision.js";
+import { type Decision, storedOutcome } from "./decision.js";
 import { type RequestRefusal, refuse } from "./request-check.js";
 import { planEvictions } from "./room.js";
 import { StepView } from "./step-view.js";
 
 /** The cluster version that introduced steps. */
-const since = 2;
+const stepsSince = 2;
 
 export function decideStep(
   decision: Decision,
@@ -23,9 +23,9 @@ export function decideStep(
   program: StepProgram | undefined,
 ): Evaluation {
   const { clusterVersion } = decision.state.rules;
-  if (clusterVersion < since) {
+  if (clusterVersion < stepsSince) {
     return refusalOf(
-      needsVersion("an atomic operation", { needed: since, present: clusterVersion }),
+      versionRequiredError("an atomic operation", { needed: stepsSince, present: clusterVersion }),
     );
   }
   if (program === undefined)
@@ -47,7 +47,7 @@ export function decideStep(
 function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluation {
   const needsReplicas = view.needsReplicas();
   const changes = view.changes(needsReplicas);
-  const dedupe = decision.dedupe(done);
+  const dedupe = decision.dedupe(storedOutcome);
   const { dependsOn, awaits } = view;
   // A no-op result is recorded too if the request may be retried.
   if (changes.length === 0 && (dedupe === undefined || awaits !== undefined)) {
@@ -56,7 +56,7 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
     return {
       kind: "answer",
       status,
-      outcome: done,
+      outcome: storedOutcome,
       version,
       dependsOn,
       insync: dependsOn > 0,
@@ -88,7 +88,7 @@ function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluat
     records,
     insync,
     acceptsFewReplicas: !isRequired,
-    outcome: done,
+    outcome: storedOutcome,
     existed: false,
     step: { result, dependsOn, recreated: view.recreated() },
   };

@@ -7,7 +7,7 @@ import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { StoredConfig } from "../../model/namespace-config.js";
 
 /** The inputs of an expiry. */
-export type ExpiryBasis = {
+export type ExpiryInputs = {
   readonly ttl: TtlChoice;
   /** Percent; undefined means the namespace's default. */
   readonly jitterPct: number | undefined;
@@ -19,15 +19,15 @@ export type ExpiryBasis = {
 };
 
 /** The shard time when the item expires, in whole milliseconds; 0 means never. */
-export function expiresAt(basis: ExpiryBasis): ShardTime {
-  const ttl = boundedTtl(basis.ttl, basis.config);
+export function computeExpiry(inputs: ExpiryInputs): ShardTime {
+  const ttl = boundedTtl(inputs.ttl, inputs.config);
   if (ttl === 0) return 0 as ShardTime;
-  const jitterPct = basis.jitterPct ?? basis.config.ttlJitterPct;
+  const jitterPct = inputs.jitterPct ?? inputs.config.ttlJitterPct;
   // Hashing takes the low 32 bits of a number.
-  const drawn = mix32(basis.hash ^ mix32(basis.last)) / 2 ** 32;
+  const random = mix32(inputs.hash ^ mix32(inputs.last)) / 2 ** 32;
   // The jitter only shortens, so that a requested limit holds.
-  const shortened = ttl - Math.floor((ttl * jitterPct * drawn) / 100);
-  return Math.max(1, Math.ceil(basis.now + Math.max(1, shortened))) as ShardTime;
+  const shortened = ttl - Math.floor((ttl * jitterPct * random) / 100);
+  return Math.max(1, Math.ceil(inputs.now + Math.max(1, shortened))) as ShardTime;
 }
 
 /** The TTL in milliseconds after default and limit; 0 means no expiry. */

@@ -1,7 +1,7 @@
 // The heartbeats from a link's worker to its target (PROTOCOL §20): when one is due, and what it
 // may claim. Pure: the caller sends them, one at a time.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 
 const intervalMs = 1000;
@@ -11,7 +11,7 @@ export class Heartbeats {
   caughtUpAt: number = Number.NEGATIVE_INFINITY;
   #clocks: Heartbeat["clocks"] = {};
   #repliedAt: Instant;
-  #dueAt: Instant = longAgo;
+  #dueAt: Instant = distantPast;
   #isInFlight = false;
   #isFailing = false;
   /** The queue sequence number (ticket) of the flush that the target has requested. */
@@ -46,7 +46,7 @@ export class Heartbeats {
   }
 
   /** @param ticket the lane's last ticket, after the missed namespaces were added */
-  replied({ clocks, missed }: HeartbeatReply, ticket: number, now: Instant): void {
+  onReply({ clocks, missed }: HeartbeatReply, ticket: number, now: Instant): void {
     this.#isInFlight = false;
     this.#isFailing = false;
     this.#clocks = clocks;
@@ -54,7 +54,7 @@ export class Heartbeats {
     this.#flush = missed.length === 0 ? undefined : ticket;
   }
 
-  failed(): void {
+  onFailure(): void {
     this.#isInFlight = false;
     this.#isFailing = true;
   }

@@ -3,9 +3,16 @@
 // simply rejoins the pending set. Pure: the caller performs the tasks that `ready` returns, and
 // reports each result once.
 
-import { after, type Instant, longAgo, never } from "../../base/time.js";
+import { after, distantFuture, distantPast, type Instant } from "../../base/time.js";
 import type { LogPosition } from "../log-position.js";
-import { type Batch, bytesIn, NameSet, type Names, type Oldest, older } from "./name-set.js";
+import {
+  type Arrival,
+  type Batch,
+  bytesIn,
+  earlierArrival,
+  NameSet,
+  type Names,
+} from "./name-set.js";
 import { ReplicaGate } from "./replica-gate.js";
 
 export type LaneOptions = {
@@ -18,11 +25,11 @@ export type LaneOptions = {
 };
 
 export type LaneTask =
-  /** Invalidate in the target, and wait for its in-sync replicas. Result: {@link Lane.sent}. */
+  /** Invalidate in the target, and wait for its in-sync replicas. Result: {@link Lane.onSent}. */
   | { readonly kind: "send"; readonly batch: Batch }
   /** Read the primary database's position. Result: {@link Lane.onPosition}. */
   | { readonly kind: "position" }
-  /** Read a database replica's replay position. Result: {@link Lane.replayed}. */
+  /** Read a database replica's replay position. Result: {@link Lane.onReplayed}. */
   | { readonly kind: "replayed"; readonly replica: number };
 
 /** A node processes one request without yielding, so requests stay small. */
@@ -52,12 +59,12 @@ export class Lane {
   readonly #inFlight = new Map<Batch, Instant>();
   readonly #gate: ReplicaGate | undefined;
   readonly #replicaPolls: readonly Poll[];
-  #positionAt: Instant = longAgo;
+  #positionAt: Instant = distantPast;
   #namesInFlight = 0;
   #bytesInFlight = 0;
   #window = windowBytes.min;
   #received = 0;
-  #sendAt: Instant = longAgo;
+  #sendAt: Instant = distantPast;
   /** 0 while requests succeed. */
   #backoffMs = 0;
 
@@ -66,7 +73,7 @@ export class Lane {
     this.#pending = new NameSet(bytesMax);
     this.#gate = replicas === 0 ? undefined : new ReplicaGate({ replicas, bytesMax });
     this.#replicaPolls = Array.from({ length: replicas }, () => {
-      return { isRunning: false, notBefore: longAgo };
+      return { isRunning: false, notBefore: distantPast };
     });
   }
 
@@ -134,14 +141,16 @@ export class Lane {
   /** When {@link ready} next has a task without another input. */
   get wakeAt(): Instant {
     return Math.min(
-      this.#canSend() ? this.#sendAt : never,
-      this.#gate?.needsPosition ? this.#positionAt : never,
-      ...this.#replicaPolls.map((poll, at) => (this.#needsPoll(at) ? poll.notBefore : never)),
+      this.#canSend() ? this.#sendAt : distantFuture,
+      this.#gate?.needsPosition ? this.#positionAt : distantFuture,
+      ...this.#replicaPolls.map((poll, at) =>
+        this.#needsPoll(at) ? poll.notBefore : distantFuture,
+      ),
     ) as Instant;
   }
 
   /** @param isConfirmed false means that it failed, or its outcome is unknown */
-  sent(batch: Batch, isConfirmed: boolean, now: Instant): void {
+  onSent(batch: Batch, isConfirmed: boolean, now: Instant): void {
     const bytes = bytesIn(batch);
     const tookMs = now - (this.#inFlight.get(batch) ?? now);
     // The window that the current rate would deliver in `slowMs`, approached a request at a time.
@@ -170,7 +179,7 @@ export class Lane {
   }
 
   /** @param position undefined means the read failed */
-  replayed(replica: number, position: LogPosition | undefined, now: Instant): void {
+  onReplayed(replica: number, position: LogPosition | undefined, now: Instant): void {
     const poll = this.#replicaPolls[replica];
     if (poll === undefined) return;
     poll.isRunning = false;
@@ -204,10 +213,10 @@ export class Lane {
     return [this.#pending, ...(this.#gate?.sets() ?? [])];
   }
 
-  #oldest(): Oldest | undefined {
-    let oldest = older(this.#pending.oldest, this.#gate?.oldest);
+  #oldest(): Arrival | undefined {
+    let oldest = earlierArrival(this.#pending.oldest, this.#gate?.oldest);
     // ⚑ link-confirms-after-receipt
-    for (const batch of this.#inFlight.keys()) oldest = older(oldest, batch.oldest);
+    for (const batch of this.#inFlight.keys()) oldest = earlierArrival(oldest, batch.oldest);
     return oldest;
   }
 }

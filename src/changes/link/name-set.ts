@@ -14,17 +14,20 @@ export type Names = {
 };
 
 /** The oldest invalidation in a set: its number in the lane, and when it arrived. */
-export type Oldest = { readonly ticket: number; readonly at: Instant };
+export type Arrival = { readonly ticket: number; readonly at: Instant };
 
 /** Invalidations that are sent, retried and confirmed together. */
-export type Batch = Names & { readonly oldest: Oldest };
+export type Batch = Names & { readonly oldest: Arrival };
 
-type Group = Omit<Names, "names"> & { readonly names: Set<string>; oldest: Oldest; bytes: number };
+type Group = Omit<Names, "names"> & { readonly names: Set<string>; oldest: Arrival; bytes: number };
 
 /** The heap overhead per name. */
 const nameOverheadBytes = 64;
 
-export function older(a: Oldest | undefined, b: Oldest | undefined): Oldest | undefined {
+export function earlierArrival(
+  a: Arrival | undefined,
+  b: Arrival | undefined,
+): Arrival | undefined {
   return a === undefined || (b !== undefined && b.ticket < a.ticket) ? b : a;
 }
 
@@ -53,9 +56,9 @@ export class NameSet {
     return Array.from(this.#groups.values(), ({ namespace }) => namespace);
   }
 
-  get oldest(): Oldest | undefined {
-    let oldest: Oldest | undefined;
-    for (const group of this.#groups.values()) oldest = older(oldest, group.oldest);
+  get oldest(): Arrival | undefined {
+    let oldest: Arrival | undefined;
+    for (const group of this.#groups.values()) oldest = earlierArrival(oldest, group.oldest);
     return oldest;
   }
 
@@ -63,7 +66,7 @@ export class NameSet {
     // A pending invalidation of the whole namespace is sent later, so it covers the batch.
     const whole = this.#groups.get(idOf({ ...batch, kind: "whole" }));
     const group = whole ?? this.#groupOf(batch);
-    group.oldest = older(group.oldest, batch.oldest) ?? batch.oldest;
+    group.oldest = earlierArrival(group.oldest, batch.oldest) ?? batch.oldest;
     if (whole !== undefined) return;
     for (const name of batch.names) {
       if (group.names.has(name)) continue;

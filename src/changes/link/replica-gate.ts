@@ -2,9 +2,9 @@
 // changes. Before that, a loader there could cache the old row again.
 
 import type { LogPosition } from "../log-position.js";
-import { type Batch, NameSet, type Oldest, older } from "./name-set.js";
+import { type Arrival, type Batch, earlierArrival, NameSet } from "./name-set.js";
 
-type Held = { position: LogPosition; readonly names: NameSet };
+type HeldSet = { position: LogPosition; readonly names: NameSet };
 
 /** With this many sets waiting for a replica, later ones are merged into the last. */
 const heldMax = 32;
@@ -16,7 +16,7 @@ export class ReplicaGate {
   /** Invalidations whose WAL position is being read. */
   #closed: NameSet | undefined;
   /** For each replica, in order of position. A stuck replica delays no other. */
-  readonly #held: readonly Held[][];
+  readonly #held: readonly HeldSet[][];
 
   constructor(options: { readonly replicas: number; readonly bytesMax: number }) {
     this.#bytesMax = options.bytesMax;
@@ -73,11 +73,14 @@ export class ReplicaGate {
     return [this.#open, ...(this.#closed ? [this.#closed] : []), ...held];
   }
 
-  get oldest(): Oldest | undefined {
-    return this.sets().reduce<Oldest | undefined>((all, one) => older(all, one.oldest), undefined);
+  get oldest(): Arrival | undefined {
+    return this.sets().reduce<Arrival | undefined>(
+      (all, one) => earlierArrival(all, one.oldest),
+      undefined,
+    );
   }
 
-  #hold(held: Held[], position: LogPosition, batches: readonly Batch[]): void {
+  #hold(held: HeldSet[], position: LogPosition, batches: readonly Batch[]): void {
     let last = held.at(-1);
     if (last === undefined || held.length < heldMax) {
       last = { position, names: new NameSet(this.#bytesMax) };

@@ -4,11 +4,11 @@
 // rewording one requires a new cluster version (compat/released-messages.ts).
 
 import { unreachable } from "../../base/assert.js";
-import { messageAt } from "../../compat/released-messages.js";
+import { messageForVersion } from "../../compat/released-messages.js";
 import type { ControlState } from "../state/control-state.js";
 import { Draft } from "../state/draft.js";
 import { applyBootstrap } from "./bootstrap.js";
-import { refitAutomatic } from "./budget.js";
+import { resizeAutoNamespaces } from "./budget.js";
 import type { Command, CommandResult, LoggedCommand } from "./command.js";
 import { applyFailover } from "./failover.js";
 import { applyChangeFollowers } from "./followers.js";
@@ -38,7 +38,7 @@ import { refused } from "./outcome.js";
 import { applyPolicy } from "./policy.js";
 import { applyPromoteFollowers } from "./promotion.js";
 import { applyOffers, applyRecoverNamespace, applyRestore } from "./recoveries.js";
-import { settleRecoverySets } from "./recovery-sets.js";
+import { updateRecoverySets } from "./recovery-sets.js";
 import { applyLeaveRegionsOut } from "./region-settings.js";
 import { respondWithoutApplying, withRequestResult } from "./requests.js";
 import { applyChangeSettings, applyStepLease } from "./settings.js";
@@ -56,7 +56,7 @@ import { applyRaiseVersion } from "./versions.js";
 
 export { initialControlState } from "../state/control-state.js";
 
-export type Applied = { readonly state: ControlState; readonly result: CommandResult };
+export type ApplyResult = { readonly state: ControlState; readonly result: CommandResult };
 
 /**
  * Applies the command at `index` of the log. Every node that applies the same commands at the same
@@ -64,7 +64,11 @@ export type Applied = { readonly state: ControlState; readonly result: CommandRe
  * requests.
  * @param index greater than that of every earlier command
  */
-export function applyCommand(state: ControlState, index: number, logged: LoggedCommand): Applied {
+export function applyCommand(
+  state: ControlState,
+  index: number,
+  logged: LoggedCommand,
+): ApplyResult {
   const unchanged = { ...state, appliedIndex: index };
   const response = respondWithoutApplying(state, index, logged);
   if (response !== undefined) return { state: unchanged, result: response };
@@ -77,13 +81,13 @@ export function applyCommand(state: ControlState, index: number, logged: LoggedC
       : refused(draft, "CONFLICT", "the cluster is not bootstrapped yet");
   const result = outcome.ok
     ? outcome
-    : { ...outcome, message: messageAt(state.clusterVersion, outcome.message) };
+    : { ...outcome, message: messageForVersion(state.clusterVersion, outcome.message) };
   if (result.ok) {
     settleOperations(draft, state);
-    settleRecoverySets(draft, state);
+    updateRecoverySets(draft, state);
     const { nodes, namespaces, settings } = draft;
     const isSame = nodes === state.nodes && namespaces === state.namespaces;
-    if (!isSame || settings !== state.settings) refitAutomatic(draft);
+    if (!isSame || settings !== state.settings) resizeAutoNamespaces(draft);
   }
   const next = result.ok ? draft.finish() : unchanged;
   if (requestId === undefined) return { state: next, result };

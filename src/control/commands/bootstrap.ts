@@ -2,7 +2,7 @@
 
 import type { ConfigVersion, Epoch, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { defaultNamespaceName, firstNamespaceConfig } from "../../model/namespace-config.js";
+import { defaultNamespaceName, initialNamespaceConfig } from "../../model/namespace-config.js";
 import type { Settings } from "../../model/settings.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
@@ -20,7 +20,7 @@ export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult 
     const message = `a cluster has 1–${limits.shardsMax} shards, not ${shardCount}`;
     return refused(draft, "INVALID_ARGUMENT", message);
   }
-  const problem = malformedSetting(settings);
+  const problem = findInvalidSetting(settings);
   if (problem !== undefined) {
     return refused(draft, "INVALID_ARGUMENT", `settings: ${problem} is out of range`);
   }
@@ -43,14 +43,14 @@ export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult 
   );
   draft.bootstrapCluster({ clusterId, settings, shards });
   // No budget check: no node is registered yet (see clampDefaultNamespace).
-  draft.putNamespace(newNamespace(draft.index, defaultNamespaceName, firstNamespaceConfig));
+  draft.putNamespace(newNamespace(draft.index, defaultNamespaceName, initialNamespaceConfig));
   draft.record({ kind: "bootstrap", reason: `${shardCount} shards, ${settings.copies} copies` });
   migrate(draft, command.version ?? 1, { isNew: true });
   return done(draft);
 }
 
 /** The name of the first invalid setting, if any. */
-function malformedSetting(settings: Settings): keyof Settings | undefined {
+function findInvalidSetting(settings: Settings): keyof Settings | undefined {
   const positive = ["leaseMs", "leaseWaitMs", "heartbeatMs", "inSyncTimeoutMs"] as const;
   const notNegative = ["slackMs", "coldAfterMs", "restoreAfterMs", "driftPct"] as const;
   const { copies } = settings;

@@ -6,14 +6,14 @@ import type { NodeId } from "../../model/ids.js";
 import { grantsSince } from "../../model/memory/room.js";
 import {
   defaultNamespaceName,
-  firstNamespaceConfig,
+  initialNamespaceConfig,
   type NamespaceConfig,
 } from "../../model/namespace-config.js";
 import type { Settings } from "../../model/settings.js";
 import type { ControlState, NamespaceRecord, NodeRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { holdsItems } from "../state/registry.js";
-import { isAt, type Site, sitesOf } from "../state/sites.js";
+import { isAtSite, type Site, sitesOf } from "../state/sites.js";
 import type { Refusal } from "./outcome.js";
 
 /** The fragmentation reserve, as a percentage of the budgets. */
@@ -31,7 +31,7 @@ const automaticFraction = 0.9;
 export const automaticBytesMin = 16 * mib;
 
 /** The parts of the state that the budget depends on. */
-export type BudgetBasis = Pick<
+export type BudgetState = Pick<
   ControlState,
   "nodes" | "namespaces" | "settings" | "clusterVersion"
 >;
@@ -44,15 +44,15 @@ type BudgetBalance = {
 };
 
 /** Σ max_bytes · copies · (1 + 12 %), against Σ memory of the ACTIVE nodes, for each site. */
-function budgetBalances(basis: BudgetBasis, total = totalBytes(basis)): readonly BudgetBalance[] {
+function budgetBalances(basis: BudgetState, total = totalBytes(basis)): readonly BudgetBalance[] {
   return budgetSites(basis).map((site) => {
     const needed = withReserve(total, site.copies);
-    return { site, needed, available: memoryAt(site, basis.nodes) };
+    return { site, needed, available: siteMemory(site, basis.nodes) };
   });
 }
 
 /** The sites of the replicas. Nothing is reserved for replicas that cannot be placed. */
-export function budgetSites(basis: BudgetBasis): readonly Site[] {
+export function budgetSites(basis: BudgetState): readonly Site[] {
   const sites = sitesOf(basis);
   if (basis.clusterVersion < grantsSince) return sites;
   const nodes = [...basis.nodes.values()].filter(
@@ -68,7 +68,7 @@ function findShortfall(balances: readonly BudgetBalance[]): BudgetBalance | unde
   return balances.find(({ needed, available }) => needed > available);
 }
 
-function whereText({ region }: Site): string {
+function describeSite({ region }: Site): string {
   return region === undefined ? "the active nodes" : `the active nodes in ${region}`;
 }
 
@@ -86,7 +86,7 @@ const reservedInPart = memoizeByPart(({ values }: MapPart<string, NamespaceRecor
 
 /** The total reserved by all namespaces if one had a different config, or none (undefined). */
 function totalBytes(
-  { namespaces, clusterVersion }: Pick<BudgetBasis, "namespaces" | "clusterVersion">,
+  { namespaces, clusterVersion }: Pick<BudgetState, "namespaces" | "clusterVersion">,
   change?: { readonly namespace: string; readonly config: NamespaceConfig | undefined },
 ): number {
   const sum = { fixed: 0, automatic: 0 };
@@ -120,10 +120,10 @@ function reservedBy({ maxBytes, maxBytesPct }: NamespaceConfig): number {
   return maxBytesPct > 0 ? Math.min(maxBytes, automaticBytesMin) : maxBytes;
 }
 
-function memoryAt(site: Site, nodes: ReadonlyMap<NodeId, NodeRecord>): number {
+function siteMemory(site: Site, nodes: ReadonlyMap<NodeId, NodeRecord>): number {
   let sum = 0;
   for (const node of nodes.values()) {
-    if (node.state === "ACTIVE" && isAt(site, node)) sum += node.memoryBytes;
+    if (node.state === "ACTIVE" && isAtSite(site, node)) sum += node.memoryBytes;
   }
   return sum;
 }
@@ -133,28 +133,30 @@ function memoryAt(site: Site, nodes: ReadonlyMap<NodeId, NodeRecord>): number {
  * does not raise the requirement always fits, so budgets can shrink after a node died.
  */
 export function budgetRefusal(
-  basis: BudgetBasis,
+  basis: BudgetState,
   change: { namespace: string; config: NamespaceConfig } | { without: NodeId },
 ): Refusal | undefined {
   if ("without" in change) {
     const leaving = basis.nodes.get(change.without);
     const { namespaces, settings, clusterVersion } = basis;
     const nodes = new Map([...basis.nodes].filter(([id]) => id !== change.without));
-    const short = findShortfall(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
-    const isAffected = short !== undefined && isAt(short.site, leaving);
-    return isAffected ? shortfallRefusal(`without ${change.without}`, short) : undefined;
+    const shortfall = findShortfall(
+      budgetBalances({ nodes, namespaces, settings, clusterVersion }),
+    );
+    const isAffected = shortfall !== undefined && isAtSite(shortfall.site, leaving);
+    return isAffected ? shortfallRefusal(`without ${change.without}`, shortfall) : undefined;
   }
   const total = totalBytes(basis, change);
   if (total <= totalBytes(basis)) return undefined;
-  const short = findShortfall(budgetBalances(basis, total));
-  return short && shortfallRefusal(`with ${change.namespace}`, short);
+  const shortfall = findShortfall(budgetBalances(basis, total));
+  return shortfall && shortfallRefusal(`with ${change.namespace}`, shortfall);
 }
 
 /**
  * The largest `max_bytes` that fits alongside the other namespaces, in whole MiB, or 0. For display
  * only: a command's result must not depend on the release.
  */
-export function largestFittingSize(namespace: string, basis: BudgetBasis): number {
+export function largestFittingSize(namespace: string, basis: BudgetState): number {
   const others = totalBytes(basis, { namespace, config: undefined });
   const capacities = budgetBalances(basis).map(
     ({ site, available }) => (available * 100) / (site.copies * (100 + fragmentationPct)),
@@ -164,20 +166,20 @@ export function largestFittingSize(namespace: string, basis: BudgetBasis): numbe
 
 /** Like {@link budgetRefusal}, after any number of namespaces have changed. */
 export function growthRefusal(
-  basis: BudgetBasis,
-  before: BudgetBasis["namespaces"],
+  basis: BudgetState,
+  before: BudgetState["namespaces"],
 ): Refusal | undefined {
   const { clusterVersion } = basis;
   if (totalBytes(basis) <= totalBytes({ namespaces: before, clusterVersion })) return undefined;
-  const short = findShortfall(budgetBalances(basis));
-  return short && shortfallRefusal("with this policy", short);
+  const shortfall = findShortfall(budgetBalances(basis));
+  return shortfall && shortfallRefusal("with this policy", shortfall);
 }
 
 function shortfallRefusal(what: string, { site, needed, available }: BudgetBalance): Refusal {
   const message =
     `${what} the namespaces' budgets need ${needed} bytes ` +
     `(max_bytes × ${site.copies} copies + ${fragmentationPct} %), ` +
-    `${whereText(site)} have ${available}`;
+    `${describeSite(site)} have ${available}`;
   return { code: "BUDGET_EXCEEDED", message };
 }
 
@@ -185,17 +187,17 @@ function shortfallRefusal(what: string, { site, needed, available }: BudgetBalan
  * Explains why the namespaces' budgets do not fit with more replicas, or with replicas elsewhere.
  */
 export function settingsRefusal(
-  basis: BudgetBasis,
+  basis: BudgetState,
   settings: Settings,
   what: string,
 ): Refusal | undefined {
   const { nodes, namespaces, clusterVersion } = basis;
-  const short = findShortfall(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
-  if (short === undefined) return undefined;
-  const { site, needed, available } = short;
+  const shortfall = findShortfall(budgetBalances({ nodes, namespaces, settings, clusterVersion }));
+  if (shortfall === undefined) return undefined;
+  const { site, needed, available } = shortfall;
   const message =
     `with ${what} the namespaces' budgets need ${needed} bytes, ` +
-    `${whereText(site)} have ${available}`;
+    `${describeSite(site)} have ${available}`;
   return { code: "BUDGET_EXCEEDED", message };
 }
 
@@ -204,19 +206,19 @@ export function settingsRefusal(
  * cluster version 4 on their shares overlap, and the nodes divide the memory by usage. A node
  * counts until it is drained or removed, since most failed nodes return.
  */
-export function refitAutomatic(draft: Draft): void {
-  const automatics = [...draft.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
-  if (automatics.length === 0) return;
+export function resizeAutoNamespaces(draft: Draft): void {
+  const autoSized = [...draft.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
+  if (autoSized.length === 0) return;
   // A new cluster has no memory to divide until its first node registers.
   if (draft.nodes.size === 0 && draft.clusterVersion >= directVersionsSince) return;
-  const staying = [...draft.nodes.values()].filter(
+  const countedNodes = [...draft.nodes.values()].filter(
     (node) => node.state !== "GONE" && !node.drained,
   );
   const reserved = sumOfBytes(
-    [...draft.namespaces.values()].filter((one) => !automatics.includes(one)),
+    [...draft.namespaces.values()].filter((one) => !autoSized.includes(one)),
   );
   const capacities = budgetSites(draft).map((site) => {
-    const nodes = staying.filter((node) => isAt(site, node));
+    const nodes = countedNodes.filter((node) => isAtSite(site, node));
     const memory = nodes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
     return (memory * automaticFraction * 100) / (site.copies * (100 + fragmentationPct));
   });
@@ -226,14 +228,14 @@ export function refitAutomatic(draft: Draft): void {
   // Automatically sized namespaces get the memory that others cannot reserve, even from the margin
   // for uneven nodes.
   const retained = Math.min(
-    (isPool ? 1 : automatics.length) * automaticBytesMin,
+    (isPool ? 1 : autoSized.length) * automaticBytesMin,
     max / automaticFraction - reserved,
   );
-  const room = Math.max(max - reserved, retained);
-  const parts = automatics.reduce((sum, { config }) => sum + config.maxBytesPct, 0);
-  for (const namespace of automatics) {
+  const freeBytes = Math.max(max - reserved, retained);
+  const parts = autoSized.reduce((sum, { config }) => sum + config.maxBytesPct, 0);
+  for (const namespace of autoSized) {
     const part = namespace.config.maxBytesPct / (isPool ? 100 : Math.max(100, parts));
-    const maxBytes = Math.max(mib, Math.floor((room * part) / mib) * mib);
+    const maxBytes = Math.max(mib, Math.floor((freeBytes * part) / mib) * mib);
     if (namespace.config.maxBytes === maxBytes) continue;
     const config = { ...namespace.config, maxBytes };
     draft.putNamespace({ ...namespace, version: draft.index, config });
@@ -245,7 +247,7 @@ export function refitAutomatic(draft: Draft): void {
 /**
  * Moves implicitly created Redis databases, which had a quarter of the memory each, to the pool.
  */
-export function poolDatabases(draft: Draft): void {
+export function moveDatabasesToPool(draft: Draft): void {
   for (const namespace of [...draft.namespaces.values()]) {
     const { name, config } = namespace;
     if (name !== `db${config.redisDb}` || config.maxBytesPct !== 25) continue;
@@ -255,21 +257,21 @@ export function poolDatabases(draft: Draft): void {
       config: { ...config, maxBytesPct: 100 },
     });
   }
-  refitAutomatic(draft);
+  resizeAutoNamespaces(draft);
 }
 
 /** Makes a new cluster's `default` namespace scale with the nodes' memory. */
 export function autoSizeDefaultNamespace(draft: Draft): void {
   const first = draft.namespaces.get(defaultNamespaceName);
   if (first === undefined) return;
-  const automatic = defaultBudget(draft, firstNamespaceConfig.maxBytes);
+  const automatic = defaultBudget(draft, initialNamespaceConfig.maxBytes);
   if (first.version !== first.id && first.config.maxBytes !== automatic) return;
   const config = { ...first.config, maxBytesPct: 100 };
   draft.putNamespace({ ...first, version: draft.index, config });
 }
 
 /** The budget that namespace `default` can have, at most `wanted`; undefined if nothing fits. */
-export function defaultBudget(basis: BudgetBasis, wanted: number): number | undefined {
+export function defaultBudget(basis: BudgetState, wanted: number): number | undefined {
   const current = basis.namespaces.get(defaultNamespaceName)?.config.maxBytes ?? 0;
   const others = totalBytes(basis) - current;
   const balances = budgetBalances(basis, others + wanted);
@@ -277,9 +279,9 @@ export function defaultBudget(basis: BudgetBasis, wanted: number): number | unde
   const fitting = balances.map(({ site, available }) =>
     Math.floor((available * 100) / (site.copies * (100 + fragmentationPct))),
   );
-  const room = Math.min(...fitting) - others;
-  if (room <= 0) return undefined;
-  return room >= mib ? room - (room % mib) : room;
+  const freeBytes = Math.min(...fitting) - others;
+  if (freeBytes <= 0) return undefined;
+  return freeBytes >= mib ? freeBytes - (freeBytes % mib) : freeBytes;
 }
 
 /**
@@ -290,7 +292,7 @@ export function defaultBudget(basis: BudgetBasis, wanted: number): number | unde
 export function resizeDefaultNamespace(draft: Draft, before: Settings): void {
   const first = draft.namespaces.get(defaultNamespaceName);
   if (first === undefined) return;
-  const { maxBytes: max } = firstNamespaceConfig;
+  const { maxBytes: max } = initialNamespaceConfig;
   const { nodes, namespaces, clusterVersion } = draft;
   const automatic = defaultBudget({ nodes, namespaces, clusterVersion, settings: before }, max);
   const maxBytes = defaultBudget(draft, max);

@@ -5,19 +5,19 @@ import { assert } from "../../base/assert.js";
 import {
   counter,
   double,
+  encodedAs,
+  enumOf,
   flag,
   kindSince,
   list,
   omittable,
   optional,
   outcome,
-  sentAs,
   since,
   struct,
   text,
   union,
   type ValueOf,
-  word,
 } from "../../base/shape.js";
 import { errorCode } from "../../model/cache-error.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
@@ -43,7 +43,7 @@ const config = namespaceConfig;
 const reason = text();
 
 /** An optional node id, encoded as an empty string if absent. */
-const nodeOrAny = sentAs<NodeId | undefined, string>(text(), {
+const optionalNodeId = encodedAs<NodeId | undefined, string>(text(), {
   to: (node) => node ?? "",
   from: (name) => (name || undefined) as NodeId | undefined,
 });
@@ -106,20 +106,20 @@ const settingsChange = struct({
   autoVoters: omittable(optional(flag), undefined),
   /** Empty means none. */
   home: omittable(optional(text()), undefined),
-  survive: omittable(optional(word(["zone", "region"])), undefined),
+  survive: omittable(optional(enumOf(["zone", "region"])), undefined),
   followers: omittable(optional(counter()), undefined),
   regionPatienceMs: omittable(optional(counter()), undefined),
-  onHomeLost: omittable(optional(word(["cold", "stale"])), undefined),
+  onHomeLost: omittable(optional(enumOf(["cold", "stale"])), undefined),
   nextRegion: omittable(optional(text()), undefined),
   givenUp: omittable(optional(text()), undefined),
   returnWaitMs: omittable(since(3, optional(counter()), undefined), undefined),
   leaseUsualMs: omittable(since(3, optional(counter()), undefined), undefined),
   autoBalance: omittable(since(3, optional(flag), undefined), undefined),
   autoSplit: omittable(since(3, optional(flag), undefined), undefined),
-  journal: omittable(since(4, optional(word(journalModes)), undefined), undefined),
+  journal: omittable(since(4, optional(enumOf(journalModes)), undefined), undefined),
   recoveryTimeoutMs: omittable(since(4, optional(counter()), undefined), undefined),
   links: omittable(since(4, optional(text()), undefined), undefined),
-  redisEvents: omittable(since(5, optional(word(eventScopes)), undefined), undefined),
+  redisEvents: omittable(since(5, optional(enumOf(eventScopes)), undefined), undefined),
 });
 
 /** One change of the control state. Add new kinds at the end, with their version. */
@@ -155,7 +155,7 @@ const command = union({
   /** Starts or ends the draining of a node, or removes it. */
   "set-node-state": struct({
     node: member,
-    state: word(["ACTIVE", "DRAINING", "GONE"]),
+    state: enumOf(["ACTIVE", "DRAINING", "GONE"]),
     /** With DRAINING: the leader reactivates the node once it has held its lease for a while. */
     resting: flag,
     reason,
@@ -241,7 +241,7 @@ const command = union({
    */
   "hand-over-shard": struct({
     shard: counter<ShardId>(),
-    to: nodeOrAny,
+    to: optionalNodeId,
     reason,
     /** Whether this temporarily offloads a node with a hot key. */
     relieves: omittable(since(3, optional(flag), undefined), undefined),
@@ -255,7 +255,7 @@ const command = union({
   "note-change": kindSince(
     2,
     struct({
-      of: word(["leader", "voters"]),
+      of: enumOf(["leader", "voters"]),
       /** A node, or several separated by commas. */
       to: text(),
       reason,
@@ -384,59 +384,59 @@ const command = union({
 });
 
 export type Command = ValueOf<typeof command>;
-type Of<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
+type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 export type SealedReplicas = ValueOf<typeof sealedReplicas>;
 export type FailoverItem = ValueOf<typeof failoverItem>;
 export type MoveItem = ValueOf<typeof moveItem>;
-export type Bootstrap = Of<"bootstrap">;
-export type Register = Of<"register">;
-export type Failover = Of<"failover">;
-export type Unfence = Of<"unfence">;
-export type SetNodeState = Of<"set-node-state">;
-export type ChangeCopies = Of<"change-copies">;
-export type ChangeInSync = Of<"change-in-sync">;
-export type ChangeFollowers = Of<"change-followers">;
-export type PromoteFollowers = Of<"promote-followers">;
-export type BeginHandOver = Of<"begin-hand-over">;
-export type HandOverShard = Of<"hand-over-shard">;
-export type Transfer = Of<"transfer">;
-export type AbortHandOver = Of<"abort-hand-over">;
-export type BeginMoves = Of<"begin-moves">;
-export type BeginSplit = Of<"begin-split">;
-export type Split = Of<"split">;
-export type BeginMerge = Of<"begin-merge">;
-export type MergeShards = Of<"merge">;
-export type BeginDrain = Of<"begin-drain">;
-export type CancelOperation = Of<"cancel-operation">;
-export type CreateNamespace = Of<"create-namespace">;
-export type SetNamespace = Of<"set-namespace">;
-export type MoveMemory = Of<"move-memory">;
-export type FlushNamespace = Of<"flush-namespace">;
-export type DeleteNamespace = Of<"delete-namespace">;
-export type Effective = Of<"effective">;
-export type ReportLoss = Of<"report-loss">;
-export type ReportStale = Of<"report-stale">;
-export type RaiseLockTtl = Of<"raise-lock-ttl">;
-export type EndLockWait = Of<"end-lock-wait">;
+export type Bootstrap = CommandOf<"bootstrap">;
+export type Register = CommandOf<"register">;
+export type Failover = CommandOf<"failover">;
+export type Unfence = CommandOf<"unfence">;
+export type SetNodeState = CommandOf<"set-node-state">;
+export type ChangeCopies = CommandOf<"change-copies">;
+export type ChangeInSync = CommandOf<"change-in-sync">;
+export type ChangeFollowers = CommandOf<"change-followers">;
+export type PromoteFollowers = CommandOf<"promote-followers">;
+export type BeginHandOver = CommandOf<"begin-hand-over">;
+export type HandOverShard = CommandOf<"hand-over-shard">;
+export type Transfer = CommandOf<"transfer">;
+export type AbortHandOver = CommandOf<"abort-hand-over">;
+export type BeginMoves = CommandOf<"begin-moves">;
+export type BeginSplit = CommandOf<"begin-split">;
+export type Split = CommandOf<"split">;
+export type BeginMerge = CommandOf<"begin-merge">;
+export type MergeShards = CommandOf<"merge">;
+export type BeginDrain = CommandOf<"begin-drain">;
+export type CancelOperation = CommandOf<"cancel-operation">;
+export type CreateNamespace = CommandOf<"create-namespace">;
+export type SetNamespace = CommandOf<"set-namespace">;
+export type MoveMemory = CommandOf<"move-memory">;
+export type FlushNamespace = CommandOf<"flush-namespace">;
+export type DeleteNamespace = CommandOf<"delete-namespace">;
+export type Effective = CommandOf<"effective">;
+export type ReportLoss = CommandOf<"report-loss">;
+export type ReportStale = CommandOf<"report-stale">;
+export type RaiseLockTtl = CommandOf<"raise-lock-ttl">;
+export type EndLockWait = CommandOf<"end-lock-wait">;
 export type OfferItem = ValueOf<typeof offerItem>;
-export type MakeOffers = Of<"offer">;
-export type Restore = Of<"restore">;
-export type RecoverNamespace = Of<"recover-namespace">;
-export type RaiseVersion = Of<"raise-version">;
-export type ChangeSettings = Of<"change-settings">;
-export type StepLease = Of<"step-lease">;
-export type LeaveRegionsOut = Of<"leave-regions-out">;
-export type SettleNewcomers = Of<"settle-newcomers">;
-export type NoteChange = Of<"note-change">;
-export type ApplyPolicy = Of<"apply-policy">;
-export type AddLinks = Of<"add-links">;
-export type RemoveLink = Of<"remove-link">;
-export type PutIncomingLink = Of<"put-incoming-link">;
-export type CreateUser = Of<"create-user">;
-export type DeleteUser = Of<"delete-user">;
-export type ChangeGrants = Of<"change-grants">;
-export type AddToken = Of<"add-token">;
-export type RevokeAccess = Of<"revoke-access">;
+export type MakeOffers = CommandOf<"offer">;
+export type Restore = CommandOf<"restore">;
+export type RecoverNamespace = CommandOf<"recover-namespace">;
+export type RaiseVersion = CommandOf<"raise-version">;
+export type ChangeSettings = CommandOf<"change-settings">;
+export type StepLease = CommandOf<"step-lease">;
+export type LeaveRegionsOut = CommandOf<"leave-regions-out">;
+export type SettleNewcomers = CommandOf<"settle-newcomers">;
+export type NoteChange = CommandOf<"note-change">;
+export type ApplyPolicy = CommandOf<"apply-policy">;
+export type AddLinks = CommandOf<"add-links">;
+export type RemoveLink = CommandOf<"remove-link">;
+export type PutIncomingLink = CommandOf<"put-incoming-link">;
+export type CreateUser = CommandOf<"create-user">;
+export type DeleteUser = CommandOf<"delete-user">;
+export type ChangeGrants = CommandOf<"change-grants">;
+export type AddToken = CommandOf<"add-token">;
+export type RevokeAccess = CommandOf<"revoke-access">;
 
 /**
  * The cluster version that introduced a command. The command that raises the version works in any.

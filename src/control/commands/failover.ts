@@ -19,7 +19,7 @@ import { clampDefaultNamespace } from "./budget.js";
 import type { CommandResult, Failover, FailoverItem } from "./command.js";
 import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
-import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
+import { backupsAfter, hasEpochsLeft, withNewEpoch } from "./shard-change.js";
 
 /**
  * Fences the node if that process is still the current one, then applies each item whose
@@ -28,17 +28,17 @@ import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
 export function applyFailover(draft: Draft, command: Failover): CommandResult {
   const batch = new Batch(draft);
   if (command.fence !== undefined) batch.addOutcome(fence(draft, command.fence, command.reason));
-  let installs = false;
+  let isFirstInstall = false;
   for (const item of command.items) {
-    batch.item(item.expect, (shard) => {
+    batch.applyIfCurrent(item.expect, (shard) => {
       const refusal = failoverRefusal(draft, shard, item);
       if (refusal !== undefined) return refusal;
-      installs ||= shard.ordinal === 0;
+      isFirstInstall ||= shard.ordinal === 0;
       failOver(draft, shard, { item, reason: command.reason });
       return undefined;
     });
   }
-  if (installs) clampDefaultNamespace(draft);
+  if (isFirstInstall) clampDefaultNamespace(draft);
   return batch.result();
 }
 
@@ -55,7 +55,7 @@ function fence(draft: Draft, member: Member, reason: string): Refusal | undefine
 function failoverRefusal(draft: Draft, shard: Shard, item: FailoverItem): Refusal | undefined {
   const { to } = item;
   if (!hasEpochsLeft(shard)) return conflict(`shard ${shard.id} has used up its epochs`);
-  if (!isReleasable(draft, shard, to)) {
+  if (!canReplacePrimary(draft, shard, to)) {
     return conflict(`${memberText(shard.primary)} leads shard ${shard.id} and is not fenced`);
   }
   if (item.cold) return coldRefusal(draft, shard, to);
@@ -66,7 +66,7 @@ function failoverRefusal(draft: Draft, shard: Shard, item: FailoverItem): Refusa
 }
 
 /** Whether the shard has no usable primary, or keeps its current one. */
-function isReleasable(draft: Draft, shard: Shard, to: Member): boolean {
+function canReplacePrimary(draft: Draft, shard: Shard, to: Member): boolean {
   const { primary } = shard;
   return primary === undefined || sameMember(primary, to) || !isEligible(draft.nodes, primary);
 }
@@ -81,9 +81,9 @@ function coldRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefine
   if (alive !== undefined) {
     return conflict(`${memberText(alive)} is in sync in shard ${shard.id} and not fenced`);
   }
-  const mayReturn = shard.inSync.find((member) => isCurrent(draft.nodes, member));
-  if (mayReturn !== undefined && draft.settings.onNoReplica === "wait") {
-    return conflict(`${memberText(mayReturn)} may return to shard ${shard.id}`);
+  const fencedReplica = shard.inSync.find((member) => isCurrent(draft.nodes, member));
+  if (fencedReplica !== undefined && draft.settings.onNoReplica === "wait") {
+    return conflict(`${memberText(fencedReplica)} may return to shard ${shard.id}`);
   }
   return undefined;
 }
@@ -101,7 +101,7 @@ function failOver(
   const isSealed = !cold && shard.sealedAt !== undefined && item.keptThrough >= shard.sealedAt;
   // ⚑ failover-ends-operation
   draft.endHandOver(shard, "superseded");
-  const next = installed(shard, {
+  const next = withNewEpoch(shard, {
     index: draft.index,
     primary: to,
     // No node holds a lease before the first epoch either, so there is nothing to wait for.

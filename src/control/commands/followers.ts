@@ -2,9 +2,9 @@
 // the in-sync set, and do not delay writes.
 
 import {
+  allReplicasOf,
   followersOf,
   hasMember,
-  holdersOf,
   type Member,
   memberText,
   replicasOf,
@@ -15,16 +15,16 @@ import type { Draft } from "../state/draft.js";
 import { isActive } from "../state/registry.js";
 import type { ChangeFollowers, CommandResult } from "./command.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
-import { duplicateIn } from "./shard-change.js";
+import { findDuplicate } from "./shard-change.js";
 
 export function applyChangeFollowers(draft: Draft, command: ChangeFollowers): CommandResult {
   const batch = new Batch(draft);
   for (const { expect, join, drop } of command.items) {
-    batch.item(expect, (shard) => {
+    batch.applyIfCurrent(expect, (shard) => {
       const refusal = refusalOf(draft, shard, { join, drop });
       if (refusal !== undefined) return refusal;
-      const staying = followersOf(shard).filter((member) => !hasMember(drop, member));
-      draft.putShard(withFollowers(shard, [...staying, ...join]));
+      const remaining = followersOf(shard).filter((member) => !hasMember(drop, member));
+      draft.putShard(withFollowers(shard, [...remaining, ...join]));
       return undefined;
     });
   }
@@ -40,14 +40,14 @@ function refusalOf(
   if (unknownMember !== undefined) {
     return conflict(`${memberText(unknownMember)} does not follow shard ${shard.id}`);
   }
-  const holders = holdersOf(shard);
+  const holders = allReplicasOf(shard);
   for (const member of join) {
     if (!isActive(draft.nodes, member)) return conflict(`${memberText(member)} is not active`);
     if (holders.some(({ node }) => node === member.node)) {
       return conflict(`${member.node} has a copy of shard ${shard.id} already`);
     }
   }
-  const duplicate = duplicateIn([...join, ...drop]);
+  const duplicate = findDuplicate([...join, ...drop]);
   return duplicate === undefined ? undefined : conflict(`${memberText(duplicate)} is named twice`);
 }
 
@@ -56,11 +56,11 @@ function refusalOf(
  * avoids a full resynchronization across regions.
  */
 export function withoutReplicas(draft: Draft, shard: Shard, dropped: readonly Member[]): Shard {
-  const stays = (member: Member) => !hasMember(dropped, member);
+  const isRetained = (member: Member) => !hasMember(dropped, member);
   const rest: Shard = {
     ...shard,
-    backups: shard.backups.filter(stays),
-    joining: shard.joining.filter(stays),
+    backups: shard.backups.filter(isRetained),
+    joining: shard.joining.filter(isRetained),
   };
   const { home, followers: wanted } = draft.settings;
   if (home === "") return rest;

@@ -5,20 +5,20 @@
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
-  type Choice,
   hasMember,
   type Member,
   memberText,
+  type PrimaryOverride,
   type Shard,
   sameMember,
 } from "../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
 import {
+  activeMerge,
   type HandOverRecord,
   type MoveRecord,
-  mergeOf,
   movesByShard,
-  pausedBy,
+  shardsPausedBy,
   splitsByShard,
 } from "../state/operation.js";
 import { isActive, isEligible } from "../state/registry.js";
@@ -31,17 +31,17 @@ import type {
 } from "./command.js";
 import { withoutMovedReplica } from "./moved-replica.js";
 import { Batch, conflict, done, type Refusal, refused } from "./outcome.js";
-import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
+import { backupsAfter, hasEpochsLeft, withNewEpoch } from "./shard-change.js";
 
 /** Begins the handovers that are possible; the result's value is the first operation's id. */
 export function applyBeginHandOver(draft: Draft, command: BeginHandOver): CommandResult {
   const batch = new Batch(draft);
   let first = 0;
   for (const { expect, to } of command.items) {
-    batch.item(expect, (shard) => {
+    batch.applyIfCurrent(expect, (shard) => {
       const refusal = beginRefusal(draft, shard, to);
       if (refusal !== undefined) return refusal;
-      const operation = begin(draft, shard, { to, reason: command.reason });
+      const operation = beginHandOver(draft, shard, { to, reason: command.reason });
       if (first === 0) first = operation;
       return undefined;
     });
@@ -64,12 +64,17 @@ export function applyHandOverShard(draft: Draft, command: HandOverShard): Comman
   if ("code" in to) return refused(draft, to.code, to.message);
   const refusal = beginRefusal(draft, shard, to);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
-  const chosen = draft.clusterVersion < 3 ? undefined : choiceOf(shard, to, command.relieves);
-  return done(draft, begin(draft, shard, { to, reason: command.reason, chosen }));
+  const chosen =
+    draft.clusterVersion < 3 ? undefined : primaryChoiceOf(shard, to, command.relieves);
+  return done(draft, beginHandOver(draft, shard, { to, reason: command.reason, chosen }));
 }
 
 /** The record of an explicitly requested primary. */
-function choiceOf({ chosen, primary }: Shard, to: Member, relieves = false): Choice | undefined {
+function primaryChoiceOf(
+  { chosen, primary }: Shard,
+  to: Member,
+  relieves = false,
+): PrimaryOverride | undefined {
   const over = chosen?.over ?? primary?.node;
   if (over === undefined || over === to.node) return undefined;
   return { over, why: relieves ? "hot key" : "asked" };
@@ -95,7 +100,7 @@ function successorOf(draft: Draft, shard: Shard, wanted: NodeId | undefined): Me
 
 type HandOverStart = Pick<HandOverRecord, "to" | "reason" | "chosen">;
 
-function begin(draft: Draft, shard: Shard, start: HandOverStart): number {
+function beginHandOver(draft: Draft, shard: Shard, start: HandOverStart): number {
   const { id, epoch: basis } = shard;
   const phase = "releasing";
   const pendingOp = draft.beginOperation({ kind: "hand-over", shard: id, basis, phase, ...start });
@@ -108,18 +113,22 @@ function begin(draft: Draft, shard: Shard, start: HandOverStart): number {
  * entry. If a node already has too many handovers, the leader starts it later.
  * @param before the shard's record before that entry
  */
-export function handOverMoved(draft: Draft, move: MoveRecord, before: Shard | undefined): void {
+export function handOverToMoveTarget(
+  draft: Draft,
+  move: MoveRecord,
+  before: Shard | undefined,
+): void {
   const { id, from, to, what } = move;
   const shard = draft.shard(move.shard);
   if (draft.clusterVersion < 2 || what !== "copy" || shard === before) return;
   if (shard === undefined || before === undefined || hasMember(before.inSync, to)) return;
   if (!sameMember(shard.primary, from) || beginRefusal(draft, shard, to) !== undefined) return;
   // ⚑ moved-in-small-numbers
-  if (handOversOf(draft, from.node) >= limits.handOversPerNodeMax) return;
-  begin(draft, shard, { to, reason: `operation ${id} moves it` });
+  if (countHandOvers(draft, from.node) >= limits.handOversPerNodeMax) return;
+  beginHandOver(draft, shard, { to, reason: `operation ${id} moves it` });
 }
 
-function handOversOf({ shards }: Draft, node: NodeId): number {
+function countHandOvers({ shards }: Draft, node: NodeId): number {
   return shards.filter(
     ({ pendingOp, primary }) => pendingOp !== undefined && primary?.node === node,
   ).length;
@@ -135,7 +144,7 @@ function beginRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefin
       `operation ${shard.pendingOp} is in progress on shard ${shard.id}; wait for it to finish`,
     );
   }
-  if (sameMember(primary, to) && !mayPause(draft, shard)) {
+  if (sameMember(primary, to) && !isResharding(draft, shard)) {
     return conflict(`${memberText(to)} is the primary of shard ${shard.id} already`);
   }
   if (!hasMember(shard.inSync, to)) {
@@ -145,9 +154,9 @@ function beginRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefin
 }
 
 /** A shard is split or merged by a handover to its own primary. */
-function mayPause({ inProgress, shards }: Draft, shard: Shard): boolean {
-  const merge = mergeOf(inProgress);
-  if (merge !== undefined) return pausedBy(merge, shards).includes(shard);
+function isResharding({ inProgress, shards }: Draft, shard: Shard): boolean {
+  const merge = activeMerge(inProgress);
+  if (merge !== undefined) return shardsPausedBy(merge, shards).includes(shard);
   return splitsByShard(inProgress).has(shard.id);
 }
 
@@ -155,12 +164,12 @@ function mayPause({ inProgress, shards }: Draft, shard: Shard): boolean {
 export function applyTransfer(draft: Draft, command: Transfer): CommandResult {
   const batch = new Batch(draft);
   for (const { expect, to } of command.items) {
-    batch.item(expect, (shard) => {
+    batch.applyIfCurrent(expect, (shard) => {
       const refusal = transferRefusal(draft, shard, to);
       if (refusal !== undefined) return refusal;
       const { reason = "", chosen } = draft.handOverOf(shard) ?? {};
       draft.endHandOver(shard, "done");
-      const next = installed(shard, {
+      const next = withNewEpoch(shard, {
         index: draft.index,
         primary: to,
         takeover: "clean",
@@ -169,7 +178,7 @@ export function applyTransfer(draft: Draft, command: Transfer): CommandResult {
       // The old primary waited for every in-sync member, so all of them have every record.
       const backups = backupsAfter(shard, to);
       const isMoved = chosen === undefined && isMovedOnRequest(draft, shard, to);
-      const choice = isMoved ? choiceOf(shard, to) : chosen;
+      const choice = isMoved ? primaryChoiceOf(shard, to) : chosen;
       const updated = choice === undefined ? next : { ...next, chosen: choice };
       draft.putShard(withoutMovedReplica(draft, { ...updated, backups }));
       recordHandOver(draft, shard, { kind: "hand-over", to, reason });
@@ -204,7 +213,7 @@ function transferRefusal(draft: Draft, shard: Shard, to: Member): Refusal | unde
 export function applyAbortHandOver(draft: Draft, command: AbortHandOver): CommandResult {
   const batch = new Batch(draft);
   for (const { expect } of command.items) {
-    batch.item(expect, (shard) => abortHandOver(draft, shard, command.reason));
+    batch.applyIfCurrent(expect, (shard) => abortHandOver(draft, shard, command.reason));
   }
   return batch.result();
 }
@@ -225,7 +234,7 @@ export function abortHandOver(draft: Draft, shard: Shard, reason: string): Refus
   draft.endHandOver(shard, "aborted", reason);
   const { takeover } = shard;
   // ⚑ abort-begins-epoch
-  draft.putShard(installed(shard, { index: draft.index, primary, takeover, beginning: "kept" }));
+  draft.putShard(withNewEpoch(shard, { index: draft.index, primary, takeover, beginning: "kept" }));
   recordHandOver(draft, shard, { kind: "hand-over-aborted", to: operation.to, reason });
   return undefined;
 }

@@ -1,17 +1,17 @@
 // The commands that add and remove links to and from other clusters (PROTOCOL §20). They address
 // individual links, so concurrent workers and operators cannot undo each other's changes.
 
-import { incomingName, linkStateSince, linksMax } from "../../model/links.js";
+import { incomingLinkName, linkStateSince, linksMax } from "../../model/links.js";
 import { linksOf, type Settings } from "../../model/settings.js";
 import type { Draft } from "../state/draft.js";
 import type { AddLinks, CommandResult, PutIncomingLink, RemoveLink } from "./command.js";
 import { done, refused } from "./outcome.js";
 
-const tooMany = `a cluster has at most ${linksMax} links in each direction; remove one first`;
+const tooManyLinks = `a cluster has at most ${linksMax} links in each direction; remove one first`;
 
 export function applyAddLinks(draft: Draft, { names }: AddLinks): CommandResult {
   const all = [...new Set([...linksOf(draft.settings), ...names])].sort();
-  if (all.length > linksMax) return refused(draft, "INVALID_ARGUMENT", tooMany);
+  if (all.length > linksMax) return refused(draft, "INVALID_ARGUMENT", tooManyLinks);
   draft.changeSettings({ ...draft.settings, ...withLinks(draft, all.join()) });
   draft.record({ kind: "settings", reason: `link to ${names.join(", ")} added` });
   return done(draft);
@@ -22,7 +22,7 @@ export function applyRemoveLink(draft: Draft, { name }: RemoveLink): CommandResu
   const links = linksOf(settings)
     .filter((one) => one !== name)
     .join();
-  const incomingLinks = settings.incomingLinks.filter((one) => incomingName(one) !== name);
+  const incomingLinks = settings.incomingLinks.filter((one) => incomingLinkName(one) !== name);
   if (links === settings.links && incomingLinks.length === settings.incomingLinks.length) {
     return refused(draft, "NOT_FOUND", `link "${name}" does not exist; see cachectl link status`);
   }
@@ -38,9 +38,9 @@ export function applyPutIncomingLink(
   const others = draft.settings.incomingLinks.filter(({ clusterId }) => {
     return clusterId !== link.clusterId && !replaces.includes(clusterId);
   });
-  if (others.length >= linksMax) return refused(draft, "INVALID_ARGUMENT", tooMany);
+  if (others.length >= linksMax) return refused(draft, "INVALID_ARGUMENT", tooManyLinks);
   draft.changeSettings({ ...draft.settings, incomingLinks: [...others, link] });
-  draft.record({ kind: "settings", reason: `link from ${incomingName(link)} registered` });
+  draft.record({ kind: "settings", reason: `link from ${incomingLinkName(link)} registered` });
   return done(draft);
 }
 

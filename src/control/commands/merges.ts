@@ -5,7 +5,7 @@
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
-  departedOf,
+  departedMembersOf,
   hasMember,
   type Merge,
   replicasOf,
@@ -15,11 +15,11 @@ import {
 import type { ControlState } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import {
+  activeMerge,
   type MergeOperation,
-  mergeOf,
   movesByShard,
-  pausedBy,
   pauseOf,
+  shardsPausedBy,
   splitsByShard,
 } from "../state/operation.js";
 import { mergedGaps } from "../state/recovery-gaps.js";
@@ -27,12 +27,12 @@ import { isActive } from "../state/registry.js";
 import type { BeginMerge, CommandResult, MergeShards } from "./command.js";
 import { abortHandOver } from "./hand-over.js";
 import { mergedLockWait } from "./lock-waits.js";
-import { done, expected, type Refusal, refused } from "./outcome.js";
+import { checkExpectation, done, type Refusal, refused } from "./outcome.js";
 import { mergedRecoverySet } from "./recovery-sets.js";
-import { hasEpochsLeft, installed } from "./shard-change.js";
+import { hasEpochsLeft, withNewEpoch } from "./shard-change.js";
 
 /** A shard's state at its release. */
-type Released = { readonly shard: Shard; readonly last: Sequence; readonly time: ShardTime };
+type PausedShard = { readonly shard: Shard; readonly last: Sequence; readonly time: ShardTime };
 
 /** The initial state shared by all shards that one entry creates. */
 type MergeBase = Omit<Merge, "parts" | "time" | "count"> & { readonly ordinal: number };
@@ -43,8 +43,8 @@ export function applyBeginMerge(draft: Draft, { at, reason }: BeginMerge): Comma
   if (shard === undefined || other === undefined) {
     return refused(draft, "CONFLICT", `slot ${at} is not the boundary between two shards`);
   }
-  if (isLinked(draft)) return refused(draft, "CONFLICT", linkedText);
-  const [earlier = mergeOf(draft.inProgress)] = splitsByShard(draft.inProgress).values();
+  if (hasLinkedNamespace(draft)) return refused(draft, "CONFLICT", linkedMessage);
+  const [earlier = activeMerge(draft.inProgress)] = splitsByShard(draft.inProgress).values();
   if (earlier !== undefined) {
     const text = `operation ${earlier.id} ${earlier.kind}s shard ${earlier.shard}`;
     return refused(draft, "CONFLICT", `${text}; wait for it to finish`);
@@ -54,10 +54,10 @@ export function applyBeginMerge(draft: Draft, { at, reason }: BeginMerge): Comma
   return done(draft, id);
 }
 
-const linkedText =
+const linkedMessage =
   "shards cannot be merged while a namespace is linked: other regions would have to flush it";
 
-function isLinked({ namespaces }: Pick<ControlState, "namespaces">): boolean {
+function hasLinkedNamespace({ namespaces }: Pick<ControlState, "namespaces">): boolean {
   // ⚑ link-refuses-merges
   return [...namespaces.values()].some(({ config }) => config.link !== "none");
 }
@@ -68,15 +68,16 @@ export function mergeBlocker(
   merge: MergeOperation,
 ): string | undefined {
   const { shards, nodes, inProgress } = state;
-  if (isLinked(state)) return linkedText;
-  const paused = pausedBy(merge, shards);
+  if (hasLinkedNamespace(state)) return linkedMessage;
+  const paused = shardsPausedBy(merge, shards);
   const moves = movesByShard(inProgress);
   for (const shard of paused) {
     const { id, primary, inSync } = shard;
     if (primary === undefined) return `shard ${id} has no primary`;
     if (moves.has(id)) return `shard ${id} is being moved`;
     // ⚑ closed-shards-do-not-merge
-    if (shard.recovery || departedOf(shard).length > 0) return `shard ${id} is being recovered`;
+    if (shard.recovery || departedMembersOf(shard).length > 0)
+      return `shard ${id} is being recovered`;
     if (!hasEpochsLeft(shard)) return `shard ${id} has used up its epochs`;
     // A stopping node would checkpoint a replica that no shard can use.
     const ineligible = replicasOf(shard).find(
@@ -100,24 +101,28 @@ function areColocated(a: Shard, b: Shard): boolean {
 
 /** Merges two shards. Every in-sync replica has all their records, and can combine them. */
 export function applyMerge(draft: Draft, { items }: MergeShards): CommandResult {
-  const operation = mergeOf(draft.inProgress);
+  const operation = activeMerge(draft.inProgress);
   if (operation === undefined) return refused(draft, "CONFLICT", "no merge is under way");
   const blocker = mergeBlocker(draft, operation);
   if (blocker !== undefined) return refused(draft, "CONFLICT", blocker);
-  const released: Released[] = [];
-  for (const shard of pausedBy(operation, draft.shards)) {
+  const released: PausedShard[] = [];
+  for (const shard of shardsPausedBy(operation, draft.shards)) {
     const item = items.find(({ expect }) => expect.shard === shard.id);
-    const isReleased = item !== undefined && expected(draft, item.expect) === shard;
+    const isReleased = item !== undefined && checkExpectation(draft, item.expect) === shard;
     if (!isReleased || pauseOf(draft.inProgress, shard) === undefined) {
       return refused(draft, "CONFLICT", `shard ${shard.id} is not released to be merged`);
     }
     released.push({ shard, last: item.lastSequence, time: item.time });
   }
-  join(draft, operation, released);
+  commitMerge(draft, operation, released);
   return done(draft, operation.id);
 }
 
-function join(draft: Draft, operation: MergeOperation, released: readonly Released[]): void {
+function commitMerge(
+  draft: Draft,
+  operation: MergeOperation,
+  released: readonly PausedShard[],
+): void {
   const { shard: id, other, reason } = operation;
   const beginning = mergeBaseOf(draft, released);
   for (const { shard } of released) draft.endHandOver(shard, "done");
@@ -130,12 +135,12 @@ function join(draft: Draft, operation: MergeOperation, released: readonly Releas
   const to = draft.shard(id)?.primary?.node ?? "";
   draft.record({ kind: "merge", shards: [id, other], to, reason });
   if (renumbered === undefined) return;
-  const why = `shard ${renumbered} is now shard ${other}`;
-  draft.record({ kind: "renumber", shards: [renumbered, other], reason: why });
+  const message = `shard ${renumbered} is now shard ${other}`;
+  draft.record({ kind: "renumber", shards: [renumbered, other], reason: message });
 }
 
-function mergeBaseOf({ inProgress, losses }: Draft, released: readonly Released[]): MergeBase {
-  const max = (of: (part: Released) => number): number => Math.max(...released.map(of));
+function mergeBaseOf({ inProgress, losses }: Draft, released: readonly PausedShard[]): MergeBase {
+  const max = (of: (part: PausedShard) => number): number => Math.max(...released.map(of));
   const isTruncated = losses.length >= limits.lossRowsMax;
   const lossEpochs = losses.filter(({ clean }) => !clean).map(({ toEpoch }) => toEpoch);
   return {
@@ -154,7 +159,7 @@ function mergeBaseOf({ inProgress, losses }: Draft, released: readonly Released[
  */
 function putMerged(
   draft: Draft,
-  { id, parts }: { readonly id: ShardId; readonly parts: readonly Released[] },
+  { id, parts }: { readonly id: ShardId; readonly parts: readonly PausedShard[] },
   { ordinal, ...beginning }: MergeBase,
 ): void {
   const inOrder = parts.toSorted((a, b) => a.shard.slots.lo - b.shard.slots.lo);
@@ -170,8 +175,8 @@ function putMerged(
     }),
     count: Math.max(...parts.map(({ shard }) => shard.merge?.count ?? 0)) + 1,
   };
-  const how = { index: draft.index, primary: first.primary, takeover: "clean" } as const;
-  const next = installed({ ...first, ordinal }, { ...how, beginning: "kept" });
+  const options = { index: draft.index, primary: first.primary, takeover: "clean" } as const;
+  const next = withNewEpoch({ ...first, ordinal }, { ...options, beginning: "kept" });
   draft.putShard({
     ...next,
     id,
@@ -188,12 +193,12 @@ function putMerged(
 }
 
 /** Resumes the shards that were paused for a merge, without changing them. */
-export function endPauses(
+export function resumePausedShards(
   draft: Draft,
   merge: MergeOperation,
   reason: string,
 ): Refusal | undefined {
-  for (const shard of pausedBy(merge, draft.shards)) {
+  for (const shard of shardsPausedBy(merge, draft.shards)) {
     const isPaused = pauseOf(draft.inProgress, shard) !== undefined;
     const refusal = isPaused ? abortHandOver(draft, shard, reason) : undefined;
     if (refusal !== undefined) return refusal;

@@ -39,16 +39,16 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
     const config = { ...namespace.config, maxBytes: namespace.config.maxBytes + delta };
     // A transfer between fixed sizes leaves the total reservation unchanged.
     const isReserved = from.config.maxBytesPct > 0;
-    const short = isReserved && budgetRefusal(draft, { namespace: namespace.name, config });
-    if (short) return refused(draft, short.code, short.message);
+    const refusal = isReserved && budgetRefusal(draft, { namespace: namespace.name, config });
+    if (refusal) return refused(draft, refusal.code, refusal.message);
     draft.putNamespace({ ...namespace, version: draft.index, config });
   }
-  const why = reason === "" ? "" : `, ${reason}`;
+  const suffix = reason === "" ? "" : `, ${reason}`;
   draft.record({
     kind: "memory-move",
     from: from.name,
     to: to.name,
-    reason: `${bytes} bytes${why}`,
+    reason: `${bytes} bytes${suffix}`,
   });
   return done(draft);
 }
@@ -91,8 +91,8 @@ function amountRefusal(
   if (bytes === 0) return "a move needs a size above 0";
   const setting = onlyCopySetting(config);
   if (setting !== undefined) {
-    const instead = `to shrink it all the same, set its max_bytes`;
-    return `${name} has ${setting}, so its items may be the only copy; ${instead}`;
+    const advice = `to shrink it all the same, set its max_bytes`;
+    return `${name} has ${setting}, so its items may be the only copy; ${advice}`;
   }
   const spare = Math.max(0, config.maxBytes - retainedBytesOf(config));
   return bytes > spare ? `${name} can give at most ${spare} bytes, not ${bytes}` : undefined;

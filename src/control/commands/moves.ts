@@ -20,11 +20,11 @@ import {
   type OperationRecord,
 } from "../state/operation.js";
 import { currentRecord, holdsItems, isActive } from "../state/registry.js";
-import { isAt, sitesOf } from "../state/sites.js";
+import { isAtSite, sitesOf } from "../state/sites.js";
 import type { BeginDrain, BeginMoves, CancelOperation, CommandResult } from "./command.js";
 import { abortHandOver } from "./hand-over.js";
-import { endPauses } from "./merges.js";
-import { settleAll } from "./newcomers.js";
+import { resumePausedShards } from "./merges.js";
+import { clearAllNewcomers } from "./newcomers.js";
 import { Batch, conflict, done, type Refusal, refused } from "./outcome.js";
 import { cancelSplit } from "./splits.js";
 
@@ -35,7 +35,7 @@ export function applyBeginMoves(draft: Draft, command: BeginMoves): CommandResul
     return refused(draft, "CONFLICT", `a rebalance is already in progress (operation ${other.id})`);
   }
   const moving = new Set(movesByShard(draft.inProgress).keys());
-  const possible: { readonly shard: Shard; readonly from: Member; readonly to: Member }[] = [];
+  const accepted: { readonly shard: Shard; readonly from: Member; readonly to: Member }[] = [];
   const batch = new Batch(draft);
   for (const { shard: id, from, to } of items) {
     batch.shard(id, (shard) => {
@@ -44,15 +44,15 @@ export function applyBeginMoves(draft: Draft, command: BeginMoves): CommandResul
         : moveRefusal(draft, shard, { from, to });
       if (refusal !== undefined) return refusal;
       moving.add(shard.id);
-      possible.push({ shard, from, to });
+      accepted.push({ shard, from, to });
       return undefined;
     });
   }
-  if (possible.length === 0) return batch.result();
+  if (accepted.length === 0) return batch.result();
   const group = together
-    ? draft.beginOperation({ kind: "rebalance", moves: possible.length, phase: "moving", reason })
+    ? draft.beginOperation({ kind: "rebalance", moves: accepted.length, phase: "moving", reason })
     : parent;
-  const ids = possible.map((move) => beginMove(draft, move, { parent: group, reason }));
+  const ids = accepted.map((move) => beginMove(draft, move, { parent: group, reason }));
   return batch.result(together ? group : (ids[0] ?? 0));
 }
 
@@ -80,7 +80,7 @@ function moveRefusal(
     return conflict(`${to.node} is a witness: it votes, but holds no items`);
   }
   const sites = sitesOf(draft);
-  if (!sites.some((site) => isAt(site, target))) {
+  if (!sites.some((site) => isAtSite(site, target))) {
     const regions = sites.map(({ region }) => region).join(" and ");
     return conflict(`replicas must be in ${regions}, but ${to.node} is in ${target?.region}`);
   }
@@ -108,7 +108,7 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
   const others = [...draft.nodes.values()].filter(
     ({ id, state }) => id !== node.id && state === "ACTIVE",
   );
-  const refusal = remainderRefusal(draft, node.id, others);
+  const refusal = drainRefusal(draft, node.id, others);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const id = draft.beginOperation({ kind: "drain", node: node.id, phase: "moving", reason });
   const state = isAbsent ? "FENCED" : "DRAINING";
@@ -118,14 +118,14 @@ export function applyBeginDrain(draft: Draft, command: BeginDrain): CommandResul
 }
 
 /** Explains why the remaining nodes could not hold all replicas in their required regions. */
-function remainderRefusal(
+function drainRefusal(
   draft: Draft,
   without: NodeId,
   others: readonly NodeRecord[],
 ): Refusal | undefined {
   for (const site of sitesOf(draft)) {
-    const left = others.filter((one) => isAt(site, one) && holdsItems(one)).length;
-    if (left >= site.wanted || !isAt(site, draft.nodes.get(without))) continue;
+    const left = others.filter((one) => isAtSite(site, one) && holdsItems(one)).length;
+    if (left >= site.wanted || !isAtSite(site, draft.nodes.get(without))) continue;
     const where = site.region === undefined ? "" : ` in ${site.region}`;
     const what = `${left} active nodes remain${where} for ${site.wanted} copies`;
     return conflict(`without ${without} ${what}`);
@@ -153,7 +153,8 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
   }
   if (operation.kind === "move") return cancelMove(draft, operation, reason);
   if (operation.kind === "split") return cancelSplit(draft, operation, reason);
-  const refusal = operation.kind === "merge" ? endPauses(draft, operation, reason) : undefined;
+  const refusal =
+    operation.kind === "merge" ? resumePausedShards(draft, operation, reason) : undefined;
   if (refusal !== undefined) return refusal;
   for (const move of movesByShard(draft.inProgress).values()) {
     // A move that can no longer be undone runs to completion.
@@ -161,12 +162,12 @@ function cancel(draft: Draft, operation: OperationRecord, reason: string): Refus
   }
   const ended = { phase: "aborted", outcome: reason, endedAt: draft.index } as const;
   draft.putOperation({ ...operation, ...ended });
-  if (operation.kind === "drain") revoke(draft, operation.node, reason);
+  if (operation.kind === "drain") undrain(draft, operation.node, reason);
   if (operation.kind === "merge") {
     draft.record({ kind: "merge-aborted", shards: [operation.shard, operation.other], reason });
   }
   // ⚑ cancelled-share-stays-cancelled
-  if (operation.kind === "rebalance") settleAll(draft);
+  if (operation.kind === "rebalance") clearAllNewcomers(draft);
   return undefined;
 }
 
@@ -199,7 +200,7 @@ export function cancelMove(draft: Draft, move: MoveRecord, reason: string): Refu
   return undefined;
 }
 
-function revoke(draft: Draft, id: Member["node"], reason: string): void {
+function undrain(draft: Draft, id: Member["node"], reason: string): void {
   const node = draft.nodes.get(id);
   if (node?.state !== "DRAINING") return;
   draft.putNode({ ...node, state: "ACTIVE", resting: false, drained: false });

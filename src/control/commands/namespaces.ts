@@ -18,7 +18,7 @@ import type {
 } from "./command.js";
 import { oneSlotRefusal } from "./one-slot-budget.js";
 import { done, type Refusal, refused } from "./outcome.js";
-import { withOverridesAfter } from "./overrides.js";
+import { updateOverrides } from "./overrides.js";
 
 export function newNamespace(
   index: number,
@@ -57,7 +57,7 @@ export function addNamespace(draft: Draft, name: string, config: NamespaceConfig
     ...newNamespace(draft.index, name, config),
     id,
     ...readMode,
-    ...linking(draft, config),
+    ...linkFields(draft, config),
   });
   draft.record({ kind: "namespace-create", to: name });
   return id;
@@ -66,7 +66,7 @@ export function addNamespace(draft: Draft, name: string, config: NamespaceConfig
 export function applySetNamespace(draft: Draft, command: SetNamespace): CommandResult {
   const { name, config, expectVersion } = command;
   const namespace = draft.namespaces.get(name);
-  if (namespace === undefined) return unknown(draft, name);
+  if (namespace === undefined) return unknownNamespace(draft, name);
   // ⚑ set-expects-version
   if (expectVersion !== undefined && expectVersion !== namespace.version) {
     const message = `namespace ${name} is at version ${namespace.version}, not ${expectVersion}`;
@@ -80,7 +80,7 @@ export function applySetNamespace(draft: Draft, command: SetNamespace): CommandR
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const readMode = command.setsReadMode && draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
   const isConfigSet = command.isConfigSet === true && draft.clusterVersion >= 5;
-  const changed = withOverridesAfter(namespace, config, isConfigSet);
+  const changed = updateOverrides(namespace, config, isConfigSet);
   replaceConfig(draft, { ...changed, ...readMode }, config);
   return done(draft, namespace.id);
 }
@@ -92,21 +92,21 @@ export function replaceConfig(
   config: NamespaceConfig,
 ): void {
   // Changing one_slot maps keys to other slots, where existing items would never be found.
-  const hasMoved = config.oneSlot !== namespace.config.oneSlot;
-  const generation = namespace.generation + (hasMoved ? 1 : 0);
-  const linked = namespace.config.link === "none" && linking(draft, config);
+  const isRemapped = config.oneSlot !== namespace.config.oneSlot;
+  const generation = namespace.generation + (isRemapped ? 1 : 0);
+  const linked = namespace.config.link === "none" && linkFields(draft, config);
   draft.putNamespace({ ...namespace, version: draft.index, generation, config, ...linked });
   draft.record({ kind: "namespace-set", to: namespace.name });
 }
 
 /** Data lost before a namespace was linked does not cause a gap in its links. */
-function linking(draft: Draft, { link }: NamespaceConfig): Pick<NamespaceRecord, "linkedAt"> {
+function linkFields(draft: Draft, { link }: NamespaceConfig): Pick<NamespaceRecord, "linkedAt"> {
   return link === "none" || draft.clusterVersion < linkStateSince ? {} : { linkedAt: draft.index };
 }
 
 export function applyFlushNamespace(draft: Draft, command: FlushNamespace): CommandResult {
   const namespace = draft.namespaces.get(command.name);
-  if (namespace === undefined) return unknown(draft, command.name);
+  if (namespace === undefined) return unknownNamespace(draft, command.name);
   const generation = namespace.generation + 1;
   draft.putNamespace({ ...namespace, version: draft.index, generation });
   draft.record({ kind: "namespace-flush", to: command.name });
@@ -116,7 +116,7 @@ export function applyFlushNamespace(draft: Draft, command: FlushNamespace): Comm
 /** Namespace `default` cannot be deleted. */
 export function applyDeleteNamespace(draft: Draft, command: DeleteNamespace): CommandResult {
   const namespace = draft.namespaces.get(command.name);
-  if (namespace === undefined) return unknown(draft, command.name);
+  if (namespace === undefined) return unknownNamespace(draft, command.name);
   if (command.name === defaultNamespaceName) {
     const message = "namespace default cannot be deleted; flush it instead";
     return refused(draft, "INVALID_ARGUMENT", message);
@@ -137,7 +137,7 @@ export function applyEffective(draft: Draft, command: Effective): CommandResult 
   return done(draft);
 }
 
-function unknown(draft: Draft, name: string): CommandResult {
+function unknownNamespace(draft: Draft, name: string): CommandResult {
   return refused(draft, "UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
 }
 

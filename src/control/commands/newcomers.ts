@@ -32,17 +32,17 @@ export function recordEarlyNewcomers(draft: Draft): void {
 
 /** A node that has restarted meanwhile stays a newcomer: it may have lost its share again. */
 export function applySettleNewcomers(draft: Draft, { nodes }: SettleNewcomers): CommandResult {
-  for (const member of nodes) settle(draft, currentRecord(draft.nodes, member));
+  for (const member of nodes) clearNewcomer(draft, currentRecord(draft.nodes, member));
   return done(draft);
 }
 
 /**
  * Clears all flags when an operator cancels a rebalance, so that the leader does not start another.
  */
-export function settleAll(draft: Draft): void {
-  for (const node of [...draft.nodes.values()]) settle(draft, node);
+export function clearAllNewcomers(draft: Draft): void {
+  for (const node of [...draft.nodes.values()]) clearNewcomer(draft, node);
 }
 
-function settle(draft: Draft, node: NodeRecord | undefined): void {
+function clearNewcomer(draft: Draft, node: NodeRecord | undefined): void {
   if (node?.isNewcomer === true) draft.putNode({ ...node, isNewcomer: undefined });
 }

@@ -26,8 +26,8 @@ import { withoutNode } from "./shard-change.js";
  * already has. A removed node can return only with another store.
  */
 export function applyRegister(draft: Draft, command: Register): CommandResult {
-  const malformed = malformedRegister(draft, command);
-  if (malformed !== undefined) return refused(draft, malformed.code, malformed.message);
+  const refusal = registerRefusal(draft, command);
+  if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const before = draft.nodes.get(command.node);
   if (before?.bootId === command.bootId) return done(draft, before.incarnation);
 
@@ -44,10 +44,10 @@ export function applyRegister(draft: Draft, command: Register): CommandResult {
     ...(registersAsNewcomer(draft, before) ? { isNewcomer: true } : {}),
   });
   // ⚑ new-process-has-no-replicas
-  const left = removeReplicas(draft, node, sealedBy(before, command));
+  const orphaned = removeReplicas(draft, node, restorableReplicas(before, command));
   draft.record({
     kind,
-    shards: left,
+    shards: orphaned,
     from: before === undefined ? "" : node,
     to: node,
     reason: registerReason(command, before),
@@ -63,12 +63,12 @@ function provesDead(draft: Draft, command: Register, before: NodeRecord | undefi
 
 function registerReason(command: Register, before: NodeRecord | undefined): string {
   if (before === undefined) return `new node at ${command.address}`;
-  const disk =
+  const event =
     before.storeId === command.storeId ? "restarted" : "came with another data directory";
-  return `${disk} at ${command.address}; was incarnation ${before.incarnation}`;
+  return `${event} at ${command.address}; was incarnation ${before.incarnation}`;
 }
 
-function malformedRegister(draft: Draft, command: Register): Refusal | undefined {
+function registerRefusal(draft: Draft, command: Register): Refusal | undefined {
   const invalid = (message: string): Refusal => ({ code: "INVALID_ARGUMENT", message });
   if (!isNodeId(command.node)) return invalid("node must be 1–64 characters of [a-z0-9-]");
   if (command.bootId === "" || command.storeId === "") {
@@ -93,28 +93,29 @@ function malformedRegister(draft: Draft, command: Register): Refusal | undefined
  * data. Returns the shards that lost their primary.
  */
 function removeReplicas(draft: Draft, node: NodeId, sealed?: SealedReplicas): ShardId[] {
-  const left: ShardId[] = [];
+  const orphaned: ShardId[] = [];
   const retained = new Map(sealed?.copies.map((replica) => [replica.shard, replica]));
   for (const shard of draft.shards) {
     const removed = withoutNode(shard, node);
     if (removed === shard) continue;
     const replica = retained.get(shard.id);
-    const without = replica === undefined ? removed : inPlaceOf(node, shard, replica, draft.index);
+    const updated =
+      replica === undefined ? removed : withNewIncarnation(node, shard, replica, draft.index);
     const wasPrimary = shard.primary?.node === node;
     // Keep a handover that lost only its target: its primary may have released, and only an entry
     // (AbortHandOver) ends that. If the primary is gone, a failover follows.
     if (wasPrimary) draft.endHandOver(shard, "superseded");
-    draft.putShard(wasPrimary ? { ...without, pendingOp: undefined } : without);
-    if (wasPrimary) left.push(shard.id);
+    draft.putShard(wasPrimary ? { ...updated, pendingOp: undefined } : updated);
+    if (wasPrimary) orphaned.push(shard.id);
   }
-  return left;
+  return orphaned;
 }
 
 /**
  * The replicas that the new process restores, if its node's last process sealed them ⚑. An earlier
  * process's checkpoint, whether restored from a backup or used twice, may lack acknowledged writes.
  */
-function sealedBy(
+function restorableReplicas(
   before: NodeRecord | undefined,
   { sealed, storeId }: Register,
 ): SealedReplicas | undefined {
@@ -124,7 +125,7 @@ function sealedBy(
 }
 
 /** Returns the shard with a node's new process in place of its previous one. */
-function inPlaceOf(
+function withNewIncarnation(
   node: NodeId,
   shard: Shard,
   replica: SealedReplicas["copies"][number],
@@ -133,7 +134,7 @@ function inPlaceOf(
   const removed = withoutNode(shard, node);
   const { slots, primary, backups, inSync } = shard;
   const isOnNode = (member: Member | undefined): boolean => member?.node === node;
-  const isSettled = isOnNode(primary) || backups.some(isOnNode);
+  const wasReplica = isOnNode(primary) || backups.some(isOnNode);
   const wasReadReplica = followersOf(shard).some(isOnNode);
   const isSame = replica.lo === slots.lo && replica.hi === slots.hi;
   // The shard has since been assigned a cold start on this process, which exited before starting
@@ -142,7 +143,7 @@ function inPlaceOf(
   const isAbandoned = shard.beginning === "cold" && replica.last < firstSequence(shard.ordinal);
   // Likewise after a recovery: if promoted, the replica would silently lack the restored data.
   const isSuperseded = replica.last < (shard.restored?.start ?? 0);
-  if (!(isSettled || wasReadReplica) || !isSame || isAbandoned || isSuperseded) return removed;
+  if (!(wasReplica || wasReadReplica) || !isSame || isAbandoned || isSuperseded) return removed;
   const next = { node, incarnation: index as Incarnation };
   if (wasReadReplica) return withFollowers(removed, [...followersOf(removed), next]);
   return {
@@ -210,7 +211,8 @@ function transitionRefusal(
     return node.state === "FENCED" ? reject(`${node.id} is fenced; unfence it first`) : undefined;
   }
   if (node.state === "FENCED") return undefined;
-  const led = draft.shards.filter((shard) => shard.primary?.node === node.id).length;
-  if (led > 0) return reject(`${node.id} is primary of ${led} shards; drain it first`);
+  const primaryCount = draft.shards.filter((shard) => shard.primary?.node === node.id).length;
+  if (primaryCount > 0)
+    return reject(`${node.id} is primary of ${primaryCount} shards; drain it first`);
   return budgetRefusal(draft, { without: node.id });
 }

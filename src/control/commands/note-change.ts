@@ -7,7 +7,7 @@ import { type CommandResult, firstVersionOf, type NoteChange } from "./command.j
 import { done } from "./outcome.js";
 
 /** The leader and voters of the control plane, as the leader sees them. */
-export type LeadershipNote = {
+export type RaftLeadership = {
   readonly leader: NodeId;
   readonly term: Term;
   /** Not sampled during a membership change. */
@@ -15,9 +15,9 @@ export type LeadershipNote = {
 };
 
 /** The next row that the history lacks; undefined means up to date. */
-export function missingNote(
+export function missingHistoryRow(
   state: ControlState,
-  leadership: LeadershipNote,
+  leadership: RaftLeadership,
 ): NoteChange | undefined {
   if (state.clusterVersion < firstVersionOf("note-change")) return undefined;
   const { leader, term } = leadership;

@@ -3,21 +3,21 @@
 
 import { grantsSince } from "../../model/memory/room.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
-import { homeSlotOf } from "../../model/one-slot.js";
+import { namespaceSlotOf } from "../../model/one-slot.js";
 import { replicasOf } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
 import type { ControlState } from "../state/control-state.js";
 import { withReserve } from "./budget.js";
 import type { Refusal } from "./outcome.js";
 
-type Basis = Pick<ControlState, "nodes" | "namespaces" | "shards" | "clusterVersion">;
+type BudgetInputs = Pick<ControlState, "nodes" | "namespaces" | "shards" | "clusterVersion">;
 
 /**
  * Explains why a fixed size does not fit alongside the other reservations of some node with
  * replicas, to any of which the slot may move. A change that needs no more than before always fits.
  */
 export function oneSlotRefusal(
-  basis: Basis,
+  basis: BudgetInputs,
   name: string,
   config: NamespaceConfig,
   before: NamespaceConfig | undefined,
@@ -28,18 +28,18 @@ export function oneSlotRefusal(
   const others = [...basis.namespaces.values()].filter(
     (one) => one.name !== name && one.config.maxBytesPct === 0,
   );
-  const spread = others.reduce(
+  const spreadBytes = others.reduce(
     (sum, one) => sum + (one.config.oneSlot ? 0 : one.config.maxBytes),
     0,
   );
-  const homes = others
+  const singleSlots = others
     .filter((one) => one.config.oneSlot)
-    .map((one) => ({ slot: homeSlotOf(one.id), bytes: one.config.maxBytes }));
+    .map((one) => ({ slot: namespaceSlotOf(one.id), bytes: one.config.maxBytes }));
   const reserved = new Map<string, number>();
   for (const shard of basis.shards) {
     const { lo, hi } = shard.slots;
-    let bytes = Math.floor((spread * (hi - lo + 1)) / slotCount);
-    for (const home of homes) if (lo <= home.slot && home.slot <= hi) bytes += home.bytes;
+    let bytes = Math.floor((spreadBytes * (hi - lo + 1)) / slotCount);
+    for (const home of singleSlots) if (lo <= home.slot && home.slot <= hi) bytes += home.bytes;
     for (const { node } of replicasOf(shard)) reserved.set(node, (reserved.get(node) ?? 0) + bytes);
   }
   for (const { id, state, memoryBytes } of basis.nodes.values()) {

@@ -25,8 +25,8 @@ export function conflict(message: string): Refusal {
 export class Batch {
   readonly #draft: Draft;
   readonly #conflicts: ShardId[] = [];
-  #first: Refusal | undefined;
-  #applied = false;
+  #firstRefusal: Refusal | undefined;
+  #hasApplied = false;
 
   constructor(draft: Draft) {
     this.#draft = draft;
@@ -36,43 +36,44 @@ export class Batch {
    * Applies an item if the shard is in the expected state.
    * @param apply makes the change, or returns a reason without changing anything
    */
-  item(expect: ShardExpectation, apply: (shard: Shard) => Refusal | undefined): void {
-    this.#apply(expect.shard, expected(this.#draft, expect), apply);
+  applyIfCurrent(expect: ShardExpectation, apply: (shard: Shard) => Refusal | undefined): void {
+    this.#apply(expect.shard, checkExpectation(this.#draft, expect), apply);
   }
 
   /** Applies an item regardless of the shard's state; only `apply` can reject it. */
   shard(id: ShardId, apply: (shard: Shard) => Refusal | undefined): void {
-    this.#apply(id, this.#draft.shard(id) ?? noShard(id), apply);
+    this.#apply(id, this.#draft.shard(id) ?? shardNotFound(id), apply);
   }
 
   /** Records an outcome that belongs to no batch item. */
   addOutcome(refusal: Refusal | undefined): void {
-    if (refusal === undefined) this.#applied = true;
-    else this.#first ??= refusal;
+    if (refusal === undefined) this.#hasApplied = true;
+    else this.#firstRefusal ??= refusal;
   }
 
   #apply(id: ShardId, shard: Shard | Refusal, apply: (shard: Shard) => Refusal | undefined): void {
     const refusal = isShard(shard) ? apply(shard) : shard;
     if (refusal === undefined) {
-      this.#applied = true;
+      this.#hasApplied = true;
       return;
     }
-    this.#first ??= refusal;
+    this.#firstRefusal ??= refusal;
     this.#conflicts.push(id);
   }
 
   /** The result is a failure only if nothing could be applied. */
   result(value = 0): CommandResult {
     const { index } = this.#draft;
-    if (!this.#applied && this.#first !== undefined) return { ok: false, index, ...this.#first };
+    if (!this.#hasApplied && this.#firstRefusal !== undefined)
+      return { ok: false, index, ...this.#firstRefusal };
     return { ok: true, index, conflicts: this.#conflicts, value };
   }
 }
 
 /** The shard if it is in exactly the expected state, else the reason. */
-export function expected(draft: Draft, expect: ShardExpectation): Shard | Refusal {
+export function checkExpectation(draft: Draft, expect: ShardExpectation): Shard | Refusal {
   const shard = draft.shard(expect.shard);
-  if (shard === undefined) return noShard(expect.shard);
+  if (shard === undefined) return shardNotFound(expect.shard);
   // ⚑ in-sync-config-version
   if (shard.epoch === expect.epoch && shard.configVersion === expect.configVersion) return shard;
   return conflict(
@@ -81,7 +82,7 @@ export function expected(draft: Draft, expect: ShardExpectation): Shard | Refusa
   );
 }
 
-function noShard(id: ShardId): Refusal {
+function shardNotFound(id: ShardId): Refusal {
   return { code: "NOT_FOUND", message: `no shard ${id}` };
 }
 

@@ -2,27 +2,27 @@
 // policy that still declares the previous value is not treated as changing the setting.
 
 import type { NamespaceConfig } from "../../model/namespace-config.js";
-import { type NamespaceRecord, overridable } from "../state/control-state.js";
+import { type NamespaceRecord, overridableSettings } from "../state/control-state.js";
 
 type Overrides = NonNullable<NamespaceRecord["overridden"]>;
 
 /** Returns the namespace with the overrides that apply under this new config. */
-export function withOverridesAfter(
+export function updateOverrides(
   namespace: NamespaceRecord,
   config: NamespaceConfig,
   isConfigSet: boolean,
 ): NamespaceRecord {
-  const overrides = overridable.flatMap((setting) => {
-    const known = namespace.overridden?.find((one) => one.setting === setting);
+  const overrides = overridableSettings.flatMap((setting) => {
+    const existing = namespace.overridden?.find((one) => one.setting === setting);
     const before = namespace.config[setting];
-    if (config[setting] === before) return known ?? [];
-    return isConfigSet ? (known ?? { setting, before }) : [];
+    if (config[setting] === before) return existing ?? [];
+    return isConfigSet ? (existing ?? { setting, before }) : [];
   });
   return withOverrides(namespace, overrides);
 }
 
 /** The namespace without the overrides of the settings that a policy changes. */
-export function withOverridesUnder(
+export function pruneOverrides(
   namespace: NamespaceRecord,
   declared: NamespaceConfig,
 ): NamespaceRecord {

@@ -3,7 +3,7 @@
 // repetition changes nothing. Only the final state is validated: two namespaces can swap their
 // memory or their Redis databases.
 
-import { changedGrants } from "../../model/access.js";
+import { applyGrantChange } from "../../model/access.js";
 import type { SettingsChange } from "../../model/cluster-settings.js";
 import { limits } from "../../model/limits.js";
 import { linkStateSince } from "../../model/links.js";
@@ -23,12 +23,12 @@ import { linksAfterPolicy } from "./links.js";
 import { addNamespace, configRefusal, databaseRefusal, replaceConfig } from "./namespaces.js";
 import { oneSlotRefusal } from "./one-slot-budget.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
-import { overridingValues, withOverridesUnder } from "./overrides.js";
+import { overridingValues, pruneOverrides } from "./overrides.js";
 import { applyChangeSettings } from "./settings.js";
 import { applyChangeGrants, applyCreateUser, applyDeleteUser } from "./users.js";
 
 type Namespaces = ControlState["namespaces"];
-type Declared = ApplyPolicy["namespaces"];
+type DeclaredNamespaces = ApplyPolicy["namespaces"];
 
 /** Created by bootstrap, the query cache and the importer. */
 const builtInNames: readonly string[] = [defaultNamespaceName, "queries", "imports"];
@@ -51,8 +51,13 @@ export function isIrreplaceable(config: NamespaceConfig): boolean {
 }
 
 /** The namespaces whose items the policy would discard although they may be irreplaceable. */
-export function discardedBy(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
-  const unevictable = prunedBy(command, namespaces).filter(({ config }) => isIrreplaceable(config));
+export function discardedNamespaces(
+  command: ApplyPolicy,
+  namespaces: Namespaces,
+): NamespaceRecord[] {
+  const unevictable = prunedNamespaces(command, namespaces).filter(({ config }) =>
+    isIrreplaceable(config),
+  );
   const remapped = command.namespaces.flatMap(({ name, config }) => {
     const current = namespaces.get(name);
     return current !== undefined && current.config.oneSlot !== config.oneSlot ? [current] : [];
@@ -70,29 +75,31 @@ export function differingSettings(change: SettingsChange, settings: Settings): S
   return { ...noChange, ...Object.fromEntries(differing) };
 }
 
-function prunedBy(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
+function prunedNamespaces(command: ApplyPolicy, namespaces: Namespaces): NamespaceRecord[] {
   if (!command.prunesNamespaces) return [];
-  const spared = new Set([...builtInNames, ...command.namespaces.map(({ name }) => name)]);
+  const retained = new Set([...builtInNames, ...command.namespaces.map(({ name }) => name)]);
   return [...namespaces.values()].filter(
     ({ name, config: { redisDb } }) =>
-      !spared.has(name) && !(redisDb > 0 && name === `db${redisDb}`),
+      !retained.has(name) && !(redisDb > 0 && name === `db${redisDb}`),
   );
 }
 
 function applyNamespacesAndSettings(draft: Draft, command: ApplyPolicy): Refusal | undefined {
   const before = draft.namespaces;
-  const unchecked = discardedBy(command, before).find(({ id }) => !command.discards.includes(id));
+  const unchecked = discardedNamespaces(command, before).find(
+    ({ id }) => !command.discards.includes(id),
+  );
   // ⚑ policy-discards-only-checked
   if (unchecked !== undefined) {
     return conflict(`namespace ${unchecked.name} changed concurrently; apply the policy again`);
   }
-  for (const { name } of prunedBy(command, before)) {
+  for (const { name } of prunedNamespaces(command, before)) {
     draft.dropNamespace(name);
     draft.record({ kind: "namespace-delete", from: name });
   }
   for (const { name, config } of command.namespaces) {
     const current = before.get(name);
-    if (current?.overridden !== undefined) draft.putNamespace(withOverridesUnder(current, config));
+    if (current?.overridden !== undefined) draft.putNamespace(pruneOverrides(current, config));
   }
   const declared = withComputedValues(command.namespaces, draft.namespaces);
   putNamespaces(draft, declared);
@@ -103,7 +110,7 @@ function applyNamespacesAndSettings(draft: Draft, command: ApplyPolicy): Refusal
   const refusal =
     changeSettings(draft, { ...command.settings, links, leaseMs: undefined }) ??
     changeSettings(draft, { ...noChange, leaseMs });
-  if (refusal !== undefined) return at("cluster", refusal);
+  if (refusal !== undefined) return withPath("cluster", refusal);
   putNamespaces(draft, declared);
   return namespacesRefusal(draft, before);
 }
@@ -116,7 +123,10 @@ function changeSettings(draft: Draft, declared: SettingsChange): Refusal | undef
 }
 
 /** Preserves values managed elsewhere: automatic sizes, the import phase, and CONFIG SET. */
-function withComputedValues(declared: Declared, namespaces: Namespaces): Declared {
+function withComputedValues(
+  declared: DeclaredNamespaces,
+  namespaces: Namespaces,
+): DeclaredNamespaces {
   const balanced = balancedNames(declared, namespaces);
   return declared.map(({ name, config }) => {
     const record = namespaces.get(name);
@@ -131,7 +141,7 @@ function withComputedValues(declared: Declared, namespaces: Namespaces): Declare
 }
 
 /** The namespaces that keep the balancer's sizes, because their declared total has not changed. */
-function balancedNames(declared: Declared, namespaces: Namespaces): ReadonlySet<string> {
+function balancedNames(declared: DeclaredNamespaces, namespaces: Namespaces): ReadonlySet<string> {
   const names = new Set<string>();
   let growth = 0;
   let hasFixedTotal = true;
@@ -146,7 +156,7 @@ function balancedNames(declared: Declared, namespaces: Namespaces): ReadonlySet<
   return hasFixedTotal && growth !== 0 ? new Set() : names;
 }
 
-function putNamespaces(draft: Draft, declared: Declared): void {
+function putNamespaces(draft: Draft, declared: DeclaredNamespaces): void {
   for (const { name, config } of declared) {
     const current = draft.namespaces.get(name);
     if (current === undefined) addNamespace(draft, name, config);
@@ -169,37 +179,37 @@ function namespacesRefusal(draft: Draft, before: Namespaces): Refusal | undefine
   for (const { name, config, version } of draft.namespaces.values()) {
     if (version !== draft.index) continue;
     const refusal =
-      at(`namespaces.${name}.min_in_sync`, configRefusal(draft, config)) ??
-      at(`namespaces.${name}.redis_db`, databaseRefusal(draft, name, config));
+      withPath(`namespaces.${name}.min_in_sync`, configRefusal(draft, config)) ??
+      withPath(`namespaces.${name}.redis_db`, databaseRefusal(draft, name, config));
     if (refusal !== undefined) return refusal;
   }
   let refusal = growthRefusal(draft, before);
   for (const { name, config } of draft.namespaces.values()) {
     refusal ??= oneSlotRefusal(draft, name, config, before.get(name)?.config);
   }
-  return at("namespaces", refusal);
+  return withPath("namespaces", refusal);
 }
 
 function applyUsers(draft: Draft, { users, prunesUsers }: ApplyPolicy): Refusal | undefined {
-  const spared = new Set([adminName, ...users.map(({ name }) => name)]);
+  const retained = new Set([adminName, ...users.map(({ name }) => name)]);
   for (const name of prunesUsers ? draft.users.keys() : []) {
-    if (!spared.has(name)) applyDeleteUser(draft, { kind: "delete-user", name });
+    if (!retained.has(name)) applyDeleteUser(draft, { kind: "delete-user", name });
   }
   for (const { name, grants } of users) {
     const current = draft.users.get(name)?.grants;
-    const add = changedGrants(grants, { add: [], remove: current ?? [] });
-    const remove = changedGrants(current ?? [], { add: [], remove: grants });
+    const add = applyGrantChange(grants, { add: [], remove: current ?? [] });
+    const remove = applyGrantChange(current ?? [], { add: [], remove: grants });
     if (current !== undefined && add.length + remove.length === 0) continue;
     const result =
       current === undefined
         ? applyCreateUser(draft, { kind: "create-user", name, grants })
         : applyChangeGrants(draft, { kind: "change-grants", name, add, remove });
-    if (!result.ok) return at(`users.${name}`, result);
+    if (!result.ok) return withPath(`users.${name}`, result);
   }
   return undefined;
 }
 
 /** Prefixes a refusal with its path in the policy. */
-function at(path: string, refusal: Refusal | undefined): Refusal | undefined {
+function withPath(path: string, refusal: Refusal | undefined): Refusal | undefined {
   return refusal && { code: refusal.code, message: `${path}: ${refusal.message}` };
 }

@@ -15,14 +15,14 @@ import { isActive, isEligible } from "../state/registry.js";
 import type { CommandResult, PromoteFollowers } from "./command.js";
 import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
-import { backupsAfter, hasEpochsLeft, installed } from "./shard-change.js";
+import { backupsAfter, hasEpochsLeft, withNewEpoch } from "./shard-change.js";
 
 type Promotion = PromoteFollowers["items"][number];
 
 export function applyPromoteFollowers(draft: Draft, command: PromoteFollowers): CommandResult {
   const batch = new Batch(draft);
   for (const item of command.items) {
-    batch.item(item.expect, (shard) => {
+    batch.applyIfCurrent(item.expect, (shard) => {
       const refusal = refusalOf(draft, shard, item);
       if (refusal === undefined) promote(draft, shard, { item, reason: command.reason });
       return refusal;
@@ -49,7 +49,7 @@ function promote(
   const { to, keptThrough } = item;
   const { primary: from, epoch: fromEpoch } = shard;
   draft.endHandOver(shard, "superseded");
-  const next = installed(shard, {
+  const next = withNewEpoch(shard, {
     index: draft.index,
     primary: to,
     takeover: "fenced",

@@ -8,8 +8,8 @@ import {
   followersOf,
   type Member,
   memberText,
-  type Offer,
   type RecoveryMember,
+  type RecoveryOffer,
   type Shard,
   sameMember,
   withFollowers,
@@ -18,13 +18,13 @@ import {
 import type { Draft } from "../state/draft.js";
 import { durableNamespaces, hasItemsIn } from "../state/durable-namespaces.js";
 import { checkedRecoverySince, withGap } from "../state/recovery-gaps.js";
-import { isConfirmed, notesOf, sourceOf } from "../state/recovery-source.js";
+import { isConfirmed, recoveryNotesOf, recoverySourceOf } from "../state/recovery-source.js";
 import { isCurrent } from "../state/registry.js";
 import type { CommandResult, MakeOffers, OfferItem, RecoverNamespace, Restore } from "./command.js";
 import { withLockWait } from "./lock-waits.js";
 import { Batch, conflict, done, refused } from "./outcome.js";
 import { recoveryMember } from "./recovery-sets.js";
-import { hasEpochsLeft, installed } from "./shard-change.js";
+import { hasEpochsLeft, withNewEpoch } from "./shard-change.js";
 
 export function applyOffers(draft: Draft, { by, items }: MakeOffers): CommandResult {
   if (!isCurrent(draft.nodes, by)) return refused(draft, "CONFLICT", `${memberText(by)} is stale`);
@@ -42,7 +42,7 @@ export function applyOffers(draft: Draft, { by, items }: MakeOffers): CommandRes
       const at = recovery.offers.findIndex((one) => one.by.node === by.node);
       const offers = at < 0 ? [...recovery.offers, offer] : recovery.offers.with(at, offer);
       const next = { ...recovery, offers, isOverdue: recovery.isOverdue || isOverdue };
-      const recoveryNotes = notesAfter(shard, by, { since, ...contents });
+      const recoveryNotes = updatedNotes(shard, by, { since, ...contents });
       draft.putShard({ ...shard, recovery: next, recoveryNotes });
       return undefined;
     });
@@ -51,13 +51,13 @@ export function applyOffers(draft: Draft, { by, items }: MakeOffers): CommandRes
 }
 
 /** Returns undefined if there is nothing to note, as in all older cluster versions. */
-function notesAfter(
+function updatedNotes(
   shard: Shard,
   { node }: Member,
   item: Pick<OfferItem, "since" | "problem" | "isComparisonOver">,
 ): Shard["recoveryNotes"] {
   const { since, problem } = item;
-  const notes = notesOf(shard);
+  const notes = recoveryNotesOf(shard);
   const problems = notes?.problems.filter((one) => one.node !== node) ?? [];
   if (problem !== undefined) problems.push({ node, problem });
   const isComparisonOver = notes?.isComparisonOver === true || item.isComparisonOver === true;
@@ -79,7 +79,7 @@ function membershipOf(draft: Draft, shard: Shard, by: Member): RecoveryMember | 
 export function applyRestore(draft: Draft, { shard: id, since, by }: Restore): CommandResult {
   const batch = new Batch(draft);
   batch.shard(id, (shard) => {
-    const source = sourceOf(draft, shard);
+    const source = recoverySourceOf(draft, shard);
     const isChosen = source.kind === "restore" && sameMember(source.offer.by, by);
     if (shard.recovery?.since !== since || !isChosen || !hasEpochsLeft(shard)) {
       return conflict(`${memberText(by)} is not the source of shard ${id}`);
@@ -90,7 +90,7 @@ export function applyRestore(draft: Draft, { shard: id, since, by }: Restore): C
   return batch.result();
 }
 
-function restore(draft: Draft, shard: Shard, offer: Offer): void {
+function restore(draft: Draft, shard: Shard, offer: RecoveryOffer): void {
   const { by, isExact, lacking } = offer;
   const { id, recovery, primary: from } = shard;
   if (recovery === undefined) return;
@@ -98,7 +98,7 @@ function restore(draft: Draft, shard: Shard, offer: Offer): void {
   draft.endHandOver(shard, "superseded");
   // ⚑ restore-waits-for-interim-lease
   const takeover = "fenced";
-  const next = installed(shard, { index: epoch, primary: by, takeover, beginning: "cold" });
+  const next = withNewEpoch(shard, { index: epoch, primary: by, takeover, beginning: "cold" });
   const namespaces = durableNamespaces(draft).flatMap(({ id: namespace, config }) => {
     if (lacking.includes(namespace) && config.onLoss !== "restore") return [];
     // ⚑ on-loss-empty
@@ -120,23 +120,23 @@ function restore(draft: Draft, shard: Shard, offer: Offer): void {
     restored: { epoch, since: recovery.since, by, start: firstSequence(next.ordinal), namespaces },
   };
   const followers = withoutMember(followersOf(shard), by);
-  const hasAll = isExact && lacking.length === 0;
+  const isLossless = isExact && lacking.length === 0;
   const isChecked = draft.clusterVersion >= checkedRecoverySince;
-  const isUnconfirmed = hasAll && isChecked && !isConfirmed(shard, offer);
-  const isAllTaken = offer.isWhole && namespaces.length === recovery.namespaces.length;
-  const gapped = withGap(draft, reopened, isAllTaken ? offer.last : noSequence);
+  const isUnconfirmed = isLossless && isChecked && !isConfirmed(shard, offer);
+  const isFullyRestored = offer.isWhole && namespaces.length === recovery.namespaces.length;
+  const gapped = withGap(draft, reopened, isFullyRestored ? offer.last : noSequence);
   // ⚑ doubtful-recovery-leaves-a-gap
-  const recorded = hasAll && !isUnconfirmed ? reopened : gapped;
+  const recorded = isLossless && !isUnconfirmed ? reopened : gapped;
   draft.putShard(withLockWait(draft, withFollowers(recorded, followers)));
   // ⚑ lossy-recovery-is-recorded
-  const durable = hasAll ? "exact" : "lossy";
+  const durable = isLossless ? "exact" : "lossy";
   const loss = { shard: id, fromEpoch: shard.epoch, toEpoch: epoch, from, clean: false };
   const caveat = isUnconfirmed ? { isUnconfirmed } : {};
   draft.addLoss({ ...loss, keptThrough: 0, lostCount: "unknown", durable, ...caveat });
-  const exactly = isUnconfirmed
+  const exactReason = isUnconfirmed
     ? "the journal looks complete, but not all replicas could confirm it"
     : "no acknowledged write is lost";
-  const reason = hasAll ? exactly : "recent writes may be lost";
+  const reason = isLossless ? exactReason : "recent writes may be lost";
   draft.record({ kind: "restore", shards: [id], from: from?.node ?? "", to: by.node, reason });
 }
 

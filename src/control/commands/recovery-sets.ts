@@ -15,21 +15,21 @@ import type { ControlState } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { durableIdsIn, durableNamespaces } from "../state/durable-namespaces.js";
 import { withGap } from "../state/recovery-gaps.js";
-import { sourceOf } from "../state/recovery-source.js";
+import { recoverySourceOf } from "../state/recovery-source.js";
 
-export function settleRecoverySets(draft: Draft, before: ControlState): void {
+export function updateRecoverySets(draft: Draft, before: ControlState): void {
   if (durableNamespaces(draft).length + durableNamespaces(before).length === 0) return;
   const isSame = draft.namespaces === before.namespaces;
   for (const shard of draft.shards) {
     const earlier = before.shards[shard.id];
     if (isSame && earlier === shard && shard.recovery === undefined) continue;
-    const next = settled(draft, shard, earlier);
+    const next = withRecoveryState(draft, shard, earlier);
     const isChanged = next.recovery !== shard.recovery || next.recoverySet !== shard.recoverySet;
     if (isChanged) draft.putShard(next);
   }
 }
 
-function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard {
+function withRecoveryState(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard {
   const ids = durableIdsIn(draft, shard.slots);
   if (ids.length === 0) return { ...shard, recovery: undefined, recoverySet: undefined };
   const since = draft.index as Epoch;
@@ -41,7 +41,7 @@ function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard 
   }
   if (recovery === undefined) {
     // A promoted read replica starts a new history.
-    const retained = shard.staleEpoch === since ? restarted(draft, shard) : shard;
+    const retained = shard.staleEpoch === since ? resetRecovery(draft, shard) : shard;
     return { ...retained, recoverySet: withInSync(draft, retained, earlier) };
   }
   // Offers are for the slots of one shard.
@@ -50,15 +50,15 @@ function settled(draft: Draft, shard: Shard, earlier: Shard | undefined): Shard 
   const namespaces = recovery.namespaces.filter((id) => ids.includes(id));
   if (namespaces.length < recovery.namespaces.length) recovery = { ...recovery, namespaces };
   const closed = { ...shard, recovery };
-  if (namespaces.length > 0 && sourceOf(draft, closed).kind !== "empty") return closed;
+  if (namespaces.length > 0 && recoverySourceOf(draft, closed).kind !== "empty") return closed;
   // ⚑ empty-reopening-is-recorded
   if (namespaces.length > 0) recordTotalLoss(draft, shard);
-  const open = restarted(draft, shard);
+  const open = resetRecovery(draft, shard);
   return { ...open, recoverySet: withInSync(draft, open, undefined) };
 }
 
 /** Restarts the shard's recovery state, abandoning all its journals. */
-function restarted(draft: Draft, shard: Shard): Shard {
+function resetRecovery(draft: Draft, shard: Shard): Shard {
   const ended = { recovery: undefined, recoveryNotes: undefined, recoverySet: undefined };
   return withGap(draft, { ...shard, ...ended }, noSequence);
 }

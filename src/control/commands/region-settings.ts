@@ -32,7 +32,7 @@ const crossRegion = { leaseMs: 3000, inSyncTimeoutMs: 1500 } as const;
  * usual duration when it is unset. Leases extended for a slow machine are left for the leader to
  * shorten.
  */
-export function timedForRegions(settings: Settings, before: Settings): Settings {
+export function withRegionTimeouts(settings: Settings, before: Settings): Settings {
   const { home, survive, leaseMs, leaseGoalMs = leaseMs, leaseUsualMs } = settings;
   const baseMs = baseLease(home, before, leaseUsualMs ?? leaseGoalMs);
   const goal = leaseUsualMs === undefined ? baseMs : Math.max(leaseGoalMs, baseMs);
@@ -40,12 +40,12 @@ export function timedForRegions(settings: Settings, before: Settings): Settings 
     home !== "" && survive === "region"
       ? crossRegion.inSyncTimeoutMs
       : defaultSettings.inSyncTimeoutMs;
-  const timed = {
+  const adjusted = {
     ...settings,
     inSyncTimeoutMs: timeoutMs * (goal / baseMs),
     leaseUsualMs: goal === baseMs ? undefined : baseMs,
   };
-  return goal === leaseGoalMs ? timed : withLeaseGoal(timed, goal);
+  return goal === leaseGoalMs ? adjusted : withLeaseGoal(adjusted, goal);
 }
 
 /** @param current the current base lease duration */
@@ -112,9 +112,9 @@ export function placementRefusal(draft: Draft, before: Settings): Refusal | unde
   if (survive === "region" && sites.length < 2) {
     return conflict(`survive=region needs nodes in another region than ${home}`);
   }
-  const short = sites.find((site) => site.copies < site.wanted);
-  if (short !== undefined) {
-    const { region, copies: nodes, wanted } = short;
+  const undersized = sites.find((site) => site.copies < site.wanted);
+  if (undersized !== undefined) {
+    const { region, copies: nodes, wanted } = undersized;
     const current = nodes === 1 ? "1 node" : `${nodes} nodes`;
     return conflict(`${region} has ${current} for ${wanted} copies of each shard`);
   }

@@ -42,7 +42,7 @@ export function withRequestResult(
   let requests = RequestTable.of(state.requests).with(requestId, row);
   let { requestFloor } = state;
   while (requests.size > limits.adminRequestsMax) {
-    const { first, rest } = requests.shifted();
+    const { first, rest } = requests.withoutFirst();
     requests = rest;
     // Rows from before a recovery are below the floor that it set.
     // ⚑ request-floor-stays

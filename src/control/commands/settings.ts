@@ -1,6 +1,6 @@
 // The control plane commands that change cluster settings and the lease duration.
 
-import { isLease, isReplicationFactor } from "../../model/cluster-settings.js";
+import { isReplicationFactor, isValidLease } from "../../model/cluster-settings.js";
 import type { Settings } from "../../model/settings.js";
 import { nextLeaseStep, withAdaptiveLease } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
@@ -8,7 +8,7 @@ import { resizeDefaultNamespace, settingsRefusal } from "./budget.js";
 import type { ChangeSettings, CommandResult, StepLease } from "./command.js";
 import { withLinks } from "./links.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
-import { placementRefusal, regionChange, timedForRegions } from "./region-settings.js";
+import { placementRefusal, regionChange, withRegionTimeouts } from "./region-settings.js";
 
 /** Applies all given settings, or none. */
 export function applyChangeSettings(draft: Draft, command: ChangeSettings): CommandResult {
@@ -16,11 +16,11 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   const { autoUpgrade, autoVoters, autoBalance, autoSplit, ...rest } = others;
   const { journal, recoveryTimeoutMs, redisEvents, ...regional } = rest;
   const refusal =
-    leaseMs !== undefined && !isLease(leaseMs)
-      ? malformed(`a lease of ${leaseMs} ms`)
+    leaseMs !== undefined && !isValidLease(leaseMs)
+      ? invalidSetting(`a lease of ${leaseMs} ms`)
       : copies === undefined
         ? undefined
-        : refusalOfReplicas(draft, copies);
+        : replicaCountRefusal(draft, copies);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const regions = regionChange(draft, regional);
   if ("code" in regions) return refused(draft, regions.code, regions.message);
@@ -37,7 +37,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   if (redisEvents !== undefined) settings = { ...settings, redisEvents };
   if (links !== undefined) settings = { ...settings, ...withLinks(draft, links) };
   if (leaseMs !== undefined) settings = withAdaptiveLease(settings, leaseMs, leaseUsualMs);
-  else if (regions.changes.length > 0) settings = timedForRegions(settings, before);
+  else if (regions.changes.length > 0) settings = withRegionTimeouts(settings, before);
   draft.changeSettings(settings);
   if (settings.home !== before.home || settings.survive !== before.survive) {
     resizeDefaultNamespace(draft, before);
@@ -75,8 +75,8 @@ export function applyStepLease(draft: Draft, { expect }: StepLease): CommandResu
   return done(draft);
 }
 
-function refusalOfReplicas(draft: Draft, replicaCount: number): Refusal | undefined {
-  if (!isReplicationFactor(replicaCount)) return malformed(`${replicaCount} copies`);
+function replicaCountRefusal(draft: Draft, replicaCount: number): Refusal | undefined {
+  if (!isReplicationFactor(replicaCount)) return invalidSetting(`${replicaCount} copies`);
   for (const { name, config } of draft.namespaces.values()) {
     if (config.minInSync <= replicaCount) continue;
     const message = `namespace ${name} has min_in_sync=${config.minInSync}: lower that first`;
@@ -90,6 +90,6 @@ function refusalOfReplicas(draft: Draft, replicaCount: number): Refusal | undefi
   );
 }
 
-function malformed(what: string): Refusal {
+function invalidSetting(what: string): Refusal {
   return { code: "INVALID_ARGUMENT", message: `the settings cannot have ${what}` };
 }

@@ -19,8 +19,8 @@ import {
   type RebalanceRecord,
 } from "../state/operation.js";
 import { currentRecord, isCurrent, isEligible } from "../state/registry.js";
-import { isAt, replicasAt, sitesOf } from "../state/sites.js";
-import { handOverMoved } from "./hand-over.js";
+import { isAtSite, sitesOf, totalReplicas } from "../state/sites.js";
+import { handOverToMoveTarget } from "./hand-over.js";
 import { cancelMove } from "./moves.js";
 
 /** A move's phase, as derived from the current state. */
@@ -36,12 +36,12 @@ const done: MoveStatus = { phase: "done", outcome: "" };
 export function settleOperations(draft: Draft, before: ControlState): void {
   const open = [...draft.inProgress.values()];
   const moves = open.filter((one) => one.kind === "move");
-  for (const move of moves) if (isTouched(draft, before, move)) settleMove(draft, move);
-  for (const move of moves) if (isTouched(draft, before, move)) cancelIfTargetDrained(draft, move);
+  for (const move of moves) if (isAffected(draft, before, move)) settleMove(draft, move);
+  for (const move of moves) if (isAffected(draft, before, move)) cancelIfTargetDrained(draft, move);
   for (const { id, shard } of moves) {
     const move = draft.inProgress.get(id);
     // ⚑ moved-once-in-sync
-    if (move?.kind === "move") handOverMoved(draft, move, before.shards[shard]);
+    if (move?.kind === "move") handOverToMoveTarget(draft, move, before.shards[shard]);
   }
   for (const operation of open) {
     if (operation.kind === "drain") settleDrain(draft, operation);
@@ -53,7 +53,7 @@ export function settleOperations(draft: Draft, before: ControlState): void {
  * Whether the command changed anything that the move depends on. There may be thousands of moves,
  * and each takes several commands.
  */
-function isTouched(draft: Draft, before: ControlState, { id, shard }: MoveRecord): boolean {
+function isAffected(draft: Draft, before: ControlState, { id, shard }: MoveRecord): boolean {
   if (draft.nodes !== before.nodes || draft.shard(shard) !== before.shards[shard]) return true;
   return draft.inProgress.get(id) !== before.inProgress.get(id);
 }
@@ -107,33 +107,38 @@ function cancelIfTargetDrained(draft: Draft, { id, to }: MoveRecord): void {
 function replicaStatus(draft: Draft, move: MoveRecord, shard: Shard): MoveStatus | undefined {
   const { from, to, phase } = move;
   const replicas = replicasOf(shard);
-  const isHeld = hasMember(replicas, from);
+  const hasSource = hasMember(replicas, from);
   if (!isCurrent(draft.nodes, to)) return abort(`${to.node} was restarted or has left`);
   if (hasMember(replicas, to)) {
     if (!hasMember(shard.inSync, to)) return moving;
     // ⚑ move-ends-without-source
-    if (!isHeld || isDefunct(draft, shard, from)) return done;
-    return isNeeded(draft, shard) ? abort("no copy can be spared: every node has one") : moving;
+    if (!hasSource || isDefunct(draft, shard, from)) return done;
+    return isSourceRequired(draft, shard)
+      ? abort("no copy can be spared: every node has one")
+      : moving;
   }
   if (phase === "moving") return abort(`the copy on ${to.node} was dropped`);
-  return isHeld ? undefined : abort(`${from.node} has no copy any more`);
+  return hasSource ? undefined : abort(`${from.node} has no copy any more`);
 }
 
 /**
  * Whether the shard can neither spare a replica nor get another. Then the target joined while a
  * replica was missing, and the move would wait for the source replica's removal forever.
  */
-function isNeeded(draft: Draft, shard: Shard): boolean {
+function isSourceRequired(draft: Draft, shard: Shard): boolean {
   const { nodes } = draft;
   const sites = sitesOf(draft);
   const { inSync } = shard;
   const replicas = replicasOf(shard);
   // A replica that is partitioned, or whose node is full, does not count as a replacement.
-  if (inSync.filter((member) => isEligible(nodes, member)).length > replicasAt(sites)) return false;
+  if (inSync.filter((member) => isEligible(nodes, member)).length > totalReplicas(sites))
+    return false;
   const holders = new Set(replicas.map(({ node }) => node));
   return [...nodes.values()].every(
     (node) =>
-      node.state !== "ACTIVE" || holders.has(node.id) || !sites.some((site) => isAt(site, node)),
+      node.state !== "ACTIVE" ||
+      holders.has(node.id) ||
+      !sites.some((site) => isAtSite(site, node)),
   );
 }
 
@@ -155,7 +160,7 @@ function abort(outcome: string): MoveStatus {
 
 function settleDrain(draft: Draft, drain: DrainRecord): void {
   const state = draft.nodes.get(drain.node)?.state;
-  const holds = (shard: Shard) =>
+  const hasReplica = (shard: Shard) =>
     replicasOf(shard).some((one) => one.node === drain.node && !isDefunct(draft, shard, one));
   if (state === "ACTIVE") {
     const outcome = `${drain.node} was taken back`;
@@ -163,18 +168,19 @@ function settleDrain(draft: Draft, drain: DrainRecord): void {
       if (move.parent === drain.id) cancelMove(draft, move, outcome);
     }
     draft.putOperation({ ...drain, phase: "aborted", outcome, endedAt: draft.index });
-  } else if (!draft.shards.some(holds)) {
+  } else if (!draft.shards.some(hasReplica)) {
     draft.putOperation({ ...drain, phase: "done", endedAt: draft.index });
   }
 }
 
 function settleRebalance(draft: Draft, rebalance: RebalanceRecord): void {
-  const isPart = (one: OperationRecord): one is MoveRecord =>
+  const isChild = (one: OperationRecord): one is MoveRecord =>
     one.kind === "move" && one.parent === rebalance.id;
-  if ([...draft.inProgress.values()].some(isPart)) return;
-  const moves = [...draft.operations.values()].filter(isPart);
-  const lost = moves.filter(({ phase }) => phase === "aborted").length;
-  const phase = lost === 0 ? "done" : "aborted";
-  const outcome = lost === 0 ? "" : `${lost} of ${moves.length} moves were given up`;
+  if ([...draft.inProgress.values()].some(isChild)) return;
+  const moves = [...draft.operations.values()].filter(isChild);
+  const abortedCount = moves.filter(({ phase }) => phase === "aborted").length;
+  const phase = abortedCount === 0 ? "done" : "aborted";
+  const outcome =
+    abortedCount === 0 ? "" : `${abortedCount} of ${moves.length} moves were given up`;
   draft.putOperation({ ...rebalance, phase, outcome, endedAt: draft.index });
 }

@@ -14,7 +14,7 @@ import {
   withoutMember,
 } from "../../model/shard-map.js";
 
-export type Installation = {
+export type EpochStart = {
   readonly index: number;
   readonly primary: Member;
   readonly takeover: Shard["takeover"];
@@ -27,17 +27,17 @@ export function hasEpochsLeft(shard: Shard): boolean {
 }
 
 /** The shard at a new epoch, without a pending operation. The caller sets the lists of replicas. */
-export function installed(shard: Shard, installation: Installation): Shard {
-  const epoch = installation.index as Epoch;
-  const isSame = installation.primary.node === shard.primary?.node;
+export function withNewEpoch(shard: Shard, start: EpochStart): Shard {
+  const epoch = start.index as Epoch;
+  const isSame = start.primary.node === shard.primary?.node;
   return {
     ...shard,
     epoch,
     ordinal: shard.ordinal + 1,
-    primary: installation.primary,
-    takeover: installation.takeover,
-    beginning: installation.beginning,
-    coldEpoch: installation.beginning === "cold" ? epoch : shard.coldEpoch,
+    primary: start.primary,
+    takeover: start.takeover,
+    beginning: start.beginning,
+    coldEpoch: start.beginning === "cold" ? epoch : shard.coldEpoch,
     pendingOp: undefined,
     ...(shard.sealedAt === undefined ? {} : { sealedAt: undefined }),
     ...(shard.chosen === undefined || isSame ? {} : { chosen: undefined }),
@@ -54,13 +54,13 @@ export function backupsAfter(shard: Shard, to: Member): readonly Member[] {
 /** Returns the shard without any process of the node, or the same record if unchanged. */
 export function withoutNode(shard: Shard, node: Member["node"]): Shard {
   const isOther = (member: Member) => member.node !== node;
-  const named =
+  const hasNode =
     shard.primary?.node === node ||
     !shard.backups.every(isOther) ||
     !shard.joining.every(isOther) ||
     !shard.inSync.every(isOther) ||
     !followersOf(shard).every(isOther);
-  if (!named) return shard;
+  if (!hasNode) return shard;
   return {
     ...withFollowers(shard, followersOf(shard).filter(isOther)),
     primary: shard.primary?.node === node ? undefined : shard.primary,
@@ -71,6 +71,6 @@ export function withoutNode(shard: Shard, node: Member["node"]): Shard {
 }
 
 /** The first member that is in the list twice. */
-export function duplicateIn(members: readonly Member[]): Member | undefined {
+export function findDuplicate(members: readonly Member[]): Member | undefined {
   return members.find((member, at) => hasMember(members.slice(0, at), member));
 }

@@ -16,7 +16,7 @@ import type { ChangeCopies, ChangeInSync, CommandResult } from "./command.js";
 import { withoutReplicas } from "./followers.js";
 import { withoutMovedReplica } from "./moved-replica.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
-import { duplicateIn } from "./shard-change.js";
+import { findDuplicate } from "./shard-change.js";
 
 /**
  * Adds joining replicas on ACTIVE nodes and drops replicas that are not in sync. A read replica
@@ -25,7 +25,7 @@ import { duplicateIn } from "./shard-change.js";
 export function applyChangeCopies(draft: Draft, command: ChangeCopies): CommandResult {
   const batch = new Batch(draft);
   for (const { expect, join, drop } of command.items) {
-    batch.item(expect, (shard) => {
+    batch.applyIfCurrent(expect, (shard) => {
       const refusal = replicasRefusal(draft, shard, { join, drop });
       if (refusal !== undefined) return refusal;
       if (join.length + drop.length === 0) return undefined;
@@ -60,7 +60,7 @@ function replicasRefusal(
       return conflict(`${member.node} has a copy of shard ${shard.id} already`);
     }
   }
-  const duplicate = duplicateIn([...join, ...drop]);
+  const duplicate = findDuplicate([...join, ...drop]);
   return duplicate === undefined ? undefined : conflict(`${memberText(duplicate)} is named twice`);
 }
 
@@ -73,7 +73,7 @@ function replicasRefusal(
  */
 export function applyChangeInSync(draft: Draft, command: ChangeInSync): CommandResult {
   const batch = new Batch(draft);
-  batch.item(command.expect, (shard) => {
+  batch.applyIfCurrent(command.expect, (shard) => {
     const refusal = inSyncRefusal(draft, shard, command);
     if (refusal !== undefined) return refusal;
     const caughtUp = (member: Member) => hasMember(command.inSync, member);
@@ -98,7 +98,7 @@ function inSyncRefusal(draft: Draft, shard: Shard, command: ChangeInSync): Refus
   }
   if (!isEligible(draft.nodes, by)) return conflict(`${memberText(by)} is fenced`);
   if (!hasMember(inSync, by)) return conflict("the in-sync set must hold the primary");
-  const duplicate = duplicateIn(inSync);
+  const duplicate = findDuplicate(inSync);
   if (duplicate !== undefined) return conflict(`${memberText(duplicate)} is named twice`);
   const replicas = replicasOf(shard);
   for (const member of inSync) {

@@ -6,12 +6,12 @@ import { limits } from "../../model/limits.js";
 import { ordinalLimit } from "../../model/sequence.js";
 import { lastRenumbering, memberText, type Shard, sameMember } from "../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
-import { mergeOf, type SplitOperation, splitsByShard } from "../state/operation.js";
+import { activeMerge, type SplitOperation, splitsByShard } from "../state/operation.js";
 import { isEligible } from "../state/registry.js";
 import type { BeginSplit, CommandResult, Split } from "./command.js";
 import { abortHandOver } from "./hand-over.js";
 import { Batch, conflict, type Refusal } from "./outcome.js";
-import { hasEpochsLeft, installed } from "./shard-change.js";
+import { hasEpochsLeft, withNewEpoch } from "./shard-change.js";
 
 /** Records the request; the result's value is the operation's id. */
 export function applyBeginSplit(draft: Draft, command: BeginSplit): CommandResult {
@@ -39,13 +39,13 @@ function splitSlotRefusal(draft: Draft, shard: Shard, at: Slot): Refusal | undef
   const existing = splitsByShard(draft.inProgress).get(shard.id);
   if (existing !== undefined)
     return conflict(`operation ${existing.id} is already splitting shard ${shard.id}`);
-  const merge = mergeOf(draft.inProgress);
+  const merge = activeMerge(draft.inProgress);
   if (merge !== undefined)
     return conflict(`operation ${merge.id} merges shards; wait for it to finish`);
-  return fullRefusal(draft);
+  return shardLimitRefusal(draft);
 }
 
-function fullRefusal(draft: Draft): Refusal | undefined {
+function shardLimitRefusal(draft: Draft): Refusal | undefined {
   if (draft.shards.length < limits.shardsMax) return undefined;
   return conflict(`the limit of ${limits.shardsMax} shards is reached; merge shards first`);
 }
@@ -56,11 +56,11 @@ function fullRefusal(draft: Draft): Refusal | undefined {
  */
 export function applySplit(draft: Draft, command: Split): CommandResult {
   const batch = new Batch(draft);
-  batch.item(command.expect, (shard) => {
+  batch.applyIfCurrent(command.expect, (shard) => {
     const split = splitsByShard(draft.inProgress).get(shard.id);
     const refusal = splitRefusal(draft, shard, split);
     if (refusal !== undefined || split === undefined) return refusal;
-    divide(draft, shard, split);
+    commitSplit(draft, shard, split);
     return undefined;
   });
   return batch.result();
@@ -79,16 +79,16 @@ function splitRefusal(
   if (primary === undefined || !isEligible(draft.nodes, primary)) {
     return conflict(`${memberText(primary)} is fenced or stale`);
   }
-  return fullRefusal(draft);
+  return shardLimitRefusal(draft);
 }
 
-function divide(draft: Draft, shard: Shard, split: SplitOperation): void {
+function commitSplit(draft: Draft, shard: Shard, split: SplitOperation): void {
   const { primary } = shard;
   if (primary === undefined) return;
   const { lo, hi } = shard.slots;
   const into = draft.shards.length as ShardId;
   draft.endHandOver(shard, "done");
-  const next = installed(shard, {
+  const next = withNewEpoch(shard, {
     index: draft.index,
     primary,
     takeover: "clean",

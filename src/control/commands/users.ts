@@ -1,16 +1,16 @@
 // The commands that manage users, roles and tokens. A revocation takes effect on each node as soon
 // as it applies the entry.
 
-import { changedGrants } from "../../model/access.js";
+import { applyGrantChange } from "../../model/access.js";
 import { limits } from "../../model/limits.js";
 import {
   adminName,
+  findUser,
   type Grant,
   grantProblem,
   isTokenRecord,
   newUser,
   type User,
-  userIn,
   userNameProblem,
 } from "../../model/user.js";
 import type { Draft } from "../state/draft.js";
@@ -25,9 +25,9 @@ import type {
 import { done, refused } from "./outcome.js";
 
 export function applyCreateUser(draft: Draft, { name, grants }: CreateUser): CommandResult {
-  const problem = userNameProblem(name) ?? problemOf(grants);
+  const problem = userNameProblem(name) ?? validateGrants(grants);
   if (problem !== undefined) return refused(draft, "INVALID_ARGUMENT", problem);
-  if (userIn(draft.users, name) !== undefined) {
+  if (findUser(draft.users, name) !== undefined) {
     return refused(draft, "CONFLICT", `user ${name} exists already`);
   }
   if (draft.users.size >= limits.usersMax) {
@@ -35,7 +35,7 @@ export function applyCreateUser(draft: Draft, { name, grants }: CreateUser): Com
     return refused(draft, "INVALID_ARGUMENT", message);
   }
   const change = { add: grants, remove: [] };
-  draft.putUser({ ...newUser(name), grants: changedGrants([], change) });
+  draft.putUser({ ...newUser(name), grants: applyGrantChange([], change) });
   draft.record({ kind: "user-create", to: name, reason: grantsText(grants) });
   return done(draft);
 }
@@ -46,7 +46,7 @@ export function applyDeleteUser(draft: Draft, { name }: DeleteUser): CommandResu
     const message = `user ${adminName} cannot be deleted; revoke its tokens instead`;
     return refused(draft, "INVALID_ARGUMENT", message);
   }
-  if (!draft.users.has(name)) return unknown(draft, name);
+  if (!draft.users.has(name)) return unknownUser(draft, name);
   draft.dropUser(name);
   draft.record({ kind: "user-delete", from: name });
   return done(draft);
@@ -54,14 +54,14 @@ export function applyDeleteUser(draft: Draft, { name }: DeleteUser): CommandResu
 
 export function applyChangeGrants(draft: Draft, command: ChangeGrants): CommandResult {
   const { name, add, remove } = command;
-  const user = userIn(draft.users, name);
-  if (user === undefined) return unknown(draft, name);
+  const user = findUser(draft.users, name);
+  if (user === undefined) return unknownUser(draft, name);
   if (name === adminName) {
     const message = `user ${adminName} has all permissions; its role cannot be changed`;
     return refused(draft, "INVALID_ARGUMENT", message);
   }
-  const grants = changedGrants(user.grants, { add, remove });
-  const problem = problemOf(add) ?? problemOf(grants);
+  const grants = applyGrantChange(user.grants, { add, remove });
+  const problem = validateGrants(add) ?? validateGrants(grants);
   if (problem !== undefined) return refused(draft, "INVALID_ARGUMENT", problem);
   draft.putUser({ ...user, grants });
   if (add.length > 0) draft.record({ kind: "user-grant", to: name, reason: grantsText(add) });
@@ -72,8 +72,8 @@ export function applyChangeGrants(draft: Draft, command: ChangeGrants): CommandR
 
 export function applyAddToken(draft: Draft, command: AddToken): CommandResult {
   const { name, id, hash, expiresAt } = command;
-  const user = userIn(draft.users, name);
-  if (user === undefined) return unknown(draft, name);
+  const user = findUser(draft.users, name);
+  if (user === undefined) return unknownUser(draft, name);
   if (!isTokenRecord({ id, hash })) {
     const message = "a token has an id of 12 hexadecimal digits, and a SHA-256 hash of 64";
     return refused(draft, "INVALID_ARGUMENT", message);
@@ -95,8 +95,8 @@ export function applyAddToken(draft: Draft, command: AddToken): CommandResult {
 /** Revokes all listed credentials, or none if a token is unknown. */
 export function applyRevokeAccess(draft: Draft, command: RevokeAccess): CommandResult {
   const { name, tokens, allTokens, certificatesBefore } = command;
-  const user = userIn(draft.users, name);
-  if (user === undefined) return unknown(draft, name);
+  const user = findUser(draft.users, name);
+  if (user === undefined) return unknownUser(draft, name);
   const missing = tokens.find((id) => !user.tokens.some((one) => one.id === id));
   if (missing !== undefined) {
     return refused(draft, "NOT_FOUND", `user ${name} has no token ${missing}`);
@@ -116,7 +116,7 @@ function ownerOf({ users }: Draft, token: string): User | undefined {
   return [...users.values()].find(({ tokens }) => tokens.some(({ id }) => id === token));
 }
 
-function problemOf(grants: readonly Grant[]): string | undefined {
+function validateGrants(grants: readonly Grant[]): string | undefined {
   const { grantsPerUserMax } = limits;
   if (grants.length > grantsPerUserMax) return `a user has at most ${grantsPerUserMax} roles`;
   return grants.map(grantProblem).find((problem) => problem !== undefined);
@@ -126,6 +126,6 @@ function grantsText(grants: readonly Grant[]): string {
   return grants.map(({ role, namespaces }) => `${role} on ${namespaces}`).join(", ");
 }
 
-function unknown(draft: Draft, name: string): CommandResult {
+function unknownUser(draft: Draft, name: string): CommandResult {
   return refused(draft, "NOT_FOUND", `user ${JSON.stringify(name.slice(0, 64))} does not exist`);
 }

@@ -4,10 +4,10 @@ import { type ClusterVersion, directVersionsSince } from "../../model/cluster-ve
 import {
   defaultNamespaceConfig,
   defaultNamespaceName,
-  firstNamespaceConfig,
+  initialNamespaceConfig,
 } from "../../model/namespace-config.js";
 import type { Draft } from "../state/draft.js";
-import { autoSizeDefaultNamespace, poolDatabases } from "./budget.js";
+import { autoSizeDefaultNamespace, moveDatabasesToPool } from "./budget.js";
 import type { CommandResult, RaiseVersion } from "./command.js";
 import { recordEarlyNewcomers } from "./newcomers.js";
 import { done, refused } from "./outcome.js";
@@ -34,22 +34,22 @@ export function migrate(
   { isNew }: { readonly isNew: boolean },
 ): void {
   const from = draft.clusterVersion;
-  const reaches = (version: ClusterVersion): boolean => from < version && version <= to;
+  const crosses = (version: ClusterVersion): boolean => from < version && version <= to;
   draft.raiseVersion(to);
-  if (reaches(3) && isNew) {
+  if (crosses(3) && isNew) {
     autoSizeDefaultNamespace(draft);
     draft.changeSettings({ ...draft.settings, autoBalance: true, autoSplit: true });
     recordEarlyNewcomers(draft);
   }
-  if (reaches(4)) {
-    liftElementCaps(draft);
-    poolDatabases(draft);
+  if (crosses(4)) {
+    removeElementLimits(draft);
+    moveDatabasesToPool(draft);
     if (isNew) useAutomaticTrustedOutage(draft);
   }
 }
 
 /** Long operations no longer block their node, so the former default cap has lost its purpose. */
-function liftElementCaps(draft: Draft): void {
+function removeElementLimits(draft: Draft): void {
   for (const namespace of draft.namespaces.values()) {
     if (namespace.config.maxStepElements !== defaultNamespaceConfig.maxStepElements) continue;
     // Shards do not store this setting, so the config's version stays.
@@ -60,6 +60,6 @@ function liftElementCaps(draft: Draft): void {
 function useAutomaticTrustedOutage(draft: Draft): void {
   const first = draft.namespaces.get(defaultNamespaceName);
   if (first === undefined) return;
-  const trustedOutageAuto = first.config.trustedOutageMs === firstNamespaceConfig.trustedOutageMs;
+  const trustedOutageAuto = first.config.trustedOutageMs === initialNamespaceConfig.trustedOutageMs;
   draft.putNamespace({ ...first, config: { ...first.config, trustedOutageAuto } });
 }

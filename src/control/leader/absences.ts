@@ -10,7 +10,7 @@ import { memberOf } from "../state/registry.js";
 import type { LeaderView } from "./roster.js";
 
 /** A snapshot of the absent nodes. */
-export type Absent = {
+export type AbsentNodes = {
   /** Nodes whose replicas no longer count. */
   readonly lost: ReadonlySet<NodeId>;
   /** The subset that failed less than `return_wait` ago, and were not drained. */
@@ -25,10 +25,10 @@ export type Absent = {
  * Records when this process learned that nodes would restart. It outlasts leader changes and uses
  * only the local clock, since two leaders' clocks may differ by more than the whole wait.
  */
-export class Announcements {
+export class RestartNotices {
   #learnedAt = new Map<string, Instant>();
 
-  applied({ nodes }: ControlState, before: ControlState, now: Instant): void {
+  onApplied({ nodes }: ControlState, before: ControlState, now: Instant): void {
     if (nodes === before.nodes) return;
     const learnedAt = new Map<string, Instant>();
     for (const record of nodes.values()) {
@@ -39,22 +39,22 @@ export class Announcements {
     this.#learnedAt = learnedAt;
   }
 
-  of(member: Member): Instant | undefined {
+  announcedAt(member: Member): Instant | undefined {
     return this.#learnedAt.get(memberText(member));
   }
 }
 
 /** Tracks absent nodes for one leader term. */
-export class Absences {
-  readonly #announcements: Announcements;
+export class AbsenceTracker {
+  readonly #announcements: RestartNotices;
   /** When each process stopped being live or began shutting down. */
   readonly #since = new Map<string, Instant>();
 
-  constructor(announcements: Announcements) {
+  constructor(announcements: RestartNotices) {
     this.#announcements = announcements;
   }
 
-  at({ state, roster, time }: LeaderView): Absent {
+  at({ state, roster, time }: LeaderView): AbsentNodes {
     const { restoreAfterMs, returnWaitMs } = state.settings;
     const [lost, awaited, away] = [new Set<NodeId>(), new Set<NodeId>(), new Set<NodeId>()];
     const mayReturn = new Set<NodeId>();
@@ -65,19 +65,19 @@ export class Absences {
       if (record.state === "GONE" || (live && !isLeaving)) continue;
       // A new leader has received no heartbeats yet, so their absence proves nothing.
       const isAbsent = isLeaving || missing || record.state === "FENCED";
-      if (isLeaving && !isAwaited(record)) {
+      if (isLeaving && !isExpectedBack(record)) {
         away.add(record.id);
         continue;
       }
       const name = memberText(member);
       seen.add(name);
       // ⚑ wait-outlives-its-leader
-      const since = this.#since.get(name) ?? this.#announcements.of(member) ?? time.now;
+      const since = this.#since.get(name) ?? this.#announcements.announcedAt(member) ?? time.now;
       this.#since.set(name, since);
       // ⚑ return-is-awaited-briefly
       const isRecent = !time.hasPassed(after(since, returnWaitMs));
       if (isRecent && isAbsent) away.add(record.id);
-      if (isRecent && isAwaited(record)) awaited.add(record.id);
+      if (isRecent && isExpectedBack(record)) awaited.add(record.id);
       else if (!live && time.hasPassed(after(since, restoreAfterMs))) lost.add(record.id);
       if (isRecent && lost.has(record.id) && !record.drained) mayReturn.add(record.id);
     }
@@ -87,7 +87,7 @@ export class Absences {
 }
 
 /** Whether the node announced its return, and has not been drained since. */
-function isAwaited({ leftAt, drained }: NodeRecord): boolean {
+function isExpectedBack({ leftAt, drained }: NodeRecord): boolean {
   // ⚑ drain-ends-the-wait
   return leftAt !== undefined && !drained;
 }

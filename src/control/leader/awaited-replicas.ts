@@ -4,13 +4,13 @@
 import type { Member, Shard } from "../../model/shard-map.js";
 import type { ControlState } from "../state/control-state.js";
 import { isEligible } from "../state/registry.js";
-import type { Absent } from "./absences.js";
+import type { AbsentNodes } from "./absences.js";
 
 /** The replica requirements for accepting writes. */
-export type WriteNeeds = { readonly copies: number; readonly regions: number };
+export type WriteRequirements = { readonly copies: number; readonly regions: number };
 
 /** The strictest requirements of any namespace and of the cluster settings. */
-export function needsOf({ namespaces, settings }: ControlState): WriteNeeds {
+export function writeRequirementsOf({ namespaces, settings }: ControlState): WriteRequirements {
   let replicaCount = 1;
   for (const { config } of namespaces.values()) {
     const min = config.writePolicy === "write_behind" ? 2 : 1;
@@ -21,17 +21,17 @@ export function needsOf({ namespaces, settings }: ControlState): WriteNeeds {
 }
 
 /** Whether the shard's remaining replicas suffice until the others return. */
-export function mayWait(
+export function canWaitForRestart(
   shard: Shard,
-  { needs, absent }: { readonly needs: WriteNeeds; readonly absent: Absent },
+  { needs, absent }: { readonly needs: WriteRequirements; readonly absent: AbsentNodes },
   { nodes }: ControlState,
 ): boolean {
   const isPresent = (member: Member): boolean =>
     isEligible(nodes, member) && !absent.away.has(member.node) && !absent.lost.has(member.node);
-  const staying = shard.inSync.filter(isPresent);
+  const remaining = shard.inSync.filter(isPresent);
   // ⚑ second-absence-is-urgent
-  if (absent.away.size > 1 && staying.length < 2) return false;
-  const regions = new Set(staying.map(({ node }) => nodes.get(node)?.region));
+  if (absent.away.size > 1 && remaining.length < 2) return false;
+  const regions = new Set(remaining.map(({ node }) => nodes.get(node)?.region));
   // ⚑ writes-do-not-wait
-  return staying.length >= needs.copies && regions.size >= needs.regions;
+  return remaining.length >= needs.copies && regions.size >= needs.regions;
 }

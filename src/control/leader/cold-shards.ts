@@ -28,7 +28,7 @@ import type { LeaderView } from "./roster.js";
  * While no shard is served, how long to wait for more nodes after the latest registration. The
  * initial placement waits longer, since other nodes may still be starting.
  */
-const settleMs = { first: 5000 as Duration, again: 1500 as Duration };
+const settleMs = { first: 5000 as Duration, restart: 1500 as Duration };
 
 /** How long to try promoting read replicas before falling back to a cold start. */
 const promotionMsMax: Duration = 5000;
@@ -36,7 +36,7 @@ const promotionMsMax: Duration = 5000;
 /** The leader's information about nodes that it cannot reach. */
 export type ReachabilityEvidence = {
   /** Whether the leader was elected less than one lease duration ago. */
-  readonly quiet: boolean;
+  readonly isNewLeader: boolean;
   readonly probe: IndirectProbe;
   /** Nodes that were stopped and are expected back. */
   readonly awaited: ReadonlySet<NodeId>;
@@ -45,7 +45,7 @@ export type ReachabilityEvidence = {
 /** Manages cold starts for one leader term. */
 export class ColdStarts {
   readonly #expectedNodes: number;
-  #lastUpdateAt: Instant;
+  #lastRegisteredAt: Instant;
   /** When each shard was left without a primary or a candidate. */
   readonly #orphanedSince = new Map<ShardId, Instant>();
   /** The subset whose replicas were at some point all in unresponsive regions. */
@@ -55,19 +55,19 @@ export class ColdStarts {
 
   constructor(expectedNodes: number, electedAt: Instant) {
     this.#expectedNodes = expectedNodes;
-    this.#lastUpdateAt = electedAt;
+    this.#lastRegisteredAt = electedAt;
   }
 
   /** Records when nodes register. */
-  applied(before: ControlState, state: ControlState, now: Instant): void {
+  onApplied(before: ControlState, state: ControlState, now: Instant): void {
     for (const node of state.nodes.values()) {
-      if (before.nodes.get(node.id)?.incarnation !== node.incarnation) this.#lastUpdateAt = now;
+      if (before.nodes.get(node.id)?.incarnation !== node.incarnation) this.#lastRegisteredAt = now;
     }
   }
 
   /**
-   * Proposes the cold starts that are due; before `quiet` ends, only for shards that never had an
-   * epoch. Returns the shards that should promote a read replica instead.
+   * Proposes the cold starts that are due; before `isNewLeader` ends, only for shards that never
+   * had an epoch. Returns the shards that should promote a read replica instead.
    */
   plan(
     cluster: LeaderView,
@@ -75,11 +75,11 @@ export class ColdStarts {
     evidence: ReachabilityEvidence,
   ): readonly Shard[] {
     const orphaned = orphanedShards(cluster, proposals);
-    this.#record(orphaned, cluster, evidence.quiet);
+    this.#trackOrphans(orphaned, cluster, evidence.isNewLeader);
     if (orphaned.length === 0 || this.#isSettling(cluster)) return [];
     const due = orphaned.filter((shard) => this.#isDue(shard, cluster, evidence));
     const promotable = due.filter((shard) => this.#isPromotable(shard, cluster));
-    this.#begin(
+    this.#proposeColdStarts(
       due.filter((shard) => !promotable.includes(shard)),
       cluster,
       proposals,
@@ -87,9 +87,9 @@ export class ColdStarts {
     return promotable;
   }
 
-  #begin(due: readonly Shard[], cluster: LeaderView, proposals: ProposalTracker): void {
+  #proposeColdStarts(due: readonly Shard[], cluster: LeaderView, proposals: ProposalTracker): void {
     if (due.length === 0) return;
-    const excluding = ineligible(cluster);
+    const excluding = ineligibleNodes(cluster);
     const items: FailoverItem[] = [];
     for (const shard of due) {
       const to = chooseColdPrimary(cluster.state, shard, excluding);
@@ -105,13 +105,13 @@ export class ColdStarts {
     proposals.propose({ kind: "failover", fence: undefined, items, reason }, { shards, nodes: [] });
   }
 
-  #record(orphaned: readonly Shard[], cluster: LeaderView, quiet: boolean): void {
+  #trackOrphans(orphaned: readonly Shard[], cluster: LeaderView, isNewLeader: boolean): void {
     const { now } = cluster.time;
     const present = new Set(orphaned.map(({ id }) => id));
     for (const shard of this.#inUnreachableRegions)
       if (!present.has(shard)) this.#inUnreachableRegions.delete(shard);
     // A new leader has received no heartbeats yet, which does not make a region unreachable.
-    if (!quiet && orphaned.length > 0 && cluster.state.settings.home !== "") {
+    if (!isNewLeader && orphaned.length > 0 && cluster.state.settings.home !== "") {
       const unreachable = unreachableRegions(cluster);
       for (const shard of orphaned) {
         if (isInUnreachableRegions(unreachable, shard, cluster))
@@ -121,7 +121,7 @@ export class ColdStarts {
     // An earlier leader may have fenced them with their whole region. The first voter to return
     // there becomes leader without having seen the outage.
     // ⚑ timeout-outlives-its-leader
-    const isInherited = quiet && cluster.state.settings.home !== "";
+    const isInherited = isNewLeader && cluster.state.settings.home !== "";
     for (const shard of isInherited ? orphaned : []) {
       if (wasInUnreachableRegions(shard, cluster.state)) this.#inUnreachableRegions.add(shard.id);
     }
@@ -141,7 +141,9 @@ export class ColdStarts {
     const present = roster.live.filter(({ record }) => record.state === "ACTIVE").length;
     if (present >= this.#expectedNodes) return false;
     const isFirst = state.shards.every((shard) => shard.epoch === 0);
-    if (time.hasPassed(after(this.#lastUpdateAt, isFirst ? settleMs.first : settleMs.again))) {
+    if (
+      time.hasPassed(after(this.#lastRegisteredAt, isFirst ? settleMs.first : settleMs.restart))
+    ) {
       return false;
     }
     return !state.shards.some((shard) => roster.isServed(shard));
@@ -150,12 +152,12 @@ export class ColdStarts {
   #isDue(
     shard: Shard,
     cluster: LeaderView,
-    { quiet, probe, awaited }: ReachabilityEvidence,
+    { isNewLeader, probe, awaited }: ReachabilityEvidence,
   ): boolean {
     const { state, roster, time } = cluster;
     const { givenUp, onNoReplica, coldAfterMs, regionPatienceMs } = state.settings;
     if (shard.epoch === 0) return true;
-    if (quiet || shard.inSync.some((member) => isEligible(state.nodes, member))) return false;
+    if (isNewLeader || shard.inSync.some((member) => isEligible(state.nodes, member))) return false;
     const absent = shard.inSync.filter((member) => roster.mayReturn(member));
     if (absent.length === 0) return true;
     if (givenUp !== "" && isInUnreachableRegions(new Set([givenUp]), shard, cluster)) return true;
@@ -199,7 +201,7 @@ function mayHoldDirtyItems({ namespaces }: ControlState): boolean {
 }
 
 /** Nodes that are currently ineligible for shards. */
-function ineligible({ roster }: LeaderView): ReadonlySet<NodeId> {
+function ineligibleNodes({ roster }: LeaderView): ReadonlySet<NodeId> {
   const active = new Set(roster.active.map(({ record }) => record.id));
   const all = roster.all.map(({ record }) => record.id);
   return new Set(all.filter((node) => !active.has(node)));

@@ -1,19 +1,19 @@
 // The leader's control loop (PROTOCOL §4, §6, §7, §8), a pure, level-triggered state machine. It
 // grants leases, detects failed nodes, and runs failovers, replica repair and handovers.
 
-import { type Duration, type Instant, longAgo, never } from "../../base/time.js";
+import { type Duration, distantFuture, distantPast, type Instant } from "../../base/time.js";
 import type { LogIndex, NodeId, Term } from "../../model/ids.js";
-import { fullLease } from "../../model/settings.js";
+import { maxLeaseDuration } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { CommandResult } from "../commands/command.js";
 import type { Heartbeat, LeaseMessage } from "../lease/message.js";
 import { type ControlState, initialControlState } from "../state/control-state.js";
 import { stateHash } from "../state/state-hash.js";
-import { Announcements } from "./absences.js";
+import { RestartNotices } from "./absences.js";
 import { type Divergence, StateHashes } from "./divergence.js";
 import { isReportAwaited } from "./effective.js";
 import type { Voters } from "./leader-choice.js";
-import { type Addressed, Leadership } from "./leadership.js";
+import { Leadership, type OutgoingMessage } from "./leadership.js";
 import { type CoordinatorProposal, ProposalTracker } from "./proposals.js";
 import { LeaseRounds } from "./read-rounds.js";
 
@@ -29,7 +29,7 @@ export type CoordinatorOptions = {
 
 /** Work for the driver, in any order. */
 export type CoordinatorReady = {
-  readonly messages: readonly Addressed[];
+  readonly messages: readonly OutgoingMessage[];
   /**
    * Propose these to this node's own Raft, in the term it leads. Never forward them: another leader
    * would not have frozen the nodes that they fence.
@@ -58,7 +58,8 @@ const shardsPerTick = 4096;
 /**
  * The leader's state machine. The driver:
  *
- * - calls `applied` after every applied batch, as leader or not, with a state whose `appliedIndex`
+ * - calls `onApplied` after every applied batch, as leader or not, with a state whose
+ * `appliedIndex`
  *   counts every log entry (no-ops too), before `readIndexDone` and `proposalDone` of the batch;
  * - calls `becomeLeader` for every term this node leads, even directly after another one, and
  *   `stepDown` when it no longer leads; tokens of earlier leaderships are ignored;
@@ -70,17 +71,17 @@ export class Coordinator {
   readonly #options: CoordinatorOptions;
   readonly #hashes = new StateHashes(stateHash);
   readonly #rounds = new LeaseRounds();
-  readonly #announcements = new Announcements();
+  readonly #announcements = new RestartNotices();
   readonly #proposals = new ProposalTracker();
   #state: ControlState = initialControlState;
   #leadership: Leadership | undefined;
   #plansLeft = plansPerTickMax;
   #shardsLeft = shardsPerTick;
   /** The time of the last check for planning work. */
-  #checkedAt: Instant = longAgo;
+  #checkedAt: Instant = distantPast;
   /** The time of the last event that may have changed the plan. */
   #planDueAt: Instant | undefined;
-  #messages: Addressed[] = [];
+  #messages: OutgoingMessage[] = [];
   #divergences: Divergence[] = [];
 
   constructor(options: CoordinatorOptions) {
@@ -143,17 +144,17 @@ export class Coordinator {
   mayLive(member: Member): boolean {
     const leadership = this.#leadership;
     if (leadership === undefined || leadership.isLeaving(member)) return false;
-    return leadership.detector.sinceContact(member) < fullLease(this.#state.settings);
+    return leadership.detector.msSinceContact(member) < maxLeaseDuration(this.#state.settings);
   }
 
   /** Handles a change of the control state. */
-  applied(state: ControlState, now: Instant): void {
-    this.#announcements.applied(state, this.#state, now);
+  onApplied(state: ControlState, now: Instant): void {
+    this.#announcements.onApplied(state, this.#state, now);
     const before = this.#state;
     this.#state = state;
-    this.#hashes.applied(state);
+    this.#hashes.onApplied(state);
     if (this.#leadership === undefined) return;
-    this.#leadership.applied(before, state, now);
+    this.#leadership.onApplied(before, state, now);
     this.#grant(now);
     this.#planDueAt = now;
   }
@@ -161,14 +162,14 @@ export class Coordinator {
   /** Ends a round with its read index, or as aborted. */
   readIndexDone(token: number, index: LogIndex | "aborted", now: Instant): void {
     const leadership = this.#leadership;
-    const tookMs = this.#rounds.ended(token, now);
+    const tookMs = this.#rounds.finish(token, now);
     if (leadership === undefined || tookMs === undefined) return;
     if (index === "aborted") {
-      this.#roundFailed(leadership, token);
+      this.#onRoundFailed(leadership, token);
       return;
     }
-    leadership.detector.roundEnded({ tookMs, ok: true });
-    leadership.grantor.roundConfirmed(token, index);
+    leadership.detector.onRoundEnd({ tookMs, ok: true });
+    leadership.grantor.onRoundConfirmed(token, index);
     this.#grant(now);
     this.#beginRound(leadership, now);
   }
@@ -179,7 +180,7 @@ export class Coordinator {
    * entry of its log may still be committed.
    */
   proposalDone(token: number, result: CommandResult | "lost", now: Instant): void {
-    if (this.#proposals.done(token, result, now)) this.#planDueAt = now;
+    if (this.#proposals.complete(token, result, now)) this.#planDueAt = now;
   }
 
   /**
@@ -195,16 +196,19 @@ export class Coordinator {
     this.#plansLeft = plansPerTickMax;
     this.#shardsLeft = Math.min(0, this.#shardsLeft) + shardsPerTick;
     for (const token of this.#rounds.expire(now, this.#state.settings.leaseMs)) {
-      this.#roundFailed(leadership, token);
+      this.#onRoundFailed(leadership, token);
     }
     this.#beginRound(leadership, now);
     const intervalMs = Math.max(planIntervalMs, this.#state.shards.length / shardsPerMs);
     if (now - this.#checkedAt >= intervalMs) this.#planDueAt = now;
   }
 
-  /** When to tick to start the round that a heartbeat is waiting for; `never` if there is none. */
+  /**
+   * When to tick to start the round that a heartbeat is waiting for; `distantFuture` if there is
+   * none.
+   */
   get dueAt(): Instant {
-    if (this.#leadership?.grantor.roundWanted !== true) return never;
+    if (this.#leadership?.grantor.needsRound !== true) return distantFuture;
     return this.#rounds.nextAt(this.#state.settings.heartbeatMs);
   }
 
@@ -226,15 +230,15 @@ export class Coordinator {
   /** Begins a round if a heartbeat waits for one, or the last proof of leadership is old. */
   #beginRound(leadership: Leadership, now: Instant, isRequested = false): void {
     const { heartbeatMs } = this.#state.settings;
-    const isWanted = leadership.grantor.roundWanted || this.#rounds.isStale(now, heartbeatMs);
-    if (!(isWanted || isRequested) || !this.#rounds.mayBegin(now, heartbeatMs)) return;
+    const isDue = leadership.grantor.needsRound || this.#rounds.isStale(now, heartbeatMs);
+    if (!(isDue || isRequested) || !this.#rounds.mayBegin(now, heartbeatMs)) return;
     // ⚑ grant-needs-quorum
-    leadership.grantor.roundBegun(this.#rounds.begin(now));
+    leadership.grantor.onRoundStart(this.#rounds.begin(now));
   }
 
-  #roundFailed(leadership: Leadership, token: number): void {
-    leadership.detector.roundEnded({ tookMs: 0, ok: false });
-    leadership.grantor.roundAborted(token);
+  #onRoundFailed(leadership: Leadership, token: number): void {
+    leadership.detector.onRoundEnd({ tookMs: 0, ok: false });
+    leadership.grantor.onRoundAborted(token);
   }
 
   #grant(now: Instant): void {

@@ -1,7 +1,7 @@
 // Raises the default namespace's memory limit as more nodes join a new cluster. The limit was
 // reduced to fit the nodes that were present when the shards were first placed.
 
-import { defaultNamespaceName, firstNamespaceConfig } from "../../model/namespace-config.js";
+import { defaultNamespaceName, initialNamespaceConfig } from "../../model/namespace-config.js";
 import { defaultBudget } from "../commands/budget.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
 import type { ProposalTracker } from "./proposals.js";
@@ -13,8 +13,8 @@ export function planDefaultBudget(state: ControlState, proposals: ProposalTracke
   const first = state.namespaces.get(defaultNamespaceName);
   if (first === undefined || proposals.isTopicBusy(topic)) return;
   const { config, name, version } = first;
-  if (config.maxBytes >= firstNamespaceConfig.maxBytes || !wasClamped(state)) return;
-  const maxBytes = defaultBudget(state, firstNamespaceConfig.maxBytes);
+  if (config.maxBytes >= initialNamespaceConfig.maxBytes || !wasClamped(state)) return;
+  const maxBytes = defaultBudget(state, initialNamespaceConfig.maxBytes);
   if (maxBytes === undefined || maxBytes <= config.maxBytes) return;
   const next = { ...config, maxBytes };
   const command = { kind: "set-namespace", name, config: next, expectVersion: version } as const;
@@ -26,14 +26,14 @@ export function planDefaultBudget(state: ControlState, proposals: ProposalTracke
  * distinguishes a reduced budget from an explicit one.
  */
 function wasClamped(state: ControlState): boolean {
-  const { maxBytes } = state.namespaces.get(defaultNamespaceName)?.config ?? firstNamespaceConfig;
+  const { maxBytes } = state.namespaces.get(defaultNamespaceName)?.config ?? initialNamespaceConfig;
   const nodes: NodeRecord[] = [...state.nodes.values()]
     .filter((node) => node.state === "ACTIVE")
     .sort((a, b) => a.incarnation - b.incarnation);
   for (let count = nodes.length - 1; count > 0; count--) {
     const present = new Map(nodes.slice(0, count).map((node) => [node.id, node]));
     const basis = { ...state, nodes: present };
-    if (defaultBudget(basis, firstNamespaceConfig.maxBytes) === maxBytes) return true;
+    if (defaultBudget(basis, initialNamespaceConfig.maxBytes) === maxBytes) return true;
   }
   return false;
 }

@@ -14,14 +14,14 @@ export type DetectorLimits = {
 };
 
 /** Measures the time since each process's last heartbeat, for one leader term. */
-export class Detector {
+export class FailureDetector {
   #limits: DetectorLimits;
   /** Time in which ticks were on time and rounds succeeded. */
-  #counted: Duration = 0;
+  #confirmedMs: Duration = 0;
   /** Time in which ticks were on time since the last successful round. */
-  #unproved: Duration = 0;
+  #unconfirmedMs: Duration = 0;
   #lastTick: Instant;
-  /** `#counted + #unproved` at the process's last heartbeat. */
+  /** The counted plus the unconfirmed time at the process's last heartbeat. */
   readonly #lastContactAt = new Map<string, Duration>();
 
   constructor(limits: DetectorLimits, now: Instant) {
@@ -37,8 +37,8 @@ export class Detector {
     this.#limits = limits;
     for (const [member, lastContactAt] of this.#lastContactAt) {
       // ⚑ silence-counts-again
-      if (this.#counted - lastContactAt < leaseMs) {
-        this.#lastContactAt.set(member, this.#counted + this.#unproved);
+      if (this.#confirmedMs - lastContactAt < leaseMs) {
+        this.#lastContactAt.set(member, this.#confirmedMs + this.#unconfirmedMs);
       }
     }
   }
@@ -48,18 +48,19 @@ export class Detector {
     const gap = now - this.#lastTick;
     this.#lastTick = now;
     // ⚑ late-tick-excused
-    if (gap <= this.#limits.tickGapMaxMs) this.#unproved += gap;
+    if (gap <= this.#limits.tickGapMaxMs) this.#unconfirmedMs += gap;
   }
 
   /** A failed or slow round extends all deadlines by the time since the last good one ⚑. */
-  roundEnded(round: { readonly tookMs: Duration; readonly ok: boolean }): void {
-    if (round.ok && round.tookMs <= this.#limits.roundMaxMs) this.#counted += this.#unproved;
-    this.#unproved = 0;
+  onRoundEnd(round: { readonly tookMs: Duration; readonly ok: boolean }): void {
+    if (round.ok && round.tookMs <= this.#limits.roundMaxMs)
+      this.#confirmedMs += this.#unconfirmedMs;
+    this.#unconfirmedMs = 0;
   }
 
   /** Records a heartbeat from this process, or starts its timeout. */
   recordContact(member: Member): void {
-    this.#lastContactAt.set(memberText(member), this.#counted + this.#unproved);
+    this.#lastContactAt.set(memberText(member), this.#confirmedMs + this.#unconfirmedMs);
   }
 
   isTracking(member: Member): boolean {
@@ -67,9 +68,9 @@ export class Detector {
   }
 
   /** The counted time since the process's last heartbeat; 0 if it is not monitored. */
-  sinceContact(member: Member): Duration {
+  msSinceContact(member: Member): Duration {
     const lastContactAt = this.#lastContactAt.get(memberText(member));
-    return lastContactAt === undefined ? 0 : Math.max(0, this.#counted - lastContactAt);
+    return lastContactAt === undefined ? 0 : Math.max(0, this.#confirmedMs - lastContactAt);
   }
 
   forget(member: Member): void {

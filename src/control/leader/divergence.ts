@@ -26,7 +26,7 @@ export class StateHashes {
     this.#hashOf = hashOf;
   }
 
-  applied(state: ControlState): void {
+  onApplied(state: ControlState): void {
     this.#states.set(state.appliedIndex, { state, hash: undefined });
     if (this.#states.size <= retainedMax) return;
     for (const oldest of this.#states.keys()) {

@@ -17,10 +17,10 @@ export function planEffective(
 ): void {
   const { namespaces } = cluster.state;
   if (!isReportAwaited(cluster.state) || proposals.isTopicBusy("effective")) return;
-  const reached = versionReached(cluster, times);
+  const applied = minAppliedVersion(cluster, times);
   const items: { namespace: NamespaceId; version: number }[] = [];
   for (const { id, version, effectiveVersion } of namespaces.values()) {
-    if (effectiveVersion < version && version <= reached) items.push({ namespace: id, version });
+    if (effectiveVersion < version && version <= applied) items.push({ namespace: id, version });
   }
   if (items.length === 0) return;
   proposals.propose({ kind: "effective", items }, { shards: [], nodes: [], topic: "effective" });
@@ -39,9 +39,9 @@ export function isReportAwaited({ namespaces }: ControlState): boolean {
 }
 
 /** The greatest index up to which every shard has applied all namespace changes. */
-function versionReached(cluster: LeaderView, times: ServeTimes): number {
+function minAppliedVersion(cluster: LeaderView, times: ServeTimes): number {
   const reports = reportsOf(cluster);
-  let reached = Number.POSITIVE_INFINITY;
+  let applied = Number.POSITIVE_INFINITY;
   for (const shard of cluster.state.shards) {
     // A deposed primary may serve under an older config until its lease ends, whatever the new one
     // reports meanwhile ⚑.
@@ -53,9 +53,9 @@ function versionReached(cluster: LeaderView, times: ServeTimes): number {
     const report = reports.get(shard.id);
     if (report?.epoch !== shard.epoch) return 0;
     // ⚑ effective-at-all
-    reached = Math.min(reached, report.namespacesVersion);
+    applied = Math.min(applied, report.namespacesVersion);
   }
-  return reached;
+  return applied;
 }
 
 function reportsOf({ state, roster }: LeaderView): ReadonlyMap<ShardId, PrimaryReport> {

@@ -42,13 +42,13 @@ export class Failovers {
 
   /**
    * Suspends and resumes the lease renewals of nodes, before the other planners of this turn run.
-   * No node is suspected while `quiet` holds (a full lease after the election). Returns true if any
-   * node's status changed.
+   * No node is suspected while `isNewLeader` holds (a full lease after the election). Returns true
+   * if any node's status changed.
    */
-  evaluateNodes(cluster: LeaderView, proposals: ProposalTracker, quiet: boolean): boolean {
+  evaluateNodes(cluster: LeaderView, proposals: ProposalTracker, isNewLeader: boolean): boolean {
     let hasChanged = false;
     for (const view of cluster.roster.all) {
-      const suspect = quiet ? undefined : suspicion(view, cluster);
+      const suspect = isNewLeader ? undefined : suspicionReason(view, cluster);
       if (suspect !== undefined) {
         if (this.#grantor.freeze(view.member)) hasChanged = true;
       } else if (!proposals.isNodeBusy(view.record.id)) {
@@ -64,13 +64,13 @@ export class Failovers {
     proposals: ProposalTracker,
   ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
     const suspects = this.#suspects(cluster, proposals);
-    const needs = cluster.state.shards.filter(
+    const leaderless = cluster.state.shards.filter(
       (shard) => !proposals.isShardBusy(shard.id) && needsPrimary(shard, cluster, suspects),
     );
-    const requests = requestsOf(needs, cluster);
+    const requests = requestsOf(leaderless, cluster);
     if (this.#positions.shards !== undefined) {
       const isMultiRegion = cluster.state.settings.home !== "";
-      if (!this.#positions.isOver(cluster.time, isMultiRegion)) return [];
+      if (!this.#positions.isRoundOver(cluster.time, isMultiRegion)) return [];
       this.#decide({ suspects, requests }, cluster, proposals);
     } else {
       this.#fenceWithoutSuccessor({ suspects, requests }, proposals);
@@ -82,7 +82,7 @@ export class Failovers {
   #suspects(cluster: LeaderView, proposals: ProposalTracker): readonly Suspect[] {
     const suspects: Suspect[] = [];
     for (const view of cluster.roster.all) {
-      const reason = suspicion(view, cluster);
+      const reason = suspicionReason(view, cluster);
       const trusted = reason === undefined || !this.#grantor.isFrozen(view.member);
       if (!trusted && !proposals.isNodeBusy(view.record.id)) suspects.push({ view, reason });
     }
@@ -184,7 +184,7 @@ function proposeFailover(
  * Why a node must be replaced: it is missing, or it gave up its lease while another node could
  * serve its shards (if none could, its lease is simply confirmed again).
  */
-function suspicion(view: RosterEntry, cluster: LeaderView): string | undefined {
+function suspicionReason(view: RosterEntry, cluster: LeaderView): string | undefined {
   const { id } = view.record;
   if (view.missing) {
     return view.heartbeat?.leaving

@@ -1,18 +1,18 @@
 // Indirect probes (PROTOCOL §13). A node that the leader cannot reach may still be alive, so before
 // discarding its data the leader asks the other nodes whether they can reach it.
 
-import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
 import type { NodeId, Term } from "../../model/ids.js";
 import { type Member, memberText } from "../../model/shard-map.js";
 import type { IndirectProbeQuery, IndirectProbeResponse } from "../lease/message.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
 /** The first cluster version whose nodes support the request. */
-const version = 3;
+const probeVersion = 3;
 /** Rounds after which a response is too old to prove anything. */
 const freshRounds = 3;
 
-export type Addressed = { readonly to: NodeId; readonly message: IndirectProbeQuery };
+export type OutgoingProbe = { readonly to: NodeId; readonly message: IndirectProbeQuery };
 
 type Reply = { readonly round: number; readonly heard: ReadonlySet<string> };
 
@@ -20,7 +20,7 @@ type Reply = { readonly round: number; readonly heard: ReadonlySet<string> };
 export class IndirectProbe {
   readonly #term: Term;
   #round = 0;
-  #requestedAt: Instant = longAgo;
+  #requestedAt: Instant = distantPast;
   /** The last response of each process, until it expires. */
   readonly #responses = new Map<string, Reply>();
   /** The last round in which any node reached a process. */
@@ -31,13 +31,16 @@ export class IndirectProbe {
   }
 
   /** Whether the last round is complete, so that the next one can begin. */
-  isOver({ state, time }: LeaderView): boolean {
-    if (state.clusterVersion < version) return false;
+  isRoundOver({ state, time }: LeaderView): boolean {
+    if (state.clusterVersion < probeVersion) return false;
     return time.hasPassed(after(this.#requestedAt, intervalOf(state.settings.leaseMs)));
   }
 
   /** Begins a round: asks these nodes which peers they can reach. */
-  beginRound(requested: readonly RosterEntry[], { state, time }: LeaderView): readonly Addressed[] {
+  beginRound(
+    requested: readonly RosterEntry[],
+    { state, time }: LeaderView,
+  ): readonly OutgoingProbe[] {
     this.#requestedAt = time.now;
     this.#round++;
     const since = this.#round - freshRounds;
@@ -75,7 +78,7 @@ export class IndirectProbe {
   }
 
   /** The processes that this one reached in the last round; undefined if it has not reported. */
-  by(member: Member): ReadonlySet<string> | undefined {
+  reachableFrom(member: Member): ReadonlySet<string> | undefined {
     const response = this.#responses.get(memberText(member));
     return response?.round === this.#round ? response.heard : undefined;
   }
@@ -85,7 +88,7 @@ export class IndirectProbe {
    * Until all nodes support indirect probes, only the leader's own view counts.
    */
   areUnreachable(members: readonly Member[], { state, roster }: LeaderView): boolean {
-    if (state.clusterVersion < version) return true;
+    if (state.clusterVersion < probeVersion) return true;
     const since = this.#round - freshRounds;
     if (since < 0) return false;
     const hasReported = ({ member }: RosterEntry): boolean =>

@@ -1,7 +1,7 @@
 // Chooses the preferred Raft leader (PROTOCOL §13). A node that cannot reach the leader gets no
 // lease, so the leader should be in the home region and connected to as many shards as possible.
 
-import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
 import type { NodeId } from "../../model/ids.js";
 import { type Member, memberText, type Shard } from "../../model/shard-map.js";
 import type { IndirectProbe } from "./indirect-probe.js";
@@ -13,7 +13,7 @@ export type Voters = { readonly self: NodeId; readonly ids: readonly NodeId[] };
 /** How long the home region must have had a better leader before that one takes over. */
 const cooldownMs: Duration = 3000;
 /** The retry delay after a failed transfer. */
-const pauseMs: Duration = 5000;
+const retryDelayMs: Duration = 5000;
 /**
  * The number of rounds in which another voter must have better connectivity, since a single
  * response may be lost.
@@ -21,14 +21,14 @@ const pauseMs: Duration = 5000;
 const roundsMin = 2;
 
 /** A voter's connectivity, compared lexicographically. */
-type Reach = readonly [shards: number, homeNodes: number, isHome: number];
+type Connectivity = readonly [shards: number, homeNodes: number, isHome: number];
 
 type Candidate = { readonly node: NodeId; readonly since: Instant; rounds: number };
 
 /** Chooses the preferred leader during one leader term. */
 export class LeaderChoice {
   #candidate: Candidate | undefined;
-  #triedAt: Instant = longAgo;
+  #triedAt: Instant = distantPast;
 
   /** Whether another voter may be a better leader although every shard is served. */
   isRemote({ state, roster }: LeaderView, { self, ids }: Voters): boolean {
@@ -44,18 +44,22 @@ export class LeaderChoice {
    * The voter that should take over as leader; undefined means none, or not yet. Call this once
    * after each round of `probe`.
    */
-  next(cluster: LeaderView, probe: IndirectProbe, { self, ids }: Voters): NodeId | undefined {
+  chooseSuccessor(
+    cluster: LeaderView,
+    probe: IndirectProbe,
+    { self, ids }: Voters,
+  ): NodeId | undefined {
     const { roster, time } = cluster;
     const voters = roster.all.filter(({ record }) => ids.includes(record.id));
-    const reachOf = (entry: RosterEntry) => reach(entry, voters, cluster, probe);
+    const scoreOf = (entry: RosterEntry) => reach(entry, voters, cluster, probe);
     const leader = voters.find(({ record }) => record.id === self);
-    const own = leader && reachOf(leader);
+    const own = leader && scoreOf(leader);
     const [best] = voters
       .filter(({ live, record, heartbeat }) => {
         return live && record.state === "ACTIVE" && heartbeat?.leaving === false;
       })
       .flatMap((entry) => {
-        const reach = reachOf(entry);
+        const reach = scoreOf(entry);
         return reach === undefined ? [] : [{ node: entry.record.id, reach }];
       })
       .sort((a, b) => compare(b.reach, a.reach));
@@ -71,7 +75,7 @@ export class LeaderChoice {
     const isUrgent = best.reach[0] > own[0] || best.reach[1] > own[1];
     const isStable = isUrgent ? rounds >= roundsMin : time.hasPassed(after(since, cooldownMs));
     // ⚑ lead-where-replicas-are
-    if (!isStable || !time.hasPassed(after(this.#triedAt, pauseMs))) return undefined;
+    if (!isStable || !time.hasPassed(after(this.#triedAt, retryDelayMs))) return undefined;
     this.#triedAt = time.now;
     return node;
   }
@@ -83,22 +87,22 @@ function reach(
   voters: readonly RosterEntry[],
   { state, roster }: LeaderView,
   probe: IndirectProbe,
-): Reach | undefined {
-  const reachable = probe.by(member);
+): Connectivity | undefined {
+  const reachable = probe.reachableFrom(member);
   if (reachable === undefined) return undefined;
   const reaches = (one: Member): boolean => reachable.has(memberText(one));
   const majority = Math.floor(voters.length / 2) + 1;
   if (voters.filter((one) => reaches(one.member)).length < majority) return undefined;
   const { home } = state.settings;
   const isServable = ({ inSync }: Shard): boolean => inSync.some(reaches);
-  const atHome = roster.all.filter((one) => home !== "" && one.record.region === home);
+  const homeNodes = roster.all.filter((one) => home !== "" && one.record.region === home);
   return [
     state.shards.filter(isServable).length,
-    atHome.filter((one) => reaches(one.member)).length,
+    homeNodes.filter((one) => reaches(one.member)).length,
     Number(home !== "" && record.region === home),
   ];
 }
 
-function compare(a: Reach, b: Reach): number {
+function compare(a: Connectivity, b: Connectivity): number {
   return a[0] - b[0] || a[1] - b[1] || a[2] - b[2];
 }

@@ -3,7 +3,7 @@
 
 import { after, type Duration, type Instant, later } from "../../base/time.js";
 import type { NodeId, Term } from "../../model/ids.js";
-import { fullLease, type Settings } from "../../model/settings.js";
+import { maxLeaseDuration, type Settings } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import { LeaseGrantor } from "../lease/grantor.js";
 import { LeaseChange } from "../lease/length.js";
@@ -15,19 +15,19 @@ import type {
 } from "../lease/message.js";
 import { PermitGrantor } from "../origin/permit-grantor.js";
 import type { ControlState } from "../state/control-state.js";
-import { Absences, type Announcements } from "./absences.js";
+import { AbsenceTracker, type RestartNotices } from "./absences.js";
 import { ColdStarts } from "./cold-shards.js";
 import { planDefaultBudget } from "./default-budget.js";
-import { Detector, type DetectorLimits } from "./detector.js";
+import { type DetectorLimits, FailureDetector } from "./detector.js";
 import { planEffective } from "./effective.js";
 import { Failovers, orphanedShards } from "./failover.js";
 import { IndirectProbe } from "./indirect-probe.js";
 import { LeaderChoice, type Voters } from "./leader-choice.js";
 import { NodeStates } from "./node-states.js";
 import { HandOvers } from "./placement/hand-over.js";
-import { Merging } from "./placement/merging.js";
+import { MergePlanner } from "./placement/merging.js";
 import { MoveSchedule } from "./placement/move-schedule.js";
-import { Newcomers } from "./placement/newcomers.js";
+import { NewNodeBalancer } from "./placement/newcomers.js";
 import { PrimaryBalance } from "./placement/primary-balance.js";
 import { ReplicaRepair } from "./placement/replica-repair.js";
 import { ReturnedNodes } from "./placement/returned-nodes.js";
@@ -38,16 +38,16 @@ import { ExcludedRegions } from "./regions/excluded-regions.js";
 import { FollowerPlan } from "./regions/follower-plan.js";
 import { planClearLostRegion } from "./regions/lost-region.js";
 import { Promotions } from "./regions/promotions.js";
-import { type PlanBasis, Replanning } from "./replanning.js";
+import { type PlanInputs, ReplanTrigger } from "./replanning.js";
 import { type LeaderView, Roster, type RosterEntry } from "./roster.js";
 import { ServeTimes } from "./serve-times.js";
 
-export type Addressed = { readonly to: NodeId; readonly message: LeaseMessage };
+export type OutgoingMessage = { readonly to: NodeId; readonly message: LeaseMessage };
 
 export type LeadershipOptions = {
   readonly term: Term;
   readonly electedAt: Instant;
-  readonly announcements: Announcements;
+  readonly announcements: RestartNotices;
   readonly state: ControlState;
   readonly expectedNodes: number;
   /** Plans even when nothing has changed. */
@@ -58,30 +58,30 @@ export class Leadership {
   readonly #term: Term;
   readonly #electedAt: Instant;
   readonly grantor = new LeaseGrantor();
-  readonly detector: Detector;
-  readonly #times: ServeTimes;
+  readonly detector: FailureDetector;
+  readonly #serveTimes: ServeTimes;
   readonly #failovers: Failovers;
   readonly #coldStarts: ColdStarts;
   readonly #promotions: Promotions;
   readonly #handOvers = new HandOvers();
-  readonly #merging = new Merging();
+  readonly #merging = new MergePlanner();
   readonly #probe: IndirectProbe;
   readonly #leaderChoice = new LeaderChoice();
   readonly #nodes = new NodeStates();
-  readonly #absences: Absences;
+  readonly #absences: AbsenceTracker;
   readonly #replicas = new ReplicaRepair();
-  readonly #leftOut = new ExcludedRegions();
+  readonly #excludedRegions = new ExcludedRegions();
   readonly #followers: FollowerPlan;
   readonly #moves = new MoveSchedule();
   readonly #returned: ReturnedNodes;
-  readonly #newcomers = new Newcomers();
+  readonly #newcomers = new NewNodeBalancer();
   readonly #primaryBalance: PrimaryBalance;
   readonly #slowJoins = new SlowJoins();
   readonly #leaseChange = new LeaseChange();
   readonly #permits: PermitGrantor;
   #voters: Voters = { self: "" as NodeId, ids: [] };
   #successor: NodeId | undefined;
-  readonly #replanning = new Replanning();
+  readonly #replanning = new ReplanTrigger();
   readonly #plansAlways: boolean;
 
   constructor(options: LeadershipOptions) {
@@ -89,9 +89,9 @@ export class Leadership {
     this.#term = term;
     this.#plansAlways = plansAlways;
     this.#electedAt = electedAt;
-    this.#absences = new Absences(announcements);
-    this.detector = new Detector(detectorLimits(state.settings), electedAt);
-    this.#times = new ServeTimes(state, electedAt);
+    this.#absences = new AbsenceTracker(announcements);
+    this.detector = new FailureDetector(detectorLimits(state.settings), electedAt);
+    this.#serveTimes = new ServeTimes(state, electedAt);
     this.#failovers = new Failovers(term, this.grantor);
     this.#coldStarts = new ColdStarts(expectedNodes, electedAt);
     this.#promotions = new Promotions(term);
@@ -100,7 +100,7 @@ export class Leadership {
     this.#returned = new ReturnedNodes(expectedNodes);
     this.#primaryBalance = new PrimaryBalance(electedAt);
     this.#permits = new PermitGrantor(state, electedAt);
-    this.#watch(state);
+    this.#trackNewMembers(state);
   }
 
   /** Sets the current voters, which are the candidates for a leadership transfer. */
@@ -127,7 +127,9 @@ export class Leadership {
 
   /** Whether the process was asked to stop, or has relinquished its lease. */
   isLeaving(member: Member): boolean {
-    return this.grantor.heartbeatOf(member)?.leaving === true || this.grantor.gaveUp(member);
+    return (
+      this.grantor.heartbeatOf(member)?.leaving === true || this.grantor.hasRelinquished(member)
+    );
   }
 
   /** Returns false for a response from an older round. */
@@ -137,37 +139,37 @@ export class Leadership {
       this.#promotions.onResponse(from, response) ||
       this.#followers.onResponse(from, response);
     // ⚑ plan-follows-responses
-    if (isAwaited) this.#replanning.changed();
+    if (isAwaited) this.#replanning.invalidate();
     return isAwaited;
   }
 
   /** Returns false for a response that no longer counts. */
   onProbeResponse(from: NodeId, response: IndirectProbeResponse): boolean {
     const isNew = this.#probe.onResponse(from, response);
-    if (isNew) this.#replanning.changed();
+    if (isNew) this.#replanning.invalidate();
     return isNew;
   }
 
   /** Records the changes of an applied batch. Call this before planning or granting. */
-  applied(before: ControlState, state: ControlState, now: Instant): void {
+  onApplied(before: ControlState, state: ControlState, now: Instant): void {
     const leaseEnd = (member: Member) => this.#leaseEnd(member, state);
-    this.#times.observe({ before, after: state, now, leaseEnd });
-    this.#permits.applied(before, state, now, leaseEnd);
+    this.#serveTimes.observe({ before, after: state, now, leaseEnd });
+    this.#permits.onApplied(before, state, now, leaseEnd);
     if (before.settings.leaseMs !== state.settings.leaseMs) {
       this.detector.changeLimits(detectorLimits(state.settings), before.settings.leaseMs);
     }
     if (before.nodes === state.nodes) return;
     this.#recordFences(before, state);
-    this.#nodes.applied(before, state);
-    this.#coldStarts.applied(before, state, now);
-    this.#primaryBalance.applied(before, state, now);
-    this.#watch(state);
+    this.#nodes.onApplied(before, state);
+    this.#coldStarts.onApplied(before, state, now);
+    this.#primaryBalance.onApplied(before, state, now);
+    this.#trackNewMembers(state);
     this.grantor.prune(state, now);
   }
 
   /** The confirmations that may be sent now. */
-  grants(state: ControlState, now: Instant): readonly Addressed[] {
-    const serveAfter = (member: Member) => this.#times.waitsOf(member, state, now);
+  grants(state: ControlState, now: Instant): readonly OutgoingMessage[] {
+    const serveAfter = (member: Member) => this.#serveTimes.waitsOf(member, state, now);
     const origins = (heartbeat: Heartbeat) => this.#permits.grants(heartbeat, now);
     return this.grantor.grants({ term: this.#term, state, now, serveAfter, origins });
   }
@@ -180,33 +182,33 @@ export class Leadership {
     state: ControlState,
     now: Instant,
     proposals: ProposalTracker,
-  ): readonly Addressed[] | undefined {
+  ): readonly OutgoingMessage[] | undefined {
     const roster = new Roster(state, this.detector, this.grantor);
-    const basis: PlanBasis = { state, roster, proposals: proposals.changes };
+    const basis: PlanInputs = { state, roster, proposals: proposals.changes };
     if (!this.#plansAlways && !this.#replanning.isDue(basis, now)) return undefined;
     const time = new PlanTime(now);
-    const slow = this.#slowJoins.among(state.shards, time);
+    const slow = this.#slowJoins.slowShards(state.shards, time);
     const messages = this.#planAll({ state, roster, slow, time }, proposals);
-    this.#replanning.planned(basis, time);
+    this.#replanning.recordPass(basis, time);
     // Another pass is needed to schedule the retries of these requests.
-    if (messages.length > 0) this.#replanning.changed();
+    if (messages.length > 0) this.#replanning.invalidate();
     return messages;
   }
 
-  #planAll(before: LeaderView, proposals: ProposalTracker): readonly Addressed[] {
+  #planAll(before: LeaderView, proposals: ProposalTracker): readonly OutgoingMessage[] {
     const { state, time } = before;
-    const quiet = !time.hasPassed(after(this.#electedAt, fullLease(state.settings)));
-    const isNew = this.#failovers.evaluateNodes(before, proposals, quiet);
+    const isNewLeader = !time.hasPassed(after(this.#electedAt, maxLeaseDuration(state.settings)));
+    const isNew = this.#failovers.evaluateNodes(before, proposals, isNewLeader);
     // Rebuild the roster: a node that has just become suspected must not be assigned anything.
     const roster = isNew ? new Roster(state, this.detector, this.grantor) : before.roster;
     const cluster: LeaderView = { ...before, roster };
-    const messages: Addressed[] = [];
-    if (!quiet) messages.push(...this.#failovers.plan(cluster, proposals));
+    const messages: OutgoingMessage[] = [];
+    if (!isNewLeader) messages.push(...this.#failovers.plan(cluster, proposals));
     const probe = this.#probe;
     messages.push(...this.#sendProbes(cluster, proposals));
     const absent = this.#absences.at(cluster);
     const { awaited } = absent;
-    const promotable = this.#coldStarts.plan(cluster, proposals, { quiet, probe, awaited });
+    const promotable = this.#coldStarts.plan(cluster, proposals, { isNewLeader, probe, awaited });
     messages.push(...this.#promotions.plan(promotable, cluster, proposals));
     this.#nodes.plan(cluster, proposals);
     messages.push(...this.#handOvers.plan(cluster, proposals));
@@ -219,12 +221,12 @@ export class Leadership {
     this.#returned.plan(cluster, proposals);
     // ⚑ newcomer-gets-its-share
     this.#newcomers.plan(cluster, proposals);
-    this.#leftOut.plan(cluster, proposals);
+    this.#excludedRegions.plan(cluster, proposals);
     planClearLostRegion(cluster, proposals);
     // ⚑ primaries-return
     this.#primaryBalance.plan(cluster, proposals, absent.awaited.size > 0);
     planDefaultBudget(state, proposals);
-    planEffective(cluster, this.#times, proposals);
+    planEffective(cluster, this.#serveTimes, proposals);
     this.#stepLease(state.settings, time, proposals);
     return messages;
   }
@@ -233,15 +235,15 @@ export class Leadership {
    * Sends indirect probes while a node that the shards need is unreachable: to the voters, since
    * one of them may be a better leader, and to all nodes while a shard may have to restart empty.
    */
-  #sendProbes(cluster: LeaderView, proposals: ProposalTracker): readonly Addressed[] {
+  #sendProbes(cluster: LeaderView, proposals: ProposalTracker): readonly OutgoingMessage[] {
     const { roster } = cluster;
-    const areAwaited = orphanedShards(cluster, proposals).some(({ epoch, inSync }) => {
+    const awaitsReplicas = orphanedShards(cluster, proposals).some(({ epoch, inSync }) => {
       return epoch > 0 && inSync.some((member) => roster.mayReturn(member));
     });
-    if (!areAwaited && !this.#leaderChoice.isRemote(cluster, this.#voters)) return [];
-    if (!this.#probe.isOver(cluster)) return [];
-    this.#successor = this.#leaderChoice.next(cluster, this.#probe, this.#voters);
-    const probesAll = areAwaited && cluster.state.settings.onNoReplica === "cold";
+    if (!awaitsReplicas && !this.#leaderChoice.isRemote(cluster, this.#voters)) return [];
+    if (!this.#probe.isRoundOver(cluster)) return [];
+    this.#successor = this.#leaderChoice.chooseSuccessor(cluster, this.#probe, this.#voters);
+    const probesAll = awaitsReplicas && cluster.state.settings.onNoReplica === "cold";
     const isProbed = ({ live, returned, record }: RosterEntry): boolean =>
       (live || returned) && (probesAll || this.#voters.ids.includes(record.id));
     return this.#probe.beginRound(roster.all.filter(isProbed), cluster);
@@ -259,12 +261,12 @@ export class Leadership {
   #recordFences(before: ControlState, state: ControlState): void {
     for (const { id, incarnation, state: now } of state.nodes.values()) {
       if (now !== "FENCED" || before.nodes.get(id)?.state === "FENCED") continue;
-      this.grantor.fenced({ node: id, incarnation }, state.appliedIndex);
+      this.grantor.onFenced({ node: id, incarnation }, state.appliedIndex);
     }
   }
 
   /** Starts the failure detection timers of processes that are new to this leader. */
-  #watch(state: ControlState): void {
+  #trackNewMembers(state: ControlState): void {
     for (const { id, incarnation } of state.nodes.values()) {
       const member = { node: id, incarnation };
       if (!this.detector.isTracking(member)) this.detector.recordContact(member);
@@ -276,7 +278,7 @@ export class Leadership {
    * registration ends no lease: the new process may run on a clone of the machine.
    */
   #leaseEnd(member: Member, state: ControlState): Instant {
-    const floor = after(this.#electedAt, fullLease(state.settings) as Duration);
+    const floor = after(this.#electedAt, maxLeaseDuration(state.settings) as Duration);
     // ⚑ replaced-keeps-its-lease
     return later(floor, this.grantor.leaseEnd(member));
   }

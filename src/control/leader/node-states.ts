@@ -19,7 +19,7 @@ import type { LeaderView, RosterEntry } from "./roster.js";
 const flapWindowMs: Duration = 60_000;
 
 /** Before this cluster version, a node cannot announce that it will return. */
-const announcingVersion = 3;
+const restartNoticeVersion = 3;
 
 /**
  * The last heartbeat whose lease was relinquished, and the times of relinquishments in the window.
@@ -32,7 +32,7 @@ export class NodeStates {
   /** When this leader first saw a process drained for relinquishing its lease too often. */
   readonly #drainedSince = new Map<string, Instant>();
   /** Shards whose primary was unfenced at this epoch: they resume at a new one. */
-  readonly #resume = new Map<ShardId, Epoch>();
+  readonly #shardsToResume = new Map<ShardId, Epoch>();
 
   /** Counts how often a process relinquishes its lease. */
   onHeartbeat(heartbeat: Heartbeat, now: Instant): void {
@@ -47,14 +47,14 @@ export class NodeStates {
   }
 
   /** Records the nodes that the applied batch unfenced. */
-  applied(before: ControlState, after: ControlState): void {
+  onApplied(before: ControlState, after: ControlState): void {
     for (const node of after.nodes.values()) {
-      const was = before.nodes.get(node.id);
-      const unfenced = was?.state === "FENCED" && isEligible(after.nodes, memberOf(node));
-      if (!unfenced || was.incarnation !== node.incarnation) continue;
+      const previous = before.nodes.get(node.id);
+      const unfenced = previous?.state === "FENCED" && isEligible(after.nodes, memberOf(node));
+      if (!unfenced || previous.incarnation !== node.incarnation) continue;
       const member: Member = { node: node.id, incarnation: node.incarnation };
       for (const shard of after.shards) {
-        if (sameMember(shard.primary, member)) this.#resume.set(shard.id, shard.epoch);
+        if (sameMember(shard.primary, member)) this.#shardsToResume.set(shard.id, shard.epoch);
       }
     }
   }
@@ -84,7 +84,7 @@ export class NodeStates {
       const nodes = [record.id];
       proposals.propose({ kind: "set-node-state", node: member, ...to }, { shards: [], nodes });
     };
-    const returns = cluster.state.clusterVersion >= announcingVersion;
+    const returns = cluster.state.clusterVersion >= restartNoticeVersion;
     const isAnnounced = record.leftAt !== undefined || record.drained || !returns;
     if (heartbeat?.leaving && (record.state === "ACTIVE" || !isAnnounced)) {
       this.#drainedSince.delete(memberText(member));
@@ -133,10 +133,10 @@ export class NodeStates {
 
   #resumeShards({ state, roster }: LeaderView, proposals: ProposalTracker): void {
     const items = [];
-    for (const [id, epoch] of this.#resume) {
+    for (const [id, epoch] of this.#shardsToResume) {
       const shard = state.shards[id];
       if (shard?.epoch !== epoch || shard.primary === undefined) {
-        this.#resume.delete(id);
+        this.#shardsToResume.delete(id);
         continue;
       }
       if (proposals.isShardBusy(id) || !roster.isLive(shard.primary)) continue;

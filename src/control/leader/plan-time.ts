@@ -1,7 +1,7 @@
 // The clock of the Raft leader's failover and placement planners. When a planner tests a deadline
 // that has not yet passed, the next planning pass is scheduled for that time.
 
-import { earlier, type Instant, never } from "../../base/time.js";
+import { distantFuture, earlier, type Instant } from "../../base/time.js";
 
 /** The current time for one planning pass. Records the deadlines that the pass waits for. */
 export class PlanTime {
@@ -9,22 +9,22 @@ export class PlanTime {
    * For recording start times. Test deadlines with `hasPassed`, or no planning pass is scheduled.
    */
   readonly now: Instant;
-  #next: Instant = never;
+  #nextDeadline: Instant = distantFuture;
 
   constructor(now: Instant) {
     this.now = now;
   }
 
   /** Whether this time has been reached. If not, the leader plans again when it is. */
-  hasPassed(moment: Instant): boolean {
-    if (this.now >= moment) return true;
+  hasPassed(deadline: Instant): boolean {
+    if (this.now >= deadline) return true;
     // ⚑ plan-wakes-in-time
-    this.#next = earlier(this.#next, moment);
+    this.#nextDeadline = earlier(this.#nextDeadline, deadline);
     return false;
   }
 
   /** The earliest deadline that the plan waits for. */
-  get next(): Instant {
-    return this.#next;
+  get nextDeadline(): Instant {
+    return this.#nextDeadline;
   }
 }

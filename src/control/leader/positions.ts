@@ -11,9 +11,9 @@ import type { PlanTime } from "./plan-time.js";
  * How long a round waits for unresponsive candidates. In a cluster of several regions they may be
  * on another continent, so the time is doubled while none responds.
  */
-const positionWaitMs: { readonly first: Duration; readonly most: Duration } = {
+const positionWaitMs: { readonly first: Duration; readonly max: Duration } = {
   first: 50,
-  most: 800,
+  max: 800,
 };
 
 export type CandidatePosition = PositionReport & { readonly member: Member };
@@ -37,10 +37,10 @@ export class PositionRounds {
   /** The minimum wait of the current round and of the previous round. */
   #timeouts = { now: positionWaitMs.first, before: positionWaitMs.first };
 
-  /** @param numbersAfter distinguishes these rounds from others of the same leader */
-  constructor(term: Term, numbersAfter = 0) {
+  /** @param roundOffset distinguishes these rounds from others of the same leader */
+  constructor(term: Term, roundOffset = 0) {
     this.#term = term;
-    this.#lastNumber = numbersAfter;
+    this.#lastNumber = roundOffset;
   }
 
   /** The shards of the current round, as they were when it began; undefined without one. */
@@ -94,7 +94,7 @@ export class PositionRounds {
    * Whether all candidates have responded or the timeout has passed.
    * @param isMultiRegion the cluster spans regions
    */
-  isOver(time: PlanTime, isMultiRegion: boolean): boolean {
+  isRoundOver(time: PlanTime, isMultiRegion: boolean): boolean {
     const round = this.#round;
     if (round === undefined) return false;
     const waitMs = Math.max(
@@ -108,7 +108,7 @@ export class PositionRounds {
   finish(): ReadonlyMap<ShardId, readonly CandidatePosition[]> {
     const reports = this.#round?.reports ?? new Map<ShardId, CandidatePosition[]>();
     this.#waitMs =
-      reports.size > 0 ? positionWaitMs.first : Math.min(2 * this.#waitMs, positionWaitMs.most);
+      reports.size > 0 ? positionWaitMs.first : Math.min(2 * this.#waitMs, positionWaitMs.max);
     this.#timeouts = { now: positionWaitMs.first, before: this.#timeouts.now };
     this.#round = undefined;
     return reports;
@@ -119,7 +119,7 @@ export class PositionRounds {
    * records. The next one waits longer for it; otherwise its response would always be too late.
    */
   waitLonger(): void {
-    this.#timeouts.now = Math.min(2 * this.#timeouts.before, positionWaitMs.most);
+    this.#timeouts.now = Math.min(2 * this.#timeouts.before, positionWaitMs.max);
   }
 
   #query(shards: readonly Shard[]): PositionQuery {

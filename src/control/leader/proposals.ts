@@ -16,8 +16,8 @@ export type ProposalScope = {
 };
 
 /** The backoff after a rejection, doubled for each consecutive one. */
-const pauseMs: Duration = 25;
-const pauseMaxMs: Duration = 2000;
+const backoffMs: Duration = 25;
+const backoffMaxMs: Duration = 2000;
 
 type Entry = { readonly scope: ProposalScope; heldUntil: Instant | undefined };
 
@@ -30,7 +30,7 @@ export class ProposalTracker {
   readonly #nodes = new Set<NodeId>();
   readonly #topics = new Set<string>();
   #outgoing: CoordinatorProposal[] = [];
-  #refusedInARow = 0;
+  #rejectionStreak = 0;
   #changes = 0;
 
   /** Incremented whenever a scope is locked or released. */
@@ -65,16 +65,16 @@ export class ProposalTracker {
    * Ends a proposal. Returns whether all of it applied. After a refusal its scope stays busy for a
    * while, longer each time, so that a plan that the state machine refuses does not fill the log.
    */
-  done(token: number, result: CommandResult | "lost", now: Instant): boolean {
+  complete(token: number, result: CommandResult | "lost", now: Instant): boolean {
     const entry = this.#entries.get(token);
     if (entry === undefined || entry.heldUntil !== undefined) return false;
     if (result !== "lost" && result.ok && result.conflicts.length === 0) {
-      this.#refusedInARow = 0;
-      this.#close(token, entry.scope);
+      this.#rejectionStreak = 0;
+      this.#release(token, entry.scope);
       return true;
     }
-    const pause = Math.min(pauseMaxMs, pauseMs * 2 ** Math.min(this.#refusedInARow, 10));
-    this.#refusedInARow++;
+    const pause = Math.min(backoffMaxMs, backoffMs * 2 ** Math.min(this.#rejectionStreak, 10));
+    this.#rejectionStreak++;
     entry.heldUntil = after(now, pause);
     return false;
   }
@@ -82,7 +82,7 @@ export class ProposalTracker {
   /** Clears expired backoffs. */
   tick(now: Instant): void {
     for (const [token, { scope, heldUntil }] of this.#entries) {
-      if (heldUntil !== undefined && now >= heldUntil) this.#close(token, scope);
+      if (heldUntil !== undefined && now >= heldUntil) this.#release(token, scope);
     }
   }
 
@@ -100,10 +100,10 @@ export class ProposalTracker {
     this.#nodes.clear();
     this.#topics.clear();
     this.#outgoing = [];
-    this.#refusedInARow = 0;
+    this.#rejectionStreak = 0;
   }
 
-  #close(token: number, scope: ProposalScope): void {
+  #release(token: number, scope: ProposalScope): void {
     this.#entries.delete(token);
     this.#changes++;
     for (const shard of scope.shards) this.#shards.delete(shard);

@@ -1,7 +1,7 @@
 // Schedules and times the leader's ReadIndex rounds. A few may be in flight, and they run often
 // enough to show that the leader still has a quorum.
 
-import { after, type Duration, type Instant, longAgo, never } from "../../base/time.js";
+import { after, type Duration, distantFuture, distantPast, type Instant } from "../../base/time.js";
 
 /**
  * The maximum concurrent rounds: a slow round must not stop the next, but rounds must not pile up.
@@ -17,14 +17,14 @@ const intervalFraction = 3 / 8;
 export class LeaseRounds {
   #lastToken = 0;
   readonly #startedAt = new Map<number, Instant>();
-  #lastStart: Instant = longAgo;
+  #lastStart: Instant = distantPast;
   #outgoing: number[] = [];
 
   /** Discards the rounds of the previous leader term. */
   reset(): void {
     this.#startedAt.clear();
     this.#outgoing = [];
-    this.#lastStart = longAgo;
+    this.#lastStart = distantPast;
   }
 
   /** Whether another round may begin; nodes send a heartbeat every `heartbeatMs`. */
@@ -32,9 +32,9 @@ export class LeaseRounds {
     return now >= this.nextAt(heartbeatMs);
   }
 
-  /** The earliest time for another round; `never` while `roundsMax` are in flight. */
+  /** The earliest time for another round; `distantFuture` while `roundsMax` are in flight. */
   nextAt(heartbeatMs: Duration): Instant {
-    if (this.#startedAt.size >= roundsMax) return never;
+    if (this.#startedAt.size >= roundsMax) return distantFuture;
     return after(this.#lastStart, heartbeatMs * intervalFraction);
   }
 
@@ -53,7 +53,7 @@ export class LeaseRounds {
   }
 
   /** Returns how long the round took; undefined if it belongs to an earlier leader term. */
-  ended(token: number, now: Instant): Duration | undefined {
+  finish(token: number, now: Instant): Duration | undefined {
     const startedAt = this.#startedAt.get(token);
     this.#startedAt.delete(token);
     return startedAt === undefined ? undefined : now - startedAt;

@@ -1,7 +1,7 @@
 // Decides when the leader runs its failover and placement planners. A pass visits every shard, so
 // it runs only when an input has changed or a deadline from the previous pass is due.
 
-import { after, type Duration, earlier, type Instant, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { Heartbeat } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
 import { isReportAwaited } from "./effective.js";
@@ -9,10 +9,10 @@ import type { PlanTime } from "./plan-time.js";
 import type { Roster, RosterEntry } from "./roster.js";
 
 /** The longest interval between planning passes, so that a missed change cannot persist. */
-const pauseMsMax: Duration = 30_000;
+const intervalMsMax: Duration = 30_000;
 
 /** All inputs of the planners, other than time and their own state. */
-export type PlanBasis = {
+export type PlanInputs = {
   readonly state: ControlState;
   readonly roster: Roster;
   /** Counts the changes of the proposals in flight. */
@@ -20,45 +20,45 @@ export type PlanBasis = {
 };
 
 /** Tracks the last planning pass of one leader term. */
-export class Replanning {
+export class ReplanTrigger {
   /** Undefined forces another pass. */
-  #basis: PlanBasis | undefined;
-  #next: Instant = longAgo;
+  #lastInputs: PlanInputs | undefined;
+  #nextPassAt: Instant = distantPast;
 
   /** Whether the inputs have changed or a deadline has passed since the last pass. */
-  isDue(basis: PlanBasis, now: Instant): boolean {
-    const last = this.#basis;
-    if (last === undefined || now >= this.#next) return true;
+  isDue(inputs: PlanInputs, now: Instant): boolean {
+    const last = this.#lastInputs;
+    if (last === undefined || now >= this.#nextPassAt) return true;
     // ⚑ plan-follows-changes
     return (
-      !isAlike(basis.state, last.state) ||
-      basis.proposals !== last.proposals ||
-      !basis.roster.all.every((entry, at) => {
-        return isUnchanged(entry, last.roster.all[at], isReportAwaited(basis.state));
+      !isEquivalent(inputs.state, last.state) ||
+      inputs.proposals !== last.proposals ||
+      !inputs.roster.all.every((entry, at) => {
+        return isUnchanged(entry, last.roster.all[at], isReportAwaited(inputs.state));
       })
     );
   }
 
   /**
    * Records that a planning pass has run.
-   * @param basis captured before the pass, so that its own proposals count as changes
+   * @param inputs captured before the pass, so that its own proposals count as changes
    */
-  planned(basis: PlanBasis, time: PlanTime): void {
-    this.#basis = basis;
-    this.#next = earlier(time.next, after(time.now, pauseMsMax));
+  recordPass(inputs: PlanInputs, time: PlanTime): void {
+    this.#lastInputs = inputs;
+    this.#nextPassAt = earlier(time.nextDeadline, after(time.now, intervalMsMax));
   }
 
   /** Reports another change that affects planning, such as a response or a sent request. */
-  changed(): void {
-    this.#basis = undefined;
+  invalidate(): void {
+    this.#lastInputs = undefined;
   }
 }
 
-/** @param areReportsRead whether the node's reports of its shards matter */
+/** @param comparesReports whether the node's reports of its shards matter */
 function isUnchanged(
   entry: RosterEntry,
   last: RosterEntry | undefined,
-  areReportsRead: boolean,
+  comparesReports: boolean,
 ): boolean {
   return (
     last !== undefined &&
@@ -67,7 +67,7 @@ function isUnchanged(
     entry.missing === last.missing &&
     entry.gaveUp === last.gaveUp &&
     (entry.heartbeat === last.heartbeat ||
-      (!areReportsRead && isRepeat(entry.heartbeat, last.heartbeat)))
+      (!comparesReports && isRepeat(entry.heartbeat, last.heartbeat)))
   );
 }
 
@@ -82,7 +82,7 @@ function isRepeat(heartbeat: Heartbeat | undefined, last: Heartbeat | undefined)
 }
 
 /** Whether the states are equivalent for planning. Many entries change only the request table. */
-function isAlike(state: ControlState, last: ControlState): boolean {
+function isEquivalent(state: ControlState, last: ControlState): boolean {
   if (state === last) return true;
   const { appliedIndex, requests, requestFloor } = state;
   const changed = { ...last, appliedIndex, requests, requestFloor };

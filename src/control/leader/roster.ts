@@ -6,7 +6,7 @@ import type { LeaseGrantor } from "../lease/grantor.js";
 import type { Heartbeat } from "../lease/message.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
 import { holdsItems } from "../state/registry.js";
-import type { Detector } from "./detector.js";
+import type { FailureDetector } from "./detector.js";
 import type { PlanTime } from "./plan-time.js";
 
 export type RosterEntry = {
@@ -26,19 +26,19 @@ export type RosterEntry = {
 
 /** A snapshot of all nodes. */
 export class Roster {
-  readonly #views = new Map<NodeId, RosterEntry>();
+  readonly #entries = new Map<NodeId, RosterEntry>();
   /** Every node, in the order of the control state. */
   readonly all: readonly RosterEntry[];
   readonly live: readonly RosterEntry[];
   /** Nodes that may be given shards: live, and not being drained. */
   readonly active: readonly RosterEntry[];
 
-  constructor(state: ControlState, detector: Detector, grantor: LeaseGrantor) {
+  constructor(state: ControlState, detector: FailureDetector, grantor: LeaseGrantor) {
     for (const record of state.nodes.values()) {
-      this.#views.set(record.id, viewOf(record, state.settings.leaseMs, detector, grantor));
+      this.#entries.set(record.id, entryOf(record, state.settings.leaseMs, detector, grantor));
     }
-    this.all = [...this.#views.values()];
-    this.live = this.all.filter((view) => view.live);
+    this.all = [...this.#entries.values()];
+    this.live = this.all.filter((entry) => entry.live);
     this.active = this.live.filter(
       ({ record, heartbeat }) =>
         record.state === "ACTIVE" && heartbeat?.leaving === false && holdsItems(record),
@@ -47,8 +47,8 @@ export class Roster {
 
   /** The node's entry if `member` is its current incarnation. */
   current(member: Member | undefined): RosterEntry | undefined {
-    const view = member === undefined ? undefined : this.#views.get(member.node);
-    return sameMember(view?.member, member) ? view : undefined;
+    const entry = member === undefined ? undefined : this.#entries.get(member.node);
+    return sameMember(entry?.member, member) ? entry : undefined;
   }
 
   /** Whether this process may be given work. */
@@ -58,14 +58,14 @@ export class Roster {
 
   /** Whether this process is live and shutting down. */
   isLeaving(member: Member): boolean {
-    const view = this.current(member);
-    return view?.live === true && view.heartbeat?.leaving === true;
+    const entry = this.current(member);
+    return entry?.live === true && entry.heartbeat?.leaving === true;
   }
 
   /** Whether this process may still return with its in-memory data. */
   mayReturn(member: Member): boolean {
-    const view = this.current(member);
-    return view !== undefined && view.record.state !== "GONE";
+    const entry = this.current(member);
+    return entry !== undefined && entry.record.state !== "GONE";
   }
 
   /** Whether the shard has a primary that can serve it. */
@@ -83,15 +83,15 @@ export type LeaderView = {
   readonly time: PlanTime;
 };
 
-function viewOf(
+function entryOf(
   record: NodeRecord,
   leaseMs: number,
-  detector: Detector,
+  detector: FailureDetector,
   grantor: LeaseGrantor,
 ): RosterEntry {
   const member = { node: record.id, incarnation: record.incarnation };
   const heartbeat = grantor.heartbeatOf(member);
-  const isTimedOut = detector.sinceContact(member) >= leaseMs;
+  const isTimedOut = detector.msSinceContact(member) >= leaseMs;
   const isResponsive = heartbeat !== undefined && !isTimedOut;
   const inService = record.state === "ACTIVE" || record.state === "DRAINING";
   return {
@@ -101,6 +101,6 @@ function viewOf(
     live: inService && isResponsive && !grantor.isFrozen(member),
     returned: record.state === "FENCED" && isResponsive,
     missing: inService && isTimedOut,
-    gaveUp: grantor.gaveUp(member),
+    gaveUp: grantor.hasRelinquished(member),
   };
 }

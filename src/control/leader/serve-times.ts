@@ -1,9 +1,9 @@
 // Computes how long a new primary must wait before serving: until the leases of all primaries since
 // the last graceful change of primary have expired (PROTOCOL §6.4).
 
-import { after, type Duration, type Instant, later, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, type Instant, later } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { fullLease } from "../../model/settings.js";
+import { maxLeaseDuration } from "../../model/settings.js";
 import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ServeAfter } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
@@ -15,9 +15,9 @@ import type { ControlState } from "../state/control-state.js";
 type ServeTime = { notBefore: Instant; epochSeenAt: Instant };
 
 /** How long confirmations to a new primary include its shard's takeover wait. */
-const freshMs = ({ settings }: ControlState): Duration => 3 * fullLease(settings);
+const resendWindowMs = ({ settings }: ControlState): Duration => 3 * maxLeaseDuration(settings);
 
-export type ServeObservation = {
+export type StateChange = {
   readonly before: ControlState;
   readonly after: ControlState;
   readonly now: Instant;
@@ -29,43 +29,43 @@ export type ServeObservation = {
 export class ServeTimes {
   readonly #times = new Map<ShardId, ServeTime>();
   /** The time until which leases granted by earlier leaders may last. */
-  readonly #floor: Instant;
+  readonly #priorLeaseEnd: Instant;
   /**
    * The shards that each node recently took over from a fenced primary, and perhaps some that it
    * has since lost. A lease renewal checks only these.
    */
-  readonly #fresh = new Map<NodeId, Set<ShardId>>();
+  readonly #recentTakeovers = new Map<NodeId, Set<ShardId>>();
 
   /** A new leader has no record of earlier leases, so all shards wait for them to expire ⚑. */
   constructor(state: ControlState, electedAt: Instant) {
     // ⚑ new-leader-waits
-    this.#floor = after(electedAt, fullLease(state.settings));
+    this.#priorLeaseEnd = after(electedAt, maxLeaseDuration(state.settings));
     for (const shard of state.shards) {
-      this.#times.set(shard.id, this.#unknown(shard, electedAt));
-      this.#recordFresh(shard);
+      this.#times.set(shard.id, this.#initialTime(shard, electedAt));
+      this.#recordTakeover(shard);
     }
   }
 
   /** Updates the bounds after an applied batch. */
-  observe(seen: ServeObservation): void {
-    if (seen.before.shards === seen.after.shards) return;
-    for (const shard of seen.after.shards) {
-      const earlier = seen.before.shards[shard.id];
+  observe(change: StateChange): void {
+    if (change.before.shards === change.after.shards) return;
+    for (const shard of change.after.shards) {
+      const earlier = change.before.shards[shard.id];
       if (earlier === shard) continue;
       const time = this.#times.get(shard.id);
-      this.#recordFresh(shard);
+      this.#recordTakeover(shard);
       if (earlier === undefined || time === undefined) {
-        this.#times.set(shard.id, this.#unknown(shard, seen.now));
+        this.#times.set(shard.id, this.#initialTime(shard, change.now));
         continue;
       }
-      time.notBefore = evaluate(time.notBefore, earlier, shard, seen);
-      if (earlier.epoch !== shard.epoch) time.epochSeenAt = seen.now;
+      time.notBefore = nextBound(time.notBefore, earlier, shard, change);
+      if (earlier.epoch !== shard.epoch) time.epochSeenAt = change.now;
     }
   }
 
   /** No node may serve the shard before this time. */
   notBefore(shard: ShardId): Instant {
-    return this.#times.get(shard)?.notBefore ?? this.#floor;
+    return this.#times.get(shard)?.notBefore ?? this.#priorLeaseEnd;
   }
 
   /**
@@ -75,14 +75,18 @@ export class ServeTimes {
    */
   waitsOf(member: Member, state: ControlState, now: Instant): readonly ServeAfter[] {
     const waits: ServeAfter[] = [];
-    const fresh = this.#fresh.get(member.node);
-    if (fresh === undefined) return waits;
-    for (const id of fresh) {
+    const recent = this.#recentTakeovers.get(member.node);
+    if (recent === undefined) return waits;
+    for (const id of recent) {
       const shard = state.shards[id];
       const time = this.#times.get(id);
-      const isLed = shard?.takeover === "fenced" && shard.primary?.node === member.node;
-      if (!isLed || time === undefined || now > after(time.epochSeenAt, freshMs(state))) {
-        fresh.delete(id);
+      const isTakenOver = shard?.takeover === "fenced" && shard.primary?.node === member.node;
+      if (
+        !isTakenOver ||
+        time === undefined ||
+        now > after(time.epochSeenAt, resendWindowMs(state))
+      ) {
+        recent.delete(id);
       } else if (sameMember(shard.primary, member)) {
         const remainingMs = Math.ceil(Math.max(0, time.notBefore - now));
         waits.push({ shard: id, epoch: shard.epoch, remainingMs });
@@ -91,37 +95,39 @@ export class ServeTimes {
     return waits;
   }
 
-  #recordFresh({ id, primary, takeover }: Shard): void {
+  #recordTakeover({ id, primary, takeover }: Shard): void {
     if (primary === undefined || takeover !== "fenced") return;
-    const shards = this.#fresh.get(primary.node) ?? new Set();
-    this.#fresh.set(primary.node, shards.add(id));
+    const shards = this.#recentTakeovers.get(primary.node) ?? new Set();
+    this.#recentTakeovers.set(primary.node, shards.add(id));
   }
 
   /**
    * The bound for a shard that is new to this leader. Only a shard that never had an epoch is known
    * to have no leases.
    */
-  #unknown(shard: Shard, now: Instant): ServeTime {
-    return { notBefore: shard.epoch === 0 ? longAgo : this.#floor, epochSeenAt: now };
+  #initialTime(shard: Shard, now: Instant): ServeTime {
+    return { notBefore: shard.epoch === 0 ? distantPast : this.#priorLeaseEnd, epochSeenAt: now };
   }
 }
 
 /** The shard's new bound after it changed from `earlier` to `shard`. */
-function evaluate(bound: Instant, earlier: Shard, shard: Shard, seen: ServeObservation): Instant {
+function nextBound(bound: Instant, earlier: Shard, shard: Shard, change: StateChange): Instant {
   const old = earlier.primary;
   const replaced = old !== undefined && !sameMember(old, shard.primary);
   if (earlier.epoch === shard.epoch) {
     // ⚑ wait-is-inherited
-    return replaced ? later(bound, seen.leaseEnd(old)) : bound;
+    return replaced ? later(bound, change.leaseEnd(old)) : bound;
   }
   // A release ends every earlier lease, since a primary releases only after its own takeover wait.
   // But an aborted handover installs the same process again, and its wait continues.
   if (shard.takeover === "clean") {
-    return sameMember(old, shard.primary) ? bound : longAgo;
+    return sameMember(old, shard.primary) ? bound : distantPast;
   }
   // ⚑ wait-outlasts-the-epoch
-  const earliest = replaced ? later(bound, seen.leaseEnd(old)) : bound;
+  const earliest = replaced ? later(bound, change.leaseEnd(old)) : bound;
   // This leader missed an intermediate primary, so it must allow for a full lease.
   const skipped = shard.ordinal > earlier.ordinal + 1 || shard.primary === undefined;
-  return skipped ? later(earliest, after(seen.now, fullLease(seen.after.settings))) : earliest;
+  return skipped
+    ? later(earliest, after(change.now, maxLeaseDuration(change.after.settings)))
+    : earliest;
 }

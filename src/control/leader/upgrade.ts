@@ -22,15 +22,15 @@ export type UpgradeBlocker = {
 };
 
 /** A peer's advertised versions; undefined if it is not connected. */
-export type SeenNode =
+export type PeerVersions =
   | { readonly versions: SupportedVersions; readonly holdsVersion: boolean }
   | undefined;
 
-export type UpgradeFacts = {
+export type UpgradeInputs = {
   readonly state: ControlState;
   /** The members of the Raft group: the initial voters join it before they are registered. */
   readonly members: readonly NodeId[];
-  readonly see: (node: NodeId) => SeenNode;
+  readonly versionsOf: (node: NodeId) => PeerVersions;
 };
 
 /** The next version, and the nodes that block it. */
@@ -45,36 +45,39 @@ export const upgradePauseMs: Duration = 5000;
 const bootstrapWaitMs: Duration = 2000;
 
 /** The next version and its obstacles; undefined if this release supports no later version. */
-export function nextVersion(facts: UpgradeFacts, newest: ClusterVersion): NextVersion | undefined {
-  const following = facts.state.clusterVersion + 1;
+export function nextVersion(
+  inputs: UpgradeInputs,
+  newest: ClusterVersion,
+): NextVersion | undefined {
+  const following = inputs.state.clusterVersion + 1;
   if (following > newest) return undefined;
-  const obstacles = blockersTo(newest, facts);
+  const obstacles = findBlockers(newest, inputs);
   if (newest >= directVersionsSince && !obstacles.some(({ why }) => why === "old")) {
     return { version: newest, obstacles };
   }
-  return { version: following, obstacles: blockersTo(following, facts) };
+  return { version: following, obstacles: findBlockers(following, inputs) };
 }
 
-export function blockersTo(
+export function findBlockers(
   version: ClusterVersion,
-  { state, members, see }: UpgradeFacts,
+  { state, members, versionsOf }: UpgradeInputs,
 ): UpgradeBlocker[] {
   const present = new Set([...state.nodes.keys(), ...members]);
   const blockers: UpgradeBlocker[] = [];
   for (const node of [...present].sort()) {
     if (state.nodes.get(node)?.state === "GONE") continue;
-    const why = blockerOf(see(node), version);
+    const why = blockerOf(versionsOf(node), version);
     if (why !== undefined) blockers.push({ node, why });
   }
   return blockers;
 }
 
-function blockerOf(seen: SeenNode, version: ClusterVersion): UpgradeBlocker["why"] | undefined {
+function blockerOf(peer: PeerVersions, version: ClusterVersion): UpgradeBlocker["why"] | undefined {
   // ⚑ raise-waits-for-missing
-  if (seen === undefined) return "down";
+  if (peer === undefined) return "down";
   // ⚑ raise-waits-for-old
-  if (seen.versions.newest < version) return "old";
-  return seen.holdsVersion ? "held" : undefined;
+  if (peer.versions.newest < version) return "old";
+  return peer.holdsVersion ? "held" : undefined;
 }
 
 export function blockerText({ node, why }: UpgradeBlocker): string {
@@ -89,41 +92,41 @@ export function blockerText({ node, why }: UpgradeBlocker): string {
 }
 
 /** Raises the version automatically during one leader term. */
-export class Upgrades {
+export class AutoUpgrader {
   readonly #newest: ClusterVersion;
   /** The node count of a new cluster; 0 if this leader did not bootstrap it. */
-  readonly #awaited: number;
+  readonly #expectedNodes: number;
   /** When the last obstacle to the upgrade cleared. */
-  #clearSince: Instant | undefined;
-  #bootstrapBy: Instant | undefined;
+  #unblockedSince: Instant | undefined;
+  #bootstrapDeadline: Instant | undefined;
 
-  /** @param awaited the number of nodes of a cluster that this leader bootstraps; else 0 */
-  constructor(newest: ClusterVersion, awaited: number) {
+  /** @param expectedNodes the number of nodes of a cluster that this leader bootstraps; else 0 */
+  constructor(newest: ClusterVersion, expectedNodes: number) {
     this.#newest = newest;
-    this.#awaited = awaited;
+    this.#expectedNodes = expectedNodes;
   }
 
   /** The version at which to start a new cluster; undefined means not known yet. */
-  firstVersion(facts: UpgradeFacts, now: Instant): ClusterVersion | undefined {
-    const blockers = blockersTo(this.#newest, facts);
+  firstVersion(inputs: UpgradeInputs, now: Instant): ClusterVersion | undefined {
+    const blockers = findBlockers(this.#newest, inputs);
     if (this.#newest < directVersionsSince || blockers.some(({ why }) => why !== "down")) return 1;
-    this.#bootstrapBy ??= after(now, bootstrapWaitMs);
-    return blockers.length === 0 || now >= this.#bootstrapBy ? this.#newest : undefined;
+    this.#bootstrapDeadline ??= after(now, bootstrapWaitMs);
+    return blockers.length === 0 || now >= this.#bootstrapDeadline ? this.#newest : undefined;
   }
 
   /** The command that is due now. */
-  check(facts: UpgradeFacts, now: Instant): RaiseVersion | undefined {
-    const { state } = facts;
+  check(inputs: UpgradeInputs, now: Instant): RaiseVersion | undefined {
+    const { state } = inputs;
     if (state.clusterId === undefined || !state.settings.autoUpgrade) return undefined;
-    const next = nextVersion(facts, this.#newest);
+    const next = nextVersion(inputs, this.#newest);
     if (next === undefined || next.obstacles.length > 0) {
-      this.#clearSince = undefined;
+      this.#unblockedSince = undefined;
       return undefined;
     }
-    this.#clearSince ??= now;
+    this.#unblockedSince ??= now;
     // A new cluster has no older release to return to.
-    const isNew = this.#awaited > 0 && state.nodes.size >= this.#awaited;
-    if (!isNew && now < after(this.#clearSince, upgradePauseMs)) return undefined;
+    const isNew = this.#expectedNodes > 0 && state.nodes.size >= this.#expectedNodes;
+    if (!isNew && now < after(this.#unblockedSince, upgradePauseMs)) return undefined;
     return { kind: "raise-version", to: next.version, reason: "every node supports it" };
   }
 }

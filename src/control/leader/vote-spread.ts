@@ -11,7 +11,7 @@ export type VoteSwap = { readonly add: NodeId; readonly remove: NodeId };
 const votersMin = 3;
 
 /** Explains why voter placement does not suit this home region; undefined if it does. */
-export function spreadProblem(
+export function voterSpreadProblem(
   nodes: Nodes,
   home: string,
   voters: readonly NodeId[],
@@ -27,11 +27,11 @@ export function spreadProblem(
     }
   }
   // With two regions, one always has a majority, and it must be the home region.
-  const isPair = hasAtMostTwoRegions(nodes);
-  const alone = [...counts].find(([region, count]) => {
-    return count >= majority && !(isPair && region === home);
+  const hasTwoRegions = hasAtMostTwoRegions(nodes);
+  const dominant = [...counts].find(([region, count]) => {
+    return count >= majority && !(hasTwoRegions && region === home);
   });
-  return alone && `${alone[0]} alone has a majority of the votes`;
+  return dominant && `${dominant[0]} alone has a majority of the votes`;
 }
 
 /**
@@ -44,19 +44,20 @@ export function nextSwap(
   candidates: readonly NodeId[],
 ): VoteSwap | undefined {
   const { home } = settings;
-  if (spreadProblem(nodes, home, voters) === undefined) return undefined;
-  const isPair = hasAtMostTwoRegions(nodes);
-  const deviationWith = (ids: readonly NodeId[]) => deviationOf(countsOf(nodes, ids), home, isPair);
-  const present = deviationWith(voters);
+  if (voterSpreadProblem(nodes, home, voters) === undefined) return undefined;
+  const hasTwoRegions = hasAtMostTwoRegions(nodes);
+  const deviationWith = (ids: readonly NodeId[]) =>
+    deviationOf(countsOf(nodes, ids), home, hasTwoRegions);
+  const current = deviationWith(voters);
   const eligible = oneOfEachRegion(
     nodes,
     candidates.filter((id) => nodes.get(id)?.state === "ACTIVE" && !voters.includes(id)),
   );
-  let best: { readonly swap: VoteSwap; readonly fault: number } | undefined;
+  let best: { readonly swap: VoteSwap; readonly deviation: number } | undefined;
   for (const remove of voters) {
     for (const add of eligible) {
-      const fault = deviationWith([...voters.filter((id) => id !== remove), add]);
-      if (fault < (best?.fault ?? present)) best = { swap: { add, remove }, fault };
+      const deviation = deviationWith([...voters.filter((id) => id !== remove), add]);
+      if (deviation < (best?.deviation ?? current)) best = { swap: { add, remove }, deviation };
     }
   }
   return best?.swap;
@@ -75,18 +76,22 @@ function oneOfEachRegion(nodes: Nodes, ids: readonly NodeId[]): readonly NodeId[
 /**
  * How far voter placement deviates from the home region's requirements; 0 if it meets them.
  * @param counts votes by region
- * @param isPair whether there are only two regions
+ * @param hasTwoRegions whether there are only two regions
  */
-function deviationOf(counts: ReadonlyMap<string, number>, home: string, isPair: boolean): number {
+function deviationOf(
+  counts: ReadonlyMap<string, number>,
+  home: string,
+  hasTwoRegions: boolean,
+): number {
   const votes = [...counts.values()].reduce((sum, count) => sum + count, 0);
   const majority = Math.floor(votes / 2) + 1;
   const atHome = counts.get(home) ?? 0;
-  let fault = atHome === 0 ? majority : 0;
+  let deviation = atHome === 0 ? majority : 0;
   for (const [region, count] of counts) {
-    if (region !== home) fault += Math.max(0, majority - atHome - count);
-    if (region !== home || !isPair) fault += Math.max(0, count - majority + 1);
+    if (region !== home) deviation += Math.max(0, majority - atHome - count);
+    if (region !== home || !hasTwoRegions) deviation += Math.max(0, count - majority + 1);
   }
-  return fault;
+  return deviation;
 }
 
 function countsOf(nodes: Nodes, voters: readonly NodeId[]): Map<string, number> {

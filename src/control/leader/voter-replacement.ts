@@ -3,7 +3,7 @@
 
 import type { NodeId } from "../../model/ids.js";
 import type { ControlState } from "../state/control-state.js";
-import { bySpread } from "./voters.js";
+import { sortBySpread } from "./voters.js";
 
 /** The minimum size of a shrunken group. Two voters would tolerate no failure. */
 const votersMin = 3;
@@ -32,7 +32,7 @@ export function nextVoterStep(
   const [first] = lost;
   if (first === undefined) return undefined;
   const staying = voters.filter((id) => !lost.includes(id));
-  const [successor] = bySpread(state, staying, eligible);
+  const [successor] = sortBySpread(state, staying, eligible);
   // ⚑ gone-vote-passes-on
   if (successor !== undefined) return { add: [successor], remove: [first] };
   // A wiped voter does not count. It regains its vote once it has the log.

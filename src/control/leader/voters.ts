@@ -4,13 +4,13 @@
 import { machineOf } from "../../model/failure-domains.js";
 import type { NodeId } from "../../model/ids.js";
 import type { ControlState, NodeRecord } from "../state/control-state.js";
-import { spreadProblem, type VoteSwap } from "./vote-spread.js";
+import { type VoteSwap, voterSpreadProblem } from "./vote-spread.js";
 
 /**
  * How many nodes vote in a cluster of this size. Always odd: one more voter would not tolerate
  * another loss, and two voters stop when either of them fails.
  */
-export function votersFor(nodes: number): number {
+export function targetVoterCount(nodes: number): number {
   if (nodes < 3) return 1;
   return nodes < 5 ? 3 : 5;
 }
@@ -26,21 +26,21 @@ export function nextVoters(
   candidates: readonly NodeId[],
 ): readonly NodeId[] {
   const nodes = [...state.nodes.values()].filter((node) => node.state === "ACTIVE");
-  const left = nodes.filter(({ id }) => candidates.includes(id) && !voters.includes(id));
-  const reachable = Math.min(votersFor(nodes.length), voters.length + left.length);
+  const remaining = nodes.filter(({ id }) => candidates.includes(id) && !voters.includes(id));
+  const reachable = Math.min(targetVoterCount(nodes.length), voters.length + remaining.length);
   // ⚑ odd-voters
   const wanted = reachable % 2 === 0 ? reachable - 1 : reachable;
   const records = voters.flatMap((id) => state.nodes.get(id) ?? []);
   const chosen: NodeId[] = [];
   while (voters.length + chosen.length < wanted) {
-    const next = leastCrowded(left, records);
+    const next = leastColocated(remaining, records);
     if (next === undefined) break;
-    left.splice(left.indexOf(next), 1);
+    remaining.splice(remaining.indexOf(next), 1);
     records.push(next);
     chosen.push(next.id);
   }
   const isSpread = (ids: readonly NodeId[]): boolean =>
-    spreadProblem(state.nodes, state.settings.home, ids) === undefined;
+    voterSpreadProblem(state.nodes, state.settings.home, ids) === undefined;
   // Three voters in three regions survive the loss of any region. Five with three in one region do
   // not.
   const breaksSpread = voters.length > 1 && isSpread(voters) && !isSpread([...voters, ...chosen]);
@@ -66,25 +66,25 @@ export function nextZoneSwap(
     (a, b) => Number(a.id === leader) - Number(b.id === leader),
   )) {
     const others = placed.filter((one) => one !== voter);
-    const present = colocationAt(voter, others);
+    const current = colocationScore(voter, others);
     for (const node of eligible) {
       if (node.state !== "ACTIVE" || node.region !== voter.region) continue;
-      const gain = present - colocationAt(node, others);
+      const gain = current - colocationScore(node, others);
       if (gain > (best?.gain ?? 0)) best = { swap: { add: node.id, remove: voter.id }, gain };
     }
   }
   return best?.swap;
 }
 
-function leastCrowded(
+function leastColocated(
   nodes: readonly NodeRecord[],
   placed: readonly NodeRecord[],
 ): NodeRecord | undefined {
-  return nodes.toSorted((a, b) => colocationAt(a, placed) - colocationAt(b, placed))[0];
+  return nodes.toSorted((a, b) => colocationScore(a, placed) - colocationScore(b, placed))[0];
 }
 
 /** Ranks a node by the number of voters in its region, then in its zone, then on its machine. */
-function colocationAt(node: NodeRecord, placed: readonly NodeRecord[]): number {
+function colocationScore(node: NodeRecord, placed: readonly NodeRecord[]): number {
   const inRegion = placed.filter((one) => one.region === node.region);
   const inZone = inRegion.filter((one) => one.zone === node.zone);
   const onMachine = inRegion.filter((one) => machineOf(one) === machineOf(node));
@@ -96,7 +96,7 @@ function colocationAt(node: NodeRecord, placed: readonly NodeRecord[]): number {
  * The region whose loss would break the quorum; undefined if any single region may be lost. In a
  * partition, neither side could commit anything.
  */
-export function decisiveRegion(
+export function quorumCriticalRegion(
   { nodes }: Pick<ControlState, "nodes">,
   voters: readonly NodeId[],
 ): string | undefined {
@@ -110,22 +110,22 @@ export function decisiveRegion(
 }
 
 /** Sorts nodes by how much they would improve the spread of voters, best first. */
-export function bySpread(
+export function sortBySpread(
   state: Pick<ControlState, "nodes">,
   voters: readonly NodeId[],
   candidates: readonly NodeId[],
 ): readonly NodeId[] {
   const recordsOf = (ids: readonly NodeId[]) => ids.flatMap((id) => state.nodes.get(id) ?? []);
   const placed = recordsOf(voters);
-  const left = recordsOf(candidates);
+  const remaining = recordsOf(candidates);
   const ordered: NodeId[] = [];
   for (
-    let next = leastCrowded(left, placed);
+    let next = leastColocated(remaining, placed);
     next !== undefined;
-    next = leastCrowded(left, placed)
+    next = leastColocated(remaining, placed)
   ) {
     ordered.push(next.id);
-    left.splice(left.indexOf(next), 1);
+    remaining.splice(remaining.indexOf(next), 1);
   }
   return ordered;
 }

@@ -1,9 +1,9 @@
 // The leader's side of leases (PROTOCOL §4): when a heartbeat may be confirmed, and when each lease
 // is certain to have expired. The caller runs the ReadIndex rounds.
 
-import { after, type Duration, type Instant, later, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, type Instant, later } from "../../base/time.js";
 import type { NodeId, Term } from "../../model/ids.js";
-import { fullLease, type Settings } from "../../model/settings.js";
+import { maxLeaseDuration, type Settings } from "../../model/settings.js";
 import { type Member, memberText } from "../../model/shard-map.js";
 import type { ControlState } from "../state/control-state.js";
 import type { Confirmation, Heartbeat, OriginGrant, ServeAfter } from "./message.js";
@@ -17,7 +17,7 @@ type LeaseRecord = {
   /** The first confirmed heartbeat that the process has not acknowledged, 0 if none. */
   unackedSeq: number;
   /** Index of the entry that fenced it, 0 if none. Compared with the process's `appliedIndex`. */
-  fencedAt: number;
+  fenceIndex: number;
   /** When every lease granted by this leader has ended. */
   leaseEnd: Instant;
 };
@@ -50,7 +50,7 @@ export class LeaseGrantor {
     const name = memberText(member);
     const record = this.#records.get(name);
     if (record === undefined) {
-      const initial = { confirmedSeq: 0, unackedSeq: 0, fencedAt: 0, leaseEnd: longAgo };
+      const initial = { confirmedSeq: 0, unackedSeq: 0, fenceIndex: 0, leaseEnd: distantPast };
       this.#records.set(name, { member, heartbeat, ...initial });
     } else {
       if (heartbeat.heartbeatSeq <= record.heartbeat.heartbeatSeq) return false;
@@ -62,12 +62,12 @@ export class LeaseGrantor {
   }
 
   /** Whether a heartbeat waits for a round to begin. */
-  get roundWanted(): boolean {
+  get needsRound(): boolean {
     return this.#awaiting.size > 0;
   }
 
   /** Starts a round, which can confirm only heartbeats that have already arrived ⚑. */
-  roundBegun(token: number): void {
+  onRoundStart(token: number): void {
     this.#rounds.set(token, { heartbeats: [...this.#awaiting.values()], index: undefined });
     this.#awaiting.clear();
   }
@@ -81,11 +81,11 @@ export class LeaseGrantor {
   }
 
   /** Handles a failed round. The nodes' next heartbeats retry. */
-  roundAborted(token: number): void {
+  onRoundAborted(token: number): void {
     this.#rounds.delete(token);
   }
 
-  roundConfirmed(token: number, index: number): void {
+  onRoundConfirmed(token: number, index: number): void {
     const round = this.#rounds.get(token);
     if (round !== undefined) round.index = index;
   }
@@ -130,16 +130,17 @@ export class LeaseGrantor {
   }
 
   /**
-   * When every lease that THIS leader granted the process has ended; `longAgo` if it has already.
-   * Call this after the freeze. Earlier leaders' leases end a full lease after the election.
+   * When every lease that THIS leader granted the process has ended; `distantPast` if it has
+   * already. Call this after the freeze. Earlier leaders' leases end a full lease after the
+   * election.
    */
   leaseEnd(member: Member): Instant {
-    if (this.gaveUp(member)) return longAgo;
-    return this.#records.get(memberText(member))?.leaseEnd ?? longAgo;
+    if (this.hasRelinquished(member)) return distantPast;
+    return this.#records.get(memberText(member))?.leaseEnd ?? distantPast;
   }
 
   /** Whether its last heartbeat relinquished the lease, and no later heartbeat was confirmed ⚑. */
-  gaveUp(member: Member): boolean {
+  hasRelinquished(member: Member): boolean {
     const record = this.#records.get(memberText(member));
     if (record === undefined) return false;
     const through = record.heartbeat.gaveUpThrough;
@@ -154,16 +155,16 @@ export class LeaseGrantor {
   isInContact(member: Member): boolean {
     const record = this.#records.get(memberText(member));
     if (record === undefined) return false;
-    return record.unackedSeq === 0 && record.heartbeat.appliedIndex >= record.fencedAt;
+    return record.unackedSeq === 0 && record.heartbeat.appliedIndex >= record.fenceIndex;
   }
 
   /** The entry at `index` fenced the process: it gets no leases, but must learn of the fence. */
-  fenced(member: Member, index: number): void {
+  onFenced(member: Member, index: number): void {
     const record = this.#records.get(memberText(member));
     if (record === undefined) return;
     record.unackedSeq = 0;
     // ⚑ fenced-while-isolated
-    record.fencedAt = index;
+    record.fenceIndex = index;
   }
 
   heartbeatOf(member: Member): Heartbeat | undefined {
@@ -184,19 +185,20 @@ export class LeaseGrantor {
     const { state, now } = context;
     const member = { node: heartbeat.node, incarnation: heartbeat.incarnation };
     const record = this.#records.get(memberText(member));
-    if (record === undefined || !mayHold(state, member) || this.isFrozen(member)) return undefined;
+    if (record === undefined || !mayHoldLease(state, member) || this.isFrozen(member))
+      return undefined;
     if (heartbeat.heartbeatSeq <= record.heartbeat.gaveUpThrough) return undefined;
     record.confirmedSeq = Math.max(record.confirmedSeq, heartbeat.heartbeatSeq);
     // ⚑ isolated-is-recorded
     if (record.unackedSeq === 0) record.unackedSeq = heartbeat.heartbeatSeq;
     // ⚑ grants-are-counted
-    record.leaseEnd = later(record.leaseEnd, after(now, fullLease(state.settings)));
+    record.leaseEnd = later(record.leaseEnd, after(now, maxLeaseDuration(state.settings)));
     return {
       kind: "confirmation",
       term: context.term,
       incarnation: heartbeat.incarnation,
       heartbeatSeq: heartbeat.heartbeatSeq,
-      leaseMs: grantOf(state.settings),
+      leaseMs: leaseDurationOf(state.settings),
       mapVersion: state.mapVersion,
       serveAfter: context.serveAfter(member),
       origins: context.origins?.(heartbeat),
@@ -205,13 +207,13 @@ export class LeaseGrantor {
 }
 
 /** Whether this process may hold a lease at all: current, and not fenced ⚑. */
-function mayHold(state: ControlState, member: Member): boolean {
+function mayHoldLease(state: ControlState, member: Member): boolean {
   const record = state.nodes.get(member.node);
   if (record === undefined || record.incarnation !== member.incarnation) return false;
   return record.state === "ACTIVE" || record.state === "DRAINING";
 }
 
 /** A lease is never longer than the wait for its end, even while the settings change. */
-function grantOf(settings: Settings): Duration {
+function leaseDurationOf(settings: Settings): Duration {
   return Math.floor(Math.min(settings.leaseMs, settings.leaseWaitMs));
 }

@@ -1,14 +1,14 @@
 // The node's side of leases (PROTOCOL §4): it sends heartbeats, and the leader's confirmations
 // decide whether this process may serve its shards. One holder per node process.
 
-import { type Duration, type Instant, later, longAgo } from "../../base/time.js";
+import { type Duration, distantPast, type Instant, later } from "../../base/time.js";
 import type { MapVersion } from "../../model/ids.js";
 import type { Settings } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { Confirmation, Heartbeat, HeartbeatContent } from "./message.js";
 
 /** When an unconfirmed heartbeat was sent, by both clocks. */
-type Sent = { readonly at: Instant; readonly wall: number };
+type SendTime = { readonly at: Instant; readonly wall: number };
 
 /** A confirmation, valid from `mapVersion` until either clock passes its expiry. */
 type Grant = {
@@ -41,14 +41,14 @@ const lagFloorMs = 150;
 export class LeaseHolder {
   readonly #self: Member;
   #settings: Settings;
-  readonly #sent = new Map<number, Sent>();
+  readonly #sent = new Map<number, SendTime>();
   #grants: Grant[] = [];
   #lastSeq = 0;
   #gaveUpThrough = 0;
   #confirmedSeq = 0;
   /** Whether the lease was relinquished, and no later heartbeat was confirmed. */
-  #withoutLease = false;
-  #nextAt: Instant = longAgo;
+  #isRelinquished = false;
+  #nextAt: Instant = distantPast;
   #laggedBefore = false;
   #renewed = false;
 
@@ -63,7 +63,7 @@ export class LeaseHolder {
     this.#settings = settings;
   }
 
-  heartbeatDue(now: Instant): boolean {
+  isHeartbeatDue(now: Instant): boolean {
     return now >= this.#nextAt;
   }
 
@@ -74,7 +74,7 @@ export class LeaseHolder {
 
   /** Makes a heartbeat due at once, for information that the leader needs soon. */
   expedite(): void {
-    this.#nextAt = longAgo;
+    this.#nextAt = distantPast;
   }
 
   /**
@@ -116,11 +116,11 @@ export class LeaseHolder {
       end: (sent.at + confirmation.leaseMs) as Instant,
       wallEnd: sent.wall + confirmation.leaseMs + this.#settings.slackMs,
     };
-    if (!isOpen(grant, now, wall)) return "expired";
-    this.#grants = this.#grants.filter((old) => isOpen(old, now, wall) && !covers(grant, old));
+    if (!isUnexpired(grant, now, wall)) return "expired";
+    this.#grants = this.#grants.filter((old) => isUnexpired(old, now, wall) && !covers(grant, old));
     if (!this.#grants.some((old) => covers(old, grant))) this.#grants.push(grant);
     this.#renewed = true;
-    this.#withoutLease = false;
+    this.#isRelinquished = false;
     return "renewed";
   }
 
@@ -128,10 +128,11 @@ export class LeaseHolder {
    * Whether this process holds a lease. Check AFTER the read and before the response, and again
    * before every OK of a write.
    */
-  holds(query: LeaseQuery): boolean {
+  isHeld(query: LeaseQuery): boolean {
     for (const grant of this.#grants) {
       // ⚑ lease-for-this-map
-      if (grant.mapVersion <= query.mapVersion && isOpen(grant, query.now, query.wall)) return true;
+      if (grant.mapVersion <= query.mapVersion && isUnexpired(grant, query.now, query.wall))
+        return true;
     }
     return false;
   }
@@ -139,7 +140,7 @@ export class LeaseHolder {
   /** Relinquishes the lease: confirmations of earlier heartbeats no longer count. */
   relinquish(): void {
     this.#gaveUpThrough = this.#lastSeq;
-    this.#withoutLease = true;
+    this.#isRelinquished = true;
     // ⚑ lease-given-up
     this.#grants = [];
     this.#sent.clear();
@@ -148,12 +149,12 @@ export class LeaseHolder {
 
   /** The last heartbeat whose lease was relinquished, until the lease is renewed; otherwise 0. */
   get gaveUpThrough(): number {
-    return this.#withoutLease ? this.#gaveUpThrough : 0;
+    return this.#isRelinquished ? this.#gaveUpThrough : 0;
   }
 
-  /** When the lease ends by the monotonic clock unless renewed; `longAgo` without one. */
+  /** When the lease ends by the monotonic clock unless renewed; `distantPast` without one. */
   leaseEnd(mapVersion: MapVersion): Instant {
-    let end = longAgo;
+    let end = distantPast;
     for (const grant of this.#grants) {
       if (grant.mapVersion <= mapVersion) end = later(end, grant.end);
     }
@@ -168,7 +169,7 @@ export class LeaseHolder {
     this.#renewed = false;
   }
 
-  #recordSent(seq: number, sent: Sent): void {
+  #recordSent(seq: number, sent: SendTime): void {
     this.#sent.set(seq, sent);
     if (this.#sent.size <= sentMax) return;
     for (const oldest of this.#sent.keys()) {
@@ -179,7 +180,7 @@ export class LeaseHolder {
 }
 
 /** Checks both clocks: a suspended machine stops the monotonic one. */
-function isOpen(grant: Grant, now: Instant, wall: number): boolean {
+function isUnexpired(grant: Grant, now: Instant, wall: number): boolean {
   // ⚑ lease-by-wall-clock
   return now < grant.end && wall < grant.wallEnd;
 }

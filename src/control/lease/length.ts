@@ -3,15 +3,15 @@
 // and a second raises the duration. To shorten them, the duration falls first, and the wait a full
 // lease later.
 
-import { after, type Duration, type Instant, longAgo, never } from "../../base/time.js";
-import { fullLease, type Settings, settingsForLease } from "../../model/settings.js";
+import { after, type Duration, distantFuture, distantPast, type Instant } from "../../base/time.js";
+import { maxLeaseDuration, type Settings, settingsForLease } from "../../model/settings.js";
 
 /** The settings after a request to change the lease duration. */
 export function withLeaseGoal(settings: Settings, goal: Duration): Settings {
   const request = { ...settings, leaseGoalMs: goal };
   // ⚑ failover-wait-rises-first
   if (goal > settings.leaseWaitMs) return { ...request, leaseWaitMs: goal };
-  return goal < settings.leaseMs ? granting(request, goal) : request;
+  return goal < settings.leaseMs ? withLeaseDuration(request, goal) : request;
 }
 
 /**
@@ -35,11 +35,11 @@ export function nextLeaseStep(settings: Settings): Settings {
   if (goal === undefined) return settings;
   // Invariant: leaseMs ≤ goal ≤ leaseWaitMs.
   return leaseMs < goal
-    ? granting(settings, goal)
+    ? withLeaseDuration(settings, goal)
     : { ...settings, leaseWaitMs: goal, leaseGoalMs: undefined };
 }
 
-function granting(settings: Settings, leaseMs: Duration): Settings {
+function withLeaseDuration(settings: Settings, leaseMs: Duration): Settings {
   return { ...settings, leaseMs, heartbeatMs: settingsForLease(leaseMs).heartbeatMs };
 }
 
@@ -47,17 +47,17 @@ function granting(settings: Settings, leaseMs: Duration): Settings {
 export class LeaseChange {
   #settings: Settings | undefined;
   /** When this leader began granting leases with the current settings. */
-  #since: Instant = longAgo;
+  #since: Instant = distantPast;
 
-  /** When to take the next step; `never` if no change is in progress. */
+  /** When to take the next step; `distantFuture` if no change is in progress. */
   dueAt(settings: Settings, now: Instant): Instant {
     if (settings !== this.#settings) {
       this.#settings = settings;
       this.#since = now;
     }
     const { leaseMs, leaseGoalMs } = settings;
-    if (leaseGoalMs === undefined) return never;
+    if (leaseGoalMs === undefined) return distantFuture;
     // ⚑ failover-wait-falls-last
-    return leaseMs < leaseGoalMs ? longAgo : after(this.#since, fullLease(settings));
+    return leaseMs < leaseGoalMs ? distantPast : after(this.#since, maxLeaseDuration(settings));
   }
 }

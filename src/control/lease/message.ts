@@ -227,15 +227,15 @@ export type OriginGrant = ValueOf<typeof originGrant>;
 export type HeartbeatContent = ValueOf<typeof heartbeatContent>;
 export type LeaseMessage = ValueOf<typeof leaseMessage>;
 
-type Of<Kind extends LeaseMessage["kind"]> = Extract<LeaseMessage, { kind: Kind }>;
-export type Heartbeat = Of<"heartbeat">;
-export type Confirmation = Of<"confirmation">;
-export type PositionQuery = Of<"position-query">;
-export type PositionResponse = Of<"position-answer">;
-export type ReleaseRequest = Of<"release-request">;
-export type DropRequest = Of<"drop-request">;
-export type IndirectProbeQuery = Of<"hearing-query">;
-export type IndirectProbeResponse = Of<"hearing-answer">;
+type MessageOf<Kind extends LeaseMessage["kind"]> = Extract<LeaseMessage, { kind: Kind }>;
+export type Heartbeat = MessageOf<"heartbeat">;
+export type Confirmation = MessageOf<"confirmation">;
+export type PositionQuery = MessageOf<"position-query">;
+export type PositionResponse = MessageOf<"position-answer">;
+export type ReleaseRequest = MessageOf<"release-request">;
+export type DropRequest = MessageOf<"drop-request">;
+export type IndirectProbeQuery = MessageOf<"hearing-query">;
+export type IndirectProbeResponse = MessageOf<"hearing-answer">;
 
 const format = new VersionedFormat("a lease message", 2, leaseMessage);
 

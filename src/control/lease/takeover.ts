@@ -1,16 +1,16 @@
 // Delays a new primary until its predecessor's lease has expired (PROTOCOL §6.4). This is the
 // node's side; the leader's is leader/serve-times.ts.
 
-import { after, earlier, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { Epoch, ShardId } from "../../model/ids.js";
-import { fullLease, type Settings, stretched } from "../../model/settings.js";
+import { maxLeaseDuration, type Settings, withClockDrift } from "../../model/settings.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { ServeAfter, ShardAtEpoch } from "./message.js";
 
 /** The wait of one shard, from the epoch at which this node took it over. */
 type Wait = { readonly epoch: Epoch; readonly ordinal: number; readonly until: Instant };
 
-export type TakenOver = Pick<Shard, "id" | "epoch" | "ordinal" | "takeover">;
+export type TakeoverShard = Pick<Shard, "id" | "epoch" | "ordinal" | "takeover">;
 
 /** The takeover waits of one process. */
 export class TakeoverWaits {
@@ -30,17 +30,17 @@ export class TakeoverWaits {
    * previous epoch, no other node served in between, and its own wait continues: an aborted
    * handover or a resumption neither extends nor shortens it ⚑. A clean takeover needs no wait.
    */
-  begin(shard: TakenOver, now: Instant): void {
+  begin(shard: TakeoverShard, now: Instant): void {
     const before = this.#waits.get(shard.id);
     if (before !== undefined && before.epoch >= shard.epoch) return;
     const { epoch, ordinal } = shard;
     const continues = before !== undefined && before.ordinal + 1 === ordinal;
-    const until = continues ? before.until : this.#ownWait(shard.takeover, now);
+    const until = continues ? before.until : this.#localWaitEnd(shard.takeover, now);
     this.#waits.set(shard.id, { epoch, ordinal, until });
   }
 
   /** Call this when the process is no longer the shard's primary. */
-  lost(shard: ShardId): void {
+  remove(shard: ShardId): void {
     this.#waits.delete(shard);
   }
 
@@ -48,7 +48,7 @@ export class TakeoverWaits {
   shorten(wait: ServeAfter, now: Instant): void {
     const own = this.#waits.get(wait.shard);
     if (own === undefined || own.epoch !== wait.epoch) return;
-    const until = after(now, stretched(wait.remainingMs, this.#settings));
+    const until = after(now, withClockDrift(wait.remainingMs, this.#settings));
     this.#waits.set(wait.shard, { ...own, until: earlier(own.until, until) });
   }
 
@@ -67,8 +67,8 @@ export class TakeoverWaits {
     return wait?.epoch === at.epoch ? wait.until : undefined;
   }
 
-  #ownWait(takeover: Shard["takeover"], now: Instant): Instant {
+  #localWaitEnd(takeover: Shard["takeover"], now: Instant): Instant {
     // ⚑ takeover-waits
-    return takeover === "clean" ? longAgo : after(now, fullLease(this.#settings));
+    return takeover === "clean" ? distantPast : after(now, maxLeaseDuration(this.#settings));
   }
 }

@@ -32,7 +32,7 @@ export class AdaptiveLimit {
    * @param bounds.granted the number of permits held
    * @param bounds.ceiling the upper bound of the limit
    */
-  succeeded(tookMs: Duration, running: number, { granted, ceiling }: Bounds): void {
+  recordSuccess(tookMs: Duration, running: number, { granted, ceiling }: Bounds): void {
     const current = Math.max(1, Math.min(this.#limit, granted));
     this.#loads = Math.min(this.#loads + 1, baselineLoads);
     this.#baselineMs += (tookMs - this.#baselineMs) / this.#loads;
@@ -46,7 +46,7 @@ export class AdaptiveLimit {
     this.#limit = Math.max(1, Math.min(ceiling, limit));
   }
 
-  failed(granted: number): void {
+  recordFailure(granted: number): void {
     this.#limit = Math.max(1, Math.min(this.#limit, granted) * failureFactor);
   }
 }

@@ -2,13 +2,13 @@
 // admits a few trial loads.
 
 import type { Random } from "../../base/random.js";
-import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
 import type { KeyAddress } from "./key-address.js";
 
 /** Outcomes of loads within one window. */
 type Counts = { succeeded: number; failed: number; readonly failedKeys: Set<KeyAddress> };
 
-const noCounts = (): Counts => ({ succeeded: 0, failed: 0, failedKeys: new Set() });
+const emptyCounts = (): Counts => ({ succeeded: 0, failed: 0, failedKeys: new Set() });
 
 const windowMs: Duration = 2000;
 /** With fewer failures, or if only these few keys fail, the origin itself counts as healthy. */
@@ -18,11 +18,11 @@ const failedKeysMin = 4;
 const trials = 3;
 const successesMin = 2;
 
-export class Breaker {
+export class CircuitBreaker {
   readonly #random: Random;
-  #since: Instant = longAgo;
-  #last = noCounts();
-  #current = noCounts();
+  #since: Instant = distantPast;
+  #last = emptyCounts();
+  #current = emptyCounts();
   /** The end of the current backoff; undefined while the origin is healthy. */
   #backoffUntil: Instant | undefined;
   /** The trial loads that may still start before the next backoff. */
@@ -38,7 +38,7 @@ export class Breaker {
   }
 
   /** How many loads may begin now; infinite while the origin is healthy. */
-  allows(backoffMs: Duration, now: Instant): number {
+  allowedLoads(backoffMs: Duration, now: Instant): number {
     if (this.#backoffUntil === undefined) return Number.POSITIVE_INFINITY;
     if (now >= this.#backoffUntil) {
       // Earlier trial loads may hang, so allow new ones to detect the recovery.
@@ -48,25 +48,25 @@ export class Breaker {
     return this.#trialsLeft;
   }
 
-  began(): void {
+  recordStart(): void {
     if (this.#trialsLeft > 0) this.#trialsLeft--;
   }
 
-  succeeded(now: Instant): void {
+  recordSuccess(now: Instant): void {
     this.#rotateWindow(now);
     this.#current.succeeded++;
     if (this.#backoffUntil === undefined || ++this.#successes < successesMin) return;
     this.#backoffUntil = undefined;
     this.#trialsLeft = 0;
-    this.#last = noCounts();
-    this.#current = noCounts();
+    this.#last = emptyCounts();
+    this.#current = emptyCounts();
   }
 
   /**
    * @param pct the percentage of failed loads that opens the breaker; 0 means never
    * @param restMs the approximate backoff
    */
-  failed(
+  recordFailure(
     address: KeyAddress,
     { pct, restMs }: { readonly pct: number; readonly restMs: Duration },
     now: Instant,
@@ -94,8 +94,8 @@ export class Breaker {
   #rotateWindow(now: Instant): void {
     if (now < after(this.#since, windowMs)) return;
     const isNext = now < after(this.#since, 2 * windowMs);
-    this.#last = isNext ? this.#current : noCounts();
-    this.#current = noCounts();
+    this.#last = isNext ? this.#current : emptyCounts();
+    this.#current = emptyCounts();
     this.#since = now;
   }
 }

@@ -2,7 +2,7 @@
 // delay is short, since the failure may be transient.
 
 import type { Random } from "../../base/random.js";
-import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
 import { limits } from "../../model/limits.js";
 import type { KeyAddress } from "./key-address.js";
 
@@ -19,17 +19,17 @@ export class FailedKeys {
     this.#random = random;
   }
 
-  /** The end of the key's backoff; `longAgo` if its last load did not fail. */
+  /** The end of the key's backoff; `distantPast` if its last load did not fail. */
   backoffUntil(address: KeyAddress): Instant {
-    return this.#backoffs.get(address)?.until ?? longAgo;
+    return this.#backoffs.get(address)?.until ?? distantPast;
   }
 
-  succeeded(address: KeyAddress): void {
+  recordSuccess(address: KeyAddress): void {
     this.#backoffs.delete(address);
   }
 
   /** @param backoffMs the maximum backoff, shortened randomly so that keys do not retry together */
-  failed(address: KeyAddress, backoffMs: Duration, now: Instant): void {
+  recordFailure(address: KeyAddress, backoffMs: Duration, now: Instant): void {
     const failures = (this.#backoffs.get(address)?.failures ?? 0) + 1;
     this.#backoffs.delete(address);
     if (this.#backoffs.size >= limits.restingKeysMax) {

@@ -2,7 +2,7 @@
 // exists only on the primary; a new primary resends all dirty items.
 
 import { byteText } from "../../base/bytes.js";
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { DirtyItem } from "../../model/shard-store.js";
@@ -10,7 +10,7 @@ import type { DirtyItem } from "../../model/shard-store.js";
 type Item = Pick<DirtyItem, "key" | "version">;
 
 /** The outcome of a batch. */
-export type FlushEnd =
+export type FlushOutcome =
   /**
    * The batch was written, except for permanently rejected items, listed by index with a reason,
    * and deferred items.
@@ -32,26 +32,26 @@ type Batch = {
   isSent: boolean;
 };
 
-type Refused = { readonly version: Sequence; readonly message: string };
+type RejectedWrite = { readonly version: Sequence; readonly message: string };
 
 /** The initial and maximum retry backoff. */
-const backoffMs = { first: 100, most: 10_000 };
+const backoffMs = { first: 100, max: 10_000 };
 /** The retry delay for an item that the origin could not accept. */
 const delayMs = 2000;
 
 export class FlushQueue {
   #batch: Batch | undefined;
-  #backoffUntil: Instant = longAgo;
+  #backoffUntil: Instant = distantPast;
   #backoffMs = backoffMs.first;
   /** Permanently rejected writes, by key. A newer change of the item is tried again. */
-  readonly #refused = new Map<string, Refused>();
+  readonly #refused = new Map<string, RejectedWrite>();
   /** The end of the backoff for each key whose row was locked in the origin. */
   readonly #delayed = new Map<string, Instant>();
 
   /**
    * Whether a batch may begin: one at a time, since a later one must see the earlier one's outcome.
    */
-  isFree(now: Instant): boolean {
+  canBegin(now: Instant): boolean {
     return this.#batch === undefined && now >= this.#backoffUntil;
   }
 
@@ -74,7 +74,7 @@ export class FlushQueue {
    * The id of the batch to send now. Until all in-sync replicas have its record, its values may be
    * lost with this primary, and the origin must not have them.
    */
-  due(acked: Sequence): Sequence | undefined {
+  takeDueBatch(acked: Sequence): Sequence | undefined {
     const batch = this.#batch;
     if (batch === undefined || batch.isSent) return undefined;
     // ⚑ flush-waits-for-replicas
@@ -84,23 +84,23 @@ export class FlushQueue {
   }
 
   /** Completes the batch. Returns the items that are clean, unless they were changed meanwhile. */
-  end(name: Sequence, end: FlushEnd, now: Instant): readonly Item[] {
+  end(name: Sequence, outcome: FlushOutcome, now: Instant): readonly Item[] {
     const batch = this.#batch;
     if (batch?.name !== name) return [];
     this.#batch = undefined;
-    if (end.kind === "again") return [];
-    if (end.kind === "failed") {
+    if (outcome.kind === "again") return [];
+    if (outcome.kind === "failed") {
       this.#backoffUntil = after(now, this.#backoffMs);
-      this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMs.most);
+      this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMs.max);
       return [];
     }
     this.#backoffMs = backoffMs.first;
     return batch.items.filter((item, at) => {
-      if (end.delayed?.has(at)) {
+      if (outcome.delayed?.has(at)) {
         this.#delayed.set(byteText(item.key), after(now, delayMs));
         return false;
       }
-      const message = end.refused.get(at);
+      const message = outcome.refused.get(at);
       // ⚑ refused-stays-dirty
       if (message === undefined) return true;
       this.#refused.set(byteText(item.key), { version: item.version, message });

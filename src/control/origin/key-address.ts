@@ -6,16 +6,16 @@ import type { ShardId } from "../../model/ids.js";
 /** A shard and the hash of a key in it, as one number. */
 export type KeyAddress = Brand<number, "KeyAddress">;
 
-const hashes = 2 ** 32;
+const hashRange = 2 ** 32;
 
 export function keyAddress(shard: ShardId, hash: number): KeyAddress {
-  return (shard * hashes + hash) as KeyAddress;
+  return (shard * hashRange + hash) as KeyAddress;
 }
 
 export function shardOfAddress(address: KeyAddress): ShardId {
-  return Math.floor(address / hashes) as ShardId;
+  return Math.floor(address / hashRange) as ShardId;
 }
 
 export function hashOfAddress(address: KeyAddress): number {
-  return address % hashes;
+  return address % hashRange;
 }

@@ -7,7 +7,7 @@ import { RateBucket } from "../../base/rate-bucket.js";
 import type { Duration, Instant } from "../../base/time.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import { AdaptiveLimit } from "./adaptive-limit.js";
-import { Breaker } from "./breaker.js";
+import { CircuitBreaker } from "./breaker.js";
 import { FailedKeys } from "./failed-keys.js";
 import type { KeyAddress } from "./key-address.js";
 import { permitsOf } from "./shares.js";
@@ -18,7 +18,7 @@ type Load = { readonly address: KeyAddress; startedAt: Instant; until: Instant }
  * A load's outcome. `unused` means that it never queried the origin or that its caller left, so it
  * does not reflect origin health.
  */
-export type LoadEnd = "worked" | "failed" | "unused";
+export type LoadStatus = "worked" | "failed" | "unused";
 
 /** The burst size, as a fraction of one second's loads. */
 const burstFraction = 0.1;
@@ -36,16 +36,16 @@ export class Origin {
   /** Keys admitted to load. */
   readonly #admitted = new Set<KeyAddress>();
   readonly #failedKeys: FailedKeys;
-  readonly #breaker: Breaker;
+  readonly #breaker: CircuitBreaker;
   readonly #rate = new RateBucket();
   #adaptive = new AdaptiveLimit();
   #loadMs = 0;
-  #measured = 0;
+  #sampleCount = 0;
 
   constructor(config: NamespaceConfig, random: Random) {
     this.#config = config;
     this.#failedKeys = new FailedKeys(random);
-    this.#breaker = new Breaker(random);
+    this.#breaker = new CircuitBreaker(random);
   }
 
   reconfigure(config: NamespaceConfig, now: Instant): void {
@@ -55,7 +55,7 @@ export class Origin {
   }
 
   /** Applies a new grant of permits from the leader. */
-  granted(permits: number, now: Instant): void {
+  setPermits(permits: number, now: Instant): void {
     if (permits === this.#granted) return;
     this.#granted = permits;
     this.#changeRate(now);
@@ -66,7 +66,7 @@ export class Origin {
     const isLimited = this.#config.originConcurrency > 0;
     const held = isLimited ? Math.max(this.#granted, this.#loads.size) : this.#granted;
     const waiting = this.#breaker.isOpen ? Math.min(1, this.#queue.size) : this.#queue.size;
-    const wanted = Math.min(this.#loads.size + waiting, this.#adaptive.limit, this.#total());
+    const wanted = Math.min(this.#loads.size + waiting, this.#adaptive.limit, this.#totalPermits());
     return { held, wanted };
   }
 
@@ -90,9 +90,9 @@ export class Origin {
   /** The loads per second that the origin accepts from this node; undefined if unknown. */
   get perSecond(): number | undefined {
     const { originRate, originConcurrency } = this.#config;
-    const part = this.#granted / this.#total();
+    const part = this.#granted / this.#totalPermits();
     const byRate = originRate > 0 ? originRate * part : undefined;
-    if (originConcurrency === 0 || this.#measured === 0) return byRate;
+    if (originConcurrency === 0 || this.#sampleCount === 0) return byRate;
     const byPermits = (this.#granted * 1000) / Math.max(1, this.#loadMs);
     return Math.min(byRate ?? byPermits, byPermits);
   }
@@ -108,50 +108,50 @@ export class Origin {
   begin(load: string, address: KeyAddress, until: Instant, now: Instant): void {
     this.forget(address);
     this.#rate.take(now);
-    this.#breaker.began();
+    this.#breaker.recordStart();
     this.#loads.set(load, { address, startedAt: now, until });
   }
 
   /** Records that the caller has just been granted its load, with the deadline `until`. */
   onDelivered(load: string, until: Instant, now: Instant): void {
-    const begun = this.#loads.get(load);
-    if (begun === undefined) return;
-    begun.startedAt = now;
-    begun.until = until;
+    const entry = this.#loads.get(load);
+    if (entry === undefined) return;
+    entry.startedAt = now;
+    entry.until = until;
   }
 
   /** Records the end of a load and frees its permit. Returns false if the load is unknown. */
-  end(load: string, outcome: LoadEnd, now: Instant): boolean {
-    const ended = this.#loads.get(load);
-    if (ended === undefined) return false;
-    const { address, startedAt } = ended;
+  end(load: string, outcome: LoadStatus, now: Instant): boolean {
+    const entry = this.#loads.get(load);
+    if (entry === undefined) return false;
+    const { address, startedAt } = entry;
     const running = this.#loads.size;
     this.#loads.delete(load);
     const { originBreakerPct: pct, originRestMs: backoffMs, originAdaptive } = this.#config;
     if (outcome === "worked") {
       const tookMs = now - startedAt;
-      this.#failedKeys.succeeded(address);
-      this.#breaker.succeeded(now);
-      const bounds = { granted: this.#granted, ceiling: this.#total() };
-      if (originAdaptive) this.#adaptive.succeeded(tookMs, running, bounds);
-      this.#measured = Math.min(this.#measured + 1, averagedLoads);
-      this.#loadMs += (tookMs - this.#loadMs) / this.#measured;
+      this.#failedKeys.recordSuccess(address);
+      this.#breaker.recordSuccess(now);
+      const bounds = { granted: this.#granted, ceiling: this.#totalPermits() };
+      if (originAdaptive) this.#adaptive.recordSuccess(tookMs, running, bounds);
+      this.#sampleCount = Math.min(this.#sampleCount + 1, averagedLoads);
+      this.#loadMs += (tookMs - this.#loadMs) / this.#sampleCount;
     } else if (outcome === "failed") {
-      this.#failedKeys.failed(address, backoffMs, now);
-      this.#breaker.failed(address, { pct, restMs: backoffMs }, now);
-      if (originAdaptive) this.#adaptive.failed(this.#granted);
+      this.#failedKeys.recordFailure(address, backoffMs, now);
+      this.#breaker.recordFailure(address, { pct, restMs: backoffMs }, now);
+      if (originAdaptive) this.#adaptive.recordFailure(this.#granted);
     }
     return true;
   }
 
   /** Queues a key whose callers are waiting to load it. */
-  await(address: KeyAddress, now: Instant): void {
+  enqueue(address: KeyAddress, now: Instant): void {
     this.#admitted.delete(address);
     if (this.#failedKeys.backoffUntil(address) > now) this.#backingOff.add(address);
     else this.#queue.add(address);
   }
 
-  isAwaited(address: KeyAddress): boolean {
+  hasWaiters(address: KeyAddress): boolean {
     return this.#queue.has(address) || this.#backingOff.has(address) || this.#admitted.has(address);
   }
 
@@ -184,7 +184,7 @@ export class Origin {
     }
   }
 
-  #total(): number {
+  #totalPermits(): number {
     return Math.max(1, permitsOf(this.#config));
   }
 
@@ -195,11 +195,11 @@ export class Origin {
     // ⚑ load-needs-permit
     if (originConcurrency > 0 && this.#loads.size + admitted >= max) return false;
     if (originRate > 0 && this.#rate.available(now) <= admitted) return false;
-    return this.#breaker.allows(originRestMs, now) > admitted;
+    return this.#breaker.allowedLoads(originRestMs, now) > admitted;
   }
 
   #changeRate(now: Instant): void {
-    const perSecond = (this.#config.originRate * this.#granted) / this.#total();
-    this.#rate.change(perSecond, perSecond * burstFraction, now);
+    const perSecond = (this.#config.originRate * this.#granted) / this.#totalPermits();
+    this.#rate.setRate(perSecond, perSecond * burstFraction, now);
   }
 }

@@ -2,9 +2,9 @@
 // demand to the Raft leader, receives permits, and resumes the loads that waited for them.
 
 import type { Random } from "../../base/random.js";
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { NamespaceId } from "../../model/ids.js";
-import { type Settings, stretched } from "../../model/settings.js";
+import { type Settings, withClockDrift } from "../../model/settings.js";
 import type { OriginGrant, OriginReport } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
 import type { KeyAddress } from "./key-address.js";
@@ -20,7 +20,7 @@ type OriginState = {
   reported: Origin["report"];
 };
 
-const noneLost: LostPermits = { permits: 0, until: longAgo };
+const noneLost: LostPermits = { permits: 0, until: distantPast };
 
 const noKeys: readonly KeyAddress[] = [];
 
@@ -35,12 +35,12 @@ export class Origins {
   }
 
   /** A namespace's origin; undefined if it has no budget. */
-  of(namespace: NamespaceId): Origin | undefined {
+  get(namespace: NamespaceId): Origin | undefined {
     return this.#states.get(namespace)?.origin;
   }
 
   /** Whether any origin has a budget. */
-  get areBudgeted(): boolean {
+  get hasLimits(): boolean {
     return this.#states.size > 0;
   }
 
@@ -79,7 +79,7 @@ export class Origins {
   }
 
   /** The permits of a confirmation replace all earlier ones. */
-  granted(
+  applyGrants(
     heartbeatSeq: number,
     grants: readonly OriginGrant[],
     { settings, now }: { readonly settings: Settings; readonly now: Instant },
@@ -90,9 +90,12 @@ export class Origins {
     const byNamespace = new Map(grants.map((grant) => [grant.namespace, grant]));
     for (const [id, entry] of this.#states) {
       const grant = byNamespace.get(id);
-      entry.origin.granted(grant?.permits ?? 0, now);
+      entry.origin.setPermits(grant?.permits ?? 0, now);
       if (grant === undefined) continue;
-      entry.lost = { permits: grant.lost, until: after(now, stretched(grant.lostMs, settings)) };
+      entry.lost = {
+        permits: grant.lost,
+        until: after(now, withClockDrift(grant.lostMs, settings)),
+      };
     }
   }
 

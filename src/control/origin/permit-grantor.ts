@@ -1,10 +1,10 @@
 // The Raft leader's side of the cluster-wide limit on loads from a backing database (PROTOCOL §C5).
 // It grants each node a number of permits with each renewal of the node's lease.
 
-import { after, type Duration, type Instant, later, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, type Instant, later } from "../../base/time.js";
 import type { NamespaceId } from "../../model/ids.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
-import { fullLease, type Settings, stretched } from "../../model/settings.js";
+import { maxLeaseDuration, type Settings, withClockDrift } from "../../model/settings.js";
 import { type Member, memberText } from "../../model/shard-map.js";
 import type { Heartbeat, OriginGrant } from "../lease/message.js";
 import type { ControlState } from "../state/control-state.js";
@@ -12,7 +12,7 @@ import { isEligible } from "../state/registry.js";
 import { PermitLedger } from "./permit-ledger.js";
 import { permitsOf } from "./shares.js";
 
-type Namespace = {
+type NamespacePermits = {
   readonly ledger: PermitLedger;
   /** The longest load timeout under the current or an earlier setting. */
   longestMs: Duration;
@@ -20,14 +20,14 @@ type Namespace = {
 
 /** Grants permits during one leader term. */
 export class PermitGrantor {
-  readonly #namespaces = new Map<NamespaceId, Namespace>();
+  readonly #namespaces = new Map<NamespaceId, NamespacePermits>();
   readonly #members = new Map<string, Member>();
 
   constructor(state: ControlState, electedAt: Instant) {
     for (const { id, config } of state.namespaces.values()) {
       // Loads that began under the leases of earlier leaders.
-      const begunBy = after(electedAt, fullLease(state.settings));
-      const until = after(begunBy, loadMsMax(config.originTimeoutMs, state.settings));
+      const latestStart = after(electedAt, maxLeaseDuration(state.settings));
+      const until = after(latestStart, loadMsMax(config.originTimeoutMs, state.settings));
       this.#open(id, config, until);
     }
   }
@@ -45,14 +45,14 @@ export class PermitGrantor {
       const existing = this.#namespaces.get(namespace);
       if (existing === undefined) continue;
       // Cap the time, since each process that relayed it has added a margin.
-      const max = fullLease(settings) + loadMsMax(existing.longestMs, settings);
-      const until = after(now, Math.min(stretched(lostMs, settings), max));
+      const max = maxLeaseDuration(settings) + loadMsMax(existing.longestMs, settings);
+      const until = after(now, Math.min(withClockDrift(lostMs, settings), max));
       existing.ledger.onReport(name, { report, heardSeq, lost: { permits, until } }, nodes);
     }
   }
 
   /** @param leaseEnd when a process is certain to have stopped serving */
-  applied(
+  onApplied(
     before: ControlState,
     state: ControlState,
     now: Instant,
@@ -63,9 +63,9 @@ export class PermitGrantor {
     for (const [name, member] of this.#members) {
       if (isEligible(state.nodes, member)) continue;
       this.#members.delete(name);
-      const begunBy = later(now, leaseEnd(member));
+      const latestStart = later(now, leaseEnd(member));
       for (const { ledger, longestMs } of this.#namespaces.values()) {
-        ledger.ended(name, after(begunBy, loadMsMax(longestMs, state.settings)));
+        ledger.markDead(name, after(latestStart, loadMsMax(longestMs, state.settings)));
       }
     }
   }
@@ -89,7 +89,7 @@ export class PermitGrantor {
     for (const { id, config } of namespaces.values()) {
       const existing = this.#namespaces.get(id);
       // A new budget has no outstanding permits.
-      if (existing === undefined) this.#open(id, config, longAgo);
+      if (existing === undefined) this.#open(id, config, distantPast);
       else {
         existing.ledger.total = permitsOf(config);
         existing.longestMs = Math.max(existing.longestMs, config.originTimeoutMs);
@@ -110,5 +110,5 @@ export class PermitGrantor {
 
 /** The longest time for which a load may run by the leader's clock, once it was allowed. */
 export function loadMsMax(timeoutMs: Duration, settings: Settings): Duration {
-  return stretched(timeoutMs, settings) + settings.slackMs;
+  return withClockDrift(timeoutMs, settings) + settings.slackMs;
 }

@@ -2,24 +2,24 @@
 // Live nodes together never hold more than the limit. A dead node's loads may still be running, so
 // they are counted separately, up to the limit again, until they time out.
 
-import { type Duration, type Instant, later, longAgo } from "../../base/time.js";
+import { type Duration, distantPast, type Instant, later } from "../../base/time.js";
 import type { OriginReport } from "../lease/message.js";
 import { fairShares } from "./shares.js";
 
 /** The permits that the leader sent with the confirmation of one heartbeat. */
-type Sent = { readonly seq: number; readonly permits: number; readonly lost: number };
+type SentGrant = { readonly seq: number; readonly permits: number; readonly lost: number };
 
 /** The permits of one process. */
 type Allocation = {
   report: Pick<OriginReport, "held" | "wanted">;
   /** The last confirmation that the node received, and all later ones, oldest first. */
-  sent: Sent[];
+  sent: SentGrant[];
   /** The maximum number of permits that the node may hold, whichever confirmations arrive. */
   held: number;
   /** The number of lost permits that the process has acknowledged. */
   knownLost: number;
   /** The last rotation in which it received a contended permit. */
-  turn: number;
+  rotation: number;
 };
 
 /** Permits whose loads have an unknown outcome, and may run until the given time. */
@@ -42,20 +42,20 @@ const sentMax = 16;
 export class PermitLedger {
   /** All permits of the budget. */
   total: number;
-  /** The time until which loads permitted by an earlier leader may run; `longAgo` if none. */
+  /** The time until which loads permitted by an earlier leader may run; `distantPast` if none. */
   readonly #unknownUntil: Instant;
   readonly #allocations = new Map<string, Allocation>();
   /** The sum of all `held`. */
   #held = 0;
   /** The allocations of dead processes. */
-  readonly #ended = new Map<string, { readonly allocation: Allocation; readonly until: Instant }>();
+  readonly #dead = new Map<string, { readonly allocation: Allocation; readonly until: Instant }>();
   /** Lost permits inherited from earlier leaders. */
-  #inherited: LostPermits = { permits: 0, until: longAgo };
+  #inherited: LostPermits = { permits: 0, until: distantPast };
   /** The permits that processes had when this leader received their first reports. */
-  #permitsAtFirst = 0;
+  #initialPermits = 0;
   /** The lost permits known to a majority, and so to any later leader. */
   #lostRecorded = 0;
-  #sharedAt: Instant = longAgo;
+  #sharesComputedAt: Instant = distantPast;
   #shares: ReadonlyMap<string, number> = new Map();
 
   constructor(total: number, unknownUntil: Instant) {
@@ -83,13 +83,13 @@ export class PermitLedger {
   }
 
   /** Marks a process as dead or presumed dead. Its loads may run up to `until`. */
-  ended(member: string, until: Instant): void {
+  markDead(member: string, until: Instant): void {
     const allocation = this.#allocations.get(member);
     if (allocation === undefined) return;
     this.#allocations.delete(member);
     this.#held -= allocation.held;
     // ⚑ lost-loads-count
-    this.#ended.set(member, { allocation, until });
+    this.#dead.set(member, { allocation, until });
   }
 
   /** The permits to confirm with a heartbeat; undefined if the process reported none. */
@@ -100,7 +100,7 @@ export class PermitLedger {
   ): { readonly permits: number; readonly lost: LostPermits } | undefined {
     const allocation = this.#allocations.get(member);
     if (allocation === undefined) return undefined;
-    const lost = this.#lostAt(now);
+    const lost = this.#lostPermits(now);
     const capacity = this.#capacity(lost.permits);
     // ⚑ lent-permits-are-gone
     const free = capacity - (this.#held - allocation.held);
@@ -117,12 +117,12 @@ export class PermitLedger {
   }
 
   #addMember(member: string, report: Allocation["report"], lost: LostPermits): Allocation {
-    const returned = this.#ended.get(member)?.allocation;
-    const allocation = returned ?? { report, sent: [], held: 0, knownLost: 0, turn: 0 };
-    this.#ended.delete(member);
+    const returned = this.#dead.get(member)?.allocation;
+    const allocation = returned ?? { report, sent: [], held: 0, knownLost: 0, rotation: 0 };
+    this.#dead.delete(member);
     this.#allocations.set(member, allocation);
     if (returned === undefined) {
-      this.#permitsAtFirst += report.held;
+      this.#initialPermits += report.held;
       // Every process echoes the same count, as of different times.
       const permits = Math.max(lost.permits, this.#inherited.permits);
       this.#inherited = { permits, until: later(lost.until, this.#inherited.until) };
@@ -143,21 +143,21 @@ export class PermitLedger {
     return Math.max(0, Math.min(total - unreported, 2 * total - lost));
   }
 
-  #lostAt(now: Instant): LostPermits {
+  #lostPermits(now: Instant): LostPermits {
     const lost: LostPermits[] = [this.#inherited];
-    for (const [member, { allocation, until }] of this.#ended) {
-      if (until <= now) this.#ended.delete(member);
+    for (const [member, { allocation, until }] of this.#dead) {
+      if (until <= now) this.#dead.delete(member);
       else lost.push({ permits: allocation.held, until });
     }
     // All permits are always granted to some process. So those not reported to a new leader belong
     // to dead processes.
     // ⚑ unreported-loads-count
     lost.push({
-      permits: Math.max(0, this.total - this.#permitsAtFirst),
+      permits: Math.max(0, this.total - this.#initialPermits),
       until: this.#unknownUntil,
     });
     let permits = 0;
-    let until = longAgo;
+    let until = distantPast;
     for (const one of lost) {
       if (one.until <= now || one.permits === 0) continue;
       permits += one.permits;
@@ -174,30 +174,31 @@ export class PermitLedger {
 
   #shareOf(member: string, capacity: number, now: Instant): number {
     // Many heartbeats are confirmed at the same time.
-    if (now !== this.#sharedAt || !this.#shares.has(member)) this.#share(capacity, now);
+    if (now !== this.#sharesComputedAt || !this.#shares.has(member))
+      this.#computeShares(capacity, now);
     return this.#shares.get(member) ?? 0;
   }
 
-  #share(capacity: number, now: Instant): void {
-    const turn = Math.floor(now / rotationMs);
+  #computeShares(capacity: number, now: Instant): void {
+    const rotation = Math.floor(now / rotationMs);
     const entries = [...this.#allocations].sort(([a], [b]) => (a < b ? -1 : 1));
     // A process keeps its permit for the current rotation. The rest are ranked by longest wait.
     const ranks = entries.map(([, allocation]) =>
-      allocation.turn === turn ? longAgo : allocation.turn,
+      allocation.rotation === rotation ? distantPast : allocation.rotation,
     );
     const order = [...ranks.keys()].sort((a, b) => {
       const [one = 0, other = 0] = [ranks[a], ranks[b]];
       return one === other ? a - b : one - other;
     });
     const wanted = entries.map(([, { report }]) => report.wanted);
-    const { shares, favoured } = fairShares(capacity, wanted, order);
+    const { shares, prioritized } = fairShares(capacity, wanted, order);
     // ⚑ permits-take-turns
-    for (const at of favoured) this.#favour(entries[at]?.[1], turn);
-    this.#sharedAt = now;
+    for (const at of prioritized) this.#prioritize(entries[at]?.[1], rotation);
+    this.#sharesComputedAt = now;
     this.#shares = new Map(entries.map(([member], at) => [member, shares[at] ?? 0]));
   }
 
-  #favour(allocation: Allocation | undefined, turn: number): void {
-    if (allocation !== undefined) allocation.turn = turn;
+  #prioritize(allocation: Allocation | undefined, rotation: number): void {
+    if (allocation !== undefined) allocation.rotation = rotation;
   }
 }

@@ -15,7 +15,10 @@ export function permitsOf({ originConcurrency, originRate }: Budget): number {
 }
 
 /** The permits per node, and the nodes that receive an extra permit in this rotation. */
-export type Shares = { readonly shares: readonly number[]; readonly favoured: readonly number[] };
+export type Shares = {
+  readonly shares: readonly number[];
+  readonly prioritized: readonly number[];
+};
 
 /**
  * Divides permits among nodes, satisfying the smallest demands first. The remainder is split
@@ -39,13 +42,13 @@ export function fairShares(
     }
     requesters = requesters.filter((index) => (shares[index] ?? 0) < (wanted[index] ?? 0));
   }
-  const favoured = requesters.slice(0, remaining);
-  for (const index of favoured) shares[index] = (shares[index] ?? 0) + 1;
-  remaining -= favoured.length;
+  const prioritized = requesters.slice(0, remaining);
+  for (const index of prioritized) shares[index] = (shares[index] ?? 0) + 1;
+  remaining -= prioritized.length;
   const perNode = Math.floor(remaining / shares.length);
   const remainder = remaining - perNode * shares.length;
   return {
     shares: shares.map((share, index) => share + perNode + (index < remainder ? 1 : 0)),
-    favoured,
+    prioritized,
   };
 }

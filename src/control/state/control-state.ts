@@ -5,6 +5,8 @@
 import {
   counter,
   double,
+  encodedAs,
+  enumOf,
   flag,
   flags,
   joined,
@@ -12,12 +14,10 @@ import {
   omittable,
   optional,
   type Shape,
-  sentAs,
   since,
   struct,
   text,
   type ValueOf,
-  word,
 } from "../../base/shape.js";
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
@@ -73,8 +73,8 @@ const node = joined(
 export type NodeRecord = ValueOf<typeof node>;
 
 /** The settings of a namespace that CONFIG SET can change. */
-export const overridable = ["eviction", "keyspaceEvents"] as const;
-const override = struct({ setting: word(overridable), before: text() });
+export const overridableSettings = ["eviction", "keyspaceEvents"] as const;
+const override = struct({ setting: enumOf(overridableSettings), before: text() });
 
 /** `version` is the log index of its last change of config or generation. */
 const namespace = struct({
@@ -122,14 +122,14 @@ const loss = struct({
   /** Every record up to this sequence was kept; 0 after a cold start. */
   keptThrough: counter(),
   /** "unknown" until the deposed primary returns, which it may never do. */
-  lostCount: sentAs<number | "unknown", number | undefined>(optional(counter()), {
+  lostCount: encodedAs<number | "unknown", number | undefined>(optional(counter()), {
     to: (count) => (count === "unknown" ? undefined : count),
     from: (count) => count ?? "unknown",
   }),
   /** Set if no failover happened, but an outage made items of these namespaces stale. */
   staleIn: omittable(since(4, optional(list(text())), undefined), undefined),
   /** The outcome for the shard's durable namespaces; undefined if it is the same for all. */
-  durable: omittable(since(4, optional(word(durableOutcomes)), undefined), undefined),
+  durable: omittable(since(4, optional(enumOf(durableOutcomes)), undefined), undefined),
   /** Set if an exact journal could not be checked against those of all other in-sync replicas. */
   isUnconfirmed: omittable(since(5, optional(flag), undefined), undefined),
 });
@@ -151,14 +151,14 @@ const historyRow = struct({
 export type HistoryRow = ValueOf<typeof historyRow>;
 
 /** A map keyed by a field of its records, stored as a list in snapshots. */
-function by<K extends string | number, T>(
+function keyedList<K extends string | number, T>(
   record: Shape<T>,
   keyOf: (one: T) => K,
   from: (entries: readonly (readonly [K, T])[]) => ReadonlyMap<K, T>,
 ): Shape<ReadonlyMap<K, T>> {
-  return sentAs(list(record), {
+  return encodedAs(list(record), {
     to: (map) => [...map.values()],
-    from: (records) => from(records.map((one) => [keyOf(one), one])),
+    from: (recordShapes) => from(recordShapes.map((one) => [keyOf(one), one])),
   });
 }
 
@@ -172,18 +172,18 @@ export const storedState = struct({
   clusterId: optional(text<ClusterId>()),
   mapVersion: counter<MapVersion>(),
   settings,
-  nodes: by(node, ({ id }) => id, inKeyOrder),
+  nodes: keyedList(node, ({ id }) => id, inKeyOrder),
   /** A dense array indexed by shard id. */
   shards: list(shard),
-  namespaces: by(namespace, ({ name }) => name, SortedMap.of),
+  namespaces: keyedList(namespace, ({ name }) => name, SortedMap.of),
   /** Running and recently finished operations, by id. */
-  operations: by(operation, ({ id }) => id, SortedMap.of),
+  operations: keyedList(operation, ({ id }) => id, SortedMap.of),
   /** Operations begun so far, which is also the greatest operation id. */
   operationsBegun: counter(),
   losses: list(loss),
   history: list(historyRow),
   /** Keyed by request id, in log order. */
-  requests: sentAs<ReadonlyMap<string, RequestRow>, readonly Request[]>(list(request), {
+  requests: encodedAs<ReadonlyMap<string, RequestRow>, readonly Request[]>(list(request), {
     to: (requests) => [...requests],
     from: (requests) => RequestTable.of(new Map(requests)),
   }),
@@ -191,7 +191,7 @@ export const storedState = struct({
   requestFloor: counter(),
   users: since(
     2,
-    by(user, ({ name }) => name, SortedMap.of),
+    keyedList(user, ({ name }) => name, SortedMap.of),
     noUsers,
   ),
   /** The greatest namespace id that was ahead of the index of its entry; 0 means none. */
@@ -206,7 +206,7 @@ export type ControlState = ValueOf<typeof storedState> & {
 };
 
 /** The records that are hashed one by one. */
-export const records = { node, shard, namespace, operation, loss, historyRow, request, user };
+export const recordShapes = { node, shard, namespace, operation, loss, historyRow, request, user };
 
 /** The state before the first command. */
 export const initialControlState: ControlState = {

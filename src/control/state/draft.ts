@@ -16,7 +16,7 @@ import type {
   NamespaceRecord,
   NodeRecord,
 } from "./control-state.js";
-import { type HistoryNote, HistoryNotes, historyWith } from "./history.js";
+import { appendHistory, type HistoryNote, HistoryNotes } from "./history.js";
 import {
   type HandOverRecord,
   handOverOf,
@@ -25,7 +25,7 @@ import {
   type OperationRecord,
   type Operations,
 } from "./operation.js";
-import { appended, withEntry } from "./ordered.js";
+import { appendBounded, withEntry } from "./ordered.js";
 
 /** The fields that only bootstrap sets. */
 export type InitialState = Pick<ControlState, "clusterId" | "settings" | "shards">;
@@ -36,11 +36,11 @@ export class Draft {
   /** The leader's wall clock, for display only. */
   readonly time: number;
   /** The user who submitted the command. */
-  readonly #by: string | undefined;
+  readonly #user: string | undefined;
   /** The index that the command's sender had applied. */
   readonly basisIndex: number;
   #state: ControlState;
-  #ownShards: Shard[] | undefined;
+  #shardsCopy: Shard[] | undefined;
   #mapChanged = false;
   #lastNamespaceId = 0;
   readonly #losses: LossRecord[] = [];
@@ -48,13 +48,13 @@ export class Draft {
 
   constructor(
     state: ControlState,
-    at: { index: number; time: number; basisIndex: number; by?: string | undefined },
+    entry: { index: number; time: number; basisIndex: number; by?: string | undefined },
   ) {
     this.#state = state;
-    this.index = at.index;
-    this.time = at.time;
-    this.#by = state.clusterVersion < 2 ? undefined : at.by;
-    this.basisIndex = at.basisIndex;
+    this.index = entry.index;
+    this.time = entry.time;
+    this.#user = state.clusterVersion < 2 ? undefined : entry.by;
+    this.basisIndex = entry.basisIndex;
   }
 
   /** The version whose rules apply to the command. */
@@ -75,7 +75,7 @@ export class Draft {
   }
 
   get shards(): readonly Shard[] {
-    return this.#ownShards ?? this.#state.shards;
+    return this.#shardsCopy ?? this.#state.shards;
   }
 
   get namespaces(): ReadonlyMap<string, NamespaceRecord> {
@@ -118,14 +118,14 @@ export class Draft {
 
   /** Replaces a shard's record; its configVersion becomes this command's index. */
   putShard(shard: Shard): void {
-    this.#ownShards ??= [...this.#state.shards];
-    this.#ownShards[shard.id] = { ...shard, configVersion: this.index as ConfigVersion };
+    this.#shardsCopy ??= [...this.#state.shards];
+    this.#shardsCopy[shard.id] = { ...shard, configVersion: this.index as ConfigVersion };
     this.#mapChanged = true;
   }
 
   /** Removes the shard with the highest id, after another shard has taken over its slots. */
   dropLastShard(): void {
-    this.#ownShards = this.shards.slice(0, -1);
+    this.#shardsCopy = this.shards.slice(0, -1);
     this.#mapChanged = true;
   }
 
@@ -161,10 +161,10 @@ export class Draft {
   }
 
   /** Adds an operation that begins now. Returns its id. */
-  beginOperation(begun: NewOperation): number {
+  beginOperation(operation: NewOperation): number {
     const id = this.#state.operationsBegun + 1;
     this.#change({ operationsBegun: id });
-    this.putOperation({ ...begun, id, beganAt: this.index, endedAt: undefined, outcome: "" });
+    this.putOperation({ ...operation, id, beganAt: this.index, endedAt: undefined, outcome: "" });
     return id;
   }
 
@@ -207,18 +207,18 @@ export class Draft {
 
   /** The state with all changes made. */
   finish(): ControlState {
-    const rows = this.#notes.rows({ index: this.index, time: this.time, by: this.#by });
+    const rows = this.#notes.rows({ index: this.index, time: this.time, by: this.#user });
     return {
       ...this.#state,
       appliedIndex: this.index,
       mapVersion: this.#mapChanged ? (this.index as MapVersion) : this.#state.mapVersion,
       shards: this.shards,
-      operations: withoutOldest(this.operations, this.inProgress),
-      losses: appended(this.losses, this.#losses, limits.lossRowsMax),
+      operations: pruneOperations(this.operations, this.inProgress),
+      losses: appendBounded(this.losses, this.#losses, limits.lossRowsMax),
       history:
         this.clusterVersion < 2
-          ? appended(this.#state.history, rows, limits.historyRowsMax)
-          : historyWith(this.#state.history, rows),
+          ? appendBounded(this.#state.history, rows, limits.historyRowsMax)
+          : appendHistory(this.#state.history, rows),
     };
   }
 
@@ -231,7 +231,7 @@ export class Draft {
  * Removes the operations that ended first, beyond the limit. Operations in progress stay, as do
  * their child moves, which record their progress.
  */
-function withoutOldest(operations: Operations, inProgress: Operations): Operations {
+function pruneOperations(operations: Operations, inProgress: Operations): Operations {
   if (operations.size - inProgress.size <= limits.operationRowsMax) return operations;
   const ended = [...operations.values()]
     .filter((one) => !isInProgress(one) && !(one.kind === "move" && inProgress.has(one.parent)))

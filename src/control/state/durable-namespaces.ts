@@ -1,7 +1,7 @@
 // Finds the durable namespaces of the cluster and of a shard (PROTOCOL §21).
 
 import type { NamespaceId } from "../../model/ids.js";
-import { homeSlotOf } from "../../model/one-slot.js";
+import { namespaceSlotOf } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { ControlState, NamespaceRecord } from "./control-state.js";
 
@@ -22,7 +22,7 @@ export function durableNamespaces({ namespaces }: Namespaces): readonly Namespac
 /** Whether keys of the namespace can be in these slots. */
 export function hasItemsIn({ id, config }: NamespaceRecord, { lo, hi }: SlotRange): boolean {
   if (!config.oneSlot) return true;
-  const home = homeSlotOf(id);
+  const home = namespaceSlotOf(id);
   return lo <= home && home <= hi;
 }
 

@@ -51,7 +51,7 @@ export type HistoryKind =
  * There may be hundreds of these rows, so they are removed first. A rebalance writes most of them.
  * Every shard of a failed node reports its loss, which the loss table also records.
  */
-const routine: ReadonlySet<string> = new Set<HistoryKind>([
+const routineKinds: ReadonlySet<string> = new Set<HistoryKind>([
   "hand-over",
   "move",
   "install",
@@ -63,7 +63,7 @@ const routine: ReadonlySet<string> = new Set<HistoryKind>([
  * Appends rows to the history. Beyond the limit the oldest routine rows go first while they fill
  * half of it, so that twenty minutes of moves do not push out last night's failover.
  */
-export function historyWith(
+export function appendHistory(
   history: readonly HistoryRow[],
   rows: readonly HistoryRow[],
 ): readonly HistoryRow[] {
@@ -72,9 +72,9 @@ export function historyWith(
   const max = limits.historyRowsMax;
   let surplus = all.length - max;
   if (surplus <= 0) return all;
-  let spare = all.filter(({ kind }) => routine.has(kind)).length - max / 2;
+  let spare = all.filter(({ kind }) => routineKinds.has(kind)).length - max / 2;
   const retained = all.filter(({ kind }) => {
-    if (surplus <= 0 || spare <= 0 || !routine.has(kind)) return true;
+    if (surplus <= 0 || spare <= 0 || !routineKinds.has(kind)) return true;
     surplus--;
     spare--;
     return false;

@@ -5,9 +5,9 @@
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
+  allReplicasOf,
   hasMember,
-  holdersOf,
-  isReplaced,
+  isShardIdReused,
   lastRenumbering,
   type Member,
   memberText,
@@ -26,7 +26,7 @@ type Violation = string | undefined;
  * Whether `after` may follow `before`, by one command or by several. Records that are the same
  * objects in both count as checked.
  */
-export function brokenInvariant(before: ControlState, after: ControlState): Violation {
+export function findViolation(before: ControlState, after: ControlState): Violation {
   return (
     countersViolation(before, after) ??
     shardsViolation(before, after) ??
@@ -40,7 +40,7 @@ export function brokenInvariant(before: ControlState, after: ControlState): Viol
 }
 
 /** Checks a state without its history, for instance one read from a snapshot. */
-export function brokenState(state: ControlState): Violation {
+export function findStateViolation(state: ControlState): Violation {
   for (const shard of state.shards) {
     const violation = shardViolation(state, shard);
     if (violation !== undefined) return violation;
@@ -100,7 +100,7 @@ function shardsViolation(before: ControlState, after: ControlState): Violation {
 /** Checks a shard's members: in-sync ones have replicas, and none is duplicated or stale (I15). */
 function shardViolation(state: ControlState, shard: Shard): Violation {
   const replicas = replicasOf(shard);
-  const holders = holdersOf(shard);
+  const holders = allReplicasOf(shard);
   const nodes = new Set(holders.map((member) => member.node));
   if (nodes.size !== holders.length) return "a node has two replicas of it";
   const stale = holders.find((member) => !isCurrent(state.nodes, member));
@@ -108,9 +108,9 @@ function shardViolation(state: ControlState, shard: Shard): Violation {
   if (shard.primary !== undefined && !hasMember(shard.inSync, shard.primary)) {
     return "the primary is not in its in-sync set";
   }
-  const settled = (member: Member) =>
+  const isComplete = (member: Member) =>
     hasMember(replicas, member) && !hasMember(shard.joining, member);
-  const outside = shard.inSync.find((member) => !settled(member));
+  const outside = shard.inSync.find((member) => !isComplete(member));
   if (outside !== undefined) return `${memberText(outside)} is in sync but has no complete replica`;
   if (new Set(shard.inSync.map(memberText)).size !== shard.inSync.length) {
     return "its in-sync set has a duplicate";
@@ -118,8 +118,8 @@ function shardViolation(state: ControlState, shard: Shard): Violation {
   if ((shard.epoch === 0) !== (shard.ordinal === 0)) return "an epoch without ordinal";
   if (shard.epoch > shard.configVersion) return "its epoch is ahead of its configVersion";
   if ((shard.staleEpoch ?? 0) > shard.epoch) return "its staleEpoch is ahead of its epoch";
-  const startsHere = shard.coldEpoch === shard.epoch;
-  if (shard.coldEpoch > shard.epoch || startsHere !== (shard.beginning === "cold")) {
+  const isColdEpoch = shard.coldEpoch === shard.epoch;
+  if (shard.coldEpoch > shard.epoch || isColdEpoch !== (shard.beginning === "cold")) {
     return "its coldEpoch does not match its last empty start";
   }
   return undefined;
@@ -131,9 +131,9 @@ function transitionViolation(
   after: Shard,
   index: { before: number; after: number },
 ): Violation {
-  const fresh = (version: number) => version > index.before && version <= index.after;
-  if (!fresh(after.configVersion)) return "it changed without a new configVersion";
-  const isSame = !isReplaced(before.epoch, after);
+  const isInBatch = (version: number) => version > index.before && version <= index.after;
+  if (!isInBatch(after.configVersion)) return "it changed without a new configVersion";
+  const isSame = !isShardIdReused(before.epoch, after);
   if (isSame && after.coldEpoch < before.coldEpoch) return "its coldEpoch decreased";
   if (after.epoch === before.epoch) {
     if (after.ordinal !== before.ordinal) return "I6: an ordinal without an epoch";
@@ -142,7 +142,7 @@ function transitionViolation(
     }
     return undefined;
   }
-  if (!fresh(after.epoch)) return `I6: epoch ${after.epoch} follows ${before.epoch}`;
+  if (!isInBatch(after.epoch)) return `I6: epoch ${after.epoch} follows ${before.epoch}`;
   if (after.ordinal <= before.ordinal) return "I6: an epoch without a new ordinal";
   return undefined;
 }

@@ -4,6 +4,7 @@
 
 import {
   counter,
+  enumOf,
   flag,
   joined,
   kindSince,
@@ -14,7 +15,6 @@ import {
   text,
   union,
   type ValueOf,
-  word,
 } from "../../base/shape.js";
 import { SortedMap } from "../../base/sorted-map.js";
 import type { Epoch, NodeId, ShardId, Slot } from "../../model/ids.js";
@@ -36,7 +36,7 @@ const commonFields = {
   /** Why the operation was aborted; empty while in progress and after success. */
   outcome: text(),
 };
-const onShard = {
+const shardFields = {
   ...commonFields,
   shard: counter<ShardId>(),
   /** The shard's epoch when the operation was requested. */
@@ -51,9 +51,9 @@ export const operation = joined(
      * Transfers the primary role to another in-sync replica. The shard refers to it in `pendingOp`.
      */
     "hand-over": struct({
-      ...onShard,
+      ...shardFields,
       to: member,
-      phase: word(["releasing", "done", "aborted", "superseded"]),
+      phase: enumOf(["releasing", "done", "aborted", "superseded"]),
       /** The primary choice to store in the shard's record; undefined if none was requested. */
       chosen: omittable(since(3, optional(choice), undefined), undefined),
     }),
@@ -63,38 +63,38 @@ export const operation = joined(
      * already has an in-sync replica, only the primary's role moves, and `from` keeps its replica.
      */
     move: struct({
-      ...onShard,
+      ...shardFields,
       from: member,
       to: member,
-      what: word(["copy", "role"]),
+      what: enumOf(["copy", "role"]),
       /** The drain, rebalance or merge that it is part of; 0 means none. */
       parent: counter(),
-      phase: word(["queued", "moving", "done", "aborted"]),
+      phase: enumOf(["queued", "moving", "done", "aborted"]),
     }),
     /** Moves all replicas off a node. */
     drain: struct({
       ...commonFields,
       node: text<NodeId>(),
-      phase: word(["moving", "done", "aborted"]),
+      phase: enumOf(["moving", "done", "aborted"]),
     }),
     /** Moves that were planned together. */
     rebalance: struct({
       ...commonFields,
       /** The initial number of moves. */
       moves: counter(),
-      phase: word(["moving", "done", "aborted"]),
+      phase: enumOf(["moving", "done", "aborted"]),
     }),
     /**
      * Splits a shard at a slot. Queued until the primary has paused the shard (a handover to
      * itself), which may take several attempts; then one log entry creates both shards.
      */
     split: struct({
-      ...onShard,
+      ...shardFields,
       /** The first slot of the new shard. */
       at: counter<Slot>(),
       /** The new shard, once it exists. */
       into: optional(counter<ShardId>()),
-      phase: word(["queued", "done", "aborted"]),
+      phase: enumOf(["queued", "done", "aborted"]),
       isAutomatic: omittable(since(3, optional(flag), undefined), undefined),
     }),
     /**
@@ -104,34 +104,34 @@ export const operation = joined(
     merge: kindSince(
       3,
       struct({
-        ...onShard,
+        ...shardFields,
         other: counter<ShardId>(),
         /** The previous id of the shard that took over the id of `other`. */
         renumbered: optional(counter<ShardId>()),
-        phase: word(["queued", "done", "aborted"]),
+        phase: enumOf(["queued", "done", "aborted"]),
       }),
     ),
   }),
 );
 
 export type OperationRecord = ValueOf<typeof operation>;
-type Of<Kind extends OperationRecord["kind"]> = Extract<OperationRecord, { kind: Kind }>;
-export type HandOverRecord = Of<"hand-over">;
-export type MoveRecord = Of<"move">;
-export type SplitOperation = Of<"split">;
-export type MergeOperation = Of<"merge">;
-export type DrainRecord = Of<"drain">;
-export type RebalanceRecord = Of<"rebalance">;
+type OperationOf<Kind extends OperationRecord["kind"]> = Extract<OperationRecord, { kind: Kind }>;
+export type HandOverRecord = OperationOf<"hand-over">;
+export type MoveRecord = OperationOf<"move">;
+export type SplitOperation = OperationOf<"split">;
+export type MergeOperation = OperationOf<"merge">;
+export type DrainRecord = OperationOf<"drain">;
+export type RebalanceRecord = OperationOf<"rebalance">;
 
 /** Operations by id, in the order of their ids. */
 export type Operations = ReadonlyMap<number, OperationRecord>;
 
-type Begun<T> = T extends OperationRecord
+type WithoutProgress<T> = T extends OperationRecord
   ? Omit<T, "id" | "beganAt" | "endedAt" | "outcome">
   : never;
 
 /** The fields that the initiator of an operation provides. */
-export type NewOperation = Begun<OperationRecord>;
+export type NewOperation = WithoutProgress<OperationRecord>;
 
 export function isInProgress(operation: OperationRecord): boolean {
   return operation.endedAt === undefined;
@@ -162,7 +162,7 @@ export function splitSlotOf(inProgress: Operations, shard: Shard | undefined): S
 }
 
 /** Returns the merge in progress. There is at most one, and no concurrent split. */
-export function mergeOf(inProgress: Operations): MergeOperation | undefined {
+export function activeMerge(inProgress: Operations): MergeOperation | undefined {
   for (const one of inProgress.values()) if (one.kind === "merge") return one;
   return undefined;
 }
@@ -170,7 +170,7 @@ export function mergeOf(inProgress: Operations): MergeOperation | undefined {
 /**
  * The shards that pause for a merge: the merged pair, and the last shard, which gets the freed id.
  */
-export function pausedBy(merge: MergeOperation, shards: readonly Shard[]): readonly Shard[] {
+export function shardsPausedBy(merge: MergeOperation, shards: readonly Shard[]): readonly Shard[] {
   const ids = new Set([merge.shard, merge.other, shards.length - 1]);
   return [...ids].flatMap((id) => shards[id] ?? []);
 }

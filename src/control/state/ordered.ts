@@ -23,7 +23,11 @@ export function inKeyOrder<K extends string | number, V>(
 }
 
 /** The list with `more` appended, without the oldest elements beyond `max`. */
-export function appended<T>(list: readonly T[], more: readonly T[], max: number): readonly T[] {
+export function appendBounded<T>(
+  list: readonly T[],
+  more: readonly T[],
+  max: number,
+): readonly T[] {
   if (more.length === 0) return list;
   return [...list, ...more].slice(-max);
 }

@@ -17,10 +17,10 @@ import { type ControlState, type NamespaceRecord, readModeOf } from "./control-s
 export function policyOf({ settings, namespaces, users }: ControlState): Policy {
   const regionDefaults = settings.home === "" ? regionSettingTexts(defaultSettings) : {};
   return {
-    cluster: without(regionDefaults, clusterTexts(settings)),
+    cluster: omitDefaults(regionDefaults, clusterTexts(settings)),
     namespaces: Array.from(namespaces.values(), (record) => ({
       name: record.name,
-      settings: without(namespaceDefaults, namespaceTexts(record)),
+      settings: omitDefaults(namespaceDefaults, namespaceTexts(record)),
     })),
     users: [...users.values()]
       .filter(({ name }) => name !== adminName)
@@ -47,7 +47,8 @@ function changesOf<T>(
     if (from === to) return [];
     const action = from === undefined ? "create" : to === undefined ? "delete" : "update";
     const hidden = action === "update" ? {} : namespaceDefaults;
-    const texts = (one: T | undefined) => (one === undefined ? {} : without(hidden, textsOf(one)));
+    const texts = (one: T | undefined) =>
+      one === undefined ? {} : omitDefaults(hidden, textsOf(one));
     const fields = fieldChanges(texts(from), texts(to));
     return action === "update" && fields.length === 0 ? [] : [{ kind, name, action, fields }];
   });
@@ -73,7 +74,7 @@ function roleTexts({ grants }: User): SettingTexts {
   return Object.fromEntries(namespacesByRole(grants).map(([role, on]) => [role, on.join(", ")]));
 }
 
-function without(defaults: SettingTexts, texts: SettingTexts): SettingTexts {
+function omitDefaults(defaults: SettingTexts, texts: SettingTexts): SettingTexts {
   return Object.fromEntries(
     Object.entries(texts).filter(([name, text]) => text !== defaults[name]),
   );

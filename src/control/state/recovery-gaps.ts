@@ -19,21 +19,21 @@ export function withGap(
   if (clusterVersion < checkedRecoverySince) return shard;
   const { slots, ordinal, gaps = [] } = shard;
   const gap = { epoch: index as Epoch, slots, after, before: firstSequence(ordinal) };
-  return { ...shard, gaps: bounded([...gaps, gap]) };
+  return { ...shard, gaps: limitGaps([...gaps, gap]) };
 }
 
 export function mergedGaps(parts: readonly Shard[]): Shard["gaps"] {
   const all = parts.flatMap(({ gaps }) => gaps ?? []).sort((a, b) => a.epoch - b.epoch);
-  return all.length === 0 ? undefined : bounded(all);
+  return all.length === 0 ? undefined : limitGaps(all);
 }
 
 /** Merges the oldest gaps. A wider gap is safe: it only retains more files. */
-function bounded(gaps: readonly RecoveryGap[]): readonly RecoveryGap[] {
+function limitGaps(gaps: readonly RecoveryGap[]): readonly RecoveryGap[] {
   const [a, b, ...rest] = gaps;
   if (gaps.length <= gapsMax || a === undefined || b === undefined) return gaps;
   const lo = Math.min(a.slots.lo, b.slots.lo) as Slot;
   const hi = Math.max(a.slots.hi, b.slots.hi) as Slot;
   const after = Math.min(a.after, b.after) as Sequence;
   const before = Math.max(a.before, b.before) as Sequence;
-  return bounded([{ epoch: b.epoch, slots: { lo, hi }, after, before }, ...rest]);
+  return limitGaps([{ epoch: b.epoch, slots: { lo, hi }, after, before }, ...rest]);
 }

@@ -3,7 +3,7 @@
 // agree.
 
 import type { NodeId } from "../../model/ids.js";
-import type { Offer as PlainOffer, Shard } from "../../model/shard-map.js";
+import type { RecoveryOffer as PlainOffer, Shard } from "../../model/shard-map.js";
 import type { ControlState } from "./control-state.js";
 import { hasItemsIn } from "./durable-namespaces.js";
 import { checkedRecoverySince } from "./recovery-gaps.js";
@@ -11,7 +11,7 @@ import { isEligible, memberOf } from "./registry.js";
 
 type Offer = PlainOffer & { readonly problem: string | undefined };
 
-export type Source =
+export type RecoverySource =
   | { readonly kind: "restore"; readonly offer: Offer }
   /** No node has any data to restore. */
   | { readonly kind: "empty" }
@@ -19,7 +19,7 @@ export type Source =
 
 type Cluster = Pick<ControlState, "nodes" | "settings" | "clusterVersion">;
 
-export function sourceOf(cluster: Cluster, shard: Shard): Source {
+export function recoverySourceOf(cluster: Cluster, shard: Shard): RecoverySource {
   const { nodes, clusterVersion } = cluster;
   const { recovery } = shard;
   if (recovery === undefined) return { kind: "wait", nodes: [] };
@@ -34,14 +34,14 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   if (exact !== undefined) {
     // A journal restored from a backup looks exact. Only another journal can disprove that.
     // ⚑ exact-offers-are-compared
-    const waits = compares && !notesOf(shard)?.isComparisonOver && !recovery.isOverdue;
+    const waits = compares && !recoveryNotesOf(shard)?.isComparisonOver && !recovery.isOverdue;
     const members = waits ? awaited.filter((node) => isMember(shard, node)) : [];
     if (members.length > 0) return { kind: "wait", nodes: members };
     return { kind: "restore", offer: exact };
   }
 
   const unanswered = [...nodes.values()]
-    .filter((node) => isEligible(nodes, memberOf(node)) && !isAmong(responses, node.id))
+    .filter((node) => isEligible(nodes, memberOf(node)) && !hasResponded(responses, node.id))
     .map(({ id }) => id);
   // ⚑ live-nodes-are-awaited
   if (unanswered.length > 0 && !recovery.isOverdue) return { kind: "wait", nodes: unanswered };
@@ -52,7 +52,7 @@ export function sourceOf(cluster: Cluster, shard: Shard): Source {
   if (awaited.length > 0 && (!recovery.isOverdue || best === undefined)) {
     return { kind: "wait", nodes: awaited };
   }
-  const damaged = unrepairable(shard, responses, best);
+  const damaged = unrepairableNodes(shard, responses, best);
   // ⚑ damage-awaits-the-operator
   if (damaged.length > 0 && !recovery.isForced) return { kind: "wait", nodes: damaged };
   return best === undefined ? { kind: "empty" } : { kind: "restore", offer: best };
@@ -66,12 +66,12 @@ export function isConfirmed(shard: Shard, chosen: PlainOffer): boolean {
   });
 }
 
-export function notesOf({ recovery, recoveryNotes }: Shard): Shard["recoveryNotes"] {
+export function recoveryNotesOf({ recovery, recoveryNotes }: Shard): Shard["recoveryNotes"] {
   return recoveryNotes?.since === recovery?.since ? recoveryNotes : undefined;
 }
 
 export function offersOf(shard: Shard): Offer[] {
-  const problems = notesOf(shard)?.problems;
+  const problems = recoveryNotesOf(shard)?.problems;
   return (shard.recovery?.offers ?? []).map((offer) => {
     return { problem: problems?.find(({ node }) => node === offer.by.node)?.problem, ...offer };
   });
@@ -90,22 +90,22 @@ function awaitedNodes(
   const absent = recoverySet.filter(({ node, storeId }) => {
     const record = nodes.get(node);
     const mayReturn = record?.storeId === storeId && record.state !== "GONE";
-    return mayReturn && !isAmong(responses, node) && settings.journal !== "off";
+    return mayReturn && !hasResponded(responses, node) && settings.journal !== "off";
   });
   const failed = responses.filter(({ isFailed }) => isFailed).map(({ by }) => by);
   return [...absent, ...failed].map(({ node }) => node);
 }
 
 /** The nodes whose damaged journals no other member's journal can replace. */
-function unrepairable(
+function unrepairableNodes(
   shard: Shard,
   responses: readonly Offer[],
   best: Offer | undefined,
 ): NodeId[] {
-  const ofMembers = responses.filter(({ by }) => isMember(shard, by.node));
-  if (ofMembers.some((offer) => offer.isWhole && isIntact(offer))) return [];
+  const memberOffers = responses.filter(({ by }) => isMember(shard, by.node));
+  if (memberOffers.some((offer) => offer.isWhole && isIntact(offer))) return [];
   return responses
-    .filter((offer) => best === undefined || offer === best || ofMembers.includes(offer))
+    .filter((offer) => best === undefined || offer === best || memberOffers.includes(offer))
     .flatMap(({ by, problem, isFailed }) => (problem === undefined || isFailed ? [] : by.node));
 }
 
@@ -117,7 +117,7 @@ function isMember({ recoverySet = [] }: Shard, node: NodeId): boolean {
   return recoverySet.some((member) => member.node === node);
 }
 
-function isAmong(responses: readonly Offer[], node: NodeId): boolean {
+function hasResponded(responses: readonly Offer[], node: NodeId): boolean {
   return responses.some(({ by }) => by.node === node);
 }
 
@@ -145,7 +145,7 @@ export function recoveringNamespaces(state: ControlState): RecoveringNamespace[]
       ? own.filter(({ lockWait }) => lockWait?.namespaces.some(({ id }) => id === namespace.id))
       : closed;
     if (shards.length === 0) return [];
-    const sources = closed.map((shard) => sourceOf(state, shard));
+    const sources = closed.map((shard) => recoverySourceOf(state, shard));
     const awaited = [...new Set(sources.flatMap((one) => (one.kind === "wait" ? one.nodes : [])))];
     const responses = closed.flatMap((shard) => responsesOf(state, shard));
     const damage = problemsOf(responses.filter(({ isFailed }) => !isFailed));

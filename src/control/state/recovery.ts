@@ -6,7 +6,7 @@ import { limits } from "../../model/limits.js";
 import { ordinalLimit } from "../../model/sequence.js";
 import type { ControlState } from "./control-state.js";
 import { isInProgress, type Operations } from "./operation.js";
-import { appended } from "./ordered.js";
+import { appendBounded } from "./ordered.js";
 
 /**
  * How far the new generation starts above the old one, in log indexes and terms. Surviving old
@@ -49,9 +49,9 @@ export function recoveredState(
       // Discard the recovery's offers and timeouts. The first cold start closes the shard again.
       recovery: undefined,
     })),
-    operations: ended(lost.operations, index, reason),
+    operations: abortOperations(lost.operations, index, reason),
     inProgress: new Map(),
-    history: appended(lost.history, [row], limits.historyRowsMax),
+    history: appendBounded(lost.history, [row], limits.historyRowsMax),
     // It is unknown whether requests in flight at that time were applied.
     // ⚑ recovery-expires-requests
     requestFloor: index,
@@ -66,7 +66,7 @@ function laterOrdinal(ordinal: number): number {
   return ordinal === 0 ? 0 : Math.min(ordinal + unknownEpochsMax, ordinalLimit - 2);
 }
 
-function ended(operations: Operations, index: number, outcome: string): Operations {
+function abortOperations(operations: Operations, index: number, outcome: string): Operations {
   return new Map(
     [...operations].map(([id, one]) => {
       return [id, isInProgress(one) ? { ...one, phase: "aborted", outcome, endedAt: index } : one];

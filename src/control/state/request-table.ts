@@ -64,7 +64,7 @@ export class RequestTable implements ReadonlyMap<string, RequestRow> {
   }
 
   /** The first request, and the table without it. The table must not be empty. */
-  shifted(): { readonly first: Request; readonly rest: RequestTable } {
+  withoutFirst(): { readonly first: Request; readonly rest: RequestTable } {
     const entry = this.#inOrder.entries().next().value;
     assert(entry !== undefined, "a table that gives requests up has some");
     const [number, first] = entry;

@@ -15,7 +15,7 @@ export type Site = {
   readonly copies: number;
 };
 
-type SiteBasis = Pick<ControlState, "settings" | "nodes">;
+type SiteInputs = Pick<ControlState, "settings" | "nodes">;
 
 /**
  * The sites of all shards' replicas, starting with the site of the primaries. While the home region
@@ -23,7 +23,7 @@ type SiteBasis = Pick<ControlState, "settings" | "nodes">;
  * @param excluding nodes to ignore, in addition to GONE nodes
  */
 export function sitesOf(
-  { settings, nodes }: SiteBasis,
+  { settings, nodes }: SiteInputs,
   excluding: ReadonlySet<NodeId> = new Set(),
 ): readonly Site[] {
   const { home, nextRegion, survive, copies } = settings;
@@ -31,7 +31,7 @@ export function sitesOf(
   const counted = [...nodes.values()].filter(
     (node) => node.state !== "GONE" && !excluding.has(node.id) && holdsItems(node),
   );
-  const [first, second] = regionsFrom([home, nextRegion], counted);
+  const [first, second] = rankRegions([home, nextRegion], counted);
   if (first === undefined) return [{ region: home, wanted: copies, copies }];
   // A region cannot hold more replicas than it has nodes.
   const site = (region: string, wanted: number): Site => {
@@ -44,24 +44,28 @@ export function sitesOf(
 }
 
 /** Whether the node belongs to the site. */
-export function isAt({ region }: Site, node: { readonly region: string } | undefined): boolean {
+export function isAtSite({ region }: Site, node: { readonly region: string } | undefined): boolean {
   return region === undefined || node?.region === region;
 }
 
 /** How many of these nodes are at the site. */
-export function countAt(site: Site, ids: readonly NodeId[], nodes: SiteBasis["nodes"]): number {
+export function countAtSite(
+  site: Site,
+  ids: readonly NodeId[],
+  nodes: SiteInputs["nodes"],
+): number {
   return site.region === undefined
     ? ids.length
-    : ids.filter((id) => isAt(site, nodes.get(id))).length;
+    : ids.filter((id) => isAtSite(site, nodes.get(id))).length;
 }
 
 /** The total number of replicas per shard across all sites. */
-export function replicasAt(sites: readonly Site[]): number {
+export function totalReplicas(sites: readonly Site[]): number {
   return sites.reduce((sum, { copies }) => sum + copies, 0);
 }
 
 /** The regions that have nodes: the chosen ones in order, then the others by descending memory. */
-function regionsFrom(chosen: readonly string[], nodes: readonly NodeRecord[]): readonly string[] {
+function rankRegions(chosen: readonly string[], nodes: readonly NodeRecord[]): readonly string[] {
   const rank = (region: string): number => {
     const rank = chosen.indexOf(region);
     return rank < 0 ? chosen.length : rank;

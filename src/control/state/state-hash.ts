@@ -6,7 +6,7 @@ import { hash32, mix32 } from "../../base/hash.js";
 import { counter, type Shape, since, struct } from "../../base/shape.js";
 import { type MapPart, memoizeByPart, SortedMap } from "../../base/sorted-map.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
-import { type ControlState, records, storedState } from "./control-state.js";
+import { type ControlState, recordShapes, storedState } from "./control-state.js";
 import { RequestTable } from "./request-table.js";
 
 const { appliedIndex, mapVersion, clusterId, settings, operationsBegun, requestFloor } =
@@ -51,11 +51,11 @@ class StateHasher {
   /** The latest list of each kind, with the hashes of its records. */
   readonly #lists = new Map<unknown, { list: readonly unknown[]; hashes: Uint32Array }>();
 
-  readonly #nodes = this.#hasherOf(records.node);
-  readonly #namespaces = this.#hasherOf(records.namespace);
-  readonly #operations = this.#hasherOf(records.operation);
-  readonly #requests = this.#hasherOf(records.request);
-  readonly #users = this.#hasherOf(records.user);
+  readonly #nodes = this.#hasherOf(recordShapes.node);
+  readonly #namespaces = this.#hasherOf(recordShapes.namespace);
+  readonly #operations = this.#hasherOf(recordShapes.operation);
+  readonly #requests = this.#hasherOf(recordShapes.request);
+  readonly #users = this.#hasherOf(recordShapes.user);
 
   constructor(version: ClusterVersion) {
     this.#version = version;
@@ -66,16 +66,16 @@ class StateHasher {
   }
 
   #hashOfState(state: ControlState): number {
-    const writer = new Writer(128).at(this.#version);
+    const writer = new Writer(128).withVersion(this.#version);
     scalarFields.write(writer, state);
     const { nodes, shards, namespaces, operations, losses, history, requests, users } = state;
     const parts = [
       this.#nodes(nodes),
-      this.#hashOfList(shards, records.shard),
+      this.#hashOfList(shards, recordShapes.shard),
       this.#namespaces(namespaces),
       this.#operations(operations),
-      this.#hashOfList(losses, records.loss),
-      this.#hashOfList(history, records.historyRow),
+      this.#hashOfList(losses, recordShapes.loss),
+      this.#hashOfList(history, recordShapes.historyRow),
       this.#requests(RequestTable.of(requests).inOrder),
     ];
     if (this.#version >= 2) parts.push(this.#users(users));
@@ -99,7 +99,7 @@ class StateHasher {
         hashes[at] = cached ?? this.#hashOf(record, shape);
       }
       this.#lists.set(shape, { list, hashes });
-      return combined([hashes]);
+      return combineHashes([hashes]);
     });
   }
 
@@ -116,14 +116,14 @@ class StateHasher {
     return (map) =>
       this.#memoized(map, () => {
         const { parts } = SortedMap.of(map);
-        if (this.#version < 2) return combined(parts.map(hashesOf));
+        if (this.#version < 2) return combineHashes(parts.map(hashesOf));
         return parts.map(sumOf).reduce(sum32, 0);
       });
   }
 
   #hashOf<T extends object>(record: T, shape: Shape<T>): number {
     return this.#memoized(record, () => {
-      const writer = new Writer(128).at(this.#version);
+      const writer = new Writer(128).withVersion(this.#version);
       shape.write(writer, record);
       return hash32(writer.finish());
     });
@@ -142,7 +142,7 @@ function sum32(a: number, b: number): number {
   return (a + b) >>> 0;
 }
 
-function combined(hashes: readonly Uint32Array[]): number {
+function combineHashes(hashes: readonly Uint32Array[]): number {
   let hash = 0;
   for (const partHashes of hashes) for (const one of partHashes) hash = mix32(hash ^ one);
   return hash;

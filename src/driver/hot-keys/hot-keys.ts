@@ -6,7 +6,7 @@ import { after, type Instant } from "../../base/time.js";
 import type { HotHint } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";
-import { KeySampler, type KeyUse } from "./key-sampler.js";
+import { KeySampler, type KeyUsage } from "./key-sampler.js";
 
 /** A hot key. Rates are per second, measured in the last window. */
 export type HotKey = {
@@ -54,7 +54,7 @@ export class HotKeys {
   #hot: readonly MitigatedKey[] = [];
   /** The node's capacity, in request cost per second. */
   #capacity: number;
-  #windowFrom: Instant | undefined;
+  #windowStart: Instant | undefined;
   #busy = 0;
 
   readonly #capacityMin: number;
@@ -91,9 +91,9 @@ export class HotKeys {
 
   /** Evaluates the last window once it has ended. */
   tick(now: Instant): void {
-    const from = this.#windowFrom;
+    const from = this.#windowStart;
     if (from !== undefined && now - from < windowMs) return;
-    this.#windowFrom = now;
+    this.#windowStart = now;
     const { uses, cost } = this.sampler.drain();
     const busy = this.#busyShare();
     this.#busy = busy;
@@ -104,11 +104,11 @@ export class HotKeys {
     this.#evaluate(uses, seconds, now);
   }
 
-  #evaluate(uses: readonly KeyUse[], seconds: number, now: Instant): void {
+  #evaluate(uses: readonly KeyUsage[], seconds: number, now: Instant): void {
     const hot: MitigatedKey[] = [];
     const before = new Set(this.#hot);
     for (const use of uses) {
-      const previous = this.#hot.find((one) => isSame(one, use));
+      const previous = this.#hot.find((one) => isSameKey(one, use));
       // A near-cached key would otherwise appear cold, lose its hint and become hot again ⚑.
       // ⚑ near-reads-count
       const demand = use.cost + use.nearReads;
@@ -118,7 +118,7 @@ export class HotKeys {
       const until = isHot ? after(now, hintMs) : (previous?.until ?? now);
       if (until > now) {
         const load = use.cost / seconds / this.#capacity;
-        hot.push(mitigated(use, { previous, weight, load, seconds, now, until }));
+        hot.push(toMitigatedKey(use, { previous, weight, load, seconds, now, until }));
       }
     }
     // Keep the hints of keys that have cooled down until they expire.
@@ -130,13 +130,13 @@ export class HotKeys {
 
 const zeroUsage = { weight: 0, load: 0, reads: 0, nearReads: 0, writes: 0, bytes: 0 } as const;
 
-function isSame(one: HotKey, { namespace, key }: KeyUse): boolean {
+function isSameKey(one: HotKey, { namespace, key }: KeyUsage): boolean {
   return one.namespace === namespace && bytesEqual(one.key, key);
 }
 
-function mitigated(
-  { namespace, key, reads, nearReads, writes, bytes }: KeyUse,
-  at: {
+function toMitigatedKey(
+  { namespace, key, reads, nearReads, writes, bytes }: KeyUsage,
+  stats: {
     readonly previous: MitigatedKey | undefined;
     readonly weight: number;
     readonly load: number;
@@ -145,7 +145,7 @@ function mitigated(
     readonly until: Instant;
   },
 ): MitigatedKey {
-  const { previous, weight, load, seconds, now, until } = at;
+  const { previous, weight, load, seconds, now, until } = stats;
   const perWrite = previous?.isKept === true ? readsToStayCached : readsToCache;
   // ⚑ rewritten-is-not-kept
   const isKept = reads + nearReads >= perWrite * writes;

@@ -7,7 +7,7 @@ import { SpaceSaving } from "../../base/space-saving.js";
 import type { ResolvedNamespace } from "../../model/shard-store.js";
 
 /** A key's usage during an interval. */
-export type KeyUse = {
+export type KeyUsage = {
   readonly namespace: string;
   readonly key: Uint8Array;
   reads: number;
@@ -29,7 +29,7 @@ const bytesPerUnit = 8192;
 /** A key's bytes are copied only after this many samples, since most keys never recur. */
 const samplesToStoreKey = 2;
 
-type SampledKey = Omit<KeyUse, "key"> & { key: Uint8Array | undefined; seen: number };
+type SampledKey = Omit<KeyUsage, "key"> & { key: Uint8Array | undefined; samples: number };
 
 export class KeySampler {
   readonly #heaviest = new SpaceSaving(capacity);
@@ -45,11 +45,11 @@ export class KeySampler {
   #cost = 0;
 
   /** Whether to sample this request. Call this once per request. */
-  isNext(): boolean {
+  shouldSample(): boolean {
     return --this.#skip <= 0;
   }
 
-  /** Samples a read that {@link isNext} has selected. @param bytes the size of the value */
+  /** Samples a read that {@link shouldSample} has selected. @param bytes the size of the value */
   read(namespace: ResolvedNamespace, key: Uint8Array, bytes: number): void {
     this.#sample(namespace, key, "reads", bytes);
   }
@@ -60,7 +60,7 @@ export class KeySampler {
   }
 
   /** Counts near cache hits, which cost the node nothing but add to the key's weight. */
-  near(namespace: ResolvedNamespace, key: Uint8Array, reads: number): void {
+  recordNearHits(namespace: ResolvedNamespace, key: Uint8Array, reads: number): void {
     const at = this.#indexOf(namespace, key);
     this.#heaviest.add(at, reads);
     const use = this.#uses[at];
@@ -70,8 +70,8 @@ export class KeySampler {
   }
 
   /** Returns and resets the usage by key and the total cost of all requests. */
-  drain(): { readonly uses: readonly KeyUse[]; readonly cost: number } {
-    const uses = this.#uses.filter((use): use is SampledKey & KeyUse => use.key !== undefined);
+  drain(): { readonly uses: readonly KeyUsage[]; readonly cost: number } {
+    const uses = this.#uses.filter((use): use is SampledKey & KeyUsage => use.key !== undefined);
     const cost = this.#cost;
     this.#heaviest.clear();
     this.#uses.length = 0;
@@ -101,7 +101,7 @@ export class KeySampler {
     use.bytes += weight * bytes;
     use.cost += cost;
     // The caller may reuse the bytes of the key.
-    if (++use.seen === samplesToStoreKey) use.key ??= key.slice();
+    if (++use.samples === samplesToStoreKey) use.key ??= key.slice();
   }
 
   #indexOf({ id, name }: ResolvedNamespace, key: Uint8Array): number {
@@ -109,7 +109,7 @@ export class KeySampler {
     const existing = this.#heaviest.find(hash);
     if (existing >= 0) return existing;
     const at = this.#heaviest.take(hash);
-    const none = { reads: 0, writes: 0, nearReads: 0, bytes: 0, cost: 0, seen: 0 };
+    const none = { reads: 0, writes: 0, nearReads: 0, bytes: 0, cost: 0, samples: 0 };
     this.#uses[at] = { namespace: name, key: undefined, ...none };
     return at;
   }

@@ -17,12 +17,12 @@ export class KeyUses {
   /** Counts a read of this many bytes. Returns the key's hot key hint, if any. */
   read(namespace: ResolvedNamespace, key: Uint8Array, bytes: number): HotHint | undefined {
     const { sampler } = this.#hotKeys;
-    if (sampler.isNext()) sampler.read(namespace, key, bytes);
+    if (sampler.shouldSample()) sampler.read(namespace, key, bytes);
     return this.#hotKeys.hint(namespace, key);
   }
 
   /** Counts a sampled fast path request with a value of this many bytes. */
-  plain(item: PlainItem, use: "read" | "write", bytes: number): void {
+  recordFastPath(item: PlainItem, use: "read" | "write", bytes: number): void {
     const namespace = this.#store.configOf(item.namespace);
     if (namespace !== undefined) this.#hotKeys.sampler[use](namespace, item.key, bytes);
   }
@@ -36,7 +36,7 @@ export class KeyUses {
 
   write(request: MutationRequest): void {
     const { sampler } = this.#hotKeys;
-    if (!sampler.isNext() || request.kind === "invalidate") return;
+    if (!sampler.shouldSample() || request.kind === "invalidate") return;
     const namespace = this.#store.resolve(request.namespace);
     const bytes = request.kind === "set" ? request.value.length : 0;
     const use = request.kind === "step" && request.isRead ? "read" : "write";
@@ -44,17 +44,17 @@ export class KeyUses {
   }
 
   /** Counts the lookups of an atomic operation after its first, which {@link write} has counted. */
-  furtherReads(name: string, keys: readonly Uint8Array[] = []): void {
+  recordExtraReads(name: string, keys: readonly Uint8Array[] = []): void {
     const { sampler } = this.#hotKeys;
     for (let at = 1; at < keys.length; at++) {
-      const namespace = sampler.isNext() ? this.#store.resolve(name) : undefined;
+      const namespace = sampler.shouldSample() ? this.#store.resolve(name) : undefined;
       if (namespace !== undefined) sampler.read(namespace, keys[at] as Uint8Array, 0);
     }
   }
 
   /** Counts hits in clients' near caches. */
-  near(name: string, key: Uint8Array, reads: number): void {
+  recordNearHits(name: string, key: Uint8Array, reads: number): void {
     const namespace = this.#store.resolve(name);
-    if (namespace !== undefined) this.#hotKeys.sampler.near(namespace, key, reads);
+    if (namespace !== undefined) this.#hotKeys.sampler.recordNearHits(namespace, key, reads);
   }
 }

@@ -10,7 +10,7 @@ import type { StoreError } from "../../ports/log-store.js";
 import { type SegmentHeader, segmentHeader } from "./segment-format.js";
 import { readSegment } from "./segment-reader.js";
 import { overlapOf, withoutRange } from "./slot-ranges.js";
-import { resultOf, type Task } from "./task.js";
+import { awaitResult, type Task } from "./task.js";
 
 export type Segment = {
   readonly file: number;
@@ -28,7 +28,7 @@ export type Segment = {
   bytes: number;
 };
 
-type Found = Pick<Segment, "header" | "first" | "readError"> | "torn";
+type HeaderResult = Pick<Segment, "header" | "first" | "readError"> | "torn";
 type Done = (error: StoreError | undefined) => void;
 
 const allSlots: SlotRange = { lo: 0 as Slot, hi: (slotCount - 1) as Slot };
@@ -44,20 +44,20 @@ export class Catalog {
   /** Files left in this data directory under previous store ids. */
   readonly foreign = new Map<StoreId, number[]>();
   readonly #segments = new Map<number, Segment>();
-  readonly #earlier: readonly number[];
+  readonly #existingFiles: readonly number[];
   readonly #storeId: StoreId | undefined;
 
   /** @param storeId undefined means that the files are only read, whichever store wrote them */
   constructor(files: JournalFiles, storeId: StoreId | undefined) {
     this.#storeId = storeId;
     this.files = files;
-    this.#earlier = files.list();
-    this.isLoaded = this.#earlier.length === 0;
+    this.#existingFiles = files.list();
+    this.isLoaded = this.#existingFiles.length === 0;
   }
 
   /** Reads the headers of the segments that earlier processes wrote. */
   *load(): Task<void> {
-    for (const file of this.#earlier) this.#register(file, yield* this.#headerOf(file));
+    for (const file of this.#existingFiles) this.#register(file, yield* this.#readHeader(file));
     this.isLoaded = true;
   }
 
@@ -65,7 +65,7 @@ export class Catalog {
   *reload(): Task<void> {
     for (const { file, readError } of this.newestFirst()) {
       if (readError === undefined) continue;
-      const found = yield* this.#headerOf(file);
+      const found = yield* this.#readHeader(file);
       if (this.get(file)?.readError !== undefined) this.#register(file, found);
     }
   }
@@ -117,9 +117,9 @@ export class Catalog {
 
   /**
    * The closed segments that newer bases have superseded for all their slots, oldest first.
-   * @param neededOf the parts of these slots that this node must still be able to restore
+   * @param neededSlots the parts of these slots that this node must still be able to restore
    */
-  obsolete(neededOf: (slots: SlotRange) => readonly SlotRange[]): Segment[] {
+  findObsolete(neededSlots: (slots: SlotRange) => readonly SlotRange[]): Segment[] {
     const ancestors = new Set<Segment>();
     const bases: SlotRange[] = [];
     const obsolete: Segment[] = [];
@@ -130,7 +130,7 @@ export class Catalog {
       else {
         const newer = bases.filter((base) => overlapOf(base, slots) !== undefined);
         // ⚑ segments-await-newer-bases
-        const uncovered = newer.reduce(withoutRange, neededOf(slots));
+        const uncovered = newer.reduce(withoutRange, neededSlots(slots));
         if (uncovered.length === 0) obsolete.push(segment);
       }
       if (segment.hasSyncedBase) bases.push(slots);
@@ -151,7 +151,7 @@ export class Catalog {
     return header.parents.flatMap(({ file }) => this.#segments.get(file) ?? []);
   }
 
-  #register(file: number, found: Found): void {
+  #register(file: number, found: HeaderResult): void {
     this.#segments.delete(file);
     const own = this.#storeId;
     if (found === "torn") {
@@ -164,7 +164,7 @@ export class Catalog {
     }
   }
 
-  *#headerOf(file: number): Task<Found> {
+  *#readHeader(file: number): Task<HeaderResult> {
     let header: SegmentHeader | undefined;
     let first = noSequence;
     try {
@@ -172,14 +172,14 @@ export class Catalog {
         files: this.files,
         file,
         bytesMax: 1,
-        take: ({ body, last }) => {
+        onFrame: ({ body, last }) => {
           first = last;
           header = segmentHeader.decode(body);
           return undefined;
         },
       });
       if (header !== undefined || !isIntact) return { header, first };
-      const synced = yield* resultOf<number>((done) => this.files.syncedBytes(file, done));
+      const synced = yield* awaitResult<number>((done) => this.files.syncedBytes(file, done));
       return synced === 0 ? "torn" : { header, first };
     } catch (error) {
       return { header, first, readError: error instanceof Error ? error.message : String(error) };

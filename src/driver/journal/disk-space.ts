@@ -1,7 +1,7 @@
 // Budgets the disk space of a node's journals (PROTOCOL §21). Growth stops while there is room to
 // journal deletions and to rewrite the largest shard, which both compaction and a restart require.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { Clock } from "../../ports/clock.js";
 import type { JournalFiles } from "../../ports/journal-files.js";
 
@@ -16,7 +16,7 @@ type Base = {
   readonly segment: { readonly state: string; readonly hasSyncedBase: boolean };
 };
 
-export type DiskSpaceParts = {
+export type DiskSpaceDeps = {
   readonly files: JournalFiles;
   readonly clock: Clock;
   readonly journals: () => readonly SpaceUser[];
@@ -30,13 +30,13 @@ const deletionMs = 2000;
 
 export class DiskSpace {
   isLow = false;
-  readonly #parts: DiskSpaceParts;
+  readonly #deps: DiskSpaceDeps;
   readonly #bases = new Map<Base, { readonly expected: number; endsAt?: Instant }>();
   #neededBytes = reserveBytes;
-  #remeasureAt: Instant = longAgo;
+  #remeasureAt: Instant = distantPast;
 
-  constructor(parts: DiskSpaceParts) {
-    this.#parts = parts;
+  constructor(deps: DiskSpaceDeps) {
+    this.#deps = deps;
   }
 
   /** Whether bases are about to free their predecessors' space. */
@@ -45,8 +45,8 @@ export class DiskSpace {
   }
 
   /** Call this after writes, and regularly while space is low. */
-  review(): void {
-    const { files, clock, onChange } = this.#parts;
+  refresh(): void {
+    const { files, clock, onChange } = this.#deps;
     const now = clock.now();
     if (now >= this.#remeasureAt) this.#remeasure(now);
     let free = files.freeBytes();
@@ -59,9 +59,9 @@ export class DiskSpace {
   }
 
   /** Reserves disk space for a base. Returns false if there is not enough. */
-  admit(base: Base, expected: number): boolean {
-    this.review();
-    let free = this.#parts.files.freeBytes();
+  reserve(base: Base, expected: number): boolean {
+    this.refresh();
+    let free = this.#deps.files.freeBytes();
     for (const [other, reservation] of this.#bases) {
       if (isRunning(other)) free -= Math.max(0, reservation.expected - other.baseBytes);
     }
@@ -73,7 +73,7 @@ export class DiskSpace {
 
   #remeasure(now: Instant): void {
     this.#remeasureAt = after(now, remeasureMs);
-    const largest = Math.max(0, ...this.#parts.journals().map((journal) => journal.liveBytes()));
+    const largest = Math.max(0, ...this.#deps.journals().map((journal) => journal.liveBytes()));
     this.#neededBytes = Math.max(reserveBytes, 1.25 * largest);
     for (const [base, reservation] of this.#bases) {
       if (!isRunning(base)) reservation.endsAt ??= after(now, deletionMs);

@@ -1,7 +1,7 @@
 // Deletes obsolete journal files. Those that may hold acknowledged writes which their shard lacks
 // are first set aside for an operator (PROTOCOL §21, invariant I53).
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { RecoveryGap, Shard } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
 import type { StoreError } from "../../ports/log-store.js";
@@ -9,9 +9,9 @@ import type { Logger } from "../../ports/logger.js";
 import { type Catalog, type Segment, slotsOf } from "./catalog.js";
 import { overlapOf } from "./slot-ranges.js";
 import { Scanner } from "./survey.js";
-import { resultOf, runTask, type Task } from "./task.js";
+import { awaitResult, runTask, type Task } from "./task.js";
 
-export type DisposalParts = {
+export type DisposalDeps = {
   readonly catalog: Catalog;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -19,21 +19,21 @@ export type DisposalParts = {
 
 const retryMs = 5000;
 
-export class Disposal {
-  readonly #parts: DisposalParts;
+export class SegmentCleaner {
+  readonly #deps: DisposalDeps;
   /** For each segment, the quarantine folders for which it has already been reviewed. */
   readonly #reviewed = new WeakMap<Segment, Set<string>>();
   #isBusy = false;
   #cancel: (() => void) | undefined;
-  #notBefore: Instant = longAgo;
+  #notBefore: Instant = distantPast;
 
-  constructor(parts: DisposalParts) {
-    this.#parts = parts;
+  constructor(deps: DisposalDeps) {
+    this.#deps = deps;
   }
 
   /** Call this again while segments remain. @param obsolete oldest first */
   dispose(obsolete: readonly Segment[], shards: readonly Shard[]): void {
-    const { catalog } = this.#parts;
+    const { catalog } = this.#deps;
     if (catalog.foreign.size > 0) this.#start(this.#setAsideForeign());
     const held: Segment[] = [];
     for (const segment of obsolete) {
@@ -57,7 +57,9 @@ export class Disposal {
     if (own.some(({ recovery }) => recovery !== undefined)) return true;
     const gap = own
       .flatMap(({ gaps }) => gaps ?? [])
-      .findLast((one) => predates(segment, one) && !this.#reviewed.get(segment)?.has(nameOf(one)));
+      .findLast(
+        (one) => predates(segment, one) && !this.#reviewed.get(segment)?.has(folderNameOf(one)),
+      );
     if (gap !== undefined) this.#start(this.#review(gap));
     else if (segment.header === undefined) this.#start(this.#setAsideUnreadable(segment));
     return gap !== undefined || segment.header === undefined;
@@ -65,25 +67,25 @@ export class Disposal {
 
   /** Keeps all segments from before the gap or none, since each may need the earlier ones. */
   *#review(gap: RecoveryGap): Task<void> {
-    const { catalog } = this.#parts;
+    const { catalog } = this.#deps;
     const segments = catalog.newestFirst().filter((segment) => predates(segment, gap));
     const files = segments.map(({ file }) => file);
-    if (yield* mayReachInto(gap, files, new Scanner(catalog))) {
-      yield* this.#setAside(files, nameOf(gap));
+    if (yield* mayOverlapGap(gap, files, new Scanner(catalog))) {
+      yield* this.#setAside(files, folderNameOf(gap));
     }
     for (const segment of segments) {
-      this.#reviewed.set(segment, new Set(this.#reviewed.get(segment)).add(nameOf(gap)));
+      this.#reviewed.set(segment, new Set(this.#reviewed.get(segment)).add(folderNameOf(gap)));
     }
   }
 
   /** Without a header, the owner of its data is unknown. */
   *#setAsideUnreadable(segment: Segment): Task<void> {
     yield* this.#setAside([segment.file], "unreadable");
-    this.#parts.catalog.remove(segment);
+    this.#deps.catalog.remove(segment);
   }
 
   *#setAsideForeign(): Task<void> {
-    const { foreign, files: disk } = this.#parts.catalog;
+    const { foreign, files: disk } = this.#deps.catalog;
     for (const [storeId, files] of foreign) {
       yield* this.#setAside(files, `store-${storeId}`);
       for (const file of files) disk.remove(file);
@@ -92,8 +94,8 @@ export class Disposal {
   }
 
   *#setAside(files: readonly number[], name: string): Task<void> {
-    const { catalog, logger } = this.#parts;
-    const error = yield* resultOf<StoreError | undefined>((done) => {
+    const { catalog, logger } = this.#deps;
+    const error = yield* awaitResult<StoreError | undefined>((done) => {
       catalog.files.setAside(files, name, done);
     });
     if (error !== undefined) throw new Error(error.message);
@@ -101,12 +103,12 @@ export class Disposal {
   }
 
   #start(work: Task<void>): void {
-    if (this.#isBusy || this.#parts.clock.now() < this.#notBefore) return;
-    this.#cancel = runTask(this.#guarded(work));
+    if (this.#isBusy || this.#deps.clock.now() < this.#notBefore) return;
+    this.#cancel = runTask(this.#runGuarded(work));
   }
 
-  *#guarded(work: Task<void>): Task<void> {
-    const { clock, logger } = this.#parts;
+  *#runGuarded(work: Task<void>): Task<void> {
+    const { clock, logger } = this.#deps;
     this.#isBusy = true;
     try {
       yield* work;
@@ -120,7 +122,7 @@ export class Disposal {
   }
 }
 
-function nameOf({ epoch, slots }: RecoveryGap): string {
+function folderNameOf({ epoch, slots }: RecoveryGap): string {
   return `epoch-${epoch}-slots-${slots.lo}-${slots.hi}`;
 }
 
@@ -129,7 +131,7 @@ function predates({ header, first, state }: Segment, { slots, before }: Recovery
   return first < before && overlapOf(header.slots, slots) !== undefined;
 }
 
-function* mayReachInto(
+function* mayOverlapGap(
   gap: RecoveryGap,
   files: readonly number[],
   scanner: Scanner,

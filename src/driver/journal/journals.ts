@@ -7,8 +7,8 @@ import type { ControlState } from "../../control/state/control-state.js";
 import { durableNamespaces } from "../../control/state/durable-namespaces.js";
 import type { ShardId, StoreId } from "../../model/ids.js";
 import {
+  allReplicasOf,
   hasMember,
-  holdersOf,
   type Merge,
   type MergedPart,
   type Shard,
@@ -21,12 +21,12 @@ import type { Timer } from "../../ports/timers.js";
 import type { Replica } from "../../replication/replica.js";
 import { Catalog } from "./catalog.js";
 import { DiskSpace } from "./disk-space.js";
-import { Disposal } from "./disposal.js";
-import { Recoveries, type RecoveriesParts } from "./recoveries.js";
+import { SegmentCleaner } from "./disposal.js";
+import { Recoveries, type RecoveriesDeps } from "./recoveries.js";
 import {
-  type Inheritance,
   type JournalEnvironment,
-  type JournalPace,
+  type JournalTuning,
+  type SegmentAncestry,
   ShardJournal,
 } from "./shard-journal.js";
 import { overlapOf } from "./slot-ranges.js";
@@ -39,14 +39,14 @@ type JournaledShard = {
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly journal: ShardJournal;
-  readonly fastPath: { withdraw(): void };
+  readonly fastPath: { invalidate(): void };
 };
 
-export type JournalsOptions = Omit<RecoveriesParts, "catalog" | "onProgress"> & {
+export type JournalsOptions = Omit<RecoveriesDeps, "catalog" | "onProgress"> & {
   readonly storeId: StoreId;
   readonly files: JournalFiles;
   readonly metrics: Metrics;
-  readonly pace: JournalPace | undefined;
+  readonly pace: JournalTuning | undefined;
   readonly copies: ReadonlyMap<ShardId, JournaledShard>;
 };
 
@@ -58,13 +58,13 @@ export class Journals {
   readonly recoveries: Recoveries;
   readonly #options: JournalsOptions;
   readonly #catalog: Catalog;
-  readonly #disposal: Disposal;
+  readonly #cleaner: SegmentCleaner;
   readonly #space: DiskSpace;
   readonly #environment: JournalEnvironment;
   readonly #cancelLoad: () => void;
   #timer: Timer | undefined;
   #lastError = "";
-  #isDue = false;
+  #isScheduled = false;
   #isStopped = false;
 
   constructor(options: JournalsOptions) {
@@ -72,7 +72,7 @@ export class Journals {
     this.#options = options;
     const catalog = new Catalog(files, storeId);
     this.#catalog = catalog;
-    this.#disposal = new Disposal({ catalog, clock, logger });
+    this.#cleaner = new SegmentCleaner({ catalog, clock, logger });
     this.recoveries = new Recoveries({
       ...options,
       catalog,
@@ -104,7 +104,7 @@ export class Journals {
   }
 
   /** A journal for a replica; see {@link ShardJournal}. */
-  open(onChange: () => void, inheritance: Inheritance | undefined): ShardJournal {
+  open(onChange: () => void, inheritance: SegmentAncestry | undefined): ShardJournal {
     return new ShardJournal(this.#environment, onChange, inheritance);
   }
 
@@ -150,7 +150,7 @@ export class Journals {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#cancelLoad();
-    this.#disposal.stop();
+    this.#cleaner.stop();
     this.recoveries.stop();
   }
 
@@ -160,10 +160,10 @@ export class Journals {
   }
 
   readonly #scheduleMaintenance = (): void => {
-    if (this.#isDue) return;
-    this.#isDue = true;
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
     this.#options.timers.soon(() => {
-      this.#isDue = false;
+      this.#isScheduled = false;
       this.#maintain();
     });
   };
@@ -174,8 +174,8 @@ export class Journals {
     const catalog = this.#catalog;
     this.recoveries.maintain(clock.now());
     if (catalog.isLoaded) {
-      const obsolete = catalog.obsolete((slots) => this.#neededOf(slots, state()));
-      this.#disposal.dispose(obsolete, state().shards);
+      const obsolete = catalog.findObsolete((slots) => this.#neededSlots(slots, state()));
+      this.#cleaner.dispose(obsolete, state().shards);
     }
     this.#onSpaceChange();
     const hasProblem = this.problem !== undefined || this.#space.isCompacting;
@@ -188,18 +188,18 @@ export class Journals {
   }
 
   #onSpaceChange(): void {
-    this.#space.review();
+    this.#space.refresh();
     for (const { journal, fastPath } of this.#options.copies.values()) {
       journal.onSpaceChange();
-      if (journal.isShortOfSpace) fastPath.withdraw();
+      if (journal.isShortOfSpace) fastPath.invalidate();
     }
   }
 
   #handOverFailed(): void {
     for (const { shard, record, replica, journal } of this.#options.copies.values()) {
       const isStuck = journal.isShortOfSpace && !this.#space.isCompacting;
-      const isUnfit = isStuck || (journal.hasFailed && !journal.isReady);
-      if (!isUnfit || !replica.isPrimary()) continue;
+      const cannotWrite = isStuck || (journal.hasFailed && !journal.isReady);
+      if (!cannotWrite || !replica.isPrimary()) continue;
       if (record === undefined || record.inSync.length < 2 || record.pendingOp) continue;
       const reason = `${this.#options.self.node} cannot write its journal`;
       // ⚑ failed-primary-hands-over
@@ -207,7 +207,7 @@ export class Journals {
     }
   }
 
-  #neededOf(slots: SlotRange, state: ControlState): SlotRange[] {
+  #neededSlots(slots: SlotRange, state: ControlState): SlotRange[] {
     return state.shards.flatMap((shard) => {
       const shared = overlapOf(shard.slots, slots);
       return shared !== undefined && this.#mayRecover(shard, state) ? [shared] : [];
@@ -224,7 +224,7 @@ export class Journals {
     if (recoverySet === undefined && !isDurable) return false;
     if (settings.journal === "off" && hasMember(inSync, self)) return false;
     const isMember = recoverySet?.some(({ node }) => node === self.node) ?? false;
-    return isMember || hasMember(holdersOf(shard), self) || inSync.length < settings.copies;
+    return isMember || hasMember(allReplicasOf(shard), self) || inSync.length < settings.copies;
   }
 }
 
@@ -232,7 +232,7 @@ export class Journals {
 export function mergedInheritance(
   { last, time }: Merge,
   parts: readonly (MergedPart & { readonly copy: JournaledShard })[],
-): Inheritance | undefined {
+): SegmentAncestry | undefined {
   const all = parts.flatMap(({ copy, slots, behindMs }) => {
     const own = copy.journal.handOff();
     if (own === undefined || own.merge !== undefined) return [];

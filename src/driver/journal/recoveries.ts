@@ -2,12 +2,16 @@
 // the control plane what its write-ahead log contains. If it is chosen as the source, it replays
 // the log and asks to become primary. Every node derives that choice from the control state.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { Command, OfferItem } from "../../control/commands/command.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { durableNamespaces } from "../../control/state/durable-namespaces.js";
 import { checkedRecoverySince } from "../../control/state/recovery-gaps.js";
-import { notesOf, offersOf, sourceOf } from "../../control/state/recovery-source.js";
+import {
+  offersOf,
+  recoveryNotesOf,
+  recoverySourceOf,
+} from "../../control/state/recovery-source.js";
 import { isEligible } from "../../control/state/registry.js";
 import { unevictableWaitMs } from "../../control/state/unevictable-wait.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
@@ -17,12 +21,12 @@ import type { ShardStore } from "../../model/shard-store.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Catalog } from "./catalog.js";
-import { Replay, type ReplayParts } from "./replay.js";
-import type { Inheritance } from "./shard-journal.js";
-import { type Piece, type Survey, survey } from "./survey.js";
+import { Replay, type ReplayDeps } from "./replay.js";
+import type { SegmentAncestry } from "./shard-journal.js";
+import { type JournalSurvey, type RecoverableRange, survey } from "./survey.js";
 import { runTask, type Task } from "./task.js";
 
-export type RecoveriesParts = Omit<ReplayParts, "files" | "scratch"> & {
+export type RecoveriesDeps = Omit<ReplayDeps, "files" | "scratch"> & {
   readonly self: Member;
   readonly catalog: Catalog;
   readonly clock: Clock;
@@ -34,13 +38,13 @@ export type RecoveriesParts = Omit<ReplayParts, "files" | "scratch"> & {
 };
 
 /** The recovered data with which a shard reopens. */
-export type Recovered = {
+export type RecoveredData = {
   readonly store: ShardStore;
   readonly time: ShardTime;
-  readonly inheritance: Inheritance;
+  readonly inheritance: SegmentAncestry;
 };
 
-type Replayed = Piece & { readonly store: ShardStore };
+type ReplayedRange = RecoverableRange & { readonly store: ShardStore };
 
 /** This node's state for one recovery of a shard. */
 type Attempt = {
@@ -51,9 +55,9 @@ type Attempt = {
   /** `failed` means the journal cannot be read, or does not fit into memory. */
   phase: "new" | "surveying" | "surveyed" | "replaying" | "replayed" | "failed";
   failure?: string;
-  survey?: Survey | undefined;
+  survey?: JournalSurvey | undefined;
   replay?: Replay | undefined;
-  replayed?: readonly Replayed[];
+  replayed?: readonly ReplayedRange[];
   cancel?: () => void;
   /** When a failed attempt is retried, and the current backoff. */
   retry?: { readonly at: Instant; readonly pauseMs: number };
@@ -70,15 +74,15 @@ const comparisonMs = 30_000;
 const tasksMax = 4;
 
 export class Recoveries {
-  readonly #parts: RecoveriesParts;
+  readonly #deps: RecoveriesDeps;
   readonly #attempts = new Map<ShardId, Attempt>();
   /** When each shard lost its last live in-sync replica. */
-  #lost = new Map<ShardId, { readonly ordinal: number; readonly at: Instant }>();
+  #lostShards = new Map<ShardId, { readonly ordinal: number; readonly at: Instant }>();
   readonly #scratch = { opened: 0 };
   #tasks = 0;
 
-  constructor(parts: RecoveriesParts) {
-    this.#parts = parts;
+  constructor(deps: RecoveriesDeps) {
+    this.#deps = deps;
   }
 
   get isBusy(): boolean {
@@ -106,31 +110,31 @@ export class Recoveries {
       this.#attempts.delete(id);
       discard(attempt);
     }
-    const before = this.#lost;
-    this.#lost = new Map();
+    const before = this.#lostShards;
+    this.#lostShards = new Map();
     for (const shard of shards) {
       const { id, recovery, ordinal, inSync } = shard;
       const lost = before.get(id);
       if (!inSync.some((member) => isEligible(nodes, member))) {
-        this.#lost.set(id, lost?.ordinal === ordinal ? lost : { ordinal, at: now });
+        this.#lostShards.set(id, lost?.ordinal === ordinal ? lost : { ordinal, at: now });
       }
       if (recovery === undefined || this.#attempts.has(id)) continue;
       const lostMs = lost?.ordinal === ordinal - 1 ? now - lost.at : 0;
       const waitedMs = Math.min(lostMs, unevictableWaitMs(state, shard));
-      const times = { seenAt: now, waitedMs, submittedAt: longAgo };
+      const times = { seenAt: now, waitedMs, submittedAt: distantPast };
       this.#attempts.set(id, { since: recovery.since, phase: "new", ...times });
     }
   }
 
   /** Starts due work, and submits the commands that the control state does not reflect yet. */
   maintain(now: Instant): void {
-    const { catalog, self, submit } = this.#parts;
-    const state = this.#parts.state();
+    const { catalog, self, submit } = this.#deps;
+    const state = this.#deps.state();
     const items: OfferItem[] = [];
     for (const [id, attempt] of catalog.isLoaded ? this.#attempts : []) {
       const shard = state.shards[id];
       if (shard === undefined) continue;
-      const source = sourceOf(state, shard);
+      const source = recoverySourceOf(state, shard);
       const isSource = source.kind === "restore" && sameMember(source.offer.by, self);
       if (attempt.phase === "failed" && now >= (attempt.retry?.at ?? now)) attempt.phase = "new";
       if (attempt.phase === "new") this.#start(attempt, "surveying", this.#survey(shard, attempt));
@@ -149,7 +153,7 @@ export class Recoveries {
 
   /** Whether the shard has just been restored from this node's offer. */
   isSourceOf({ id, restored, coldEpoch }: Shard): boolean {
-    if (restored?.epoch !== coldEpoch || !sameMember(restored.by, this.#parts.self)) return false;
+    if (restored?.epoch !== coldEpoch || !sameMember(restored.by, this.#deps.self)) return false;
     return this.#attempts.get(id)?.since === restored.since;
   }
 
@@ -157,11 +161,12 @@ export class Recoveries {
    * Installs the replayed data as a shard's store. Requires {@link isSourceOf} and no existing
    * store.
    */
-  adopt({ id, restored }: Shard): Recovered {
-    const { engine, clock } = this.#parts;
+  adopt({ id, restored }: Shard): RecoveredData {
+    const { engine, clock } = this.#deps;
     const replayed = this.#attempts.get(id)?.replayed ?? [];
     // If the clock moved backwards, prefer expiring items late to expiring them early.
-    const timeOf = ({ time, wall }: Piece) => time + Math.max(0, Math.floor(clock.wall() - wall));
+    const timeOf = ({ time, wall }: RecoverableRange) =>
+      time + Math.max(0, Math.floor(clock.wall() - wall));
     const times = replayed.map(timeOf);
     const time = Math.max(1, ...times) as ShardTime;
     const merge = { last: ((restored?.start ?? 1) - 1) as Sequence, time };
@@ -188,22 +193,24 @@ export class Recoveries {
     const { since, phase, survey, seenAt, waitedMs } = attempt;
     const isFailed = phase === "failed";
     if (recovery === undefined || (survey === undefined && !isFailed)) return undefined;
-    const { settings, clusterVersion } = this.#parts.state();
+    const { settings, clusterVersion } = this.#deps.state();
     const { recoveryTimeoutMs } = settings;
     // Live nodes still need time to read their journals.
-    const leftMs = Math.max(
+    const remainingMs = Math.max(
       recoveryTimeoutMs - waitedMs,
       Math.min(recoveryTimeoutMs, comparisonMs),
     );
     // ⚑ recovery-waits-for-timeout
-    const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, leftMs);
-    const known = offersOf(shard).find(({ by }) => sameMember(by, this.#parts.self));
+    const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, remainingMs);
+    const known = offersOf(shard).find(({ by }) => sameMember(by, this.#deps.self));
     const isChecked = clusterVersion >= checkedRecoverySince;
     const isComparisonOver = (isChecked && now >= after(seenAt, comparisonMs)) || undefined;
     const problem = isChecked ? problemOf(attempt) : undefined;
-    const isLater =
-      (isOverdue && !recovery.isOverdue) || (isComparisonOver && !notesOf(shard)?.isComparisonOver);
-    if (known?.isFailed === isFailed && known.problem === problem && !isLater) return undefined;
+    const hasNewTimeout =
+      (isOverdue && !recovery.isOverdue) ||
+      (isComparisonOver && !recoveryNotesOf(shard)?.isComparisonOver);
+    if (known?.isFailed === isFailed && known.problem === problem && !hasNewTimeout)
+      return undefined;
     const { pieces = [], isWhole = false, lacking = [], isIntact = false } = survey ?? {};
     const lasts = pieces.map(({ last }) => last);
     const last = lasts.length === 0 ? noSequence : (Math.min(...lasts) as Sequence);
@@ -214,10 +221,10 @@ export class Recoveries {
   #start(attempt: Attempt, phase: Attempt["phase"], work: Task<void>): void {
     if (this.#tasks >= tasksMax) return;
     attempt.phase = phase;
-    attempt.cancel = runTask(this.#guarded(attempt, work));
+    attempt.cancel = runTask(this.#runGuarded(attempt, work));
   }
 
-  *#guarded(attempt: Attempt, work: Task<void>): Task<void> {
+  *#runGuarded(attempt: Attempt, work: Task<void>): Task<void> {
     this.#tasks++;
     try {
       yield* work;
@@ -227,22 +234,22 @@ export class Recoveries {
       attempt.replay = undefined;
       attempt.survey = undefined;
       const pauseMs = Math.min(retryMs.max, 2 * (attempt.retry?.pauseMs ?? retryMs.first / 2));
-      attempt.retry = { at: after(this.#parts.clock.now(), pauseMs), pauseMs };
+      attempt.retry = { at: after(this.#deps.clock.now(), pauseMs), pauseMs };
       const reason = error instanceof Error ? error.message : String(error);
       attempt.failure = reason;
-      this.#parts.logger.error("cannot recover durable data from the journal", {
+      this.#deps.logger.error("cannot recover durable data from the journal", {
         reason,
         retryInMs: pauseMs,
       });
     } finally {
       this.#tasks--;
-      attempt.submittedAt = longAgo;
-      this.#parts.onProgress();
+      attempt.submittedAt = distantPast;
+      this.#deps.onProgress();
     }
   }
 
   *#survey({ slots, recovery }: Shard, attempt: Attempt): Task<void> {
-    const { catalog, self, state, logger } = this.#parts;
+    const { catalog, self, state, logger } = this.#deps;
     const namespaces = durableNamespaces(state()).filter(({ id }) => {
       return recovery?.namespaces.includes(id);
     });
@@ -253,14 +260,14 @@ export class Recoveries {
   }
 
   *#replay({ id }: Shard, attempt: Attempt): Task<void> {
-    const { engine, timers, isFull, catalog, clock, logger } = this.#parts;
+    const { engine, timers, isFull, catalog, clock, logger } = this.#deps;
     const { pieces = [], scans = new Map() } = attempt.survey ?? {};
     const startedAt = clock.now();
     const parts = { engine, timers, isFull, files: catalog.files, scratch: this.#scratch };
     const replay = new Replay(parts, scans);
     attempt.replay = replay;
-    const replayed: Replayed[] = [];
-    for (const piece of pieces) replayed.push({ ...piece, store: yield* replay.storeOf(piece) });
+    const replayed: ReplayedRange[] = [];
+    for (const piece of pieces) replayed.push({ ...piece, store: yield* replay.buildStore(piece) });
     attempt.replayed = replayed;
     attempt.phase = "replayed";
     logger.info("journal replayed", { shard: id, tookMs: Math.round(clock.now() - startedAt) });

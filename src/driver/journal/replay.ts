@@ -18,7 +18,7 @@ import { overlapOf } from "./slot-ranges.js";
 import type { Scan } from "./survey.js";
 import type { Task } from "./task.js";
 
-export type ReplayParts = {
+export type ReplayDeps = {
   readonly engine: CacheEngine;
   readonly files: JournalFiles;
   readonly timers: Timers;
@@ -37,13 +37,13 @@ const movesPerTurn = 8192;
 const memoryWait = { everyMs: 20, pollsMax: 150 };
 
 export class Replay {
-  readonly #parts: ReplayParts;
+  readonly #deps: ReplayDeps;
   readonly #scans: ReadonlyMap<number, Scan>;
   readonly #stores = new Map<ShardId, ShardStore>();
   #waitsForMemory = true;
 
-  constructor(parts: ReplayParts, scans: ReadonlyMap<number, Scan>) {
-    this.#parts = parts;
+  constructor(deps: ReplayDeps, scans: ReadonlyMap<number, Scan>) {
+    this.#deps = deps;
     this.#scans = scans;
   }
 
@@ -51,19 +51,19 @@ export class Replay {
    * A store with the items of exactly these slots.
    * @throws {Error} when a file has changed, or memory runs out
    */
-  *storeOf({ file, bytes, slots }: Omit<Parent, "behindMs">): Task<ShardStore> {
+  *buildStore({ file, bytes, slots }: Omit<Parent, "behindMs">): Task<ShardStore> {
     const scan = this.#scans.get(file);
     assert(scan !== undefined, "a replayed segment was surveyed");
-    const usesBase = scan.baseEndAt <= bytes;
-    const store = usesBase ? this.#open() : yield* this.#inherited(scan, slots);
+    const usesBase = scan.baseEndOffset <= bytes;
+    const store = usesBase ? this.#open() : yield* this.#replayParents(scan, slots);
     let read = 0;
     yield* readSegment({
-      files: this.#parts.files,
+      files: this.#deps.files,
       file,
       bytesMax: bytes,
-      take: (frame, end) => {
+      onFrame: (frame, end) => {
         read = end;
-        if (this.#waitsForMemory && this.#parts.isFull())
+        if (this.#waitsForMemory && this.#deps.isFull())
           return this.#applyLater(store, frame, usesBase);
         applyFrame(store, frame, usesBase);
         return undefined;
@@ -71,14 +71,14 @@ export class Replay {
     });
     if (read < bytes) throw new Error(`journal segment ${file} is damaged at byte ${read}`);
     // ⚑ replay-keeps-its-slots
-    if (!isWithin(scan.header.slots, slots)) this.#parts.engine.fork(store.shard, slots, []);
-    yield* this.#settle(store);
+    if (!isWithin(scan.header.slots, slots)) this.#deps.engine.fork(store.shard, slots, []);
+    yield* this.#finishMoves(store);
     return store;
   }
 
   /** Frees the stores that were not merged into a shard. */
   discard(): void {
-    for (const id of this.#stores.keys()) this.#parts.engine.drop(id);
+    for (const id of this.#stores.keys()) this.#deps.engine.drop(id);
     this.#stores.clear();
   }
 
@@ -90,7 +90,7 @@ export class Replay {
   }
 
   *#applyLater(store: ShardStore, frame: Frame, usesBase: boolean): Task<void> {
-    const { isFull, timers } = this.#parts;
+    const { isFull, timers } = this.#deps;
     for (let polls = 0; polls < memoryWait.pollsMax && isFull(); polls++) {
       yield (resume) => timers.after(memoryWait.everyMs, resume);
     }
@@ -98,39 +98,39 @@ export class Replay {
     applyFrame(store, frame, usesBase);
   }
 
-  *#inherited({ header }: Scan, wanted: SlotRange): Task<ShardStore> {
+  *#replayParents({ header }: Scan, wanted: SlotRange): Task<ShardStore> {
     const parts: (Parent & { readonly store: ShardStore })[] = [];
     for (const parent of header.parents) {
       const slots = overlapOf(parent.slots, wanted);
       if (slots === undefined) continue;
-      parts.push({ ...parent, slots, store: yield* this.storeOf({ ...parent, slots }) });
+      parts.push({ ...parent, slots, store: yield* this.buildStore({ ...parent, slots }) });
     }
     const [first] = parts;
     if (first === undefined || header.merge === undefined) return first?.store ?? this.#open();
     const histories = parts.map(({ store, slots, behindMs }) => {
       return { shard: store.shard, slots, behindMs, lost: [] };
     });
-    const merged = this.#parts.engine.merge(this.#nextId(), histories, header.merge);
+    const merged = this.#deps.engine.merge(this.#nextId(), histories, header.merge);
     for (const { shard } of histories) this.#stores.delete(shard);
     this.#stores.set(merged.shard, merged);
     merged.setPrimary(false);
-    yield* this.#settle(merged);
+    yield* this.#finishMoves(merged);
     return merged;
   }
 
-  *#settle(store: ShardStore): Task<void> {
-    while (!store.receiveWaiting(movesPerTurn)) yield (resume) => this.#parts.timers.soon(resume);
+  *#finishMoves(store: ShardStore): Task<void> {
+    while (!store.movePendingItems(movesPerTurn)) yield (resume) => this.#deps.timers.soon(resume);
   }
 
   #open(): ShardStore {
-    const store = this.#parts.engine.open(this.#nextId());
+    const store = this.#deps.engine.open(this.#nextId());
     this.#stores.set(store.shard, store);
     store.setPrimary(false);
     return store;
   }
 
   #nextId(): ShardId {
-    return (limits.shardsMax + this.#parts.scratch.opened++) as ShardId;
+    return (limits.shardsMax + this.#deps.scratch.opened++) as ShardId;
   }
 }
 

@@ -10,6 +10,7 @@
 import { Writer } from "../../base/binary.js";
 import {
   counter,
+  enumOf,
   flag,
   list,
   message,
@@ -17,7 +18,6 @@ import {
   struct,
   text,
   type ValueOf,
-  word,
 } from "../../base/shape.js";
 import type {
   Incarnation,
@@ -48,9 +48,9 @@ export type FrameKind = (typeof frameKinds)[keyof typeof frameKinds];
 export type Position = { readonly last: Sequence; readonly time: ShardTime; readonly wall: number };
 
 export const prefixBytes = 12;
-const bodyAt = prefixBytes + 25;
+const bodyOffset = prefixBytes + 25;
 const trailer = 0xff;
-const placeholder = new Uint8Array(bodyAt);
+const placeholder = new Uint8Array(bodyOffset);
 
 const slots = struct({ lo: counter<Slot>(), hi: counter<Slot>() });
 
@@ -63,7 +63,7 @@ const header = struct({
   incarnation: counter<Incarnation>(),
   bootId: text(),
   /** With `off`, the segment contains only a base, or just marks the end of journaling. */
-  mode: word(journalModes),
+  mode: enumOf(journalModes),
   slots,
   namespaces: list(counter<NamespaceId>()),
   /** Whether earlier items are available only from the base, and not also from the parents. */
@@ -78,7 +78,7 @@ export const segmentHeader = message(header, { what: "a journal segment", format
 
 /** A writer for the body of a frame. */
 export function beginFrame(bodyBytes: number): Writer {
-  return new Writer(bodyAt + bodyBytes + 1).raw(placeholder);
+  return new Writer(bodyOffset + bodyBytes + 1).raw(placeholder);
 }
 
 /** Returns the encoded frame. Consume it immediately, since the buffer may be reused. */
@@ -89,7 +89,7 @@ export function endFrame(
   files: Pick<JournalFiles, "checksum">,
 ): Uint8Array {
   const bytes = writer.u8(trailer).finishPooled();
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bodyAt);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bodyOffset);
   view.setUint8(prefixBytes, kind);
   view.setFloat64(prefixBytes + 1, last, true);
   view.setFloat64(prefixBytes + 9, time, true);
@@ -110,15 +110,15 @@ export function frameLength(
   const view = new DataView(bytes.buffer, bytes.byteOffset, prefixBytes);
   const length = view.getUint32(0, true);
   const isValid = view.getUint32(8, true) === files.checksum(bytes.subarray(0, 8));
-  return isValid && length > bodyAt ? length : undefined;
+  return isValid && length > bodyOffset ? length : undefined;
 }
 
 /** The frame in exactly these bytes; undefined if it is invalid. */
-export function frameIn(
+export function decodeFrame(
   bytes: Uint8Array,
   files: Pick<JournalFiles, "checksum">,
 ): Frame | undefined {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bodyAt);
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bodyOffset);
   // ⚑ journal-checksum
   if (view.getUint32(4, true) !== files.checksum(bytes.subarray(prefixBytes))) return undefined;
   return {
@@ -126,6 +126,6 @@ export function frameIn(
     last: view.getFloat64(prefixBytes + 1, true) as Sequence,
     time: view.getFloat64(prefixBytes + 9, true) as ShardTime,
     wall: view.getFloat64(prefixBytes + 17, true),
-    body: bytes.subarray(bodyAt, -1),
+    body: bytes.subarray(bodyOffset, -1),
   };
 }

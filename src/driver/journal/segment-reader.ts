@@ -3,8 +3,8 @@
 
 import type { JournalFiles } from "../../ports/journal-files.js";
 import type { StoreError } from "../../ports/log-store.js";
-import { type Frame, frameIn, frameLength, prefixBytes } from "./segment-format.js";
-import { resultOf, type Task } from "./task.js";
+import { decodeFrame, type Frame, frameLength, prefixBytes } from "./segment-format.js";
+import { awaitResult, type Task } from "./task.js";
 
 export type SegmentRead = {
   readonly files: JournalFiles;
@@ -12,7 +12,7 @@ export type SegmentRead = {
   /** Stops at the first frame that starts here or later. */
   readonly bytesMax?: number;
   /** Receives each valid frame and the offset of its end. */
-  readonly take: (frame: Frame, end: number) => Task<void> | undefined;
+  readonly onFrame: (frame: Frame, end: number) => Task<void> | undefined;
 };
 
 /** The read size. The reader yields between blocks, so this also bounds event loop stalls. */
@@ -22,7 +22,7 @@ const blockBytes = 128 * 1024;
  * Returns false if the valid frames are followed by anything but a torn tail.
  * @throws {Error} when the file cannot be read
  */
-export function* readSegment({ files, file, take, ...range }: SegmentRead): Task<boolean> {
+export function* readSegment({ files, file, onFrame, ...range }: SegmentRead): Task<boolean> {
   const bytesMax = range.bytesMax ?? Number.POSITIVE_INFINITY;
   let at = 0;
   for (let needed = prefixBytes; at < bytesMax; ) {
@@ -36,11 +36,11 @@ export function* readSegment({ files, file, take, ...range }: SegmentRead): Task
         needed = frameBytes;
         break;
       }
-      const frame = frameIn(rest.subarray(0, frameBytes), files);
+      const frame = decodeFrame(rest.subarray(0, frameBytes), files);
       if (frame === undefined) return yield* isZeroFrom(files, file, at + frameBytes - 1);
       at += frameBytes;
       rest = rest.subarray(frameBytes);
-      yield* take(frame, at) ?? [];
+      yield* onFrame(frame, at) ?? [];
     }
   }
   return true;
@@ -60,7 +60,7 @@ function* readBlock(
   at: number,
   length: number,
 ): Task<Uint8Array> {
-  const block = yield* resultOf<Uint8Array | StoreError>((done) =>
+  const block = yield* awaitResult<Uint8Array | StoreError>((done) =>
     files.read(file, { at, length }, done),
   );
   if (block instanceof Uint8Array) return block;

@@ -4,7 +4,7 @@
 import type { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { itemRun } from "../../model/item-run.js";
-import { type ShardStore, walkEnd } from "../../model/shard-store.js";
+import { type ShardStore, scanEnd } from "../../model/shard-store.js";
 import type { StreamRecord } from "../../replication/message.js";
 import { encodeStreamRecord, estimatedSize } from "../../replication/stream-record.js";
 import type { Catalog, Segment } from "./catalog.js";
@@ -40,7 +40,7 @@ export class SegmentWriter {
   }
 
   get hasBase(): boolean {
-    return this.#cursor === walkEnd;
+    return this.#cursor === scanEnd;
   }
 
   /** Whether the base is unfinished, and less than twice the size of the interleaved records. */
@@ -77,8 +77,8 @@ export class SegmentWriter {
       this.#append(frameKinds.items, writer);
       this.baseBytes += items.bytes.length;
     }
-    if (to >= walkEnd) this.#write(frameKinds.baseEnd, emptyBytes);
-    this.#cursor = Math.min(to, walkEnd);
+    if (to >= scanEnd) this.#write(frameKinds.baseEnd, emptyBytes);
+    this.#cursor = Math.min(to, scanEnd);
   }
 
   end(): void {

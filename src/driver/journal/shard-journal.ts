@@ -20,7 +20,7 @@ import type { Position, SegmentHeader } from "./segment-format.js";
 import { SegmentWriter } from "./segment-writer.js";
 
 /** How a new segment inherits earlier items without waiting for its base. */
-export type Inheritance = Pick<SegmentHeader, "parents" | "merge"> & {
+export type SegmentAncestry = Pick<SegmentHeader, "parents" | "merge"> & {
   /**
    * The mode that all parents were written in; undefined if the new segment must await its first
    * sync.
@@ -30,7 +30,7 @@ export type Inheritance = Pick<SegmentHeader, "parents" | "merge"> & {
   readonly lacking: ReadonlySet<NamespaceId>;
 };
 
-export type JournalPace = {
+export type JournalTuning = {
   /** A segment is replaced once it exceeds twice its live data by this many bytes. */
   readonly slackBytes: number;
   /** The size of a base's chunks, and the pause between them. */
@@ -41,11 +41,11 @@ export type JournalPace = {
 /** Dependencies shared by all journals of a process. */
 export type JournalEnvironment = {
   readonly catalog: Catalog;
-  readonly space: Pick<DiskSpace, "isLow" | "isCompacting" | "review" | "admit">;
+  readonly space: Pick<DiskSpace, "isLow" | "isCompacting" | "refresh" | "reserve">;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly writer: Pick<SegmentHeader, "storeId" | "incarnation">;
-  readonly pace: JournalPace;
+  readonly pace: JournalTuning;
   /** Whether one of these namespaces would be emptied if a power failure lost any of its writes. */
   readonly needsSyncs: (namespaces: readonly NamespaceId[]) => boolean;
   /** Called when segments may have become obsolete. */
@@ -53,7 +53,7 @@ export type JournalEnvironment = {
   readonly onError: (error: StoreError) => void;
 };
 
-const none = Number.POSITIVE_INFINITY as Sequence;
+const noPending = Number.POSITIVE_INFINITY as Sequence;
 const diskFull = "the disk is nearly full";
 /** The sync interval of `journal=written`. */
 const syncMs = 1000;
@@ -85,7 +85,7 @@ export class ShardJournal implements ReplicaJournal {
   #shard: Shard | undefined;
   #mode: JournalMode = "off";
   #writer: SegmentWriter | undefined;
-  #inheritance: Inheritance | undefined;
+  #inheritance: SegmentAncestry | undefined;
   /** Closed segments that must be synced before the open one counts as synced. */
   #predecessors: Segment[] = [];
   /** The size limit of the open segment when it began. */
@@ -94,22 +94,22 @@ export class ShardJournal implements ReplicaJournal {
   #replacedBytes = Number.POSITIVE_INFINITY;
   #shrinkTimer: Timer | undefined;
   /** Whether acknowledgements wait for syncs. */
-  #isStrict = false;
+  #acksAwaitSync = false;
   /** The sequences just before the first buffered, unsynced and currently syncing record. */
-  #buffered = none;
-  #unsynced = none;
-  #syncing = none;
+  #buffered = noPending;
+  #unsynced = noPending;
+  #syncing = noPending;
   #isSyncing = false;
   #isDirty = false;
   /** The latest TIME record, which is written only once a record of a durable namespace follows. */
-  #time: StreamRecord | undefined;
-  #reviewAtBytes = 0;
+  #pendingTime: StreamRecord | undefined;
+  #nextCheckBytes = 0;
   #syncTimer: Timer | undefined;
   #retryTimer: Timer | undefined;
   #retryMs = retryMs.first;
 
   /** @param onChange called when `isReady`, `hasFailed` or `safeThrough` changes asynchronously */
-  constructor(parts: JournalEnvironment, onChange: () => void, inheritance?: Inheritance) {
+  constructor(parts: JournalEnvironment, onChange: () => void, inheritance?: SegmentAncestry) {
     this.#parts = parts;
     this.#onChange = onChange;
     this.#inheritance = inheritance;
@@ -133,28 +133,28 @@ export class ShardJournal implements ReplicaJournal {
 
   changeMode(mode: JournalMode): void {
     this.#mode = mode;
-    this.#review();
+    this.#rotateIfNeeded();
   }
 
   get isReady(): boolean {
     const writer = this.#writer;
     if (writer !== undefined) return !writer.header.needsBase || writer.segment.hasSyncedBase;
-    return (this.#wantedMode() ?? "off") === "off";
+    return (this.#targetMode() ?? "off") === "off";
   }
 
   /** Whether acknowledgements wait for the disk. Buffered records only await the turn's end. */
   get awaitsSync(): boolean {
-    return !this.isReady || this.#unsynced !== none || this.#syncing !== none;
+    return !this.isReady || this.#unsynced !== noPending || this.#syncing !== noPending;
   }
 
   safeThrough(last: Sequence): Sequence {
     return Math.min(last, this.#buffered, this.#unsynced, this.#syncing) as Sequence;
   }
 
-  applied(entry: StreamRecord, previous: Sequence): void {
+  onApplied(entry: StreamRecord, previous: Sequence): void {
     const { record } = entry;
     const isBoundary = record.kind === "epoch" || record.kind === "durable";
-    if (isBoundary) this.#review();
+    if (isBoundary) this.#rotateIfNeeded();
     if (record.kind === "durable") this.isEnabling = !this.isReady && record.namespaces.length > 0;
     const writer = this.#writer;
     if (writer === undefined) {
@@ -162,24 +162,24 @@ export class ShardJournal implements ReplicaJournal {
       return;
     }
     if (record.kind === "time") {
-      this.#time = { sequence: entry.sequence, time: entry.time, record };
+      this.#pendingTime = { sequence: entry.sequence, time: entry.time, record };
       return;
     }
     if (!isBoundary) {
       if (!affects(record, writer.header.namespaces)) return;
-      if (this.#time !== undefined) writer.add(this.#time);
-      this.#time = undefined;
+      if (this.#pendingTime !== undefined) writer.add(this.#pendingTime);
+      this.#pendingTime = undefined;
       writer.add(entry);
     }
-    if (this.#buffered === none) this.#buffered = previous;
+    if (this.#buffered === noPending) this.#buffered = previous;
   }
 
   flush(): void {
     const writer = this.#writer;
-    if (writer === undefined) this.#review();
-    else if (this.#buffered !== none && this.#attempt(() => this.#writeBuffered(writer))) {
-      if (writer.segment.bytes >= this.#reviewAtBytes) this.#compactIfLarge(writer);
-      this.#parts.space.review();
+    if (writer === undefined) this.#rotateIfNeeded();
+    else if (this.#buffered !== noPending && this.#tryWrite(() => this.#writeBuffered(writer))) {
+      if (writer.segment.bytes >= this.#nextCheckBytes) this.#compactIfLarge(writer);
+      this.#parts.space.refresh();
     }
   }
 
@@ -189,7 +189,7 @@ export class ShardJournal implements ReplicaJournal {
   onSpaceChange(): void {
     const { store } = this.#replica();
     const writer = this.#writer;
-    const isShort = this.#parts.space.isLow && (this.#wantedMode() ?? "off") !== "off";
+    const isShort = this.#parts.space.isLow && (this.#targetMode() ?? "off") !== "off";
     // Set this on every call, since a split or resynchronization replaces the store's state.
     // ⚑ full-disk-stops-growth
     store.setDiskFull(isShort);
@@ -225,9 +225,9 @@ export class ShardJournal implements ReplicaJournal {
   /** With `journal=off`, writes a whole base synchronously before the data leaves memory. */
   retain(): void {
     const { store } = this.#replica();
-    if (this.#wantedMode() !== "off" || store.durable.length === 0) return;
+    if (this.#targetMode() !== "off" || store.durable.length === 0) return;
     this.#closeSegment();
-    this.#attempt(() => {
+    this.#tryWrite(() => {
       const writer = this.#openSegment("off", undefined);
       writer.begin(store);
       while (!writer.hasBase) writer.writeChunk(store, this.#parts.pace.chunkBytes);
@@ -243,19 +243,20 @@ export class ShardJournal implements ReplicaJournal {
       this.#writeBuffered(writer);
       writer.end();
     };
-    this.#attempt(end);
+    this.#tryWrite(end);
     this.#closeSegment();
     this.#parts.catalog.sync(this.#predecessors.splice(0), () => undefined);
-    this.#forgetPending();
+    this.#clearPending();
   }
 
   /** Closes the segment, and returns how another one can continue it after a split or merge. */
-  handOff(): Inheritance | undefined {
+  handOff(): SegmentAncestry | undefined {
     if (this.#inheritance !== undefined || this.hasFailed) return this.#inheritance;
-    const lacking = new Set(this.#replica().store.populated());
+    const lacking = new Set(this.#replica().store.populatedNamespaces());
     const writer = this.#writer;
     const isUsable = writer !== undefined && writer.header.mode !== "off" && this.isReady;
-    if (writer !== undefined && !this.#attempt(() => this.#writeBuffered(writer))) return undefined;
+    if (writer !== undefined && !this.#tryWrite(() => this.#writeBuffered(writer)))
+      return undefined;
     this.#closeSegment();
     this.#inheritance = { parents: [], merge: undefined, mode: undefined, lacking };
     if (!isUsable) return this.#inheritance;
@@ -263,7 +264,7 @@ export class ShardJournal implements ReplicaJournal {
     for (const id of header.namespaces) lacking.delete(id);
     const parent = { file: segment.file, bytes: segment.bytes, slots: header.slots, behindMs: 0 };
     // If the parent's first sync is still pending, the new segment must await a sync too.
-    const mode = this.#isStrict ? undefined : header.mode;
+    const mode = this.#acksAwaitSync ? undefined : header.mode;
     this.#inheritance = { parents: [parent], merge: undefined, mode, lacking };
     return this.#inheritance;
   }
@@ -281,7 +282,7 @@ export class ShardJournal implements ReplicaJournal {
   }
 
   /** Returns undefined if the replica is incomplete, or from before the shard's last cold start. */
-  #wantedMode(): JournalMode | undefined {
+  #targetMode(): JournalMode | undefined {
     const { complete, lineage, store } = this.#replica();
     // ⚑ journal-follows-valid-data
     const isValid = complete && lineage[0]?.epoch === (this.#shard?.coldEpoch ?? -1);
@@ -293,12 +294,12 @@ export class ShardJournal implements ReplicaJournal {
   }
 
   /** Starts a new segment if the open one does not match the mode and the namespaces. */
-  #review(): void {
+  #rotateIfNeeded(): void {
     const { durable } = this.#replica().store;
     const header = this.#writer?.header;
     const isInherited = (this.#inheritance?.parents.length ?? 0) > 0;
     if (header === undefined && durable.length === 0 && !isInherited && !this.hasFailed) return;
-    const mode = this.#wantedMode();
+    const mode = this.#targetMode();
     if (mode === undefined || this.#retryTimer !== undefined) return;
     if (header === undefined && mode === "off" && !isInherited && !this.hasFailed) return;
     const isSame = header?.mode === mode && (mode === "off" || header.namespaces === durable);
@@ -315,9 +316,9 @@ export class ShardJournal implements ReplicaJournal {
     // Otherwise a power failure could leave only an earlier segment, which would wrongly appear to
     // have all acknowledged writes.
     // ⚑ first-sync-is-awaited
-    this.#isStrict = mode === "synced" || inherited?.mode !== mode || !isContinued;
+    this.#acksAwaitSync = mode === "synced" || inherited?.mode !== mode || !isContinued;
     const empty = { parents: [], merge: undefined };
-    this.#attempt(() => {
+    this.#tryWrite(() => {
       const from = mode === "off" ? empty : isContinued ? inherited : undefined;
       const writer = this.#openSegment(mode, from);
       writer.begin(mode === "off" ? undefined : store);
@@ -327,7 +328,10 @@ export class ShardJournal implements ReplicaJournal {
     this.#parts.timers.soon(this.#onChange);
   }
 
-  #openSegment(mode: JournalMode, from?: Pick<Inheritance, "parents" | "merge">): SegmentWriter {
+  #openSegment(
+    mode: JournalMode,
+    from?: Pick<SegmentAncestry, "parents" | "merge">,
+  ): SegmentWriter {
     const { catalog, writer } = this.#parts;
     assert(this.#shard !== undefined, "a journal has its shard's record");
     const header: SegmentHeader = {
@@ -340,9 +344,9 @@ export class ShardJournal implements ReplicaJournal {
       parents: from?.parents ?? [],
       merge: from?.merge,
     };
-    this.#reviewAtBytes = 0;
-    this.#firstLimit = this.#limit();
-    this.#time = undefined;
+    this.#nextCheckBytes = 0;
+    this.#firstLimit = this.#sizeLimit();
+    this.#pendingTime = undefined;
     this.#writer = new SegmentWriter(catalog, header, this.#position);
     return this.#writer;
   }
@@ -364,7 +368,7 @@ export class ShardJournal implements ReplicaJournal {
     this.#syncTimer = undefined;
     this.#isSyncing = false;
     this.#unsynced = Math.min(this.#unsynced, this.#syncing) as Sequence;
-    this.#syncing = none;
+    this.#syncing = noPending;
     catalog.close(writer.segment);
     if (writer.segment.hasSyncedBase) this.#replacedBytes = writer.segment.bytes;
     if (writer.header.needsBase && !writer.hasBase) catalog.remove(writer.segment);
@@ -374,16 +378,16 @@ export class ShardJournal implements ReplicaJournal {
 
   #writeBuffered(writer: SegmentWriter): void {
     const previous = this.#buffered;
-    if (previous === none) return;
+    if (previous === noPending) return;
     writer.flush();
-    this.#buffered = none;
+    this.#buffered = noPending;
     this.#afterWrite(previous);
   }
 
   #afterWrite(previous: Sequence): void {
     this.#isDirty = true;
     // ⚑ synced-ack-awaits-sync
-    if (this.#isStrict && previous < this.#unsynced) this.#unsynced = previous;
+    if (this.#acksAwaitSync && previous < this.#unsynced) this.#unsynced = previous;
     this.#scheduleSync();
   }
 
@@ -393,23 +397,23 @@ export class ShardJournal implements ReplicaJournal {
     if (this.#writer !== writer) return;
     if (this.hasFailed && this.#mustProtectReserve() && !this.#wouldShrink())
       throw new Error(diskFull);
-    if (space.admit(writer, this.liveBytes())) this.#continueBase(writer);
+    if (space.reserve(writer, this.liveBytes())) this.#continueBase(writer);
     else if (writer.header.needsBase && !space.isCompacting) throw new Error(diskFull);
-    else timers.after(retryMs.first, () => this.#attempt(() => this.#beginBase(writer)));
+    else timers.after(retryMs.first, () => this.#tryWrite(() => this.#beginBase(writer)));
   }
 
   #continueBase(writer: SegmentWriter): void {
     const { timers, pace } = this.#parts;
     const write = (): void => {
       if (this.#writer !== writer) return;
-      this.#attempt(() => {
+      this.#tryWrite(() => {
         // Write buffered records first: the chunk includes their effects, and page edits are not
         // idempotent.
         this.#writeBuffered(writer);
         let chunks = 0;
         do writer.writeChunk(this.#replica().store, pace.chunkBytes);
         while (writer.isBaseBehind && ++chunks < chunksPerTurnMax);
-        this.#afterWrite(none);
+        this.#afterWrite(noPending);
         if (!writer.hasBase) this.#continueBase(writer);
       });
     };
@@ -420,19 +424,19 @@ export class ShardJournal implements ReplicaJournal {
   #compactIfLarge(writer: SegmentWriter): void {
     const { slackBytes } = this.#parts.pace;
     const { header, segment, baseBytes } = writer;
-    this.#reviewAtBytes = segment.bytes + slackBytes / 8;
+    this.#nextCheckBytes = segment.bytes + slackBytes / 8;
     if (segment.bytes <= slackBytes) return;
-    const limit = this.#limit();
+    const limit = this.#sizeLimit();
     // The live data may be underestimated by at most one deferred record.
     if (this.#replica().store.hasDeferred && segment.bytes <= limit + 2 * limits.longStepBytesMax) {
-      this.#reviewAtBytes = segment.bytes;
+      this.#nextCheckBytes = segment.bytes;
       this.#watchSize(writer);
       return;
     }
     if (!segment.hasSyncedBase) {
       // No segment can be deleted yet, so only backpressure bounds the disk use.
       // ⚑ writes-await-a-slow-base
-      if (segment.bytes > limit) this.#isStrict = true;
+      if (segment.bytes > limit) this.#acksAwaitSync = true;
       return;
     }
     const isWorthwhile = segment.bytes - baseBytes >= slackBytes || 2 * limit < this.#firstLimit;
@@ -448,7 +452,7 @@ export class ShardJournal implements ReplicaJournal {
     });
   }
 
-  #limit(): number {
+  #sizeLimit(): number {
     const { store } = this.#replica();
     let limit = this.#parts.pace.slackBytes;
     for (const { namespace, bytes, items } of store.stats()) {
@@ -460,7 +464,8 @@ export class ShardJournal implements ReplicaJournal {
   #scheduleSync(): void {
     const writer = this.#writer;
     if (writer === undefined || this.#isSyncing || !this.#isDirty) return;
-    if (this.#isStrict || (writer.hasBase && !writer.segment.hasSyncedBase)) this.#sync(writer);
+    if (this.#acksAwaitSync || (writer.hasBase && !writer.segment.hasSyncedBase))
+      this.#sync(writer);
     else this.#syncTimer ??= this.#parts.timers.after(syncMs, () => this.#sync(writer));
   }
 
@@ -471,10 +476,10 @@ export class ShardJournal implements ReplicaJournal {
     this.#isSyncing = true;
     this.#isDirty = false;
     this.#syncing = this.#unsynced;
-    this.#unsynced = none;
+    this.#unsynced = noPending;
     this.#parts.catalog.sync([...this.#predecessors, segment], (error) => {
       if (this.#writer !== writer) return;
-      if (error === undefined) this.#synced(writer, hasBase);
+      if (error === undefined) this.#onSynced(writer, hasBase);
       else {
         this.#fail(error);
         segment.state = "failed";
@@ -482,16 +487,16 @@ export class ShardJournal implements ReplicaJournal {
     });
   }
 
-  #synced(writer: SegmentWriter, hasBase: boolean): void {
+  #onSynced(writer: SegmentWriter, hasBase: boolean): void {
     const { header, segment } = writer;
     const isNewBase = hasBase && !segment.hasSyncedBase;
-    const isAwaited = this.#isStrict || isNewBase;
+    const isAwaited = this.#acksAwaitSync || isNewBase;
     segment.hasSyncedBase = hasBase;
     this.#predecessors = [];
     this.#isSyncing = false;
-    this.#syncing = none;
-    this.#isStrict = header.mode === "synced";
-    if (!this.#isStrict) this.#unsynced = none;
+    this.#syncing = noPending;
+    this.#acksAwaitSync = header.mode === "synced";
+    if (!this.#acksAwaitSync) this.#unsynced = noPending;
     if (this.isReady) {
       this.hasFailed = false;
       this.isEnabling = false;
@@ -499,7 +504,7 @@ export class ShardJournal implements ReplicaJournal {
     }
     if (header.mode === "off") {
       this.#closeSegment();
-      this.#forgetPending();
+      this.#clearPending();
     }
     this.#scheduleSync();
     if (isNewBase && header.mode !== "off") this.#watchSize(writer);
@@ -508,7 +513,7 @@ export class ShardJournal implements ReplicaJournal {
   }
 
   /** Returns whether the writes succeeded. */
-  #attempt(write: () => void): boolean {
+  #tryWrite(write: () => void): boolean {
     try {
       write();
       return true;
@@ -524,22 +529,22 @@ export class ShardJournal implements ReplicaJournal {
   #fail(error: StoreError): void {
     this.hasJustFailed = !this.hasFailed;
     this.#closeSegment();
-    this.#forgetPending();
+    this.#clearPending();
     this.#inheritance = undefined;
     this.hasFailed = true;
     this.#parts.onError(error);
     this.#retryTimer ??= this.#parts.timers.after(this.#retryMs, () => {
       this.#retryTimer = undefined;
-      this.#review();
+      this.#rotateIfNeeded();
     });
     this.#retryMs = Math.min(2 * this.#retryMs, retryMs.max);
     this.#onChange();
     this.hasJustFailed = false;
   }
 
-  #forgetPending(): void {
-    this.#buffered = none;
-    this.#unsynced = none;
+  #clearPending(): void {
+    this.#buffered = noPending;
+    this.#unsynced = noPending;
     this.#predecessors = [];
   }
 }

@@ -9,7 +9,7 @@ import { type Catalog, type Segment, slotsOf } from "./catalog.js";
 import { frameKinds, type Position, type SegmentHeader } from "./segment-format.js";
 import { readSegment } from "./segment-reader.js";
 import { overlapOf, withoutRange } from "./slot-ranges.js";
-import { resultOf, type Task } from "./task.js";
+import { awaitResult, type Task } from "./task.js";
 
 /**
  * The valid frames of a segment. Each offset marks the end of a frame, or is infinite if that frame
@@ -18,8 +18,8 @@ import { resultOf, type Task } from "./task.js";
 export type Scan = {
   readonly header: SegmentHeader;
   bytes: number;
-  tablesAt: number;
-  baseEndAt: number;
+  tablesOffset: number;
+  baseEndOffset: number;
   position: Position | undefined;
   isEnded: boolean;
   /** `torn` means invalid bytes that were never synced, as expected after a power failure. */
@@ -27,15 +27,15 @@ export type Scan = {
 };
 
 /** The state of a slot range at the end of a segment's valid prefix. */
-export type Piece = Position & {
+export type RecoverableRange = Position & {
   readonly file: number;
   readonly bytes: number;
   readonly slots: SlotRange;
 };
 
-export type Survey = {
+export type JournalSurvey = {
   /** Sorted by slot. */
-  readonly pieces: readonly Piece[];
+  readonly pieces: readonly RecoverableRange[];
   /** Whether the pieces cover all slots of all namespaces. */
   readonly isWhole: boolean;
   /** The namespaces that some piece does not journal yet. */
@@ -60,12 +60,12 @@ type Verdict = "usable" | "unfinished" | "broken";
 const missing = Number.POSITIVE_INFINITY;
 
 /** @throws {Error} when a file cannot be read */
-export function* survey(catalog: Catalog, request: SurveyRequest): Task<Survey> {
+export function* survey(catalog: Catalog, request: SurveyRequest): Task<JournalSurvey> {
   yield* catalog.reload();
   const scanner = new Scanner(catalog);
   const namespacesIn = (slots: SlotRange): NamespaceRecord[] =>
     request.namespaces.filter((namespace) => hasItemsIn(namespace, slots));
-  const pieces: Piece[] = [];
+  const pieces: RecoverableRange[] = [];
   let uncovered = [request.slots];
   const lacking = new Set<NamespaceId>();
   let isIntact = true;
@@ -77,7 +77,7 @@ export function* survey(catalog: Catalog, request: SurveyRequest): Task<Survey> 
       // ⚑ damage-is-never-exact
       if (verdict === "broken" || scan?.damage !== undefined) isIntact = false;
       if (verdict !== "usable" || scan?.position === undefined) continue;
-      const error = yield* syncOf(catalog, segment);
+      const error = yield* syncSegment(catalog, segment);
       isIntact &&= error === undefined && hasIntactTail(scan, catalog, request);
       const absent = namespacesIn(slots).filter(({ id }) => !scan.header.namespaces.includes(id));
       for (const { id } of absent) lacking.add(id);
@@ -101,10 +101,10 @@ export function* survey(catalog: Catalog, request: SurveyRequest): Task<Survey> 
   };
 }
 
-function* syncOf(catalog: Catalog, segment: Segment): Task<unknown> {
+function* syncSegment(catalog: Catalog, segment: Segment): Task<unknown> {
   if (segment.state === "failed") return "failed";
   if (segment.state === "synced") return undefined;
-  return yield* resultOf((done) => catalog.files.sync(segment.file, done));
+  return yield* awaitResult((done) => catalog.files.sync(segment.file, done));
 }
 
 function hasIntactTail(
@@ -145,10 +145,10 @@ export class Scanner {
     }
     const end = bytes ?? scan.bytes;
     // ⚑ base-counts-when-complete
-    if (scan.baseEndAt <= end) return "usable";
+    if (scan.baseEndOffset <= end) return "usable";
     // From this segment on, writes were acknowledged without being journaled.
     if (header.mode === "off") return "broken";
-    if (header.needsBase || scan.tablesAt > end) return "unfinished";
+    if (header.needsBase || scan.tablesOffset > end) return "unfinished";
     for (const parent of header.parents) {
       const shared = overlapOf(parent.slots, slots);
       const verdict = shared && (yield* this.evaluate(parent.file, shared, parent.bytes));
@@ -164,7 +164,7 @@ export class Scanner {
     const header = segment?.header;
     if (segment !== undefined && header === undefined) this.#recordDamage(file, "unreadable", 0);
     if (header === undefined || this.scans.has(file)) return this.scans.get(file);
-    const offsets = { bytes: 0, tablesAt: missing, baseEndAt: missing };
+    const offsets = { bytes: 0, tablesOffset: missing, baseEndOffset: missing };
     const scan: Scan = {
       header,
       ...offsets,
@@ -175,16 +175,16 @@ export class Scanner {
     const isIntact = yield* readSegment({
       files,
       file,
-      take: ({ kind, last, time, wall }, end) => {
+      onFrame: ({ kind, last, time, wall }, end) => {
         scan.bytes = end;
         scan.position = { last, time, wall };
-        if (kind === frameKinds.tables) scan.tablesAt = end;
-        if (kind === frameKinds.baseEnd) scan.baseEndAt = end;
+        if (kind === frameKinds.tables) scan.tablesOffset = end;
+        if (kind === frameKinds.baseEnd) scan.baseEndOffset = end;
         scan.isEnded = kind === frameKinds.end;
         return undefined;
       },
     });
-    const synced = yield* resultOf<number>((done) => files.syncedBytes(file, done));
+    const synced = yield* awaitResult<number>((done) => files.syncedBytes(file, done));
     // ⚑ synced-bytes-reveal-truncation
     if (isIntact && scan.bytes < synced) scan.damage = "truncated";
     if (!isIntact) {
@@ -197,7 +197,7 @@ export class Scanner {
     return scan;
   }
 
-  #recordDamage(file: number, how: string, offset: number): void {
-    this.damage ??= `journal file ${this.#catalog.files.pathOf(file)} is ${how} at byte ${offset}`;
+  #recordDamage(file: number, kind: string, offset: number): void {
+    this.damage ??= `journal file ${this.#catalog.files.pathOf(file)} is ${kind} at byte ${offset}`;
   }
 }

@@ -5,7 +5,7 @@
 export type Task<T> = Generator<(resume: () => void) => void, T, void>;
 
 /** Waits for the result of an operation. It must not call back synchronously. */
-export function* resultOf<T>(start: (done: (result: T) => void) => void): Task<T> {
+export function* awaitResult<T>(start: (done: (result: T) => void) => void): Task<T> {
   let result: T | undefined;
   yield (resume) => {
     start((value) => {
@@ -17,7 +17,7 @@ export function* resultOf<T>(start: (done: (result: T) => void) => void): Task<T
 }
 
 /** Runs a task to completion and reports its result or error. */
-export function settleTask<T>(
+export function runToCompletion<T>(
   task: Task<T>,
   done: (result: T) => void,
   fail: (error: unknown) => void,

@@ -1,15 +1,15 @@
 // Connects the memory management of a process to its replicas and its peers (PROTOCOL §C2).
 
-import { type Instant, longAgo } from "../../base/time.js";
+import { distantPast, type Instant } from "../../base/time.js";
 import type { RoomPlan } from "../../cache/budget/room-plan.js";
 import { Allowances } from "../../compat/allowances.js";
 import type { MemoryReport } from "../../control/lease/message.js";
 import { type ControlState, initialControlState } from "../../control/state/control-state.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { grantsSince, pinnedOf } from "../../model/memory/room.js";
+import { grantsSince, unevictableBytesOf } from "../../model/memory/room.js";
 import {
+  allReplicasOf,
   hasMember,
-  holdersOf,
   type Member,
   replicasOf,
   type Shard,
@@ -18,7 +18,7 @@ import type { CacheEngine } from "../../model/shard-store.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
-import { partOf } from "../shard/config-records.js";
+import { shardShareOf } from "../shard/config-records.js";
 import type { ShardDriver } from "../shard/shard-driver.js";
 import { type Grant, type MemoryMessage, memoryMessage } from "./messages.js";
 import { ReadSharing } from "./read-sharing.js";
@@ -49,7 +49,7 @@ export class MemoryDriver {
   /** Used instead of grants before cluster version 4. */
   readonly allowances = new Allowances();
   /** Whether a grant has arrived since the waiting writes were last tried. */
-  isRoomGranted = false;
+  hasNewGrant = false;
   /** See {@link RoomPlan.isShort}. */
   isShort = false;
   /** The memory report for the next heartbeat. */
@@ -59,15 +59,15 @@ export class MemoryDriver {
   readonly #reads: ReadSharing;
   readonly #grants: RoomGrants;
   /** This node's messages to itself. */
-  #local: MemoryMessage[] = [];
+  #loopback: MemoryMessage[] = [];
   #state = initialControlState;
   #reserved = new WeakMap<Shard["slots"], number>();
   #capacity = 0;
-  #checkedAt: Instant = longAgo;
+  #checkedAt: Instant = distantPast;
   #allowance = 1;
-  #fixedFill = 0;
+  #unevictableRatio = 0;
   /** Whether any shard is limited to a fraction of its share. */
-  #areLimited = false;
+  #hasLimitedShards = false;
 
   constructor(options: MemoryDriverOptions, drivers: ReadonlyMap<ShardId, ShardDriver>) {
     const { self, engine, memoryBytes } = options;
@@ -97,7 +97,7 @@ export class MemoryDriver {
     this.#grants.isStale = true;
     if (!isNew) return;
     this.allowances.own = 1;
-    for (const { store } of this.#drivers.values()) store.allow(1);
+    for (const { store } of this.#drivers.values()) store.setAllowance(1);
   }
 
   /** Whether a journal's replay should wait for evictions. */
@@ -112,15 +112,15 @@ export class MemoryDriver {
       this.accounts.tick(now);
     }
     if (now - this.#checkedAt < checkMs) return;
-    const passedMs = this.#checkedAt === longAgo ? 0 : now - this.#checkedAt;
+    const elapsedMs = this.#checkedAt === distantPast ? 0 : now - this.#checkedAt;
     this.#checkedAt = now;
-    this.#fixedFill = this.#options.engine.unevictableRatio();
+    this.#unevictableRatio = this.#options.engine.unevictableRatio();
     if (!hasGrants) {
-      this.#allowShares();
+      this.#applyAllowances();
       return;
     }
     const { engine, memoryBytes } = this.#options;
-    this.#capacity = engine.capacity(passedMs, memoryBytes);
+    this.#capacity = engine.capacity(elapsedMs, memoryBytes);
     this.#grants.isStale = true;
   }
 
@@ -136,10 +136,10 @@ export class MemoryDriver {
       .filter(({ primary }) => primary === this.#options.self.node)
       .map(({ shard, usage }) => {
         const bytes = Math.max(0, Math.ceil(usage.bytes));
-        return { shard, bytes, hasUnevictable: pinnedOf(usage) > 0 };
+        return { shard, bytes, hasUnevictable: unevictableBytesOf(usage) > 0 };
       });
     this.report = { freeBytes: Math.min(plan.freeBytes, Number.MAX_SAFE_INTEGER), shards };
-    this.#publish(plan);
+    this.#publishMetrics(plan);
     this.isShort = plan.isShort;
     for (const shard of plan.shed) {
       const driver = this.#drivers.get(shard);
@@ -154,9 +154,9 @@ export class MemoryDriver {
   }
 
   #receiveLocal(now: Instant): void {
-    if (this.#local.length === 0) return;
-    const messages = this.#local;
-    this.#local = [];
+    if (this.#loopback.length === 0) return;
+    const messages = this.#loopback;
+    this.#loopback = [];
     for (const message of messages) this.#handle(this.#options.self.node, message, now);
   }
 
@@ -180,26 +180,26 @@ export class MemoryDriver {
   #handleGrant(from: NodeId, grant: Grant): void {
     const { accounts } = this;
     const paused = accounts.pausedOn(from);
-    if (accounts.receive(from, grant)) this.isRoomGranted = true;
+    if (accounts.receive(from, grant)) this.hasNewGrant = true;
     // Otherwise the paused catch-ups would resume only at the next tick.
     for (const shard of paused) {
       const driver = this.#drivers.get(shard);
       if (driver !== undefined && !accounts.isPaused(from, shard)) this.#options.drainSoon(driver);
     }
-    const hasWork = this.isRoomGranted || accounts.hasDebt || paused.length > 0;
+    const hasWork = this.hasNewGrant || accounts.hasDebt || paused.length > 0;
     if (grant.wantsAnswer || hasWork) this.#options.wake();
   }
 
   #send(to: NodeId, message: MemoryMessage): void {
     const { self, transport } = this.#options;
-    if (to === self.node) this.#local.push(message);
+    if (to === self.node) this.#loopback.push(message);
     else transport.send(to, "control", { kind: "memory", payload: memoryMessage.encode(message) });
   }
 
   #contents(): NodeContents {
     const { self, engine } = this.#options;
     const replicas = [...this.#drivers.values()].flatMap(({ shard, record, store, replica }) => {
-      if (record === undefined || !hasMember(holdersOf(record), self)) return [];
+      if (record === undefined || !hasMember(allReplicasOf(record), self)) return [];
       const isFollower = !hasMember(replicasOf(record), self);
       const primary = isFollower ? undefined : record.primary?.node;
       const { slots } = record;
@@ -216,11 +216,11 @@ export class MemoryDriver {
     // ⚑ replay-takes-room
     const replayed = this.#options.replayedBytes();
     if (replayed === undefined) {
-      return { capacity: this.#capacity, bytesHere: engine.bytesUsed(), replicas };
+      return { capacity: this.#capacity, localBytes: engine.bytesUsed(), replicas };
     }
     // Replayed items belong to no replica yet, so deduct them from the capacity.
     const capacity = Math.max(1, Math.floor(this.#capacity * (1 - replayHeadroom)) - replayed);
-    return { capacity, bytesHere: Math.max(0, engine.bytesUsed() - replayed), replicas };
+    return { capacity, localBytes: Math.max(0, engine.bytesUsed() - replayed), replicas };
   }
 
   #reservedBy(slots: Shard["slots"]): number {
@@ -229,34 +229,34 @@ export class MemoryDriver {
     bytes = 0;
     for (const namespace of this.#state.namespaces.values()) {
       const { maxBytes, maxBytesPct } = namespace.config;
-      if (maxBytesPct === 0) bytes += partOf(maxBytes, namespace, slots);
+      if (maxBytesPct === 0) bytes += shardShareOf(maxBytes, namespace, slots);
     }
     this.#reserved.set(slots, bytes);
     return bytes;
   }
 
-  #publish({ allowance, pinnedFill }: Pick<RoomPlan, "allowance" | "pinnedFill">): void {
+  #publishMetrics({ allowance, pinnedFill }: Pick<RoomPlan, "allowance" | "pinnedFill">): void {
     const { logger, metrics } = this.#options;
     if (this.#allowance === 1 && allowance < 1) {
       logger.warn("memory is low; lowering the memory limits of shards", { part: allowance });
     }
     this.#allowance = allowance;
     metrics.gauge("holdfast_memory_allowance", allowance);
-    metrics.gauge("holdfast_unevictable_ratio", Math.max(pinnedFill, this.#fixedFill));
+    metrics.gauge("holdfast_unevictable_ratio", Math.max(pinnedFill, this.#unevictableRatio));
   }
 
   /**
    * Limits the shards' contents to the memory available here and on the nodes of their replicas.
    */
-  #allowShares(): void {
+  #applyAllowances(): void {
     const { allowances } = this;
-    const isRoomAwaited = [...this.#drivers.values()].some(({ replica }) => replica.isOutOfMemory);
-    allowances.own = this.#options.engine.allowance(isRoomAwaited);
-    this.#publish({ allowance: allowances.own, pinnedFill: 0 });
-    if (!allowances.areShort && !this.#areLimited) return;
-    this.#areLimited = allowances.areShort;
+    const isOutOfMemory = [...this.#drivers.values()].some(({ replica }) => replica.isOutOfMemory);
+    allowances.own = this.#options.engine.allowance(isOutOfMemory);
+    this.#publishMetrics({ allowance: allowances.own, pinnedFill: 0 });
+    if (!allowances.isAnyReduced && !this.#hasLimitedShards) return;
+    this.#hasLimitedShards = allowances.isAnyReduced;
     for (const { record, store } of this.#drivers.values()) {
-      store.allow(record === undefined ? allowances.own : allowances.of(replicasOf(record)));
+      store.setAllowance(record === undefined ? allowances.own : allowances.of(replicasOf(record)));
     }
   }
 }

@@ -5,33 +5,37 @@ import {
   bits32,
   counter,
   flag,
+  intRange,
   list,
   message,
   signed,
   struct,
   union,
   type ValueOf,
-  within,
 } from "../../base/shape.js";
 import type { Incarnation, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { roomTerms, shardUsage } from "../../model/memory/room.js";
+import { memoryGrant, shardUsage } from "../../model/memory/room.js";
 
 /** The resend interval, and the timeout after which the receiver counts as unresponsive. */
-export const repeatMs = 250;
+export const resendMs = 250;
 export const unresponsiveMs = 500;
 
-const shard = within<ShardId>(0, limits.shardsMax - 1);
+const shard = intRange<ShardId>(0, limits.shardsMax - 1);
 
 /** The incarnations of sender and receiver, and a sequence number per sender and message kind. */
-const head = { from: counter<Incarnation>(), to: counter<Incarnation>(), number: counter() };
+const headerFields = {
+  from: counter<Incarnation>(),
+  to: counter<Incarnation>(),
+  number: counter(),
+};
 
 const kinds = union({
   /** A sample of the reads that the sender has served. Only a hint for eviction policies. */
   reads: struct({ shards: list(struct({ shard, hashes: list(bits32) })) }),
   /** Primary → node: its usage counters, and the shards that the node replicates. */
   report: struct({
-    ...head,
+    ...headerFields,
     /** The grant in effect; 0 if none yet. */
     grant: counter(),
     /** False if the report only acknowledges that grant. */
@@ -44,11 +48,11 @@ const kinds = union({
   }),
   /** Node → primary. */
   grant: struct({
-    ...head,
+    ...headerFields,
     /** The last report that the node has received. */
     report: counter(),
     wantsAnswer: flag,
-    terms: roomTerms,
+    terms: memoryGrant,
     /** Shards whose catch-up to this node is paused until memory is free. */
     paused: list(shard),
     /** Joining shards that cannot fit on this node. Their writes are not charged to the grant. */

@@ -2,7 +2,7 @@
 // eviction on all reads, wherever they were served, and a promoted backup knows which items are
 // hot.
 
-import { type Instant, longAgo } from "../../base/time.js";
+import { distantPast, type Instant } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { replicasOf, type Shard } from "../../model/shard-map.js";
 import type { CacheEngine } from "../../model/shard-store.js";
@@ -20,7 +20,7 @@ export type ReadSharingOptions = {
 
 export class ReadSharing {
   readonly #options: ReadSharingOptions;
-  #sentAt: Instant = longAgo;
+  #sentAt: Instant = distantPast;
 
   constructor(options: ReadSharingOptions) {
     this.#options = options;

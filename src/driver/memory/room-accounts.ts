@@ -2,12 +2,12 @@
 // its replicas have memory for. This file keeps an account for each such node, reports the usage to
 // it, and applies the allowance that it returns.
 
-import { type Instant, longAgo } from "../../base/time.js";
+import { distantPast, type Instant } from "../../base/time.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { RoomAccount } from "../../model/memory/room.js";
+import { MemoryAccount } from "../../model/memory/room.js";
 import { type Member, replicasOf, type Shard, sameMember } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
-import { type Grant, type Report, repeatMs, unresponsiveMs } from "./messages.js";
+import { type Grant, type Report, resendMs, unresponsiveMs } from "./messages.js";
 
 /** Milliseconds between reports to a full node while nothing is written, since items cool down. */
 const refreshMs = 5000;
@@ -16,12 +16,12 @@ const reportThreshold = 1 / 256;
 
 export type LocalReplica = {
   readonly record: Shard | undefined;
-  readonly store: Pick<ShardStore, "shard" | "usage" | "chargeTo">;
+  readonly store: Pick<ShardStore, "shard" | "usage" | "setMemoryAccounts">;
 };
 
-class Link {
+class PeerAccount {
   readonly member: Member;
-  readonly account = new RoomAccount();
+  readonly account = new MemoryAccount();
   stores: LocalReplica["store"][] = [];
   /** Grants for earlier reports refer to the counters of an earlier account. */
   readonly firstReport: number;
@@ -31,7 +31,7 @@ class Link {
   /** The oldest report still awaiting a response, and its send time. */
   pendingNumber = 0;
   unansweredSince: Instant | undefined = undefined;
-  sent = { at: longAgo, grown: 0, evicted: 0, wanted: 0, room: 0 };
+  sent = { at: distantPast, grown: 0, evicted: 0, wanted: 0, room: 0 };
   due: "report" | "confirmation" | undefined = "report";
 
   constructor(member: Member, firstReport: number) {
@@ -43,9 +43,9 @@ class Link {
 export class RoomAccounts {
   readonly #self: Member;
   readonly #send: (to: NodeId, report: Report) => void;
-  #links = new Map<NodeId, Link>();
+  #links = new Map<NodeId, PeerAccount>();
   /** For each local primary, the accounts of the nodes that replicate it. */
-  #linksOf = new Map<LocalReplica["store"], readonly Link[]>();
+  #linksByStore = new Map<LocalReplica["store"], readonly PeerAccount[]>();
   #reports = 0;
 
   constructor(self: Member, send: (to: NodeId, report: Report) => void) {
@@ -55,7 +55,7 @@ export class RoomAccounts {
 
   /** Whether a grant is exceeded, so that items must be evicted. */
   get hasDebt(): boolean {
-    for (const { account } of this.#links.values()) if (account.debt > 0) return true;
+    for (const { account } of this.#links.values()) if (account.bytesToEvict > 0) return true;
     return false;
   }
 
@@ -77,22 +77,22 @@ export class RoomAccounts {
 
   /** Applies a change of the local replicas or their shard records. */
   configure(replicas: Iterable<LocalReplica>): void {
-    const links = new Map<NodeId, Link>();
+    const links = new Map<NodeId, PeerAccount>();
     const before = new Map([...this.#links.values()].map((link) => [link, shardsOf(link)]));
     for (const link of this.#links.values()) link.stores = [];
-    this.#linksOf = new Map();
+    this.#linksByStore = new Map();
     for (const { record, store } of replicas) {
       const isPrimary = record !== undefined && sameMember(record.primary, this.#self);
       // This node comes last, since evictions for the others free memory here too.
       const own = (isPrimary ? replicasOf(record).toReversed() : []).map((member) => {
         const known = links.get(member.node) ?? this.#links.get(member.node);
         const isSame = known !== undefined && sameMember(known.member, member);
-        const link = isSame ? known : new Link(member, this.#reports + 1);
+        const link = isSame ? known : new PeerAccount(member, this.#reports + 1);
         links.set(member.node, link);
         link.stores.push(store);
         return link;
       });
-      this.#linksOf.set(store, own);
+      this.#linksByStore.set(store, own);
       this.#charge(store);
     }
     this.#links = links;
@@ -109,8 +109,8 @@ export class RoomAccounts {
   }
 
   /** Call this when no write is waiting, or all are about to be retried. */
-  forgetRequests(): void {
-    for (const { account } of this.#links.values()) account.wanted = 0;
+  clearRequests(): void {
+    for (const { account } of this.#links.values()) account.waitingBytes = 0;
   }
 
   /** Returns whether a waiting write may fit now. */
@@ -119,23 +119,23 @@ export class RoomAccounts {
     if (link?.member.incarnation !== grant.from || grant.report < link.firstReport) return false;
     if (grant.number <= (link.grant?.number ?? 0)) return false;
     const { account } = link;
-    const before = account.terms;
+    const before = account.grant;
     const hasOtherShards = grant.rejected.join() !== (link.grant?.rejected.join() ?? "");
     link.grant = grant;
     if (hasOtherShards) for (const store of link.stores) this.#charge(store);
-    account.terms = grant.terms;
+    account.grant = grant.terms;
     account.isUnresponsive = false;
     account.isStuck = false;
-    link.sent.room = account.room;
+    link.sent.room = account.headroom;
     if (grant.report >= link.pendingNumber) link.unansweredSince = undefined;
     if (grant.wantsAnswer) link.due ??= "confirmation";
     const { limit, isFull, evictsFrom, evictsFixed, defersToPeer } = grant.terms;
-    const hasNewTerms =
-      (account.wanted >= evictsFrom && account.wanted < before.evictsFrom) ||
+    const hasNewLimits =
+      (account.waitingBytes >= evictsFrom && account.waitingBytes < before.evictsFrom) ||
       isFull !== before.isFull ||
       evictsFixed !== before.evictsFixed ||
       defersToPeer !== before.defersToPeer;
-    return limit > before.limit || hasNewTerms || hasOtherShards;
+    return limit > before.limit || hasNewLimits || hasOtherShards;
   }
 
   tick(now: Instant): void {
@@ -144,11 +144,16 @@ export class RoomAccounts {
       account.isStuck = false;
       account.isUnresponsive =
         unansweredSince !== undefined && now - unansweredSince >= unresponsiveMs;
-      const { isFull, capacity } = account.terms;
-      const isTight = isFull || Math.min(account.room, account.pinnedRoom) < capacity / 16;
+      const { isFull, capacity } = account.grant;
+      const isNearlyFull =
+        isFull || Math.min(account.headroom, account.pinnedHeadroom) < capacity / 16;
       const hasChanged = account.grown !== sent.grown || account.evicted !== sent.evicted;
-      const isDue = unansweredSince !== undefined || account.wanted > 0 || (isTight && hasChanged);
-      if (now - sent.at >= (isDue ? repeatMs : isTight ? refreshMs : Number.POSITIVE_INFINITY)) {
+      const isDue =
+        unansweredSince !== undefined || account.waitingBytes > 0 || (isNearlyFull && hasChanged);
+      if (
+        now - sent.at >=
+        (isDue ? resendMs : isNearlyFull ? refreshMs : Number.POSITIVE_INFINITY)
+      ) {
         link.due = "report";
       }
     }
@@ -164,18 +169,18 @@ export class RoomAccounts {
   }
 
   #charge(store: LocalReplica["store"]): void {
-    const links = this.#linksOf.get(store) ?? [];
+    const links = this.#linksByStore.get(store) ?? [];
     // ⚑ rejected-replica-limits-nothing
     const limiting = links.filter(({ grant }) => !grant?.rejected.includes(store.shard));
-    store.chargeTo(limiting.map(({ account }) => account));
+    store.setMemoryAccounts(limiting.map(({ account }) => account));
   }
 
-  #report(link: Link, wantsAnswer: boolean, now: Instant): void {
+  #report(link: PeerAccount, wantsAnswer: boolean, now: Instant): void {
     const { account, member, sent } = link;
-    const { grown, pinned, wanted, evicted, room } = account;
+    const { grown, pinned, waitingBytes, evicted, headroom } = account;
     const number = ++this.#reports;
     link.due = undefined;
-    link.sent = { at: now, grown, evicted, wanted, room };
+    link.sent = { at: now, grown, evicted, wanted: waitingBytes, room: headroom };
     if (wantsAnswer && link.unansweredSince === undefined) {
       link.pendingNumber = number;
       link.unansweredSince = now;
@@ -189,21 +194,21 @@ export class RoomAccounts {
       wantsAnswer,
       grown,
       pinned,
-      wanted,
+      wanted: waitingBytes,
       isEvicting: evicted > sent.evicted,
       shards: link.stores.map((store) => ({ shard: store.shard, usage: store.usage() })),
     });
   }
 }
 
-function shardsOf({ stores }: Link): string {
+function shardsOf({ stores }: PeerAccount): string {
   return stores.map(({ shard }) => shard).join();
 }
 
-function isWorthReporting({ account, sent }: Link): boolean {
-  const min = account.terms.capacity * reportThreshold;
-  if (account.wanted > sent.wanted || (sent.room < 0 && account.room >= 0)) return true;
+function isWorthReporting({ account, sent }: PeerAccount): boolean {
+  const min = account.grant.capacity * reportThreshold;
+  if (account.waitingBytes > sent.wanted || (sent.room < 0 && account.headroom >= 0)) return true;
   // Attempts by a waiting write also count, although they have evicted nothing.
-  if (account.wanted === 0 && account.evicted - sent.evicted > min) return true;
+  if (account.waitingBytes === 0 && account.evicted - sent.evicted > min) return true;
   return Math.abs(account.grown - sent.grown) > Math.max(min, Math.min(8 * min, sent.room / 4));
 }

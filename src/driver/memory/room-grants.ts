@@ -1,12 +1,12 @@
 // Grants this node's memory to the primaries of its replicas (PROTOCOL §C2). It keeps their last
 // usage reports and grants, and computes new grants with cache/budget/room-plan.ts.
 
-import { type Instant, longAgo } from "../../base/time.js";
+import { distantPast, type Instant } from "../../base/time.js";
 import { type PlannedReplica, planRoom, type RoomPlan } from "../../cache/budget/room-plan.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import type { ShardUsage } from "../../model/memory/room.js";
 import type { Member } from "../../model/shard-map.js";
-import { type Grant, type Report, repeatMs, unresponsiveMs } from "./messages.js";
+import { type Grant, type Report, resendMs, unresponsiveMs } from "./messages.js";
 
 /** Milliseconds for which a primary counts as evicting. */
 const evictingMs = 1000;
@@ -19,13 +19,13 @@ const reportThreshold = 1 / 1024;
 /** The node's contents according to local information. */
 export type NodeContents = {
   readonly capacity: number;
-  readonly bytesHere: number;
-  readonly replicas: readonly Omit<PlannedReplica, "bytesHere">[];
+  readonly localBytes: number;
+  readonly replicas: readonly Omit<PlannedReplica, "localBytes">[];
 };
 
-type Granted = Pick<Grant, "terms" | "paused" | "rejected">;
+type GrantFields = Pick<Grant, "terms" | "paused" | "rejected">;
 
-type Claim = {
+type PrimaryState = {
   report: Report;
   usage: ReadonlyMap<ShardId, ShardUsage>;
   isResponseDue: boolean;
@@ -42,7 +42,7 @@ type Claim = {
 export class RoomGrants {
   readonly #self: Member;
   readonly #send: (to: NodeId, grant: Grant) => void;
-  readonly #claims = new Map<NodeId, Claim>();
+  readonly #claims = new Map<NodeId, PrimaryState>();
   #grants = 0;
   /** Whether a report has arrived since the last plan. */
   isStale = false;
@@ -64,9 +64,9 @@ export class RoomGrants {
       report,
       usage: new Map(report.shards.map(({ shard, usage }) => [shard, usage])),
       isResponseDue: report.wantsAnswer || known?.isResponseDue === true,
-      evictedAt: report.isEvicting ? now : (before?.evictedAt ?? longAgo),
+      evictedAt: report.isEvicting ? now : (before?.evictedAt ?? distantPast),
       sent,
-      sentAt: before?.sentAt ?? longAgo,
+      sentAt: before?.sentAt ?? distantPast,
       requestedAt: report.grant >= pendingNumber ? undefined : before?.requestedAt,
       pendingNumber,
       // ⚑ lower-limit-is-confirmed
@@ -78,14 +78,14 @@ export class RoomGrants {
   /** Recomputes the grants, and sends those that were requested or have changed. */
   settle(contents: NodeContents, now: Instant): RoomPlan {
     this.isStale = false;
-    const { capacity, bytesHere } = contents;
+    const { capacity, localBytes } = contents;
     const primaries = new Set(contents.replicas.map(({ primary }) => primary));
     // A primary that is ahead of this node's shard map gets its grant once the map has caught up.
     const claims = [...this.#claims].filter(([node]) => primaries.has(node));
     const replicas = contents.replicas.map((replica) => {
       const claim = replica.primary && this.#claims.get(replica.primary);
       const usage = (claim ? claim.usage.get(replica.shard) : undefined) ?? replica.usage;
-      return { ...replica, usage, bytesHere: replica.usage.bytes };
+      return { ...replica, usage, localBytes: replica.usage.bytes };
     });
     const claimants = claims.map(
       ([node, { report, outstanding, evictedAt, requestedAt = now }]) => ({
@@ -96,9 +96,9 @@ export class RoomGrants {
         isSilent: now - requestedAt >= unresponsiveMs,
       }),
     );
-    const plan = planRoom({ capacity, bytesHere, replicas, claimants });
+    const plan = planRoom({ capacity, localBytes, replicas, claimants });
     const { largestWrite, evictsFrom, isFull, evictsFixed } = plan;
-    const isAwaited = plan.paused.length > 0 || claimants.some(({ wanted }) => wanted > 0);
+    const hasWaiters = plan.paused.length > 0 || claimants.some(({ wanted }) => wanted > 0);
     for (const [at, [node, claim]] of claims.entries()) {
       const { room = 0, hasColderPeer = false, defersToPeer = false } = plan.shares[at] ?? {};
       const limit = claim.report.grown + room;
@@ -117,12 +117,12 @@ export class RoomGrants {
       const paused = plan.paused.filter((shard) => claim.usage.has(shard));
       const rejected = plan.rejected.filter((shard) => claim.usage.has(shard));
       const granted = { terms, paused, rejected };
-      if (isDue(claim, granted, isAwaited, now)) this.#grant(node, claim, granted, now);
+      if (isDue(claim, granted, hasWaiters, now)) this.#grant(node, claim, granted, now);
     }
     return plan;
   }
 
-  #grant(node: NodeId, claim: Claim, granted: Granted, now: Instant): void {
+  #grant(node: NodeId, claim: PrimaryState, granted: GrantFields, now: Instant): void {
     const { report } = claim;
     const { limit } = granted.terms;
     const number = ++this.#grants;
@@ -150,26 +150,26 @@ export class RoomGrants {
 }
 
 function isDue(
-  claim: Claim,
-  { terms, paused, rejected }: Granted,
-  isAwaited: boolean,
+  claim: PrimaryState,
+  { terms, paused, rejected }: GrantFields,
+  hasWaiters: boolean,
   now: Instant,
 ): boolean {
   const { sent, report } = claim;
   if (claim.isResponseDue || sent === undefined) return true;
   if (paused.join() !== sent.paused.join() || rejected.join() !== sent.rejected.join()) return true;
   // Keep one unsolicited grant in flight at a time, so that confirmations can catch up.
-  if (claim.requestedAt !== undefined) return now - claim.sentAt >= repeatMs;
+  if (claim.requestedAt !== undefined) return now - claim.sentAt >= resendMs;
   const reported = sent.terms;
   if (reported.isFull !== terms.isFull || reported.evictsFixed !== terms.evictsFixed) return true;
   if (terms.isFull && reported.defersToPeer !== terms.defersToPeer) return true;
-  const [room, roomReported] = [terms.limit - report.grown, reported.limit - report.grown];
-  if (report.wanted > 0 && room >= report.wanted && roomReported < report.wanted) return true;
+  const [room, sentRoom] = [terms.limit - report.grown, reported.limit - report.grown];
+  if (report.wanted > 0 && room >= report.wanted && sentRoom < report.wanted) return true;
   // Another primary may be waiting for this memory, so send even a small reduction.
-  if (terms.isFull && room < roomReported && isAwaited) return true;
+  if (terms.isFull && room < sentRoom && hasWaiters) return true;
   const min = terms.capacity * reportThreshold;
   const pinnedRoom = Math.abs(terms.pinnedLimit - report.pinned);
   if (Math.abs(terms.pinnedLimit - reported.pinnedLimit) > Math.max(min, pinnedRoom / 4))
     return true;
-  return Math.abs(room - roomReported) > Math.max(min, Math.abs(room) / 4);
+  return Math.abs(room - sentRoom) > Math.max(min, Math.abs(room) / 4);
 }

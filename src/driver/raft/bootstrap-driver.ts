@@ -2,7 +2,7 @@
 // membership, and starts Raft, or joins the cluster if it exists. It also responds to their polls.
 
 import { message } from "../../base/shape.js";
-import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeId } from "../../model/ids.js";
 import type { StoreBatch } from "../../ports/log-store.js";
@@ -13,14 +13,14 @@ import {
   bootstrapRequest,
   bootstrapStatus,
   ClusterBootstrap,
-  forEarlierRelease,
+  toLegacyStatus,
 } from "../../raft/bootstrap.js";
 import { decodeMessage } from "../../raft/codec.js";
 import type { GroupMember } from "../../raft/membership.js";
 import type { Raft } from "../../raft/raft.js";
 import type { NodeOptions } from "../node-options.js";
 import type { PeerCalls } from "../peer-calls.js";
-import { firstBatch, groupStartBatch, promiseBatch, type RecoveredLog } from "./recover-log.js";
+import { groupStartBatch, initialBatch, promiseBatch, type RecoveredLog } from "./recover-log.js";
 
 export type BootstrapDriverOptions = {
   readonly node: NodeOptions;
@@ -42,14 +42,14 @@ const requestFormat = message(bootstrapRequest);
 export class BootstrapDriver {
   readonly #options: BootstrapDriverOptions;
   readonly #bootstrap: ClusterBootstrap | undefined;
-  #isOpen: boolean;
-  #nextQueryAt: Instant = longAgo;
-  #storing = false;
+  #isPending: boolean;
+  #nextQueryAt: Instant = distantPast;
+  #isStoring = false;
 
   constructor(options: BootstrapDriverOptions) {
     this.#options = options;
     const { node, calls, recovered } = options;
-    this.#isOpen = recovered !== undefined;
+    this.#isPending = recovered !== undefined;
     const addresses = [node.address, node.firstAddresses.get(node.self.id) ?? node.address];
     this.#bootstrap =
       recovered && new ClusterBootstrap(node.self, node.founders, { ...recovered, addresses });
@@ -62,21 +62,21 @@ export class BootstrapDriver {
   }
 
   /** Whether the node does not belong to a group yet, so that its Raft core must not run. */
-  get isOpen(): boolean {
-    return this.#isOpen;
+  get isPending(): boolean {
+    return this.#isPending;
   }
 
   /**
    * Why bootstrap is waiting, as text for operators; undefined once the node belongs to a group.
    */
   get waitsFor(): string | undefined {
-    return this.#isOpen ? this.#bootstrap?.waitsFor() : undefined;
+    return this.#isPending ? this.#bootstrap?.describeWait() : undefined;
   }
 
   /** Polls the other voters and advances the bootstrap. */
   tick(now: Instant): void {
     this.#advance();
-    if (!this.#isOpen || now < this.#nextQueryAt) return;
+    if (!this.#isPending || now < this.#nextQueryAt) return;
     this.#nextQueryAt = after(now, pollMs);
     const { calls } = this.#options;
     if (this.#bootstrap === undefined) return;
@@ -99,38 +99,42 @@ export class BootstrapDriver {
    * @throws {DecodeError} when the message is malformed
    */
   isPremature(payload: Uint8Array): boolean {
-    if (!this.#isOpen) return false;
+    if (!this.#isPending) return false;
     const { from: id, fromStoreId: storeId } = decodeMessage(payload);
     const status = this.#bootstrap?.status;
-    if (status?.kind === "agreed" && !this.#storing && this.#bootstrap?.isWith({ id, storeId })) {
+    if (
+      status?.kind === "agreed" &&
+      !this.#isStoring &&
+      this.#bootstrap?.hasAgreedWith({ id, storeId })
+    ) {
       this.#begin(status.voters);
     }
-    return this.#isOpen;
+    return this.#isPending;
   }
 
-  #statusFor(requester: NodeId, isOfEarlierRelease: boolean): BootstrapStatus | undefined {
+  #statusFor(requester: NodeId, isLegacyPeer: boolean): BootstrapStatus | undefined {
     const { node, state, raft } = this.#options;
     const { clusterId: id = "", nodes } = state();
     const { voters } = raft.membership();
     if (id === "") {
       // A node with a log belongs to a cluster, even if it does not know the commit index yet.
       const hasLog = this.#bootstrap === undefined && raft.status().lastIndex > 0;
-      if (!hasLog || isOfEarlierRelease) {
-        const hasBegun = !this.#isOpen && voters.some((one) => one.id === node.self.id);
+      if (!hasLog || isLegacyPeer) {
+        const hasBegun = !this.#isPending && voters.some((one) => one.id === node.self.id);
         const { self } = node;
         const status = hasBegun
           ? ({ kind: "begun", self, voters } as const)
           : this.#bootstrap?.status;
-        return isOfEarlierRelease && status ? forEarlierRelease(status) : status;
+        return isLegacyPeer && status ? toLegacyStatus(status) : status;
       }
     }
-    if (isOfEarlierRelease) return { kind: "member", voters };
+    if (isLegacyPeer) return { kind: "member", voters };
     const address = nodes.get(requester)?.address ?? node.firstAddresses.get(requester) ?? "";
     return { kind: "cluster", id, voters, address };
   }
 
   #advance(): void {
-    if (!this.#isOpen || this.#storing) return;
+    if (!this.#isPending || this.#isStoring) return;
     const step = this.#bootstrap?.next();
     if (step !== undefined) this.#execute(step);
   }
@@ -140,7 +144,7 @@ export class BootstrapDriver {
       case "agree": {
         const { voters: agreed } = step;
         const promise = promiseBatch({ agreed, gone: this.#bootstrap?.gone ?? [] });
-        this.#store(promise, () => this.#bootstrap?.agreed(agreed));
+        this.#store(promise, () => this.#bootstrap?.onAgreed(agreed));
         return;
       }
       case "give-up":
@@ -151,10 +155,10 @@ export class BootstrapDriver {
         this.#begin(step.voters);
         return;
       case "follow":
-        this.#store(firstBatch(step.voters), () => this.#start(step.voters));
+        this.#store(initialBatch(step.voters), () => this.#start(step.voters));
         return;
       case "refuse":
-        this.#isOpen = false;
+        this.#isPending = false;
         this.#options.onFatal(step.reason);
     }
   }
@@ -167,11 +171,11 @@ export class BootstrapDriver {
 
   #store(batch: StoreBatch, done: () => void): void {
     const { node, onFatal } = this.#options;
-    this.#storing = true;
+    this.#isStoring = true;
     node.ports.logStore.write(batch, (error) => {
-      this.#storing = false;
+      this.#isStoring = false;
       if (error !== undefined) onFatal(`cannot write the Raft log: ${error.message}`);
-      else if (this.#isOpen) done();
+      else if (this.#isPending) done();
     });
   }
 
@@ -184,7 +188,7 @@ export class BootstrapDriver {
   #start(voters: readonly GroupMember[]): void {
     const { node, raft } = this.#options;
     const { clock, logger } = node.ports;
-    this.#isOpen = false;
+    this.#isPending = false;
     logger.info("bootstrap complete; starting Raft", {
       voters: voters.map(({ id }) => id).join(","),
     });

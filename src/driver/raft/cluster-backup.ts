@@ -28,7 +28,7 @@ export function encodeBackup(state: ControlState, { term, membership }: RaftStat
  * Converts a backup to log store contents.
  * @throws {CacheError} CORRUPT when the bytes are not a complete backup
  */
-export function storedInBackup(bytes: Uint8Array): StoredLog {
+export function decodeBackup(bytes: Uint8Array): StoredLog {
   if (fromUtf8(bytes.subarray(0, magic.length)) !== fromUtf8(magic)) {
     throw new CacheError("CORRUPT", "the file is not a backup of a cluster");
   }

@@ -4,14 +4,14 @@
 import type { Instant } from "../../base/time.js";
 import type { Command, CommandResult, RaiseVersion } from "../../control/commands/command.js";
 import {
-  blockersTo,
+  AutoUpgrader,
   blockerText,
+  findBlockers,
   type NextVersion,
   nextVersion,
-  type SeenNode,
+  type PeerVersions,
   type UpgradeBlocker,
-  type UpgradeFacts,
-  Upgrades,
+  type UpgradeInputs,
 } from "../../control/leader/upgrade.js";
 import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
@@ -30,7 +30,7 @@ export type ClusterUpgradeOptions = {
 
 export class ClusterUpgrade {
   readonly #options: ClusterUpgradeOptions;
-  #upgrades: Upgrades | undefined;
+  #upgrader: AutoUpgrader | undefined;
 
   constructor(options: ClusterUpgradeOptions) {
     this.#options = options;
@@ -38,25 +38,25 @@ export class ClusterUpgrade {
 
   /** The next version; undefined when this release does not know one. */
   next(): NextVersion | undefined {
-    return nextVersion(this.#facts(), this.#newest());
+    return nextVersion(this.#inputs(), this.#newest());
   }
 
   /** Call this when the node gains or loses leadership. */
   changeRole(leading: boolean): void {
     const { machine, expectedNodes } = this.#options;
-    const isInitialVoter = machine.state.clusterId === undefined;
-    const awaited = isInitialVoter ? expectedNodes : 0;
-    this.#upgrades = leading ? new Upgrades(this.#newest(), awaited) : undefined;
+    const isNewCluster = machine.state.clusterId === undefined;
+    const initialNodes = isNewCluster ? expectedNodes : 0;
+    this.#upgrader = leading ? new AutoUpgrader(this.#newest(), initialNodes) : undefined;
   }
 
   /** The version at which this leader starts a new cluster; undefined means not known yet. */
   firstVersion(now: Instant): ClusterVersion | undefined {
-    return this.#upgrades?.firstVersion(this.#facts(), now);
+    return this.#upgrader?.firstVersion(this.#inputs(), now);
   }
 
   /** The command that raises the version, if it is due and this node is the leader. */
-  due(now: Instant): RaiseVersion | undefined {
-    return this.#upgrades?.check(this.#facts(), now);
+  dueCommand(now: Instant): RaiseVersion | undefined {
+    return this.#upgrader?.check(this.#inputs(), now);
   }
 
   /**
@@ -64,7 +64,7 @@ export class ClusterUpgrade {
    * configured to hold it, but never beyond what all nodes support ⚑.
    */
   refusal(command: Command): CommandResult | undefined {
-    if (command.kind !== "raise-version" || this.#upgrades === undefined) return undefined;
+    if (command.kind !== "raise-version" || this.#upgrader === undefined) return undefined;
     const blocker = this.#blocker(command.to);
     if (blocker === undefined) return undefined;
     const message = `cannot upgrade to version ${command.to} yet: ${blockerText(blocker)}`;
@@ -73,21 +73,21 @@ export class ClusterUpgrade {
 
   #blocker(to: ClusterVersion): UpgradeBlocker | undefined {
     if (to > this.#newest()) return { node: this.#options.self, why: "old" };
-    return blockersTo(to, this.#facts()).find(({ why }) => why !== "held");
+    return findBlockers(to, this.#inputs()).find(({ why }) => why !== "held");
   }
 
   #newest(): ClusterVersion {
     const { self, transport } = this.#options;
-    return transport.factsOf(self)?.versions.newest ?? supportedVersions.newest;
+    return transport.peerInfo(self)?.versions.newest ?? supportedVersions.newest;
   }
 
-  #facts(): UpgradeFacts {
+  #inputs(): UpgradeInputs {
     const { raft, machine, transport } = this.#options;
     const { voters, votersOutgoing = [], learners } = raft.membership();
     return {
       state: machine.state,
       members: [...voters, ...votersOutgoing, ...learners].map(({ id }) => id),
-      see: (node): SeenNode => transport.factsOf(node),
+      versionsOf: (node): PeerVersions => transport.peerInfo(node),
     };
   }
 }

@@ -3,8 +3,8 @@
 // current home region.
 
 import { message, struct, text } from "../../base/shape.js";
-import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
-import { spreadProblem } from "../../control/leader/vote-spread.js";
+import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
+import { voterSpreadProblem } from "../../control/leader/vote-spread.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
@@ -21,23 +21,25 @@ export type HomeVotesOptions = {
   readonly wake: () => void;
 };
 
-const version = 3;
-const requestFormat = message(struct({ home: text() }), undefined, version);
+const minVersion = 3;
+const requestFormat = message(struct({ home: text() }), undefined, minVersion);
 /** `missing` is the unmet requirement; empty if the voters are placed for that home region. */
-const responseFormat = message(struct({ missing: text() }), undefined, version);
+const responseFormat = message(struct({ missing: text() }), undefined, minVersion);
 
 /** How long a placement request lasts unless it is renewed. */
 const requestTtlMs: Duration = 3000;
 
 export class HomeVotes {
   readonly #options: HomeVotesOptions;
-  #requested = { home: "", until: longAgo };
+  #requested = { home: "", until: distantPast };
 
   constructor(options: HomeVotesOptions) {
     this.#options = options;
     options.calls.serve("home-votes", ({ payload, reply }) => {
       reply(
-        responseFormat.encode({ missing: this.#missingFor(requestFormat.decode(payload).home) }),
+        responseFormat.encode({
+          missing: this.#unmetRequirement(requestFormat.decode(payload).home),
+        }),
       );
     });
   }
@@ -58,7 +60,7 @@ export class HomeVotes {
     const { self, calls, leader } = this.#options;
     const to = leader();
     if (to === undefined) done("there is no Raft leader");
-    else if (to === self) done(this.#missingFor(home));
+    else if (to === self) done(this.#unmetRequirement(home));
     else {
       const payload = requestFormat.encode({ home });
       const call = {
@@ -78,7 +80,7 @@ export class HomeVotes {
     }
   }
 
-  #missingFor(home: string): string {
+  #unmetRequirement(home: string): string {
     const { self, raft, clock, state, wake } = this.#options;
     if (raft.status().role !== "leader") return `${self} is not the Raft leader`;
     this.#requested = { home, until: after(clock.now(), requestTtlMs) };
@@ -86,9 +88,9 @@ export class HomeVotes {
     // A change that is not committed may still be undone.
     const { voters, votersOutgoing } = raft.committedMembership();
     const ids = voters.map(({ id }) => id);
-    const present = raft.membership().voters;
-    const isSettled = votersOutgoing === undefined && present.every(({ id }) => ids.includes(id));
+    const current = raft.membership().voters;
+    const isSettled = votersOutgoing === undefined && current.every(({ id }) => ids.includes(id));
     if (!isSettled) return "a voter change is in progress";
-    return spreadProblem(state().nodes, home, ids) ?? "";
+    return voterSpreadProblem(state().nodes, home, ids) ?? "";
   }
 }

@@ -15,16 +15,16 @@ export class LogVersion {
   }
 
   /** The version needed for the whole log. */
-  get needed(): ClusterVersion {
+  get required(): ClusterVersion {
     return this.#upgrades[this.#upgrades.length - 1]?.version ?? 1;
   }
 
-  appended(index: number, version: ClusterVersion): void {
-    if (version > this.needed) this.#upgrades.push({ index, version });
+  onAppend(index: number, version: ClusterVersion): void {
+    if (version > this.required) this.#upgrades.push({ index, version });
   }
 
   /** Handles a truncation of the log from `index` on. */
-  truncated(index: number): void {
+  onTruncate(index: number): void {
     while (
       this.#upgrades.length > 1 &&
       (this.#upgrades[this.#upgrades.length - 1]?.index ?? 0) >= index

@@ -17,14 +17,14 @@ export class LostVotes {
   readonly #options: LostVotesOptions;
   #reported: readonly NodeId[] = [];
   /** The inputs of the last check. */
-  #seen: readonly unknown[] = [];
+  #lastInputs: readonly unknown[] = [];
 
   constructor(options: LostVotesOptions) {
     this.#options = options;
   }
 
   /** The voters that cannot vote. */
-  in({ nodes }: ControlState): readonly NodeId[] {
+  list({ nodes }: ControlState): readonly NodeId[] {
     const { self, voters } = this.#options;
     const storeOf = (id: NodeId) => (id === self.id ? self.storeId : nodes.get(id)?.storeId);
     return voters()
@@ -38,9 +38,9 @@ export class LostVotes {
    */
   report(state: ControlState): void {
     const voters = this.#options.voters();
-    if (this.#seen[0] === state.nodes && this.#seen[1] === voters) return;
-    this.#seen = [state.nodes, voters];
-    const lost = this.in(state);
+    if (this.#lastInputs[0] === state.nodes && this.#lastInputs[1] === voters) return;
+    this.#lastInputs = [state.nodes, voters];
+    const lost = this.list(state);
     for (const node of lost) {
       if (this.#reported.includes(node)) continue;
       const voter = voters.find(({ id }) => id === node);

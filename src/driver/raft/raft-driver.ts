@@ -1,7 +1,7 @@
 // Connects the Raft core to disk, network and state machine, in the order that its Ready requires:
 // persist, then send messages that promise durability, then apply.
 
-import { type Instant, longAgo } from "../../base/time.js";
+import { distantPast, type Instant } from "../../base/time.js";
 import { versionNeeded } from "../../control/codec.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import type { LogIndex, NodeId, Term } from "../../model/ids.js";
@@ -88,17 +88,17 @@ const defaultCompaction: CompactionPolicy = {
  */
 export type ProposalOutcome = "applied" | "replaced" | "unknown";
 
-type Proposal = { readonly term: Term; readonly done: (end: ProposalOutcome) => void };
+type Proposal = { readonly term: Term; readonly done: (outcome: ProposalOutcome) => void };
 
 export class RaftDriver {
   readonly #options: RaftDriverOptions;
   readonly #proposals = new Map<number, Proposal>();
   readonly #reads = new Map<number, (index: LogIndex | undefined) => void>();
-  readonly #log: LogVersion;
+  readonly #logVersion: LogVersion;
   readonly #slowDisk: SlowDisk;
   #lastReadToken = 0;
-  #writing = false;
-  #writingSince: Instant = longAgo;
+  #isWriting = false;
+  #writingSince: Instant = distantPast;
   #snapshotting = false;
   #appliedIndex = 0;
   #entriesSinceSnapshot = 0;
@@ -111,7 +111,7 @@ export class RaftDriver {
     this.#options = options;
     const { snapshot, entries } = options.stored;
     this.#slowDisk = new SlowDisk(options.logger);
-    this.#log = new LogVersion(snapshot === undefined ? 1 : versionNeeded(snapshot.state));
+    this.#logVersion = new LogVersion(snapshot === undefined ? 1 : versionNeeded(snapshot.state));
     this.#recordEntries(entries);
   }
 
@@ -120,7 +120,7 @@ export class RaftDriver {
    * this node has not applied all earlier entries.
    */
   get version(): ClusterVersion {
-    return this.#log.needed;
+    return this.#logVersion.required;
   }
 
   get appliedIndex(): number {
@@ -140,7 +140,7 @@ export class RaftDriver {
 
   tick(now: Instant): void {
     this.#options.raft.tick(now);
-    if (this.#writing) this.#slowDisk.onSyncPending(now - this.#writingSince);
+    if (this.#isWriting) this.#slowDisk.onSyncPending(now - this.#writingSince);
     this.#reportLoss();
     this.#options.wake();
   }
@@ -149,15 +149,15 @@ export class RaftDriver {
   propose(
     commands: readonly Uint8Array[],
     now: Instant,
-    done: (end: ProposalOutcome, offset: number) => void,
+    done: (outcome: ProposalOutcome, offset: number) => void,
   ): ProposeResult {
     const result = this.#options.raft.propose(commands, now);
     if (!result.ok) return result;
     for (const [i, command] of commands.entries()) {
-      this.#log.appended(result.firstIndex + i, versionNeeded(command));
+      this.#logVersion.onAppend(result.firstIndex + i, versionNeeded(command));
       this.#proposals.set(result.firstIndex + i, {
         term: result.term,
-        done: (end) => done(end, i),
+        done: (outcome) => done(outcome, i),
       });
     }
     this.#options.wake();
@@ -185,9 +185,9 @@ export class RaftDriver {
     // A leader with a hanging disk can neither commit nor confirm, so its heartbeats must not
     // prevent the election of another. Raft retransmits the messages dropped here. Responses to the
     // leader continue: with another node down, its quorum may depend on them.
-    const isHanging = this.#writing && now - this.#writingSince >= diskTimeoutMs;
+    const isHanging = this.#isWriting && now - this.#writingSince >= diskTimeoutMs;
     if (!isHanging || this.#options.raft.status().role !== "leader") this.#send(messages);
-    while (!this.#writing) {
+    while (!this.#isWriting) {
       const ready = this.#options.raft.ready();
       if (ready === undefined) break;
       this.#recordLog(ready);
@@ -206,7 +206,7 @@ export class RaftDriver {
   /** Fails all pending requests, and stops sending. */
   stop(): void {
     this.#stopped = true;
-    this.#forgetProposals();
+    this.#abortProposals();
     for (const done of this.#reads.values()) done(undefined);
     this.#reads.clear();
   }
@@ -226,9 +226,9 @@ export class RaftDriver {
 
   #persist(ready: Ready): void {
     if (ready.hardState === undefined) return;
-    this.#writing = true;
+    this.#isWriting = true;
     const batch = {
-      version: this.#log.needed,
+      version: this.#logVersion.required,
       hardState: encodeHardState(ready.hardState),
       entries: ready.entries.map((entry) => ({ index: entry.index, bytes: encodeEntry(entry) })),
       ...(ready.truncateFrom === undefined ? {} : { truncateFrom: ready.truncateFrom }),
@@ -242,7 +242,7 @@ export class RaftDriver {
         this.#options.onFatal(`cannot write the Raft log: ${error.message}`);
         return;
       }
-      this.#writing = false;
+      this.#isWriting = false;
       this.#slowDisk.onSyncDone(this.#options.clock.now() - this.#writingSince);
       this.#finish(ready);
       this.#options.wake();
@@ -293,11 +293,11 @@ export class RaftDriver {
   }
 
   #changeRole(role: RoleState): void {
-    if (role.role !== "leader") this.#forgetProposals();
+    if (role.role !== "leader") this.#abortProposals();
     this.#options.onRole(role);
   }
 
-  #forgetProposals(): void {
+  #abortProposals(): void {
     const proposals = [...this.#proposals.values()];
     this.#proposals.clear();
     for (const proposal of proposals) proposal.done("unknown");
@@ -305,33 +305,33 @@ export class RaftDriver {
 
   /** Updates the log's version from the Ready. */
   #recordLog({ truncateFrom, snapshot, entries }: Ready): void {
-    if (truncateFrom !== undefined) this.#log.truncated(truncateFrom);
+    if (truncateFrom !== undefined) this.#logVersion.onTruncate(truncateFrom);
     if (snapshot !== undefined) {
-      this.#log.appended(snapshot.meta.lastIndex, versionNeeded(snapshot.state));
+      this.#logVersion.onAppend(snapshot.meta.lastIndex, versionNeeded(snapshot.state));
     }
     this.#recordEntries(entries);
   }
 
   #recordEntries(entries: readonly LogEntry[]): void {
     for (const { index, kind, data } of entries) {
-      if (kind === "command") this.#log.appended(index, versionNeeded(data));
+      if (kind === "command") this.#logVersion.onAppend(index, versionNeeded(data));
     }
   }
 
   /** Whether the message may be sent, given that the peer may be unable to read this node's log. */
-  #mayReceive(message: RaftMessage): boolean {
+  #canPeerDecode(message: RaftMessage): boolean {
     const { machine, transport } = this.#options;
-    const { needed } = this.#log;
+    const { required } = this.#logVersion;
     // ⚑ log-for-readers
-    if (machine.version >= needed || versionSafeKinds.has(message.kind)) return true;
-    const newest = transport.factsOf(message.to)?.versions.newest ?? machine.version;
-    return newest >= needed;
+    if (machine.version >= required || versionSafeKinds.has(message.kind)) return true;
+    const newest = transport.peerInfo(message.to)?.versions.newest ?? machine.version;
+    return newest >= required;
   }
 
   #send(messages: readonly RaftMessage[]): void {
     if (messages.length > 0 && this.#options.isMuted()) return;
     for (const message of messages) {
-      if (!this.#mayReceive(message)) continue;
+      if (!this.#canPeerDecode(message)) continue;
       const payload = encodeMessage(message);
       const lane = message.kind === "snapshotChunk" ? "bulk" : "control";
       this.#options.transport.send(message.to as NodeId, lane, { kind: "raft", payload });
@@ -344,7 +344,7 @@ export class RaftDriver {
     const due =
       this.#entriesSinceSnapshot >= policy.everyEntries ||
       this.#bytesSinceSnapshot >= policy.everyBytes;
-    if (!due || this.#writing || this.#snapshotting) return;
+    if (!due || this.#isWriting || this.#snapshotting) return;
     this.#snapshotting = true;
     this.#entriesSinceSnapshot = 0;
     this.#bytesSinceSnapshot = 0;
@@ -355,7 +355,7 @@ export class RaftDriver {
       return;
     }
     const purgeTo = Math.max(0, snapshot.meta.lastIndex - policy.keepEntries) as LogIndex;
-    const version = this.#log.needed;
+    const version = this.#logVersion.required;
     const batch = { version, entries: [], snapshot: encodeSnapshot(snapshot), purgeTo };
     store.write(batch, (error) => {
       if (this.#stopped) return;

@@ -25,7 +25,7 @@ export function recoverCluster(
   stored: StoredLog,
   next: { readonly self: GroupMember; readonly unique: string; readonly at: number },
 ): RecoveredCluster {
-  const { state: lost, term: lostTerm } = lastStateIn(stored);
+  const { state: lost, term: lostTerm } = replayStoredLog(stored);
   if (lost.clusterId === undefined)
     throw new CacheError("CORRUPT", "the Raft log contains no bootstrapped cluster");
   // ⚑ recovery-above-old-indexes
@@ -47,7 +47,7 @@ export function recoverCluster(
 }
 
 /** The state after all entries, committed or not. @throws {CacheError} CORRUPT */
-export function lastStateIn(stored: StoredLog): { state: ControlState; term: number } {
+export function replayStoredLog(stored: StoredLog): { state: ControlState; term: number } {
   const recovery = recover(stored, { voters: [], learners: [] });
   if (!recovery.ok) throw new CacheError("CORRUPT", `the Raft log is damaged: ${recovery.detail}`);
   const { snapshot, entries, hardState } = recovery.stored;

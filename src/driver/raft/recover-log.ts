@@ -7,7 +7,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { logIndex, type Term } from "../../model/ids.js";
 import type { StoreBatch } from "../../ports/log-store.js";
 import type { BootstrapPromises } from "../../raft/bootstrap.js";
-import { type GroupMember, isLegitimateVoter, type Membership } from "../../raft/membership.js";
+import { type GroupMember, isValidVoter, type Membership } from "../../raft/membership.js";
 import { initialHardState, type StoredState } from "../../raft/ready.js";
 import { encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
 import { recover } from "../../raft/recovery.js";
@@ -51,7 +51,7 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
   if (voters.length > 0) {
     // Fully configured members override the stored ones, which lets an operator correct a mistake.
     const bootstrap = { voters, learners: [] };
-    if (!hasVoters(membership, voters)) write(firstBatch(voters, options.stored.hardState));
+    if (!hasVoters(membership, voters)) write(initialBatch(voters, options.stored.hardState));
     return { stored: { ...log, snapshot: undefined, bootstrap }, bootstrap: undefined };
   }
   const isEmpty = log.entries.length === 0;
@@ -64,7 +64,7 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
   // A node that has voted was part of a group, so the group exists.
   const isBootstrapped = !isEmpty || log.hardState.term > 0 || founders.length === 0;
   const { voters: agreed, learners: gone } = bootstrap;
-  if (isBootstrapped || (agreed.length > 0 && !isLegitimateVoter(bootstrap, self))) {
+  if (isBootstrapped || (agreed.length > 0 && !isValidVoter(bootstrap, self))) {
     return { stored, bootstrap: undefined };
   }
   // The Raft core gets no members until the group starts, or it would campaign.
@@ -74,7 +74,7 @@ export function recoverLog(options: NodeOptions): RecoveredLog {
 
 /** Encodes an initial voter's promises: agreed members as voters, and lost members as learners. */
 export function promiseBatch({ agreed, gone }: BootstrapPromises): StoreBatch {
-  return firstBatch(agreed ?? [], undefined, gone);
+  return initialBatch(agreed ?? [], undefined, gone);
 }
 
 /**
@@ -82,11 +82,11 @@ export function promiseBatch({ agreed, gone }: BootstrapPromises): StoreBatch {
  * (`recoverLog`).
  */
 export function groupStartBatch(voters: readonly GroupMember[]): StoreBatch {
-  return firstBatch(voters, encodeHardState({ ...initialHardState, term: 1 as Term }));
+  return initialBatch(voters, encodeHardState({ ...initialHardState, term: 1 as Term }));
 }
 
 /** Encodes the initial membership as an empty snapshot, which every release can read. */
-export function firstBatch(
+export function initialBatch(
   voters: readonly GroupMember[],
   hardState: Uint8Array = encodeHardState(initialHardState),
   learners: readonly GroupMember[] = [],
@@ -103,6 +103,6 @@ export function firstBatch(
 function hasVoters(membership: Membership | undefined, voters: readonly GroupMember[]): boolean {
   return (
     membership?.voters.length === voters.length &&
-    voters.every((one) => isLegitimateVoter(membership, one))
+    voters.every((one) => isValidVoter(membership, one))
   );
 }

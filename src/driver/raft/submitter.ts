@@ -28,7 +28,7 @@ import type { PeerCalls } from "../peer-calls.js";
 import type { ControlMachine } from "./control-machine.js";
 import type { RaftDriver } from "./raft-driver.js";
 
-export type Submitted =
+export type SubmitResult =
   | { readonly ok: true; readonly result: CommandResult }
   | { readonly ok: false; readonly error: CacheError };
 
@@ -43,7 +43,7 @@ export type Submission = {
   /**
    * If no leader is known at this time, the command is refused; undefined means at the deadline.
    */
-  readonly leaderBy?: Instant;
+  readonly leaderDeadline?: Instant;
 };
 
 export type SubmitterOptions = {
@@ -66,7 +66,7 @@ const attemptMs = 1000;
 /** The timeout per voter while no leader is known. Most only reply that they are not the leader. */
 const searchMs = 200;
 /** Milliseconds before the next attempt. */
-const pauseMs = 50;
+const retryDelayMs = 50;
 
 /** The first cluster version in which nodes restart from checkpoints. */
 const checkpointVersion = 2;
@@ -76,7 +76,7 @@ type AttemptCode = "done" | "not-leader" | "unknown";
 
 const codes: readonly AttemptCode[] = ["done", "not-leader", "unknown"];
 
-type Settle = (code: AttemptCode, result: CommandResult | undefined) => void;
+type AttemptCallback = (code: AttemptCode, result: CommandResult | undefined) => void;
 
 type Reply = { readonly code: AttemptCode; readonly result: CommandResult | undefined };
 
@@ -90,19 +90,19 @@ export class Submitter {
     this.#options = options;
     options.calls.serve("submit", ({ from, payload, reply }) => {
       const logged = decodeLoggedCommand(payload);
-      const settle: Settle = (code, result) =>
+      const settle: AttemptCallback = (code, result) =>
         reply(encodeResponse({ code, result }, options.machine.version));
       const leader = options.leader();
       // A registering node may know only the initial voters, none of which may be the leader now.
       const isRegistering = logged.command.kind === "register" && logged.command.node === from;
       if (isRegistering && leader !== undefined && leader !== options.self && leader !== from) {
         this.#forward(leader, payload, after(options.clock.now(), searchMs), settle);
-      } else this.#proposeHere(logged, settle);
+      } else this.#proposeLocally(logged, settle);
     });
   }
 
   /** Submits a command. Calls `done` exactly once, at the deadline at the latest. */
-  submit(submission: Submission, done: (submitted: Submitted) => void): void {
+  submit(submission: Submission, done: (submitted: SubmitResult) => void): void {
     const { command, requestId, by, basisIndex } = submission;
     // An entry that cannot be decoded would stop the state machine of every node.
     const problem = loggedCommand.wrong?.({ command, requestId, by, basisIndex, at: 0 });
@@ -126,10 +126,10 @@ export class Submitter {
     this.#inFlightCount++;
     const logged = { requestId: undefined, basisIndex, at: clock.wall(), command };
     const deadline = after(clock.now(), attemptMs);
-    const settle: Settle = () => {
+    const settle: AttemptCallback = () => {
       this.#inFlightCount--;
     };
-    if (to === self) this.#proposeHere(logged, this.#withDeadline(deadline, settle));
+    if (to === self) this.#proposeLocally(logged, this.#withDeadline(deadline, settle));
     else
       this.#forward(
         to,
@@ -139,19 +139,23 @@ export class Submitter {
       );
   }
 
-  #attempt(submission: Submission, maybeDone: boolean, done: (submitted: Submitted) => void): void {
+  #attempt(
+    submission: Submission,
+    maybeApplied: boolean,
+    done: (submitted: SubmitResult) => void,
+  ): void {
     const { clock, self } = this.#options;
     const now = clock.now();
     const leaderless = this.#options.leader() === undefined;
-    const cannotSucceed = leaderless && now >= leaderBy(submission);
+    const cannotSucceed = leaderless && now >= leaderDeadlineOf(submission);
     if (now >= submission.deadline || cannotSucceed) {
-      done({ ok: false, error: this.#timeoutError(maybeDone) });
+      done({ ok: false, error: this.#timeoutError(maybeApplied) });
       return;
     }
     if (leaderless && submission.requestId !== undefined) {
       // A registered node learns of every leader that it can reach. It therefore contacts no other
       // node, so that a later rejection is definite.
-      this.#retryLater(submission, maybeDone, done);
+      this.#retryLater(submission, maybeApplied, done);
       return;
     }
     const logged: LoggedCommand = {
@@ -162,13 +166,13 @@ export class Submitter {
       command: submission.command,
     };
     const target = this.#target();
-    const settle: Settle = (code, result) => {
+    const settle: AttemptCallback = (code, result) => {
       if (code === "done" && result !== undefined) done({ ok: true, result });
-      else this.#retryLater(submission, maybeDone || code === "unknown", done);
+      else this.#retryLater(submission, maybeApplied || code === "unknown", done);
     };
     if (target === self) {
       const settleOnce = this.#withDeadline(submission.deadline, settle);
-      this.#proposeHere(logged, settleOnce);
+      this.#proposeLocally(logged, settleOnce);
       return;
     }
     const timeout = leaderless ? searchMs : attemptMs;
@@ -185,7 +189,7 @@ export class Submitter {
     return keepsReplicas ? Math.max(version, checkpointVersion) : version;
   }
 
-  #forward(to: NodeId, payload: Uint8Array, deadline: Instant, settle: Settle): void {
+  #forward(to: NodeId, payload: Uint8Array, deadline: Instant, settle: AttemptCallback): void {
     const request = { to, method: "submit", payload, deadline, decode: decodeResponse } as const;
     this.#options.calls.call(request, (outcome) => {
       if (outcome.kind === "answered") settle(outcome.answer.code, outcome.answer.result);
@@ -194,9 +198,9 @@ export class Submitter {
   }
 
   /** Settles a proposal as unknown if it has not ended by the deadline. */
-  #withDeadline(deadline: Instant, settle: Settle): Settle {
+  #withDeadline(deadline: Instant, settle: AttemptCallback): AttemptCallback {
     let open = true;
-    const once: Settle = (code, result) => {
+    const once: AttemptCallback = (code, result) => {
       if (!open) return;
       open = false;
       timer.cancel();
@@ -209,12 +213,12 @@ export class Submitter {
 
   #retryLater(
     submission: Submission,
-    maybeDone: boolean,
-    done: (submitted: Submitted) => void,
+    maybeApplied: boolean,
+    done: (submitted: SubmitResult) => void,
   ): void {
     const { timers, clock } = this.#options;
-    const pause = Math.max(0, Math.min(pauseMs, submission.deadline - clock.now()));
-    timers.after(pause, () => this.#attempt(submission, maybeDone, done));
+    const pause = Math.max(0, Math.min(retryDelayMs, submission.deadline - clock.now()));
+    timers.after(pause, () => this.#attempt(submission, maybeApplied, done));
   }
 
   #target(): NodeId {
@@ -226,8 +230,8 @@ export class Submitter {
     return voters[this.#voterIndex % Math.max(1, voters.length)] ?? self;
   }
 
-  #timeoutError(maybeDone: boolean): CacheError {
-    return maybeDone
+  #timeoutError(maybeApplied: boolean): CacheError {
+    return maybeApplied
       ? new CacheError(
           "INDETERMINATE",
           "timed out waiting for a Raft leader to confirm the request",
@@ -235,7 +239,7 @@ export class Submitter {
       : new CacheError("NO_LEADER", "no Raft leader: changes need a majority of the voters");
   }
 
-  #proposeHere(logged: LoggedCommand, settle: Settle): void {
+  #proposeLocally(logged: LoggedCommand, settle: AttemptCallback): void {
     const { raft, machine, clock, refusal, leader, self } = this.#options;
     const registration =
       leader() === self ? appliedRegistration(logged.command, machine.state) : undefined;
@@ -251,9 +255,9 @@ export class Submitter {
     }
     let index = 0;
     const bytes = encodeLoggedCommand(logged, raft.version);
-    const proposed = raft.propose([bytes], clock.now(), (end) => {
-      if (end === "applied") settle("done", machine.resultAt(index));
-      else settle(end === "replaced" ? "not-leader" : "unknown", undefined);
+    const proposed = raft.propose([bytes], clock.now(), (outcome) => {
+      if (outcome === "applied") settle("done", machine.resultAt(index));
+      else settle(outcome === "replaced" ? "not-leader" : "unknown", undefined);
     });
     if (proposed.ok) index = proposed.firstIndex;
     else settle("not-leader", undefined);
@@ -271,7 +275,7 @@ function appliedRegistration(command: Command, state: ControlState): CommandResu
   return { ok: true, index: state.appliedIndex, conflicts: [], value: record.incarnation };
 }
 
-function leaderBy({ leaderBy: by, deadline }: Submission): Instant {
+function leaderDeadlineOf({ leaderDeadline: by, deadline }: Submission): Instant {
   return by === undefined ? deadline : earlier(by, deadline);
 }
 

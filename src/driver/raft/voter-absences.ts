@@ -21,7 +21,7 @@ export class VoterAbsences {
   }
 
   /** The voters that should be replaced. */
-  of(
+  findLost(
     { term, membership, peers }: RaftStatus,
     { nodes, settings }: ControlState,
     now: Instant,
@@ -53,9 +53,9 @@ export class VoterAbsences {
       .map(({ id }) => id)
       .filter((id) => !absent.includes(id))
       .filter((id) => isDrained(id) || nodes.get(id)?.leftAt !== undefined);
-    const left = voters.length - wiped.length - absent.length - leaving.length;
+    const remaining = voters.length - wiped.length - absent.length - leaving.length;
     // ⚑ majority-stays
-    const isEnough = left >= majority(voters.length);
-    return { wiped: wiped.map(({ id }) => id), gone, leaving: isEnough ? [] : leaving };
+    const keepsQuorum = remaining >= majority(voters.length);
+    return { wiped: wiped.map(({ id }) => id), gone, leaving: keepsQuorum ? [] : leaving };
   }
 }

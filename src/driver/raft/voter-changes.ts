@@ -1,12 +1,12 @@
 // Changes of the control plane's voters. Any node accepts the request, the leader starts the
 // change, and later leaders complete it (PROTOCOL §3, joint consensus).
 
-import { message, sentAs, struct, text, type ValueOf } from "../../base/shape.js";
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { encodedAs, message, struct, text, type ValueOf } from "../../base/shape.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import { type Command, firstVersionOf } from "../../control/commands/command.js";
 import { nextSwap } from "../../control/leader/vote-spread.js";
 import { nextVoterStep } from "../../control/leader/voter-replacement.js";
-import { bySpread, nextVoters, nextZoneSwap } from "../../control/leader/voters.js";
+import { nextVoters, nextZoneSwap, sortBySpread } from "../../control/leader/voters.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type NodeId, nodeNameOrNone } from "../../model/ids.js";
@@ -40,7 +40,7 @@ export const controlPlaneRequest = message(request);
 
 /** The leader's response: an error, or undefined. */
 export const voterResponse = message(
-  sentAs<CacheError | undefined, { readonly code: string; readonly message: string }>(
+  encodedAs<CacheError | undefined, { readonly code: string; readonly message: string }>(
     struct({ code: text(), message: text() }),
     {
       to: (error) => ({ code: error?.code ?? "", message: error?.message ?? "" }),
@@ -56,7 +56,7 @@ export const voterResponse = message(
 const settingsVersion = firstVersionOf("change-settings");
 
 /** Before this cluster version, nodes do not announce that they will return. */
-const returnsVersion = 3;
+const restartNoticeVersion = 3;
 /** From this cluster version on, voters are placed to suit the home region. */
 const spreadVersion = 3;
 
@@ -68,7 +68,7 @@ export class VoterChanges {
   readonly home: HomeVotes;
   readonly #options: VoterChangesOptions;
   readonly #absences: VoterAbsences;
-  #decidedUntil: Instant = longAgo;
+  #nextProposalAt: Instant = distantPast;
 
   constructor(options: VoterChangesOptions) {
     this.#options = options;
@@ -119,8 +119,8 @@ export class VoterChanges {
     const { votersOutgoing, learners } = raft.membership();
     // ⚑ joint-ends
     if (votersOutgoing !== undefined) {
-      const left = raft.proposeMembership({ kind: "leaveJoint" }, now);
-      if (!left.ok && left.reason === "LEADER_LEAVES") this.#transferLeadership(now);
+      const proposal = raft.proposeMembership({ kind: "leaveJoint" }, now);
+      if (!proposal.ok && proposal.reason === "LEADER_LEAVES") this.#transferLeadership(now);
       return true;
     }
     if (this.#replaceRemoved(state, now) || this.#replaceGone(state, now)) return true;
@@ -128,7 +128,7 @@ export class VoterChanges {
     // A removed node learns of its removal from the log and exits. Only then is it dropped as a
     // learner.
     const gone = learners.find(({ id }) => {
-      const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt ?? longAgo;
+      const lastContactAt = peers.find((peer) => peer.id === id)?.lastContactAt ?? distantPast;
       return state.nodes.get(id)?.state === "GONE" && lastContactAt < after(now, -unresponsiveMs);
     });
     if (gone === undefined) return this.#addVoters(state, now);
@@ -140,11 +140,11 @@ export class VoterChanges {
   #replaceGone(state: ControlState, now: Instant): boolean {
     const { clusterVersion, settings } = state;
     // Do not override manual voter management.
-    if (clusterVersion < returnsVersion || settings.autoVoters !== true) return false;
+    if (clusterVersion < restartNoticeVersion || settings.autoVoters !== true) return false;
     const { raft, self } = this.#options;
     const status = raft.status();
     const { voters, learners } = status.membership;
-    const lost = this.#absences.of(status, state, now);
+    const lost = this.#absences.findLost(status, state, now);
     if (lost.gone.length + lost.wiped.length + lost.leaving.length === 0) return false;
     const activeSince = after(now, -unresponsiveMs);
     const isEligible = ({ id }: GroupMember): boolean =>
@@ -198,9 +198,9 @@ export class VoterChanges {
     const voters = status.membership.voters.map(({ id }) => id);
     const wanted = { nodes, settings: { ...settings, home: this.home.regionAt(now) } };
     // ⚑ home-has-votes
-    const forHome = nextSwap(wanted, voters, candidates);
+    const homeSwap = nextSwap(wanted, voters, candidates);
     // ⚑ votes-leave-crowded-zones
-    const swap = forHome ?? nextZoneSwap(wanted, voters, candidates, self);
+    const swap = homeSwap ?? nextZoneSwap(wanted, voters, candidates, self);
     if (swap === undefined) return false;
     const request = { add: [swap.add], remove: [swap.remove], force: false };
     const plan = planVoters(status, self, request, after(now, -unresponsiveMs));
@@ -224,8 +224,8 @@ export class VoterChanges {
 
   /** Proposes the `autoVoters` setting, at most once per `unresponsiveMs`. */
   #setAutoVoters(autoVoters: boolean, now: Instant): void {
-    if (now < this.#decidedUntil) return;
-    this.#decidedUntil = after(now, unresponsiveMs);
+    if (now < this.#nextProposalAt) return;
+    this.#nextProposalAt = after(now, unresponsiveMs);
     const change = { leaseMs: undefined, copies: undefined, autoUpgrade: undefined, autoVoters };
     this.#options.propose({ kind: "change-settings", change });
   }
@@ -243,7 +243,7 @@ export class VoterChanges {
     if (removed === undefined) return false;
     const staying = voters.filter((one) => !isGone(one)).map(({ id }) => id);
     const eligible = learners.filter((one) => !isGone(one)).map(({ id }) => id);
-    const ranked = bySpread(state, staying, eligible);
+    const ranked = sortBySpread(state, staying, eligible);
     // Some nodes may be caught up before they are registered.
     const rest = eligible.filter((id) => !ranked.includes(id));
     const successors = [...ranked, ...rest].map((id) => [id]);
@@ -254,8 +254,8 @@ export class VoterChanges {
       const proposal = raft.proposeMembership({ kind: "changeVoters", voters: plan.voters }, now);
       if (proposal.ok || proposal.reason !== "LEADER_LEAVES") return true;
       // The only voter cannot transfer leadership, so its successor first becomes a second voter.
-      const stays = voters.some(({ id }) => plan.voters.includes(id));
-      if (stays) this.#transferLeadership(now, plan.voters);
+      const hasOverlap = voters.some(({ id }) => plan.voters.includes(id));
+      if (hasOverlap) this.#transferLeadership(now, plan.voters);
       else raft.proposeMembership({ kind: "changeVoters", voters: [self, ...add] }, now);
       return true;
     }
@@ -310,19 +310,21 @@ export class VoterChanges {
   #disableAutoVoters(): void {
     const { clusterVersion, settings } = this.#options.state();
     if (clusterVersion < settingsVersion || settings.autoVoters === false) return;
-    this.#decidedUntil = longAgo;
+    this.#nextProposalAt = distantPast;
     this.#setAutoVoters(false, this.#options.clock.now());
   }
 
   /** Transfers leadership to the remaining voter with the longest log. */
   #transferLeadership(
     now: Instant,
-    stay: readonly NodeId[] = this.#options.raft.membership().voters.map(({ id }) => id),
+    remaining: readonly NodeId[] = this.#options.raft.membership().voters.map(({ id }) => id),
   ): void {
     const { raft, self } = this.#options;
     const successors = raft
       .status()
-      .peers.filter(({ id, voter, storeMatches }) => voter && storeMatches && stay.includes(id))
+      .peers.filter(
+        ({ id, voter, storeMatches }) => voter && storeMatches && remaining.includes(id),
+      )
       .sort((a, b) => b.matchIndex - a.matchIndex);
     const successor = successors.find(({ id }) => id !== self);
     if (successor !== undefined) raft.transferLeadership(successor.id, now);

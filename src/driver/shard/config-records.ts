@@ -5,9 +5,9 @@ import { SortedMap } from "../../base/sorted-map.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { NamespaceId } from "../../model/ids.js";
-import { firstSettingsOf } from "../../model/namespace-config.js";
+import { toStoredConfig } from "../../model/namespace-config.js";
 import { shareOf } from "../../model/namespace-schema.js";
-import { homeSlotOf } from "../../model/one-slot.js";
+import { namespaceSlotOf } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 
@@ -26,7 +26,7 @@ export type LatestUpdate = { readonly before: Namespaces; readonly update: Names
 export class ConfigLog {
   readonly #store: ShardStore;
   /** Configs committed up to this control index are logged at the current epoch; 0 means none. */
-  loggedTo = 0;
+  loggedIndex = 0;
   /** The namespaces at that index; undefined while some configs may be missing. */
   #namespaces: Namespaces | undefined;
 
@@ -39,15 +39,15 @@ export class ConfigLog {
   }
 
   /** Call this when the replica is not the primary. */
-  retire(): void {
-    this.loggedTo = 0;
+  reset(): void {
+    this.loggedIndex = 0;
   }
 
   /**
    * Returns the config records that the shard lacks, which must be logged immediately.
    * @param latest a precomputed difference, which avoids comparing all namespaces
    */
-  take(
+  takeMissing(
     { namespaces, appliedIndex }: ControlState,
     slots: SlotRange,
     latest: LatestUpdate | undefined,
@@ -55,7 +55,7 @@ export class ConfigLog {
     const store = this.#store;
     const before = this.#namespaces;
     this.#namespaces = namespaces;
-    this.loggedTo = appliedIndex;
+    this.loggedIndex = appliedIndex;
     if (before === namespaces) return [];
     const isNext = latest !== undefined && latest.before === before;
     const update = isNext ? latest.update : allNamespaces(namespaces, store);
@@ -65,11 +65,11 @@ export class ConfigLog {
 
 /** The difference since `before`. Computed once for all shards. */
 export function namespaceUpdate(after: Namespaces, before: Namespaces): NamespaceUpdate {
-  const [now, then] = [SortedMap.of(after), SortedMap.of(before)];
+  const [now, previous] = [SortedMap.of(after), SortedMap.of(before)];
   const removed: NamespaceId[] = [];
-  for (const [name, { id }] of then.changedFrom(now))
+  for (const [name, { id }] of previous.changedFrom(now))
     if (now.get(name)?.id !== id) removed.push(id);
-  return { changed: Array.from(now.changedFrom(then), ([, record]) => record), removed };
+  return { changed: Array.from(now.changedFrom(previous), ([, record]) => record), removed };
 }
 
 /** A full update, for a shard whose logged namespaces are unknown. */
@@ -80,9 +80,13 @@ function allNamespaces(after: Namespaces, store: ShardStore): NamespaceUpdate {
 }
 
 /** A shard's share of a budget. For a single-slot namespace, the owning shard gets all of it. */
-export function partOf(total: number, { id, config }: NamespaceRecord, slots: SlotRange): number {
+export function shardShareOf(
+  total: number,
+  { id, config }: NamespaceRecord,
+  slots: SlotRange,
+): number {
   if (!config.oneSlot) return shareOf(total, slots);
-  const home = homeSlotOf(id);
+  const home = namespaceSlotOf(id);
   return slots.lo <= home && home <= slots.hi ? total : 0;
 }
 
@@ -97,14 +101,14 @@ function missingConfigs(
   for (const record of update.changed) {
     const { id: namespace, name, version, generation, config } = record;
     const existing = store.configOf(namespace);
-    const shareBytes = partOf(config.maxBytes, record, slots);
-    const shareItems = partOf(config.maxItems, record, slots);
+    const shareBytes = shardShareOf(config.maxBytes, record, slots);
+    const shareItems = shardShareOf(config.maxItems, record, slots);
     // After a split, the shard has the same configs, but smaller shares.
     const hasShares = existing?.shareBytes === shareBytes && existing.shareItems === shareItems;
     // ⚑ config-in-stream
     if (existing !== undefined && existing.version >= version && hasShares) continue;
     const shares = { shareBytes, shareItems };
-    const streamed = { config: firstSettingsOf(config), ...shares };
+    const streamed = { config: toStoredConfig(config), ...shares };
     records.push({ kind: "config", namespace, name, version, generation, ...streamed });
   }
   for (const namespace of update.removed) {

@@ -10,28 +10,28 @@ import type { Shard } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
 
-export type DurableGateParts = {
+export type DurableGateDeps = {
   readonly store: ShardStore;
   readonly journal: ShardJournal;
   readonly state: () => ControlState;
 };
 
 export class DurableGate {
-  readonly #parts: DurableGateParts;
+  readonly #deps: DurableGateDeps;
 
-  constructor({ store, journal, state }: DurableGateParts) {
-    this.#parts = { store, journal, state };
+  constructor({ store, journal, state }: DurableGateDeps) {
+    this.#deps = { store, journal, state };
   }
 
   /** Whether requests can skip {@link blocker} and the full-disk check. */
   isOpen(shard: Shard | undefined): boolean {
-    const { isReady, isShortOfSpace } = this.#parts.journal;
+    const { isReady, isShortOfSpace } = this.#deps.journal;
     return shard?.recovery === undefined && isReady && !isShortOfSpace;
   }
 
   isClosed(namespace: string, { recovery, slots }: Shard): boolean {
     if (recovery === undefined) return false;
-    const state = this.#parts.state();
+    const state = this.#deps.state();
     const id = state.namespaces.get(namespace)?.id;
     return id !== undefined && durableIdsIn(state, slots).includes(id);
   }
@@ -39,7 +39,7 @@ export class DurableGate {
   /** Why the primary cannot run a request; `wait` means that it soon can. */
   blocker({ kind, namespace }: DataRequest, shard?: Shard): CacheError | "wait" | undefined {
     if (shard === undefined || this.isOpen(shard)) return undefined;
-    const { store, journal } = this.#parts;
+    const { store, journal } = this.#deps;
     // The restore clears the shard again, which would lose unflushed write-behind writes.
     // ⚑ closed-namespace-refuses
     if (this.isClosed(namespace, shard) || (shard.recovery && kind === "behind")) {
@@ -56,7 +56,7 @@ export class DurableGate {
   missingRecord(state: ControlState, { recovery, slots }: Shard): DataRecord | undefined {
     // ⚑ closed-shard-journals-nothing
     const namespaces = recovery === undefined ? durableIdsIn(state, slots) : [];
-    const isSame = namespaces.join() === this.#parts.store.durable.join();
+    const isSame = namespaces.join() === this.#deps.store.durable.join();
     return isSame ? undefined : { kind: "durable", namespaces };
   }
 }

@@ -15,7 +15,7 @@ const trimsPerTick = 2000;
  * The limit per tick on consecutive grant-triggered retries that complete no write. A retry can
  * cause a report, and thus the next grant.
  */
-const futileRetriesMax = 8;
+const failedRetriesMax = 8;
 
 /**
  * How long a budget may be exceeded after a primary change, since more shards may still add their
@@ -34,7 +34,7 @@ export class Evictor {
   readonly #drivers: ReadonlyMap<ShardId, ShardDriver>;
   /** Whether waiting writes may be retried, because items were evicted or some time has passed. */
   #mayRetryWrites = false;
-  #futileRetries = 0;
+  #failedRetries = 0;
   /** Undefined means that there is no overdraft. */
   #overdraftsEnd: Instant | undefined;
 
@@ -56,15 +56,15 @@ export class Evictor {
   }
 
   /** Applies a change in which replicas may gain or lose the primary role. */
-  reassign(change: () => void, now: Instant, areReplicasAwaited: boolean): void {
-    const isSet = this.#engine.reassign(change, areReplicasAwaited);
-    if (isSet) this.#overdraftsEnd = after(now, overdraftMs);
+  reassign(change: () => void, now: Instant, isRestoring: boolean): void {
+    const hasOverdraft = this.#engine.reassign(change, isRestoring);
+    if (hasOverdraft) this.#overdraftsEnd = after(now, overdraftMs);
   }
 
   /** Ends expired overdrafts. The timer restarts while replicas are being loaded from disk. */
-  expireOverdrafts(now: Instant, areReplicasAwaited: boolean): void {
+  expireOverdrafts(now: Instant, isRestoring: boolean): void {
     if (this.#overdraftsEnd === undefined) return;
-    if (areReplicasAwaited) this.#overdraftsEnd = after(now, overdraftMs);
+    if (isRestoring) this.#overdraftsEnd = after(now, overdraftMs);
     if (now < this.#overdraftsEnd) return;
     this.#overdraftsEnd = undefined;
     this.#engine.endOverdrafts();
@@ -72,19 +72,19 @@ export class Evictor {
 
   tick(now: Instant): void {
     this.trims.left = trimsPerTick;
-    this.#futileRetries = 0;
+    this.#failedRetries = 0;
     this.waits.expire(now);
     this.#mayRetryWrites = this.waits.length > 0;
-    if (!this.#mayRetryWrites) this.#memory.accounts.forgetRequests();
+    if (!this.#mayRetryWrites) this.#memory.accounts.clearRequests();
   }
 
   /** Call this at the end of a turn, when all shards have logged their configs. */
   settle(now: Instant): void {
     const memory = this.#memory;
     memory.settle(now);
-    const mayRetry = this.waits.length > 0 && this.#futileRetries < futileRetriesMax;
-    this.#mayRetryWrites ||= memory.isRoomGranted && mayRetry;
-    memory.isRoomGranted = false;
+    const mayRetry = this.waits.length > 0 && this.#failedRetries < failedRetriesMax;
+    this.#mayRetryWrites ||= memory.hasNewGrant && mayRetry;
+    memory.hasNewGrant = false;
     if (!this.#mustEvict() && this.waits.length === 0) return;
     this.#evictAndRetry(now);
     memory.settle(now);
@@ -104,11 +104,11 @@ export class Evictor {
     this.#engine.finishEviction();
     if (!this.#mayRetryWrites) return;
     this.#mayRetryWrites = false;
-    this.#memory.accounts.forgetRequests();
+    this.#memory.accounts.clearRequests();
     const waiting = this.waits.length;
     // A backup needs the evictions of other shards before the write that takes their memory.
     if (waiting > 0) this.#replicate();
     this.waits.retry(now);
-    this.#futileRetries = this.waits.length < waiting ? 0 : this.#futileRetries + 1;
+    this.#failedRetries = this.waits.length < waiting ? 0 : this.#failedRetries + 1;
   }
 }

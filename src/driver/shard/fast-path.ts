@@ -14,7 +14,7 @@ import type { LinkRecords } from "./link-records.js";
 import type { ShardResponses } from "./shard-responses.js";
 import type { ShardWrites } from "./shard-writes.js";
 
-type ShardFastPathParts = {
+type ShardFastPathDeps = {
   readonly store: ShardStore;
   readonly replica: Replica;
   readonly uses: KeyUses;
@@ -36,26 +36,26 @@ export class ShardFastPath {
   readonly replica: Replica;
   readonly #sampler: KeySampler;
   /** False means no caller waits for a load, or for a key to change. */
-  mayBeAwaited = false;
+  mayHaveWaiters = false;
   readonly shard: ShardId;
   readonly uses: KeyUses;
-  readonly #parts: ShardFastPathParts;
+  readonly #deps: ShardFastPathDeps;
   /** The acknowledgement requirements of the last `insync` set. */
   #requirement: AckRequirement = { insync: true, minInSync: 1 };
 
-  constructor(parts: ShardFastPathParts) {
-    this.#parts = parts;
-    this.store = parts.store;
-    this.replica = parts.replica;
-    this.#sampler = parts.sampler;
-    this.shard = parts.store.shard;
-    this.uses = parts.uses;
+  constructor(deps: ShardFastPathDeps) {
+    this.#deps = deps;
+    this.store = deps.store;
+    this.replica = deps.replica;
+    this.#sampler = deps.sampler;
+    this.shard = deps.store.shard;
+    this.uses = deps.uses;
   }
 
   /** Whether it may serve as long as the node's lease lasts. @param epoch 0 means any */
   servesAt(epoch: number): boolean {
     if (this.#epoch === 0) {
-      if (!this.#parts.mayServe()) return false;
+      if (!this.#deps.mayServe()) return false;
       this.#epoch = this.replica.epoch();
     }
     return epoch === 0 || epoch === this.#epoch;
@@ -66,11 +66,11 @@ export class ShardFastPath {
     const { store, replica } = this;
     // ⚑ load-stamp-follows-skip
     if (store.skips.skippedAt !== replica.last() || !replica.isPrimary()) return replica.last();
-    return this.#parts.append([{ kind: "time", now: replica.shardTime(now) }], now);
+    return this.#deps.append([{ kind: "time", now: replica.shardTime(now) }], now);
   }
 
   /** Call this before anything other than lease expiry can stop the replica from serving. */
-  withdraw(): void {
+  invalidate(): void {
     this.#epoch = 0;
   }
 
@@ -81,7 +81,8 @@ export class ShardFastPath {
    */
   read(item: PlainItem, out: ReadResult, now: Instant, mayLoad: boolean): boolean {
     if (!this.lookUp(item, out, now, mayLoad)) return false;
-    if (this.#sampler.isNext()) this.uses.plain(item, "read", out.isHit ? out.length : 0);
+    if (this.#sampler.shouldSample())
+      this.uses.recordFastPath(item, "read", out.isHit ? out.length : 0);
     return true;
   }
 
@@ -94,8 +95,8 @@ export class ShardFastPath {
     const isLoad =
       mayLoad && (!isHit || store.mayBeRefreshed(item.namespace, item.time, out.expiresAt));
     // ⚑ plain-read-waits-for-replicas
-    const isEarly = dependsOn > 0 && dependsOn > replica.acked();
-    if (isLoad || isEarly) {
+    const isUnacked = dependsOn > 0 && dependsOn > replica.acked();
+    if (isLoad || isUnacked) {
       store.uncount(item.namespace, isHit);
       return false;
     }
@@ -109,7 +110,7 @@ export class ShardFastPath {
    * `insync`
    */
   set(item: PlainItem, now: Instant, mayWait: boolean): boolean {
-    const evictions = this.#decide(item, now);
+    const evictions = this.#prepareSet(item, now);
     // A native request's record could not store the reply of a forwarded Redis command.
     if (evictions === undefined) return item.replyCode === 0 && this.#evaluate(item, now);
     if (!item.insync) return this.#commit(item, item, evictions, 0, now);
@@ -130,10 +131,10 @@ export class ShardFastPath {
     now: Instant,
   ): boolean {
     const { store } = this;
-    const { links, driver } = this.#parts;
+    const { links, driver } = this.#deps;
     // Blocked clients must be served before the next command runs.
-    if (this.mayBeAwaited && driver.hasBlockedClients) return false;
-    const evictions = kind === "set" ? this.#decide(item, now) : undefined;
+    if (this.mayHaveWaiters && driver.hasBlockedClients) return false;
+    const evictions = kind === "set" ? this.#prepareSet(item, now) : undefined;
     item.expiresAt = expiresAt;
     if (evictions !== undefined) return !item.insync && this.#commit(item, item, evictions, 0, now);
     if (kind === "set" || links.sendsWrites(item.namespace)) return false;
@@ -153,10 +154,12 @@ export class ShardFastPath {
   /**
    * Turns a set into a record and returns its evictions; undefined if it needs the general path.
    */
-  #decide(item: PlainItem, now: Instant): readonly Eviction[] | undefined {
+  #prepareSet(item: PlainItem, now: Instant): readonly Eviction[] | undefined {
     item.time = this.replica.shardTime(now);
     item.stamp = this.replica.last();
-    return this.#parts.links.sendsWrites(item.namespace) ? undefined : this.store.decidePlain(item);
+    return this.#deps.links.sendsWrites(item.namespace)
+      ? undefined
+      : this.store.evaluatePlain(item);
   }
 
   #commit(
@@ -166,18 +169,25 @@ export class ShardFastPath {
     minInSync: number,
     now: Instant,
   ): boolean {
-    const sequence = this.#parts.writes.commit(change, evictions, minInSync, now);
+    const sequence = this.#deps.writes.commit(change, evictions, minInSync, now);
     if (typeof sequence !== "number") return false;
     item.sequence = sequence;
-    if (this.#sampler.isNext()) this.uses.plain(item, "write", item.valueEnd - item.valueAt);
+    if (this.#sampler.shouldSample())
+      this.uses.recordFastPath(item, "write", item.valueEnd - item.valueAt);
     return true;
   }
 
   /** Notifies the waiter when the replicas have the `insync` set that was just logged. */
   awaitReplicas({ sequence }: PlainItem, deadline: Instant, waiter: Waiter, ticket = 0): void {
     // ⚑ plain-ack-needs-replicas
-    const need = sequence;
-    this.#parts.responses.hold({ need, deadline, promise: this.#requirement, waiter, ticket });
+    const requiredSequence = sequence;
+    this.#deps.responses.hold({
+      requiredSequence,
+      deadline,
+      requirement: this.#requirement,
+      waiter,
+      ticket,
+    });
   }
 
   /** Logs a set whose record has rare fields, unless its response must wait. */
@@ -186,7 +196,7 @@ export class ShardFastPath {
     const namespace = store.configOf(item.namespace);
     if (namespace === undefined) return false;
     if ((item.writeConcern ?? namespace.config.writeConcern) !== "async") return false;
-    const request = item.request(namespace.name);
+    const request = item.toRequest(namespace.name);
     const evaluation = store.evaluate(request, { now: item.time, last: item.stamp });
     if (evaluation.kind !== "apply" || evaluation.insync) return false;
     item.insync = false;

@@ -29,7 +29,7 @@ export class FormerPrimaries {
     if (surplus > 0) this.#entries.splice(0, surplus);
   }
 
-  of(slot: Slot, now: Instant): ReadonlySet<NodeId> {
+  nodesFor(slot: Slot, now: Instant): ReadonlySet<NodeId> {
     const entries = this.#entries;
     entries.splice(0, entries.findLastIndex(({ until }) => until <= now) + 1);
     const nodes = new Set<NodeId>();

@@ -7,7 +7,7 @@ import { RingBuffer } from "../../base/ring-buffer.js";
 import type { Instant } from "../../base/time.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
-import { type HeldFailure, staleRead, unconfirmed } from "./refusals.js";
+import { type HeldFailure, unackedReadError, unackedWriteError } from "./refusals.js";
 
 /** The acknowledgement requirements of a write. */
 export type AckRequirement = {
@@ -18,17 +18,17 @@ export type AckRequirement = {
 
 /** Receives the outcome of each of its replies once, identified by ticket. */
 export type Waiter = {
-  /** @param need the sequence that the reply waited for */
-  release(need: number, ticket: number): void;
+  /** @param requiredSequence the sequence that the reply waited for */
+  release(requiredSequence: number, ticket: number): void;
   fail(error: CacheError, ticket: number): void;
 };
 
 export type HeldReply = {
   /** The highest sequence that the reply depends on. */
-  readonly need: number;
+  readonly requiredSequence: number;
   readonly deadline: Instant;
   /** Undefined means that nothing was written. */
-  readonly promise: AckRequirement | undefined;
+  readonly requirement: AckRequirement | undefined;
   readonly waiter: Waiter;
   readonly ticket: number;
 };
@@ -40,7 +40,7 @@ const rowLength = 3;
 export class HeldReplies {
   /** Stored in columns, so that a waiter with many replies needs no object per reply. */
   readonly #numbers = new NumberQueue();
-  readonly #promises = new RingBuffer<AckRequirement | undefined>();
+  readonly #requirements = new RingBuffer<AckRequirement | undefined>();
   readonly #waiters = new RingBuffer<Waiter>();
   /** The number of ticks for which the head of the queue has waited. */
   #ticks = 0;
@@ -60,11 +60,11 @@ export class HeldReplies {
     return this.length >= limits.heldRepliesMax;
   }
 
-  push({ need, deadline, promise, waiter, ticket }: HeldReply): void {
-    this.#numbers.push(need);
+  push({ requiredSequence, deadline, requirement, waiter, ticket }: HeldReply): void {
+    this.#numbers.push(requiredSequence);
     this.#numbers.push(deadline);
     this.#numbers.push(ticket);
-    this.#promises.push(promise);
+    this.#requirements.push(requirement);
     this.#waiters.push(waiter);
   }
 
@@ -76,13 +76,13 @@ export class HeldReplies {
   /** Removes the first reply. The queue must not be empty. */
   take(): HeldReply {
     const numbers = this.#numbers;
-    const need = numbers.at(0);
+    const requiredSequence = numbers.at(0);
     const deadline = numbers.at(1) as Instant;
     const ticket = numbers.at(2) | 0;
     numbers.drop(rowLength);
     this.#ticks = 0;
     const waiter = this.#waiters.shift() as Waiter;
-    return { need, deadline, promise: this.#promises.shift(), waiter, ticket };
+    return { requiredSequence, deadline, requirement: this.#requirements.shift(), waiter, ticket };
   }
 
   /** Fails all replies whose deadline has passed. */
@@ -108,7 +108,10 @@ export class HeldReplies {
   }
 }
 
-function fail({ promise, waiter, ticket }: HeldReply, why: HeldFailure): void {
+function fail({ requirement, waiter, ticket }: HeldReply, reason: HeldFailure): void {
   // ⚑ late-write-is-unknown
-  waiter.fail(promise !== undefined ? unconfirmed(why) : staleRead(why), ticket);
+  waiter.fail(
+    requirement !== undefined ? unackedWriteError(reason) : unackedReadError(reason),
+    ticket,
+  );
 }

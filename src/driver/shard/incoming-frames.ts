@@ -11,7 +11,7 @@ import type { ReplicationMessage } from "../../replication/message.js";
 import type { PairFrames } from "./pair-frames.js";
 import type { ShardDriver } from "./shard-driver.js";
 
-export type IncomingFramesParts = {
+export type IncomingFramesDeps = {
   readonly self: Incarnation;
   readonly drivers: ReadonlyMap<ShardId, ShardDriver>;
   readonly frames: PairFrames;
@@ -23,22 +23,22 @@ export type IncomingFramesParts = {
 };
 
 export class IncomingFrames {
-  readonly #parts: IncomingFramesParts;
+  readonly #deps: IncomingFramesDeps;
   readonly #plainItems: PlainItem[] = [];
 
-  constructor(parts: IncomingFramesParts) {
-    this.#parts = parts;
+  constructor(deps: IncomingFramesDeps) {
+    this.#deps = deps;
   }
 
   /** @throws {DecodeError} when the payload is malformed */
   receive(node: NodeId, payload: Uint8Array, now: Instant): void {
-    const { self, frames, allowances, onDropped } = this.#parts;
+    const { self, frames, allowances, onDropped } = this.#deps;
     const frame = decodeFrame(payload, this.#plainItems, onDropped);
     // The message is for an earlier process of this node (I15).
     if (frame.to !== self) return;
     const from: Member = { node, incarnation: frame.from };
     // ⚑ memory-of-replicas
-    allowances.learn(node, frame.allowance);
+    allowances.update(node, frame.allowance);
     const { number, answer, messages } = frame;
     if (answer !== undefined)
       frames.expandAck(from, answer, (ack) => this.#dispatch(from, ack, now));
@@ -57,18 +57,18 @@ export class IncomingFrames {
   ): void {
     let exceptions: number[] | undefined;
     let appends = 0;
-    let isAwaited = false;
+    let isAckUrgent = false;
     for (const message of messages) {
       if (message.kind !== "append") {
         this.#dispatch(from, message, now);
         continue;
       }
-      const driver = this.#parts.drivers.get(message.shard);
+      const driver = this.#deps.drivers.get(message.shard);
       driver?.receive(from, message, now);
-      const mayBeAwaited = driver?.replica.isAckAwaited === true;
+      const hasWaiters = driver?.replica.isAckAwaited === true;
       // ⚑ response-names-what-was-not-applied
       const isAcked = driver?.replica.coalesceAck(from, message) === true;
-      if (isAcked) isAwaited ||= mayBeAwaited;
+      if (isAcked) isAckUrgent ||= hasWaiters;
       else {
         exceptions ??= [];
         exceptions.push(appends);
@@ -77,11 +77,11 @@ export class IncomingFrames {
       if (driver !== undefined) this.#resume(driver);
     }
     if (appends === (exceptions?.length ?? 0)) return;
-    this.#parts.frames.queueAck(from, number, exceptions, isAwaited);
+    this.#deps.frames.queueAck(from, number, exceptions, isAckUrgent);
   }
 
   #dispatch(from: Member, message: ReplicationMessage, now: Instant): void {
-    const driver = this.#parts.drivers.get(message.shard);
+    const driver = this.#deps.drivers.get(message.shard);
     if (driver === undefined) return;
     driver.receive(from, message, now);
     driver.settleReplies();
@@ -90,7 +90,7 @@ export class IncomingFrames {
 
   /** Most messages have no effects, but an idle replica must be rechecked after receiving one. */
   #resume(driver: ShardDriver): void {
-    if (driver.replica.isAckAwaited) this.#parts.drain(driver);
-    else if (driver.skipsTicks || driver.replica.isBusy) this.#parts.drainSoon(driver);
+    if (driver.replica.isAckAwaited) this.#deps.drain(driver);
+    else if (driver.skipsTicks || driver.replica.isBusy) this.#deps.drainSoon(driver);
   }
 }

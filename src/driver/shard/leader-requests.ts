@@ -26,15 +26,15 @@ export class LeaderRequests {
   }
 
   /** Handles a request as soon as possible. */
-  take(request: ReleaseRequest | DropRequest, now: Instant): void {
+  receive(request: ReleaseRequest | DropRequest, now: Instant): void {
     if (request.kind === "release-request") {
       for (const item of request.items) this.#releases.set(item.shard, item);
     } else for (const item of request.items) this.#drops.set(item.shard, item);
-    this.act(now);
+    this.processPending(now);
   }
 
   /** Handles waiting requests. Call this after every change of the control state. */
-  act(now: Instant): void {
+  processPending(now: Instant): void {
     for (const item of this.#releases.values()) this.#release(item, now);
     for (const item of this.#drops.values()) this.#drop(item, now);
   }

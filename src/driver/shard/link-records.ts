@@ -6,14 +6,14 @@ import type { ControlState } from "../../control/state/control-state.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import {
   type DataRecord,
-  type LinkedNames,
+  flattenRecord,
+  type LinkInvalidation,
   type LinkRecord,
-  recordsIn,
 } from "../../model/data-record.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { gapTag, linkStateSince } from "../../model/links.js";
 import type { LinkMode } from "../../model/namespace-config.js";
-import { homeTagOf } from "../../model/one-slot.js";
+import { namespaceTagOf } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
 import { slotCount } from "../../model/slot.js";
@@ -25,10 +25,10 @@ type LinkedNamespace = {
   /** The length of the hidden hash tag of `one_slot`, which differs between clusters. */
   readonly prefixLength: number;
 };
-type Linked = ReadonlyMap<NamespaceId, LinkedNamespace>;
+type LinkedNamespaces = ReadonlyMap<NamespaceId, LinkedNamespace>;
 
 /** The request that produced the records. */
-export type Cause = {
+export type WriteCause = {
   readonly request: MutationRequest;
   /** Keys that an atomic operation deleted and then wrote again. */
   readonly recreated?: readonly Uint8Array[] | undefined;
@@ -41,16 +41,16 @@ const retainedBytesMax = 4 * 1024 * 1024;
 /** A record ends after this many bytes of keys. */
 const keyBytesMax = 32 * 1024;
 
-const linkedCache = new WeakMap<ControlState["namespaces"], Linked>();
+const linkedCache = new WeakMap<ControlState["namespaces"], LinkedNamespaces>();
 
 /** The namespaces whose `link` is not `none`. */
-export function linkedIn(namespaces: ControlState["namespaces"]): Linked {
+export function linkedNamespaces(namespaces: ControlState["namespaces"]): LinkedNamespaces {
   const cached = linkedCache.get(namespaces);
   if (cached !== undefined) return cached;
   const linked = new Map<NamespaceId, LinkedNamespace>();
   for (const { id, name, config } of namespaces.values()) {
     if (config.link === "none") continue;
-    const prefixLength = config.oneSlot ? homeTagOf(id).length : 0;
+    const prefixLength = config.oneSlot ? namespaceTagOf(id).length : 0;
     linked.set(id, { id, name, mode: config.link, prefixLength });
   }
   linkedCache.set(namespaces, linked);
@@ -59,7 +59,7 @@ export function linkedIn(namespaces: ControlState["namespaces"]): Linked {
 
 export class LinkRecords {
   readonly #store: Pick<ShardStore, "configOf" | "resolve" | "links">;
-  #linked: Linked = new Map();
+  #linked: LinkedNamespaces = new Map();
   #retainedBytes = retainedBytesMin;
   #hasLinkState = false;
 
@@ -69,7 +69,7 @@ export class LinkRecords {
 
   /** Call it as primary whenever the namespaces or the shard's slots may have changed. */
   reconfigure({ namespaces, clusterVersion }: ControlState, { lo, hi }: SlotRange): void {
-    this.#linked = linkedIn(namespaces);
+    this.#linked = linkedNamespaces(namespaces);
     this.#hasLinkState = clusterVersion >= linkStateSince;
     const share = Math.floor((retainedBytesTotal / slotCount) * (hi - lo + 1));
     this.#retainedBytes = Math.min(retainedBytesMax, Math.max(retainedBytesMin, share));
@@ -83,11 +83,12 @@ export class LinkRecords {
    * The records, preceded by their link records: a replica that has a change then also has the
    * invalidation for it.
    */
-  with(records: readonly DataRecord[], cause?: Cause): readonly DataRecord[] {
+  prependTo(records: readonly DataRecord[], cause?: WriteCause): readonly DataRecord[] {
     if (this.#linked.size === 0) return records;
-    const names = cause === undefined ? this.#namesIn(records) : this.#namesOf(cause, records);
-    if (names.length === 0) return records;
-    const all = [...this.#recordsOf(names), ...records];
+    const targets =
+      cause === undefined ? this.#targetsOfRecords(records) : this.#targetsOfWrite(cause, records);
+    if (targets.length === 0) return records;
+    const all = [...this.#recordsOf(targets), ...records];
     // From this record on, the link log tracks the namespaces of the entries that it drops.
     const isFirst = this.#hasLinkState && this.#store.links.positions === undefined;
     return isFirst ? [{ kind: "link-positions", positions: [] }, ...all] : all;
@@ -97,17 +98,21 @@ export class LinkRecords {
    * Makes these namespaces stale in linked clusters, as they are here: the application could not
    * invalidate during the outage. It flushes them if acknowledged deletes may have been lost.
    */
-  ofDistrusted(namespaces: readonly NamespaceId[], hasLostWrites: boolean): readonly LinkRecord[] {
+  forOutage(namespaces: readonly NamespaceId[], hasLostWrites: boolean): readonly LinkRecord[] {
     const gap = { soft: !hasLostWrites, tags: this.#hasLinkState ? [gapTag] : [] };
-    return this.#recordsOf(namespaces.flatMap((id) => this.#names(id, gap)));
+    return this.#recordsOf(namespaces.flatMap((id) => this.#targets(id, gap)));
   }
 
-  #namesOf({ request, recreated = [] }: Cause, records: readonly DataRecord[]): LinkedNames[] {
+  #targetsOfWrite(
+    { request, recreated = [] }: WriteCause,
+    records: readonly DataRecord[],
+  ): LinkInvalidation[] {
     const id = this.#store.resolve(request.namespace)?.id;
     if (id === undefined || !this.#linked.has(id)) return [];
     // ⚑ link-no-echo
     if ("local" in request && request.local) return [];
-    if (request.kind === "fill" && request.isWrite) return this.#names(id, { keys: [request.key] });
+    if (request.kind === "fill" && request.isWrite)
+      return this.#targets(id, { keys: [request.key] });
     const isFill =
       request.kind === "fill" || (request.kind === "set" && request.loadStamp !== undefined);
     // ⚑ link-fills-stay
@@ -115,42 +120,46 @@ export class LinkRecords {
     // Each region counts its own rate limits. An invalidation would reset the others' counters.
     const call = request.kind === "step" ? request.call : undefined;
     if (call instanceof Uint8Array && isCoordination(call)) return [];
-    const isNet = this.#linked.get(id)?.mode === "net-deletes";
-    const deleted = isNet || recreated.length === 0 ? [] : this.#names(id, { keys: recreated });
-    return [...deleted, ...this.#namesIn(records)];
+    const isNetDeletes = this.#linked.get(id)?.mode === "net-deletes";
+    const deleted =
+      isNetDeletes || recreated.length === 0 ? [] : this.#targets(id, { keys: recreated });
+    return [...deleted, ...this.#targetsOfRecords(records)];
   }
 
-  #namesIn(records: readonly DataRecord[]): LinkedNames[] {
-    return records.flatMap(recordsIn).flatMap((record) => this.#namesOfRecord(record));
+  #targetsOfRecords(records: readonly DataRecord[]): LinkInvalidation[] {
+    return records.flatMap(flattenRecord).flatMap((record) => this.#targetsOfRecord(record));
   }
 
-  #namesOfRecord(record: DataRecord): LinkedNames[] {
+  #targetsOfRecord(record: DataRecord): LinkInvalidation[] {
     switch (record.kind) {
       case "set":
         // ⚑ link-sends-writes
         if (!this.sendsWrites(record.namespace)) return [];
-        return this.#names(record.namespace, { keys: [record.key] });
+        return this.#targets(record.namespace, { keys: [record.key] });
       case "delete":
-        return this.#names(record.namespace, { keys: [record.key] });
+        return this.#targets(record.namespace, { keys: [record.key] });
       case "soften-key":
-        return this.#names(record.namespace, { keys: [record.key], soft: true });
+        return this.#targets(record.namespace, { keys: [record.key], soft: true });
       case "invalidate-tag":
-        return this.#names(record.namespace, { tags: [record.tag] });
+        return this.#targets(record.namespace, { tags: [record.tag] });
       case "soften":
-        return this.#names(record.namespace, { tags: record.tag ? [record.tag] : [], soft: true });
+        return this.#targets(record.namespace, {
+          tags: record.tag ? [record.tag] : [],
+          soft: true,
+        });
       case "invalidate-namespace":
-        return this.#names(record.namespace, {});
+        return this.#targets(record.namespace, {});
       case "config": {
         const existing = this.#store.configOf(record.namespace);
         const isFlush = existing !== undefined && record.generation > existing.generation;
-        return isFlush ? this.#names(record.namespace, {}) : [];
+        return isFlush ? this.#targets(record.namespace, {}) : [];
       }
       default:
         return [];
     }
   }
 
-  #names(id: NamespaceId, { keys = [], tags = [], soft = false }: Partial<LinkedNames>) {
+  #targets(id: NamespaceId, { keys = [], tags = [], soft = false }: Partial<LinkInvalidation>) {
     const linked = this.#linked.get(id);
     if (linked === undefined) return [];
     const unprefixed = keys.map((key) => key.subarray(linked.prefixLength));
@@ -158,7 +167,7 @@ export class LinkRecords {
   }
 
   /** Coalesces adjacent entries of the same kind, so that a large command needs few records. */
-  #recordsOf(all: readonly LinkedNames[]): LinkRecord[] {
+  #recordsOf(all: readonly LinkInvalidation[]): LinkRecord[] {
     const records: (LinkRecord & { keys: Uint8Array[]; tags: string[] })[] = [];
     let bytes = 0;
     for (const { name, soft, keys, tags } of all) {
@@ -183,6 +192,6 @@ export class LinkRecords {
   }
 }
 
-function isNamespaceWide({ keys, tags }: Pick<LinkedNames, "keys" | "tags">): boolean {
+function isNamespaceWide({ keys, tags }: Pick<LinkInvalidation, "keys" | "tags">): boolean {
   return keys.length + tags.length === 0;
 }

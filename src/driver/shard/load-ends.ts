@@ -3,7 +3,7 @@
 // the permit.
 
 import { emptyBytes } from "../../base/bytes.js";
-import { counter, message, struct, text, type ValueOf, word } from "../../base/shape.js";
+import { counter, enumOf, message, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, type Instant } from "../../base/time.js";
 import type { Origins } from "../../control/origin/origins.js";
 import type { NamespaceId, NodeId, Slot } from "../../model/ids.js";
@@ -16,13 +16,13 @@ import { FormerPrimaries } from "./former-primaries.js";
 const endedLoadShape = struct({
   namespace: counter<NamespaceId>(),
   load: text(),
-  how: word(["worked", "failed", "unused"]),
+  how: enumOf(["worked", "failed", "unused"]),
 });
 const endedLoad = message(endedLoadShape);
 export type EndedLoad = ValueOf<typeof endedLoadShape>;
 
 /** The call's timeout. It is not retried, since a permit also expires on its own. */
-const callMs = 1000;
+const callTimeoutMs = 1000;
 
 const ignore = (): void => undefined;
 
@@ -48,27 +48,31 @@ export class LoadEnds {
   }
 
   /** Frees a load's permit locally, or else at the recent primaries of its key's slot. */
-  report(ended: EndedLoad, slot: Slot): void {
-    if (this.#free(ended)) return;
+  report(completion: EndedLoad, slot: Slot): void {
+    if (this.#freePermit(completion)) return;
     const { self, calls, clock } = this.#options;
     const now = clock.now();
-    const request = { method: "end-load", deadline: after(now, callMs), decode: ignore } as const;
-    for (const to of this.#formerPrimaries.of(slot, now)) {
+    const request = {
+      method: "end-load",
+      deadline: after(now, callTimeoutMs),
+      decode: ignore,
+    } as const;
+    for (const to of this.#formerPrimaries.nodesFor(slot, now)) {
       if (to === self) continue;
       // ⚑ permit-returns-after-hand-over
-      calls.call({ to, payload: endedLoad.encode(ended), ...request }, ignore);
+      calls.call({ to, payload: endedLoad.encode(completion), ...request }, ignore);
     }
   }
 
   /** Handles a later primary's report that a load has ended. */
   readonly onLoadEnded: CallHandler = ({ payload, reply }) => {
-    if (this.#free(endedLoad.decode(payload))) this.#options.wake();
+    if (this.#freePermit(endedLoad.decode(payload))) this.#options.wake();
     reply(emptyBytes);
   };
 
   /** Frees the load's permit. Returns whether this node held it. */
-  #free({ namespace, load, how }: EndedLoad): boolean {
+  #freePermit({ namespace, load, how }: EndedLoad): boolean {
     const { origins, clock } = this.#options;
-    return origins.of(namespace)?.end(load, how, clock.now()) ?? false;
+    return origins.get(namespace)?.end(load, how, clock.now()) ?? false;
   }
 }

@@ -2,13 +2,13 @@
 // TTL in the control plane before granting it, and grants no lock in such a shard while a lost one
 // may still be held.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { Command } from "../../control/commands/command.js";
 import type { ControlState } from "../../control/state/control-state.js";
-import { lockToGrant, withheldLock } from "../../model/coordination/coordinate.js";
+import { lockHeldProgram, lockToGrant } from "../../model/coordination/coordinate.js";
 import type { StepRequest } from "../../model/data-request.js";
 import type { Epoch } from "../../model/ids.js";
-import { fullLease, stretched } from "../../model/settings.js";
+import { maxLeaseDuration, withClockDrift } from "../../model/settings.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
@@ -25,7 +25,7 @@ export type LockGuardOptions = {
 /** The cluster version that introduced lock waits. */
 const lockWaitsSince = 4;
 /** The resubmission interval for a command that has not taken effect. */
-const repeatMs = 250;
+const resubmitMs = 250;
 
 export class LockGuard {
   readonly #options: LockGuardOptions;
@@ -34,7 +34,7 @@ export class LockGuard {
    * starts.
    */
   #seenAt = new Map<Epoch, Instant>();
-  #raisedAt: Instant = longAgo;
+  #raisedAt: Instant = distantPast;
   #timer: Timer | undefined;
 
   constructor(options: LockGuardOptions) {
@@ -52,12 +52,12 @@ export class LockGuard {
     const lost = lockWait?.namespaces.find(({ id }) => id === namespace.id);
     // ⚑ lost-locks-are-awaited
     if (lockWait !== undefined && lost !== undefined) {
-      const remainingMs = Math.ceil(this.#endOf(lockWait.since, lost.ttlMs, now) - now);
-      return { ...request, program: withheldLock(lock, Math.max(repeatMs, remainingMs)) };
+      const remainingMs = Math.ceil(this.#waitDeadline(lockWait.since, lost.ttlMs, now) - now);
+      return { ...request, program: lockHeldProgram(lock, Math.max(resubmitMs, remainingMs)) };
     }
     // ⚑ lock-ttl-is-recorded
     if (lock.ttlMs <= (namespace.lockTtlMs ?? 0)) return request;
-    if (now >= after(this.#raisedAt, repeatMs)) {
+    if (now >= after(this.#raisedAt, resubmitMs)) {
       this.#raisedAt = now;
       const ttlMs = Math.ceil(lock.ttlMs / 1000) * 1000;
       this.#options.submit({ kind: "raise-lock-ttl", name: namespace.name, ttlMs }, false);
@@ -67,7 +67,7 @@ export class LockGuard {
 
   /** Call this after every change of the control state. */
   reconfigure(state: ControlState, before: ControlState, now: Instant): void {
-    if (state.namespaces !== before.namespaces) this.#raisedAt = longAgo;
+    if (state.namespaces !== before.namespaces) this.#raisedAt = distantPast;
     if (state.shards === before.shards) return;
     const seenAt = new Map<Epoch, Instant>();
     for (const { lockWait } of state.shards) {
@@ -90,7 +90,7 @@ export class LockGuard {
 
   #schedule(): void {
     if (this.#timer !== undefined || this.#seenAt.size === 0) return;
-    this.#timer = this.#options.timers.after(repeatMs, () => {
+    this.#timer = this.#options.timers.after(resubmitMs, () => {
       this.#timer = undefined;
       this.#endDueWaits(this.#options.clock.now());
       this.#schedule();
@@ -103,7 +103,7 @@ export class LockGuard {
       if (lockWait === undefined) continue;
       const { since, namespaces } = lockWait;
       for (const { ttlMs } of namespaces) {
-        if (now < this.#endOf(since, ttlMs, now)) continue;
+        if (now < this.#waitDeadline(since, ttlMs, now)) continue;
         due.set(since, Math.max(ttlMs, due.get(since) ?? 0));
       }
     }
@@ -113,10 +113,10 @@ export class LockGuard {
   }
 
   /** The former primary may grant locks until its lease expires. */
-  #endOf(since: Epoch, ttlMs: number, now: Instant): Instant {
+  #waitDeadline(since: Epoch, ttlMs: number, now: Instant): Instant {
     const { settings } = this.#options.state();
     // ⚑ lock-wait-outlasts-ttl
-    const waitMs = fullLease(settings) + stretched(ttlMs, settings);
+    const waitMs = maxLeaseDuration(settings) + withClockDrift(ttlMs, settings);
     return after(this.#seenAt.get(since) ?? now, waitMs);
   }
 }

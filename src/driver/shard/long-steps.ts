@@ -11,7 +11,7 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import { type DataRecord, recordsIn } from "../../model/data-record.js";
+import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { RequestIdentity } from "../../model/data-request.js";
 import { type DataRequest, type StepRequest, valueBytesOf } from "../../model/data-request.js";
 import type { ShardTime } from "../../model/ids.js";
@@ -22,7 +22,7 @@ import {
   longJob,
   longOutcome,
 } from "../../model/long-steps/messages.js";
-import { needsTime } from "../../model/long-steps/signals.js";
+import { longStepTimeoutError } from "../../model/long-steps/signals.js";
 import { defaultNamespaceConfig } from "../../model/namespace-config.js";
 import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
 import {
@@ -39,7 +39,7 @@ import type { LogMemory } from "../../replication/log-memory.js";
 import type { Replica } from "../../replication/replica.js";
 import { type Commit, ReadSet } from "./read-set.js";
 import { overloaded } from "./refusals.js";
-import { type Executed, refuse, type ShardCall } from "./shard-call.js";
+import { refuse, type ShardCall, type ShardResult } from "./shard-call.js";
 
 /** The primary replica of a shard. */
 type Primary = {
@@ -56,7 +56,7 @@ export type LongStepsOptions = {
   readonly logMemory: LogMemory;
 };
 
-type Waiting<Request = MutationRequest> = {
+type QueuedRequest<Request = MutationRequest> = {
   readonly primary: Primary;
   readonly request: Request;
   readonly call: ShardCall;
@@ -65,7 +65,7 @@ type Waiting<Request = MutationRequest> = {
 };
 
 /** An operation from its start until its commit has taken effect, or it has failed. */
-type Running = Waiting<StepRequest> & {
+type RunningStep = QueuedRequest<StepRequest> & {
   /** The read set of each attempt, oldest first. All their keys are locked. */
   readonly attempts: ReadSet[];
   /** Undefined while the operation commits, when the shard is responsible for the response. */
@@ -76,11 +76,14 @@ type Running = Waiting<StepRequest> & {
   starvesWrite: boolean;
 };
 
-type Lane = { readonly queued: WaitQueue<Waiting<StepRequest>>; running: Running | undefined };
+type Lane = {
+  readonly queued: WaitQueue<QueuedRequest<StepRequest>>;
+  running: RunningStep | undefined;
+};
 
-const bytesOf = ({ request }: Waiting): number => valueBytesOf(request);
+const bytesOf = ({ request }: QueuedRequest): number => valueBytesOf(request);
 const newLane = (): Lane => ({
-  queued: new WaitQueue<Waiting<StepRequest>>(bytesOf),
+  queued: new WaitQueue<QueuedRequest<StepRequest>>(bytesOf),
   running: undefined,
 });
 
@@ -101,14 +104,14 @@ const resumedPerTurn = 512;
 
 export class LongSteps {
   /** Incremented whenever a request is accepted without taking effect immediately. */
-  begun = 0;
+  waitCount = 0;
   readonly #options: LongStepsOptions;
   readonly #reads = newLane();
   readonly #writes = newLane();
   readonly #lanes = [this.#reads, this.#writes];
   /** Blocked requests, grouped by the operation that they wait for. */
-  readonly #blocked = new WaitQueue<Waiting, Running>(bytesOf);
-  readonly #wereBlocked = new WeakSet<MutationRequest>();
+  readonly #blocked = new WaitQueue<QueuedRequest, RunningStep>(bytesOf);
+  readonly #blockedBefore = new WeakSet<MutationRequest>();
   #timer: Timer | undefined;
 
   constructor(options: LongStepsOptions) {
@@ -124,7 +127,7 @@ export class LongSteps {
 
   /** Accepts a step that has exceeded its slice. */
   add(primary: Primary, request: StepRequest, call: ShardCall): true {
-    if (deadlineOf(call) - call.now < startMsMin) return refuse(call, needsTime());
+    if (deadlineOf(call) - call.now < startMsMin) return refuse(call, longStepTimeoutError());
     this.#enqueue(this.#laneOf(request).queued, undefined, { primary, request, call });
     this.#advanceSoon();
     return true;
@@ -140,13 +143,13 @@ export class LongSteps {
     if (this.#writes.running === undefined && this.#reads.running === undefined) return false;
     if (request.kind === "invalidate" || request.kind === "fill") return false;
     const program = request.kind === "step" ? request.program : undefined;
-    let committed: Running | undefined;
+    let committed: RunningStep | undefined;
     for (const { running } of this.#lanes) {
       if (running?.primary !== primary || running.request.namespace !== request.namespace) continue;
       if (program !== undefined && program === running.program) committed = running;
-      else if (locks(running, request, records)) {
-        running.starvesWrite ||= this.#wereBlocked.has(request);
-        this.#wereBlocked.add(request);
+      else if (isLockedBy(running, request, records)) {
+        running.starvesWrite ||= this.#blockedBefore.has(request);
+        this.#blockedBefore.add(request);
         this.#enqueue(this.#blocked, running, { primary, request, call });
         return true;
       }
@@ -175,17 +178,17 @@ export class LongSteps {
     return isRead ? this.#reads : this.#writes;
   }
 
-  #isRunning(running: Running): boolean {
+  #isRunning(running: RunningStep): boolean {
     return this.#laneOf(running.request).running === running;
   }
 
   #enqueue<Request, Key>(
-    queue: WaitQueue<Waiting<Request>, Key>,
+    queue: WaitQueue<QueuedRequest<Request>, Key>,
     key: Key,
-    { primary, request, call }: Omit<Waiting<Request>, "until">,
+    { primary, request, call }: Omit<QueuedRequest<Request>, "until">,
   ): void {
     const until = after(call.now, (deadlineOf(call) - call.now) * waitFraction);
-    this.begun++;
+    this.waitCount++;
     call.onLong?.();
     if (queue.add({ primary, request, call, until }, key)) this.#watchDeadlines();
     else refuse(call, overloaded());
@@ -195,13 +198,16 @@ export class LongSteps {
     this.#timer ??= this.#options.timers.after(checkMs, () => {
       this.#timer = undefined;
       const now = this.#options.clock.now();
-      this.#reject(({ until, call }) => until <= now || call.isWanted?.() === false, needsTime);
+      this.#reject(
+        ({ until, call }) => until <= now || call.isAwaited?.() === false,
+        longStepTimeoutError,
+      );
       const isBusy = ({ queued, running }: Lane) => queued.length > 0 || running !== undefined;
       if (this.#blocked.length > 0 || this.#lanes.some(isBusy)) this.#watchDeadlines();
     });
   }
 
-  #reject(matches: (one: Waiting) => boolean, error: () => CacheError): void {
+  #reject(matches: (one: QueuedRequest) => boolean, error: () => CacheError): void {
     const rejected = this.#blocked.take(matches);
     for (const { queued, running } of this.#lanes) {
       rejected.push(...queued.take(matches));
@@ -214,7 +220,7 @@ export class LongSteps {
   }
 
   /** Releases the operation's locks and its lane. */
-  #end(running: Running): void {
+  #end(running: RunningStep): void {
     if (!this.#isRunning(running)) return;
     this.#laneOf(running.request).running = undefined;
     this.#advanceSoon();
@@ -226,7 +232,7 @@ export class LongSteps {
 
   /** Resumes blocked writes before the next operation can lock their keys again. */
   #advance(): void {
-    if (this.#writes.running === undefined) this.#options.logMemory.unprepare();
+    if (this.#writes.running === undefined) this.#options.logMemory.releasePrepared();
     const resumed = this.#blocked.take(undefined, resumedPerTurn, (by) => !this.#isRunning(by));
     for (const { primary, request, call } of resumed) this.#execute(primary, request, call);
     if (resumed.length === resumedPerTurn) {
@@ -249,10 +255,12 @@ export class LongSteps {
     }
   }
 
-  #attempt(running: Running): void {
+  #attempt(running: RunningStep): void {
     const { primary, request, call } = running;
     const startedAt = primary.replica.shardTime(this.#options.clock.now());
-    const job = inspect(running, startedAt, (payload, items) => jobOf(request, payload, items));
+    const job = readOnPrimary(running, startedAt, (payload, items) =>
+      jobOf(request, payload, items),
+    );
     if (job instanceof CacheError) {
       this.#end(running);
       refuse(call, job);
@@ -263,7 +271,9 @@ export class LongSteps {
     running.run = this.#options.stepRunner.start({
       job,
       fetch: (requested) => {
-        const found = inspect(running, startedAt, (_call, items) => reads.serve(requested, items));
+        const found = readOnPrimary(running, startedAt, (_call, items) =>
+          reads.serve(requested, items),
+        );
         if (!(found instanceof CacheError)) return found;
         return fetchResponse.encode([{ kind: "error", code: found.code, message: found.message }]);
       },
@@ -300,9 +310,9 @@ export class LongSteps {
   }
 
   /** A commit may have to wait for eviction or for a long read, and keeps its locks meanwhile. */
-  #commit(running: Running, reads: ReadSet, commit: Commit): void {
+  #commit(running: RunningStep, reads: ReadSet, commit: Commit): void {
     const { primary, request, call, attempts } = running;
-    const respond = (executed: Executed): void => {
+    const respond = (executed: ShardResult): void => {
       const hasConflict = !executed.ok && reads.hasConflict && executed.error.outcome === "refused";
       if (!hasConflict || attempts.length > restartsMax) {
         this.#end(running);
@@ -319,15 +329,15 @@ export class LongSteps {
   }
 
   #execute(primary: Primary, request: DataRequest, call: ShardCall): void {
-    const later = { ...call, now: this.#options.clock.now(), deadline: deadlineOf(call) };
-    const isAccepted = call.isWanted?.() !== false && primary.execute(request, later);
+    const resumed = { ...call, now: this.#options.clock.now(), deadline: deadlineOf(call) };
+    const isAccepted = call.isAwaited?.() !== false && primary.execute(request, resumed);
     if (!isAccepted) refuse(call, primaryChanged());
   }
 }
 
 /** Whether a write has to wait for the operation. */
-function locks(
-  { attempts }: Running,
+function isLockedBy(
+  { attempts }: RunningStep,
   request: MutationRequest,
   records: readonly DataRecord[],
 ): boolean {
@@ -338,7 +348,7 @@ function locks(
     return false;
   }
   return records
-    .flatMap(recordsIn)
+    .flatMap(flattenRecord)
     .some(
       (one) => one.kind !== "evict" && "key" in one && attempts.some((reads) => reads.has(one.key)),
     );
@@ -366,8 +376,8 @@ function deadlineOf({ deadline, longDeadline }: ShardCall): Instant {
 /**
  * Reads on behalf of a long operation. No lease is needed, since the commit validates under one.
  */
-function inspect(
-  { primary, request }: Waiting<StepRequest>,
+function readOnPrimary(
+  { primary, request }: QueuedRequest<StepRequest>,
   now: ShardTime,
   program: StepProgram,
 ): Uint8Array | CacheError {

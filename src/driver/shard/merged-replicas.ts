@@ -5,8 +5,8 @@ import { assert } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
 import type { ShardTime } from "../../model/ids.js";
 import {
+  allReplicasOf,
   hasMember,
-  holdersOf,
   isWithin,
   type Member,
   type Merge,
@@ -35,7 +35,7 @@ export function localMergesOf(
 ): readonly LocalMerge[] {
   return shards.flatMap((shard) => {
     const { merge } = shard;
-    if (merge?.epoch !== shard.coldEpoch || !hasMember(holdersOf(shard), self)) return [];
+    if (merge?.epoch !== shard.coldEpoch || !hasMember(allReplicasOf(shard), self)) return [];
     // A process that also missed a split cannot have been in sync.
     if (!merge.parts.every(({ slots }) => isWithin(slots, shard.slots))) return [];
     const parts = merge.parts.flatMap((part) => {
@@ -58,13 +58,13 @@ function isReleased({ replica }: ShardDriver, part: MergedPart): boolean {
 }
 
 /** Combines the source stores, and returns the merged replica's starting position. */
-export function join(
+export function mergeStores(
   engine: CacheEngine,
   { shard, merge, parts }: LocalMerge,
   now: Instant,
 ): { readonly store: ShardStore; readonly merged: MergedReplica } {
   const histories = parts.map(({ copy, slots, behindMs }) => {
-    return { shard: copy.shard, slots, behindMs, lost: copy.replica.lostBefore(merge) };
+    return { shard: copy.shard, slots, behindMs, lost: copy.replica.lostRanges(merge) };
   });
   const times = parts.map(({ copy, behindMs }) => copy.replica.shardTime(now) + behindMs);
   const time = Math.max(merge.time, ...times) as ShardTime;

@@ -2,8 +2,8 @@
 // may still use those of the previous primary.
 
 import { after, type Instant } from "../../base/time.js";
-import type { GetRequest, NearTerms } from "../../model/data-request.js";
-import { fullLease, type Settings } from "../../model/settings.js";
+import type { GetRequest, NearPolicy } from "../../model/data-request.js";
+import { maxLeaseDuration, type Settings } from "../../model/settings.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 
@@ -11,7 +11,7 @@ import type { ShardStore } from "../../model/shard-store.js";
 export function nearTerms(
   store: ShardStore,
   { namespace, key }: Pick<GetRequest, "namespace" | "key">,
-): NearTerms {
+): NearPolicy {
   const view = store.resolve(namespace);
   if (view === undefined) return { ttlMs: 0, tags: [] };
   const ttlMs = view.config.nearAllowed ? view.config.nearMaxTtlMs : 0;
@@ -23,5 +23,5 @@ export function nearTerms(
  * of the current epoch. A primary that handed over has served nothing since.
  */
 export function leaseEndOf({ takeover }: Shard, settings: Settings, now: Instant): Instant {
-  return after(now, takeover === "fenced" ? fullLease(settings) : 0);
+  return after(now, takeover === "fenced" ? maxLeaseDuration(settings) : 0);
 }

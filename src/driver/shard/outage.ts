@@ -16,16 +16,16 @@ export type Outage = {
   readonly beganStale: boolean;
 };
 
-type Distrust = Extract<DataRecord, { kind: "distrust" | "distrust-loaded" }>;
+type StaleRecord = Extract<DataRecord, { kind: "distrust" | "distrust-loaded" }>;
 
 /** The cluster version that introduced loss records for stale items. */
 const reportsSince = 4;
 
 /** The first records of the primary that ends the outage. */
-export function outageRecords({ namespaces }: ControlState, outage: Outage): Distrust[] {
+export function outageRecords({ namespaces }: ControlState, outage: Outage): StaleRecord[] {
   const stale: Record<Scope, NamespaceId[]> = { none: [], loaded: [], all: [] };
   for (const { id, config } of namespaces.values()) stale[scopeOf(config, outage)].push(id);
-  const records: Distrust[] = [{ kind: "distrust", namespaces: stale.all }];
+  const records: StaleRecord[] = [{ kind: "distrust", namespaces: stale.all }];
   if (stale.loaded.length > 0) records.push({ kind: "distrust-loaded", namespaces: stale.loaded });
   return records;
 }
@@ -40,7 +40,7 @@ export function staleReport(
 ): Command | undefined {
   // The promotion of a read replica has its own loss record.
   if (clusterVersion < reportsSince || outage.beganStale) return undefined;
-  const populated = new Set(store.populated());
+  const populated = new Set(store.populatedNamespaces());
   const isAffected = ({ id, config }: NamespaceRecord): boolean =>
     config.eviction === "none" && scopeOf(config, outage) !== "none" && populated.has(id);
   const affected = [...namespaces.values()].filter(isAffected);

@@ -19,7 +19,7 @@ const numberedSince = 3;
 
 /** Both streams between this process and another. */
 type Pair = {
-  readonly other: Member;
+  readonly peer: Member;
   readonly ledger: Ledger;
   readonly pendingAcks: PendingAck;
   /** The frame to send at the end of this turn. */
@@ -34,7 +34,7 @@ export class PairFrames {
   readonly #pairs = new Map<NodeId, Pair>();
   /** Pairs with a pending frame. An array, since refilling a Set every turn creates garbage. */
   readonly #sending: Pair[] = [];
-  readonly #spare: FrameEncoder[] = [];
+  readonly #encoderPool: FrameEncoder[] = [];
   #isNumbered = false;
   #mayHavePendingAcks = false;
 
@@ -61,25 +61,26 @@ export class PairFrames {
     const pair = this.#pairWith(to);
     const frame = pair.frame ?? this.#beginFrame(pair);
     frame.add(message);
-    if (message.kind === "append" && this.#isNumbered) pair.ledger.enter(message);
+    if (message.kind === "append" && this.#isNumbered) pair.ledger.record(message);
     if (frame.length >= frameBytes) this.#send(pair, frame);
   };
 
   /** Expands a frame acknowledgement into per-shard acks. */
-  expandAck(from: Member, response: FrameAck, take: (ack: Ack) => void): void {
-    this.#pairWith(from).ledger.expandAck(response, take);
+  expandAck(from: Member, response: FrameAck, onAck: (ack: Ack) => void): void {
+    this.#pairWith(from).ledger.expandAck(response, onAck);
   }
 
   /**
    * Queues a frame's acknowledgement, to be sent with the next frame to that process.
-   * @param isAwaited whether the acknowledgement is too urgent to leave to {@link flushAcks}
+   * @param isUrgent whether the acknowledgement is too urgent to leave to {@link flushAcks}
    */
-  queueAck(to: Member, number: number, exceptions: number[] | undefined, isAwaited: boolean): void {
+  queueAck(to: Member, number: number, exceptions: number[] | undefined, isUrgent: boolean): void {
     const pair = this.#pairWith(to);
-    if (!pair.pendingAcks.extendsTo(number)) this.#send(pair, pair.frame ?? this.#beginFrame(pair));
+    if (!pair.pendingAcks.canExtendTo(number))
+      this.#send(pair, pair.frame ?? this.#beginFrame(pair));
     pair.pendingAcks.add(number, exceptions);
     this.#mayHavePendingAcks = true;
-    if (isAwaited && pair.frame === undefined) this.#beginFrame(pair);
+    if (isUrgent && pair.frame === undefined) this.#beginFrame(pair);
   }
 
   /** Sends all pending acknowledgements at the end of this turn. */
@@ -97,7 +98,7 @@ export class PairFrames {
       if (frame === undefined) continue;
       if (frame.length > 0 || pair.pendingAcks.isPending) this.#send(pair, frame);
       pair.frame = undefined;
-      if (this.#spare.length < framesRetainedMax) this.#spare.push(frame);
+      if (this.#encoderPool.length < framesRetainedMax) this.#encoderPool.push(frame);
     }
   }
 
@@ -107,31 +108,31 @@ export class PairFrames {
   }
 
   /** A stale incarnation gets a temporary pair, so its responses are ignored. */
-  #pairWith(other: Member): Pair {
-    const latest = this.#pairs.get(other.node);
+  #pairWith(peer: Member): Pair {
+    const latest = this.#pairs.get(peer.node);
     // ⚑ ledger-is-of-one-process
-    if (latest?.other.incarnation === other.incarnation) return latest;
-    const pair = { other, ledger: new Ledger(), pendingAcks: new PendingAck(), frame: undefined };
-    const isLater = latest === undefined || latest.other.incarnation < other.incarnation;
-    if (isLater) this.#pairs.set(other.node, pair);
+    if (latest?.peer.incarnation === peer.incarnation) return latest;
+    const pair = { peer, ledger: new Ledger(), pendingAcks: new PendingAck(), frame: undefined };
+    const isLater = latest === undefined || latest.peer.incarnation < peer.incarnation;
+    if (isLater) this.#pairs.set(peer.node, pair);
     return pair;
   }
 
   #beginFrame(pair: Pair): FrameEncoder {
-    pair.frame = this.#spare.pop() ?? new FrameEncoder();
+    pair.frame = this.#encoderPool.pop() ?? new FrameEncoder();
     this.#sending.push(pair);
     return pair.frame;
   }
 
-  #send({ other, ledger, pendingAcks }: Pair, frame: FrameEncoder): void {
+  #send({ peer, ledger, pendingAcks }: Pair, frame: FrameEncoder): void {
     const payload = frame.finish({
       from: this.#self.incarnation,
-      to: other.incarnation,
+      to: peer.incarnation,
       allowance: this.#allowances.own,
       number: ledger.endFrame(),
       answer: pendingAcks.take(),
     });
-    this.#transport.send(other.node, "bulk", { kind: "replication", payload });
+    this.#transport.send(peer.node, "bulk", { kind: "replication", payload });
     frame.release();
   }
 }

@@ -7,13 +7,13 @@ import { CacheError } from "../../model/cache-error.js";
 import { groupSlice } from "../../model/data-record.js";
 import {
   type Fetch,
-  type Fetched,
+  type FetchResult,
   fetchRequest,
   fetchResponse,
   type LongOutcome,
   type LongWrite,
 } from "../../model/long-steps/messages.js";
-import { withoutAlias } from "../../model/one-slot.js";
+import { unaliasEmptyKey } from "../../model/one-slot.js";
 import { pageNumberIn } from "../../model/page-key.js";
 import { slotOf } from "../../model/slot.js";
 import type { StepItem, StepItems, StepPages } from "../../model/step.js";
@@ -45,17 +45,17 @@ export class ReadSet {
   readonly #reads = new Map<string, Read>();
 
   has(key: Uint8Array): boolean {
-    return this.hasScanned || this.#reads.has(byteText(withoutAlias(key)));
+    return this.hasScanned || this.#reads.has(byteText(unaliasEmptyKey(key)));
   }
 
   /** Serves the first read, and as many others as fit. @throws {CacheError} on a conflict */
   serve(requested: Uint8Array, items: StepItems): Uint8Array {
-    const responses: Fetched[] = [];
+    const responses: FetchResult[] = [];
     let bytes = 0;
     for (const request of fetchRequest.decode(requested)) {
       // Read-ahead must not fail the operation for a key that it may never use.
-      const isAhead = responses.length > 0 && request.kind === "item";
-      if (isAhead && slotOf(request.key) !== slotOf(items.key)) break;
+      const isReadAhead = responses.length > 0 && request.kind === "item";
+      if (isReadAhead && slotOf(request.key) !== slotOf(items.key)) break;
       const response = this.#fetch(request, items);
       responses.push(response);
       bytes += "value" in response ? (response.value?.length ?? 0) : 0;
@@ -64,7 +64,7 @@ export class ReadSet {
     return fetchResponse.encode(responses);
   }
 
-  #fetch(request: Fetch, items: StepItems): Fetched {
+  #fetch(request: Fetch, items: StepItems): FetchResult {
     if (request.kind === "keys") {
       this.hasScanned = true;
       return { kind: "keys", ...items.keys(request.cursor, request.looks, request.pattern) };

@@ -48,7 +48,7 @@ export type ReclaimerOptions = {
 export class Reclaimer {
   readonly #options: ReclaimerOptions;
   /** The index of the replica to check next. */
-  #next = 0;
+  #nextIndex = 0;
   /**
    * The number of replicas left to check before the next tick. Mass expiry usually affects all of
    * them.
@@ -113,7 +113,7 @@ export class Reclaimer {
   /** Checks the next replica. Returns true if it has a backlog or the time slice is over. */
   #check(shards: readonly ShardId[], until: Instant): boolean {
     const { clock, reclaim } = this.#options;
-    const shard = shards[this.#next];
+    const shard = shards[this.#nextIndex];
     let hasBacklog = false;
     for (let items = 0; shard !== undefined && items < itemsPerCheck; items += itemsPerQuickScan) {
       const freed = reclaim(shard, itemsPerQuickScan);
@@ -125,7 +125,7 @@ export class Reclaimer {
     if (hasBacklog) this.#remaining = shards.length;
     else {
       this.#remaining--;
-      this.#next = this.#next + 1 < shards.length ? this.#next + 1 : 0;
+      this.#nextIndex = this.#nextIndex + 1 < shards.length ? this.#nextIndex + 1 : 0;
     }
     return hasBacklog || clock.now() >= until;
   }

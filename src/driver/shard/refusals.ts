@@ -15,7 +15,7 @@ export function overloaded(): CacheError {
 }
 
 /** The error for a write whose primary changed while it waited for eviction. */
-export function movedWhileWaiting(): CacheError {
+export function demotedDuringEviction(): CacheError {
   return new CacheError("STALE_EPOCH", "the primary changed while the write awaited eviction");
 }
 
@@ -24,8 +24,8 @@ export function indeterminate(message: string): CacheError {
 }
 
 /** The error for a write that was applied but could not be acknowledged. */
-export function unconfirmed(why: HeldFailure): CacheError {
-  return indeterminate(reasons[why]);
+export function unackedWriteError(reason: HeldFailure): CacheError {
+  return indeterminate(reasons[reason]);
 }
 
 export function leaseExpired(): CacheError {
@@ -36,8 +36,8 @@ export function readLeaseExpired(): CacheError {
   return new CacheError("NO_PRIMARY", "the primary's lease expired during the read");
 }
 
-export function staleRead(why: HeldFailure): CacheError {
-  return why === "deadline"
+export function unackedReadError(reason: HeldFailure): CacheError {
+  return reason === "deadline"
     ? new CacheError(
         "DEADLINE_EXCEEDED",
         "timed out waiting for replicas to acknowledge the data that was read",

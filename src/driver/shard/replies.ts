@@ -4,11 +4,11 @@ import { unreachable } from "../../base/assert.js";
 import { emptyBytes } from "../../base/bytes.js";
 import type { MutationOutcome } from "../../model/data-record.js";
 import type {
-  BehindRequest,
   DataReply,
   GetReply,
   ReplyFence,
   ServedBy,
+  WriteBehindRequest,
 } from "../../model/data-request.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -33,7 +33,7 @@ export function replyToRead(read: ReadResult, hit: boolean, context: ReadContext
     status: hit ? "HIT" : "MISS",
     value: hit ? read.bytes.slice(read.start, read.start + read.length) : emptyBytes,
     version: hit ? read.version : 0,
-    ttlMs: hit ? remaining(read.expiresAt, now) : undefined,
+    ttlMs: hit ? remainingTtl(read.expiresAt, now) : undefined,
     ageMs: hit ? Math.max(0, Math.floor(now - read.writtenAt)) : 0,
     loadStamp: hit ? 0 : last,
     servedBy,
@@ -61,17 +61,17 @@ export function replyTo(
 ): DataReply {
   const { fence, sequence, achieved, slots } = context;
   const { outcome } = evaluation;
-  const missed = isMissed(evaluation);
-  const version = missed ? outcome.value : versionOf(evaluation, sequence);
-  const ttlMs = remaining(outcome.expiresAt, context.now);
+  const isNoOp = hadNoEffect(evaluation);
+  const version = isNoOp ? outcome.value : versionOf(evaluation, sequence);
+  const ttlMs = remainingTtl(outcome.expiresAt, context.now);
   switch (request.kind) {
     case "set": {
-      const status = missed ? "CONDITION_NOT_MET" : "STORED";
+      const status = isNoOp ? "CONDITION_NOT_MET" : "STORED";
       return { kind: "set", status, version, achieved, fence };
     }
     case "fill": {
       const done = request.loaded.kind === "failed" ? "ENDED" : "STORED";
-      const status = missed ? "SUPERSEDED" : done;
+      const status = isNoOp ? "SUPERSEDED" : done;
       return { kind: "fill", status, version, achieved, fence };
     }
     case "delete": {
@@ -79,8 +79,8 @@ export function replyTo(
       return { kind: "delete", existed, achieved, fence };
     }
     case "touch": {
-      const status = missed ? "MISS" : "TOUCHED";
-      return { kind: "touch", status, ttlMs: missed ? undefined : ttlMs, achieved, fence };
+      const status = isNoOp ? "MISS" : "TOUCHED";
+      return { kind: "touch", status, ttlMs: isNoOp ? undefined : ttlMs, achieved, fence };
     }
     case "increment":
       return {
@@ -117,7 +117,7 @@ export function replyTo(
 }
 
 /** The equivalent request for a namespace without an origin, which gets the same form of reply. */
-function plainRequestOf({ change, ...common }: BehindRequest): MutationRequest {
+function plainRequestOf({ change, ...common }: WriteBehindRequest): MutationRequest {
   switch (change.kind) {
     case "delete":
       return { ...common, kind: "delete" };
@@ -136,7 +136,7 @@ const noSetOptions = {
 } as const;
 
 /** Whether the mutation had no effect, now or in its first attempt. */
-function isMissed({ outcome }: { readonly outcome: MutationOutcome }): boolean {
+function hadNoEffect({ outcome }: { readonly outcome: MutationOutcome }): boolean {
   return outcome.status === "CONDITION_NOT_MET" || outcome.status === "MISS";
 }
 
@@ -147,7 +147,7 @@ function versionOf(
   return evaluation.kind === "apply" ? sequence : evaluation.version;
 }
 
-function remaining(expiresAt: ShardTime, now: ShardTime): number | undefined {
+function remainingTtl(expiresAt: ShardTime, now: ShardTime): number | undefined {
   return expiresAt === 0 ? undefined : Math.max(1, Math.ceil(expiresAt - now));
 }
 

@@ -45,7 +45,7 @@ export class ResultTransfer {
   send({ id, primary, inSync }: Shard, clusterVersion: number): void {
     if (clusterVersion < transfersSince) return;
     let sent = 0;
-    for (const { deadline, ...one } of this.#results.ofShard(id)) {
+    for (const { deadline, ...one } of this.#results.listForShard(id)) {
       if (sent + one.result.length > bytesMax) continue;
       sent += one.result.length;
       const call = { payload: transfer.encode(one), deadline, decode: ignore };

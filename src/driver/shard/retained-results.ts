@@ -14,14 +14,14 @@ type Result = {
   readonly result: Uint8Array;
   readonly deadline: Instant;
 };
-type Retained = Result & { readonly clientId: ClientId; readonly requestSeq: number };
+type RetainedEntry = Result & { readonly clientId: ClientId; readonly requestSeq: number };
 
 const bytesMax = 32 * 1024 * 1024;
 
 /** Shared by all shards of a node. */
 export class RetainedResults {
   /** Results by client, oldest first. */
-  readonly #results = new Map<string, Retained[]>();
+  readonly #results = new Map<string, RetainedEntry[]>();
   #bytes = 0;
   #expiredAt: Instant | undefined;
 
@@ -45,7 +45,7 @@ export class RetainedResults {
   }
 
   /** Newest first, since older ones have probably been delivered. */
-  ofShard(shard: ShardId): Retained[] {
+  listForShard(shard: ShardId): RetainedEntry[] {
     const all = [...this.#results.values()].flat();
     return all.filter((one) => one.shard === shard).sort((a, b) => b.record - a.record);
   }
@@ -58,7 +58,7 @@ export class RetainedResults {
   }
 
   /** Drops a client's oldest results while the condition holds. */
-  #drop(client: string, isObsolete: (one: Retained) => boolean): void {
+  #drop(client: string, isObsolete: (one: RetainedEntry) => boolean): void {
     const results = this.#results.get(client) ?? [];
     while (results[0] !== undefined && isObsolete(results[0])) {
       this.#bytes -= results[0].result.length;

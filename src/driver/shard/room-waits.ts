@@ -1,10 +1,10 @@
 // Writes that wait for eviction to free memory. They have changed nothing yet, so each is retried
 // like a new write, and a change of primary can simply reject them.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { WaitQueue } from "../../model/wait-queue.js";
-import { movedWhileWaiting } from "./refusals.js";
+import { demotedDuringEviction } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
 
 /** The number of writes retried at a time. If memory is short, every attempt may fail. */
@@ -13,7 +13,7 @@ const retriesMax = 256;
 /** How long a write waits for dead items to be freed. Constant invalidations may yield none. */
 const reclaimMs = 1000;
 
-type Waiting = {
+type WaitingWrite = {
   readonly call: ShardCall;
   readonly bytes: number;
   /** The error returned if no memory is freed in time. */
@@ -25,9 +25,9 @@ type Waiting = {
 /** All writes of a process that wait for memory. The least recently attempted come first. */
 export class RoomWaits {
   /** Incremented whenever a write starts to wait. */
-  begun = 0;
-  #reclaimsUntil: Instant = longAgo;
-  readonly #waiting = new WaitQueue<Waiting>(({ bytes }) => bytes);
+  waitCount = 0;
+  #reclaimsUntil: Instant = distantPast;
+  readonly #waiting = new WaitQueue<WaitingWrite>(({ bytes }) => bytes);
 
   get length(): number {
     return this.#waiting.length;
@@ -39,32 +39,32 @@ export class RoomWaits {
   }
 
   /** Returns false if the queue is full, or the write has waited long enough. */
-  add(write: Waiting): boolean {
+  add(write: WaitingWrite): boolean {
     let { call } = write;
     if (write.error.code === "OUT_OF_MEMORY") {
       const { now, deadline } = call;
-      const { reclaimedBy = after(now, Math.min(reclaimMs, (deadline - now) / 2)) } = call;
-      if (now >= reclaimedBy) return false;
+      const { reclaimDeadline = after(now, Math.min(reclaimMs, (deadline - now) / 2)) } = call;
+      if (now >= reclaimDeadline) return false;
       this.#reclaimsUntil = after(now, reclaimMs / 10);
-      call = { ...call, reclaimedBy };
+      call = { ...call, reclaimDeadline };
     }
     if (!this.#waiting.add({ ...write, call })) return false;
-    this.begun++;
+    this.waitCount++;
     return true;
   }
 
   /** Retries the oldest writes. Those that still do not fit rejoin the end of the queue. */
   retry(now: Instant): void {
     for (const { call, retry } of this.#waiting.take(undefined, retriesMax)) {
-      if (!retry({ ...call, now })) call.respond({ ok: false, error: movedWhileWaiting() });
+      if (!retry({ ...call, now })) call.respond({ ok: false, error: demotedDuringEviction() });
     }
   }
 
   /** Fails the writes whose deadline has passed or whose caller has disconnected. */
   expire(now: Instant): void {
     if (this.length === 0) return;
-    const isExpired = ({ call }: Waiting): boolean =>
-      call.deadline <= now || call.isWanted?.() === false;
+    const isExpired = ({ call }: WaitingWrite): boolean =>
+      call.deadline <= now || call.isAwaited?.() === false;
     for (const { call, error } of this.#waiting.take(isExpired)) call.respond({ ok: false, error });
   }
 }

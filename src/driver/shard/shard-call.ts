@@ -5,12 +5,12 @@ import type { CacheError } from "../../model/cache-error.js";
 import type { DataReply } from "../../model/data-request.js";
 
 /** The result of a request that a shard has accepted. */
-export type Executed =
+export type ShardResult =
   | { readonly ok: true; readonly reply: DataReply }
   | { readonly ok: false; readonly error: CacheError };
 
 /** Called with the result of a request. */
-export type Respond = (executed: Executed) => void;
+export type Respond = (executed: ShardResult) => void;
 
 /** The caller's context for a request to a shard. */
 export type ShardCall = {
@@ -23,11 +23,11 @@ export type ShardCall = {
   /** Called when `longDeadline` takes effect, so that retries get as much time. */
   readonly onLong?: (() => void) | undefined;
   /** The deadline for waiting until dead items are freed; absent if the request has not waited. */
-  readonly reclaimedBy?: Instant;
+  readonly reclaimDeadline?: Instant;
   readonly now: Instant;
   readonly respond: Respond;
   /** Whether the caller still waits. */
-  readonly isWanted?: () => boolean;
+  readonly isAwaited?: () => boolean;
 };
 
 /** Responds with an error. Returns true, meaning that the request was handled. */

@@ -2,7 +2,7 @@
 // append, then respond once replication and the lease allow it (shard-responses.ts).
 
 import { assert } from "../../base/assert.js";
-import { type Instant, longAgo } from "../../base/time.js";
+import { distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { splitSlotOf } from "../../control/state/operation.js";
 import type { DataRecord } from "../../model/data-record.js";
@@ -12,7 +12,7 @@ import type {
   GetRequest,
   LoadRequest,
   PrimaryPosition,
-  RefusedRequest,
+  RejectedWritesRequest,
   ReplicaRead,
   ReplicaReply,
   RequestIdentity,
@@ -44,7 +44,7 @@ import type { ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestUpdate } from "./config-records.js";
 import { DurableGate } from "./durable-gate.js";
 import { ShardFastPath } from "./fast-path.js";
-import { type Cause, LinkRecords } from "./link-records.js";
+import { LinkRecords, type WriteCause } from "./link-records.js";
 import { leaseEndOf, nearTerms } from "./near-terms.js";
 import { outageRecords, staleReport } from "./outage.js";
 import { unknownNamespace } from "./refusals.js";
@@ -72,7 +72,7 @@ export class ShardDriver {
   /** This replica's fast path for plain gets and sets. */
   readonly fastPath: ShardFastPath;
   /** The time by which all earlier primaries are certain to have stopped serving. */
-  predecessorGoneAt: Instant = longAgo;
+  predecessorGoneAt: Instant = distantPast;
   readonly #options: ShardDriverOptions;
   readonly #responses: ShardResponses;
   readonly #gate: DurableGate;
@@ -88,22 +88,22 @@ export class ShardDriver {
   /** The nodes of the cluster when this replica was last configured. */
   #nodes: ControlState["nodes"] = new Map();
   /** When this replica last received a message from its primary. */
-  #lastContactAt: Instant = longAgo;
+  #lastContactAt: Instant = distantPast;
   readonly #configs: ConfigLog;
   readonly #links: LinkRecords;
   /** The last sequence as of the previous tick. */
-  #tickedTo: Sequence = noSequence;
+  #lastTickSequence: Sequence = noSequence;
   /** The slot where the shard is split once it is released. */
   #splitSlot: Slot | undefined;
   /** Whether an earlier primary may still skip tag invalidations. */
-  #followsSkips = false;
+  #inheritsSkips = false;
 
   constructor(options: ShardDriverOptions) {
     this.#options = options;
     this.shard = options.shard;
     this.store = options.store;
     const regionOf = ({ node }: Member) => this.#nodes.get(node)?.region;
-    this.journal = options.journals.open(() => this.#journalChanged(), options.inheritance);
+    this.journal = options.journals.open(() => this.#onJournalChange(), options.inheritance);
     this.#gate = new DurableGate({ ...options, journal: this.journal });
     this.replica = new Replica({
       journal: this.journal,
@@ -135,7 +135,7 @@ export class ShardDriver {
     this.#responses = new ShardResponses({
       requirements: this.#requirements,
       hasLease: () => this.hasLease(),
-      dirty: () => options.dirty(this),
+      markDirty: () => options.markDirty(this),
       ...shared,
     });
     this.#configs = new ConfigLog(store);
@@ -148,7 +148,8 @@ export class ShardDriver {
       waiters,
       read: this.#read,
       reply: (request, hit, now) => this.#replyTo(request, hit, now),
-      answer: (call, reply, need) => this.#responses.read(call, reply, need),
+      respond: (call, reply, requiredSequence) =>
+        this.#responses.read(call, reply, requiredSequence),
       ...shared,
     });
     this.#waits = this.#createWaits(options);
@@ -181,9 +182,9 @@ export class ShardDriver {
       requirements: this.#requirements,
       loads: this.#loads,
       waits: this.#waits,
-      dirty: () => options.dirty(this),
+      markDirty: () => options.markDirty(this),
       append: (records, now, cause) => this.#append(records, now, cause),
-      appended: (records, now) => this.#appended(records, now),
+      onAppended: (records, now) => this.#onAppended(records, now),
       evict: (evictions, now) => this.#evict(evictions, now),
       replyContext: (now, sequence) => this.#replyContext(now, sequence),
     });
@@ -196,12 +197,12 @@ export class ShardDriver {
 
   /** The greatest control index whose configs this primary has logged; 0 when not primary. */
   get configsLoggedTo(): number {
-    return this.#configs.loggedTo;
+    return this.#configs.loggedIndex;
   }
 
   /** Whether any client is blocked on one of its keys. */
   get hasBlockedClients(): boolean {
-    return this.#waits.isAwaited;
+    return this.#waits.hasWaiters;
   }
 
   /**
@@ -210,19 +211,19 @@ export class ShardDriver {
    */
   get isIdle(): boolean {
     const { replica, store } = this;
-    if (replica.last() !== this.#tickedTo || !replica.isIdle) return false;
-    const isAwaited = this.#loads.isAwaited || this.#waits.isAwaited;
+    if (replica.last() !== this.#lastTickSequence || !replica.isIdle) return false;
+    const isAwaited = this.#loads.hasWaiters || this.#waits.hasWaiters;
     return this.#responses.held === 0 && !isAwaited && !store.hasDirty();
   }
 
   /** Applies a changed record of the control state. */
   configure(shard: Shard, state: ControlState, now: Instant): void {
     // ⚑ new-record-is-judged-again
-    this.fastPath.withdraw();
+    this.fastPath.invalidate();
     const newEpoch = this.#record?.epoch !== shard.epoch;
     if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
     if (newEpoch) this.store.skips.reset();
-    if (newEpoch) this.#followsSkips = shard.ordinal > 1 && state.clusterVersion >= tagSkipsSince;
+    if (newEpoch) this.#inheritsSkips = shard.ordinal > 1 && state.clusterVersion >= tagSkipsSince;
     const wasPrimary = this.#isPrimary();
     this.#nodes = state.nodes;
     this.#record = shard;
@@ -234,19 +235,19 @@ export class ShardDriver {
     if (wasPrimary && (newEpoch || !this.#isPrimary())) this.stop();
     if (newEpoch) this.#configs.beginEpoch();
     if (newEpoch || !this.#isPrimary()) this.#flushes.restart();
-    if (!this.#isPrimary()) this.#configs.retire();
+    if (!this.#isPrimary()) this.#configs.reset();
     else {
       this.#links.reconfigure(state, shard.slots);
       if (newEpoch) this.#recordOutage(shard, state, now);
       if (newEpoch) this.#loads.beginEpoch(shard.takeover, now);
       this.logConfigs(state, now);
     }
-    this.#options.dirty(this);
+    this.#options.markDirty(this);
   }
 
   changeSettings(settings: Settings): void {
     this.#requirements.changeSettings(settings);
-    this.fastPath.withdraw();
+    this.fastPath.invalidate();
     this.journal.changeMode(settings.journal);
     this.replica.changeSettings({ inSyncTimeoutMs: settings.inSyncTimeoutMs });
   }
@@ -259,23 +260,23 @@ export class ShardDriver {
   logConfigs(state: ControlState, now: Instant, latest?: LatestUpdate): void {
     if (!this.replica.isPrimary()) return;
     this.#links.reconfigure(state, this.#slots());
-    const records = this.#configs.take(state, this.#slots(), latest);
+    const records = this.#configs.takeMissing(state, this.#slots(), latest);
     if (records.length > 0) this.#append(records, now);
     const journaled = this.#record && this.#gate.missingRecord(state, this.#record);
     if (journaled === undefined) return;
-    this.fastPath.withdraw();
+    this.fastPath.invalidate();
     this.#append([journaled], now);
   }
 
   /** Whether this replica can serve requests as primary now. */
   mayServe(): boolean {
     // ⚑ released-serves-no-more
-    const serves = this.replica.isPrimary() && this.#configs.loggedTo > 0 && this.hasLease();
+    const serves = this.replica.isPrimary() && this.#configs.loggedIndex > 0 && this.hasLease();
     // Do this when serving starts, not when the epoch does: replicas already issue this epoch's
     // load stamps during the old lease.
     // ⚑ new-primary-outdates-loads
-    if (serves && this.#followsSkips) {
-      this.#followsSkips = false;
+    if (serves && this.#inheritsSkips) {
+      this.#inheritsSkips = false;
       this.store.skips.skipAll(this.replica.last());
     }
     return serves;
@@ -297,12 +298,12 @@ export class ShardDriver {
     if (blocker !== undefined) return blocker !== "wait" && refuse(call, blocker);
     if (request.kind === "get") return this.#get(request, call);
     if (request.kind === "scan") return this.#scan(request, call);
-    if (request.kind === "refused") return this.#settleRefused(request, call);
-    if (request.kind === "load" || request.kind === "step") this.fastPath.mayBeAwaited = true;
+    if (request.kind === "refused") return this.#resolveRefused(request, call);
+    if (request.kind === "load" || request.kind === "step") this.fastPath.mayHaveWaiters = true;
     if (request.kind === "load") {
       const isAccepted = this.#loads.request(request, call);
       // An idle replica ticks too rarely for waiting requests.
-      if (this.#loads.isAwaited) this.#options.dirty(this);
+      if (this.#loads.hasWaiters) this.#options.markDirty(this);
       return isAccepted;
     }
     if (request.kind === "fill") this.#loads.onLoadDone(request);
@@ -330,7 +331,7 @@ export class ShardDriver {
   /** Admits the load of a key whose callers are waiting for an origin permit. */
   admitLoad(hash: number): void {
     this.#loads.admit(hash);
-    this.#options.dirty(this);
+    this.#options.markDirty(this);
   }
 
   /**
@@ -367,8 +368,8 @@ export class ShardDriver {
 
   /** Whether this replica is consistent at the epoch and has applied the sequence. */
   has(epoch: Epoch, sequence: Sequence): boolean {
-    const { epoch: present, last, staged, complete } = this.replica.position();
-    return complete && !staged && present === epoch && last >= sequence;
+    const { epoch: current, last, staged, complete } = this.replica.position();
+    return complete && !staged && current === epoch && last >= sequence;
   }
 
   /** The maximum staleness of a bounded read, in milliseconds on this node's clock. */
@@ -384,7 +385,10 @@ export class ShardDriver {
   hasLost({ key, seen }: GetRequest): boolean {
     const { replica, store } = this;
     // ⚑ merged-knows-losses
-    return seen?.some((one) => replica.lost(one) || store.hadLost(slotOf(key), one)) === true;
+    return (
+      seen?.some((one) => replica.isLost(one) || store.wasLostBeforeMerge(slotOf(key), one)) ===
+      true
+    );
   }
 
   /** Primary only. Whether the shard's history lacks a write that the session has seen. */
@@ -422,11 +426,11 @@ export class ShardDriver {
     this.#waits.tick(now);
     this.trim(now);
     // Most replicas are idle most of the time, and a node may have thousands.
-    if (this.replica.isBusy || this.#responses.held > 0 || this.#loads.isAwaited) {
-      this.#options.dirty(this);
+    if (this.replica.isBusy || this.#responses.held > 0 || this.#loads.hasWaiters) {
+      this.#options.markDirty(this);
     }
-    this.fastPath.mayBeAwaited = this.#loads.isAwaited || this.#waits.isAwaited;
-    this.#tickedTo = this.replica.last();
+    this.fastPath.mayHaveWaiters = this.#loads.hasWaiters || this.#waits.hasWaiters;
+    this.#lastTickSequence = this.replica.last();
   }
 
   /**
@@ -436,7 +440,7 @@ export class ShardDriver {
   trim(now: Instant): boolean {
     const { trims } = this.#options;
     if (trims.left <= 0 || !this.replica.isPrimary()) return false;
-    const evictions = this.store.overflow(trims.left);
+    const evictions = this.store.dueEvictions(trims.left);
     trims.left -= evictions.length;
     this.#evict(evictions, now);
     return evictions.length > 0;
@@ -444,10 +448,10 @@ export class ShardDriver {
 
   /**
    * Primary only. Takes the batches that are ready to flush to origins.
-   * @param behind the write-behind namespaces
+   * @param writeBehind the write-behind namespaces
    */
-  takeFlushes(behind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
-    return this.#flushes.take(behind, now);
+  takeFlushes(writeBehind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
+    return this.#flushes.takeReady(writeBehind, now);
   }
 
   /** Primary only. Reports the writes not yet flushed to origins. */
@@ -463,18 +467,18 @@ export class ShardDriver {
   /** Removes a replica from the in-sync set at the leader's request. */
   removeFromInSync(member: Member, now: Instant): void {
     this.replica.shrink(member, now);
-    this.#options.dirty(this);
+    this.#options.markDirty(this);
   }
 
   /** Starts to hand the shard over. Writes wait until a log entry ends the handover. */
   beginRelease(operation: number, now: Instant): void {
     if (!this.replica.isPrimary()) return;
     // ⚑ release-ends-plain-requests
-    this.fastPath.withdraw();
+    this.fastPath.invalidate();
     if (this.#splitSlot !== undefined) this.#append([{ kind: "split", at: this.#splitSlot }], now);
     this.replica.beginRelease(operation, now);
     this.store.setPrimary(true, true);
-    this.#options.dirty(this);
+    this.#options.markDirty(this);
   }
 
   /** Releases held replies that are acknowledged. Call this after replication has advanced. */
@@ -486,7 +490,7 @@ export class ShardDriver {
 
   /** Fails all pending requests and freezes the replica; see {@link Replica.seal}. */
   seal(now: Instant): SealedParts | undefined {
-    this.fastPath.withdraw();
+    this.fastPath.invalidate();
     this.stop();
     this.journal.retain();
     this.journal.close();
@@ -510,16 +514,16 @@ export class ShardDriver {
     return Math.min(Math.ceil(now - this.#lastContactAt), Number.MAX_SAFE_INTEGER);
   }
 
-  #journalChanged(): void {
+  #onJournalChange(): void {
     const { journal } = this;
     if (journal.isClosed) return;
-    if (!journal.isReady) this.fastPath.withdraw();
+    if (!journal.isReady) this.fastPath.invalidate();
     // Fail held replies: their records may not be on disk, and a failed journal no longer delays
     // acknowledgements.
     // ⚑ failed-journal-ends-replies
     if (journal.hasJustFailed) this.#responses.demote();
-    this.replica.journalAdvanced(this.#options.journals.now());
-    this.#options.dirty(this);
+    this.replica.onJournalAdvanced(this.#options.journals.now());
+    this.#options.markDirty(this);
   }
 
   #isPrimary(): boolean {
@@ -543,27 +547,27 @@ export class ShardDriver {
     if (outageMs === undefined && !beganStale) return;
     const outage = { outageMs: this.#options.trustsOutages ? 0 : (outageMs ?? 0), beganStale };
     const records = outageRecords(state, outage);
-    const suspect = records.flatMap(({ namespaces }) => namespaces);
+    const staleIds = records.flatMap(({ namespaces }) => namespaces);
     // ⚑ long-outage-is-distrusted
     this.#append(records, now);
     const report = staleReport(state, outage, { store: this.store, shard });
     if (report !== undefined) this.#options.submit(report, true);
-    const links = this.#links.ofDistrusted(suspect, beganStale);
+    const links = this.#links.forOutage(staleIds, beganStale);
     if (links.length > 0) this.#append(links, now);
   }
 
-  #append(records: readonly DataRecord[], now: Instant, cause?: Cause): Sequence {
-    const last = this.replica.append(this.#links.with(records, cause), now);
-    this.#appended(records, now);
+  #append(records: readonly DataRecord[], now: Instant, cause?: WriteCause): Sequence {
+    const last = this.replica.append(this.#links.prependTo(records, cause), now);
+    this.#onAppended(records, now);
     return last;
   }
 
-  #appended(records: readonly DataRecord[], now: Instant): void {
-    if (this.fastPath.mayBeAwaited) {
+  #onAppended(records: readonly DataRecord[], now: Instant): void {
+    if (this.fastPath.mayHaveWaiters) {
       this.#loads.onRecords(records, now);
       this.#waits.onRecords(records, now);
     }
-    this.#options.dirty(this);
+    this.#options.markDirty(this);
   }
 
   #get(request: GetRequest, call: ShardCall): boolean {
@@ -572,8 +576,8 @@ export class ShardDriver {
     const shardTime = this.replica.shardTime(call.now);
     const hit = this.store.read(namespace.id, request.key, shardTime, this.#read);
     // ⚑ read-waits-for-replicas
-    const need = this.#read.dependsOn;
-    return this.#responses.read(call, this.#replyTo(request, hit, call.now), need);
+    const requiredSequence = this.#read.dependsOn;
+    return this.#responses.read(call, this.#replyTo(request, hit, call.now), requiredSequence);
   }
 
   #scan(request: ScanRequest, call: ShardCall): boolean {
@@ -599,12 +603,12 @@ export class ShardDriver {
     return reply.kind === "step" ? reply : undefined;
   }
 
-  #settleRefused(request: RefusedRequest, call: ShardCall): boolean {
+  #resolveRefused(request: RejectedWritesRequest, call: ShardCall): boolean {
     const id = this.store.resolve(request.namespace)?.id;
     if (id === undefined) return refuse(call, unknownNamespace(request.namespace));
-    const { items, need } = this.#flushes.settle(id, request, call.now);
-    const { fence, slots } = this.#replyContext(call.now, need);
-    return this.#responses.read(call, { kind: "refused", fence, items, slots }, need);
+    const { items, requiredSequence } = this.#flushes.resolveRefused(id, request, call.now);
+    const { fence, slots } = this.#replyContext(call.now, requiredSequence);
+    return this.#responses.read(call, { kind: "refused", fence, items, slots }, requiredSequence);
   }
 
   /** See {@link LockGuard.admit}. */
@@ -616,7 +620,7 @@ export class ShardDriver {
 
   #evict(evictions: readonly Eviction[], now: Instant): void {
     for (const record of evictions) {
-      const holder = this.#options.copyOf(record.shard);
+      const holder = this.#options.replicaOf(record.shard);
       assert(holder !== undefined, "an evicted item belongs to a local replica");
       holder.#append([record], now);
     }

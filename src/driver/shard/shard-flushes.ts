@@ -2,9 +2,9 @@
 // replicas have it, and logs which items were flushed (PROTOCOL §14).
 
 import type { Instant } from "../../base/time.js";
-import { type FlushEnd, FlushQueue } from "../../control/origin/flush-queue.js";
+import { type FlushOutcome, FlushQueue } from "../../control/origin/flush-queue.js";
 import type { DataRecord } from "../../model/data-record.js";
-import type { RefusedReply, RefusedRequest } from "../../model/data-request.js";
+import type { RejectedWritesReply, RejectedWritesRequest } from "../../model/data-request.js";
 import type { FlushPart, FlushRow } from "../../model/flush.js";
 import type { NamespaceId, Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -16,7 +16,7 @@ import type { Replica } from "../../replication/replica.js";
 export type ReadyFlush = FlushPart & {
   readonly namespace: string;
   /** Reports the outcome of the flush. Call it exactly once. */
-  readonly ended: (end: FlushEnd, now: Instant) => void;
+  readonly onComplete: (outcome: FlushOutcome, now: Instant) => void;
 };
 
 /** Statistics on a namespace's dirty items in this shard. */
@@ -40,13 +40,13 @@ export type ShardFlushesOptions = {
 /** The maximum displayed length of an origin's error message. */
 const messageMax = 500;
 
-const none: readonly ReadyFlush[] = [];
+const noFlushes: readonly ReadyFlush[] = [];
 
 export class ShardFlushes {
   readonly #options: ShardFlushesOptions;
   readonly #queues = new Map<NamespaceId, FlushQueue>();
   /** The values of batches that are not sent yet. */
-  readonly #ready = new Map<FlushQueue, Omit<ReadyFlush, "batch" | "ended">>();
+  readonly #ready = new Map<FlushQueue, Omit<ReadyFlush, "batch" | "onComplete">>();
 
   constructor(options: ShardFlushesOptions) {
     this.#options = options;
@@ -62,22 +62,22 @@ export class ShardFlushes {
    * Begins batches, and returns those that may be sent.
    * @param writeBehind the write-behind namespaces
    */
-  take(writeBehind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
+  takeReady(writeBehind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[] {
     const { store, mayServe, replica } = this.#options;
-    if ((writeBehind.size === 0 && !store.hasDirty()) || !mayServe()) return none;
+    if ((writeBehind.size === 0 && !store.hasDirty()) || !mayServe()) return noFlushes;
     const ready: ReadyFlush[] = [];
     for (const id of new Set([...store.dirtyNamespaces(), ...writeBehind])) {
       const queue = this.#queueOf(id);
-      if (queue.isFree(now)) this.#begin(id, queue, writeBehind.has(id), now);
-      const batch = queue.due(replica.acked());
+      if (queue.canBegin(now)) this.#begin(id, queue, writeBehind.has(id), now);
+      const batch = queue.takeDueBatch(replica.acked());
       const flush = this.#ready.get(queue);
       if (batch === undefined || flush === undefined) continue;
       this.#ready.delete(queue);
       const isFence = flush.fence !== undefined;
-      const ended = (end: FlushEnd, at: Instant): void => {
-        this.#onFlushDone({ id, queue, batch, isFence }, end, at);
+      const onComplete = (outcome: FlushOutcome, at: Instant): void => {
+        this.#onFlushDone({ id, queue, batch, isFence }, outcome, at);
       };
-      ready.push({ ...flush, batch, ended });
+      ready.push({ ...flush, batch, onComplete });
     }
     return ready;
   }
@@ -86,17 +86,17 @@ export class ShardFlushes {
    * Lists and resolves permanently rejected writes. Returns the sequence that the response depends
    * on.
    */
-  settle(
+  resolveRefused(
     id: NamespaceId,
-    { action, key }: Pick<RefusedRequest, "action" | "key">,
+    { action, key }: Pick<RejectedWritesRequest, "action" | "key">,
     now: Instant,
-  ): { readonly items: RefusedReply["items"]; readonly need: Sequence } {
+  ): { readonly items: RejectedWritesReply["items"]; readonly requiredSequence: Sequence } {
     const { store, append, replica } = this.#options;
     const queue = this.#queueOf(id);
-    const items: RefusedReply["items"][number][] = [];
+    const items: RejectedWritesReply["items"][number][] = [];
     const dropped: Pick<DirtyItem, "key" | "version">[] = [];
     const time = replica.shardTime(now);
-    for (const item of key === undefined ? store.dirty(id) : this.#dirtyItemsOf(id, key)) {
+    for (const item of key === undefined ? store.dirtyItems(id) : this.#dirtyItemsOf(id, key)) {
       const message = queue.refusalOf(item);
       if (message === undefined) continue;
       if (items.length >= limits.flushItemsMax) break;
@@ -105,9 +105,9 @@ export class ShardFlushes {
       if (action !== "list") queue.forget(item.key);
       if (action === "drop") dropped.push({ key: item.key, version: item.version });
     }
-    if (dropped.length === 0) return { items, need: 0 as Sequence };
+    if (dropped.length === 0) return { items, requiredSequence: 0 as Sequence };
     const record = { kind: "clean", namespace: id, items: dropped, isDropped: true } as const;
-    return { items, need: append([record], now) };
+    return { items, requiredSequence: append([record], now) };
   }
 
   stats(now: Instant): readonly FlushStats[] {
@@ -118,7 +118,7 @@ export class ShardFlushes {
       const namespace = store.configOf(id)?.name;
       if (namespace === undefined) return [];
       let [waiting, refused, oldestMs] = [0, 0, 0];
-      for (const item of store.dirty(id)) {
+      for (const item of store.dirtyItems(id)) {
         waiting++;
         if (this.#queues.get(id)?.refusalOf(item) !== undefined) refused++;
         oldestMs = Math.max(oldestMs, time - item.since);
@@ -146,7 +146,7 @@ export class ShardFlushes {
     const items: Pick<DirtyItem, "key" | "version">[] = [];
     const rows: FlushRow[] = [];
     let bytes = 0;
-    for (const { key, version, isGone } of queue.choose(store.dirty(id), now)) {
+    for (const { key, version, isGone } of queue.choose(store.dirtyItems(id), now)) {
       const value = isGone ? undefined : store.copyOf({ namespace: id, key })?.value.slice();
       if (value === undefined && !isGone) continue;
       bytes += key.length + (value?.length ?? 0);
@@ -166,11 +166,11 @@ export class ShardFlushes {
       readonly batch: Sequence;
       readonly isFence: boolean;
     },
-    end: FlushEnd,
+    outcome: FlushOutcome,
     now: Instant,
   ): void {
     const { id, queue, batch, isFence } = flush;
-    const clean = queue.end(batch, end, now);
+    const clean = queue.end(batch, outcome, now);
     // If the primary has changed, the new one resends the items.
     if (this.#queues.get(id) !== queue || !this.#options.mayServe()) return;
     const records: DataRecord[] = [];
@@ -180,7 +180,7 @@ export class ShardFlushes {
       records.push({ kind: "clean", namespace: id, items, isDropped: false });
     }
     // ⚑ fence-after-origin-ack
-    if (isFence && end.kind === "written") records.push({ kind: "fence", namespace: id });
+    if (isFence && outcome.kind === "written") records.push({ kind: "fence", namespace: id });
     if (records.length > 0) this.#options.append(records, now);
   }
 }

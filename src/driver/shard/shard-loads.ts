@@ -4,14 +4,14 @@
 // do.
 
 import { bytesEqual } from "../../base/bytes.js";
-import { after, earlier, type Instant, later, longAgo } from "../../base/time.js";
+import { after, distantPast, earlier, type Instant, later } from "../../base/time.js";
 import { type KeyAddress, keyAddress } from "../../control/origin/key-address.js";
-import type { LoadEnd, Origin } from "../../control/origin/origin.js";
+import type { LoadStatus, Origin } from "../../control/origin/origin.js";
 import type { Origins } from "../../control/origin/origins.js";
 import { loadMsMax } from "../../control/origin/permit-grantor.js";
 import type { CacheError } from "../../model/cache-error.js";
-import { type DataRecord, recordsIn } from "../../model/data-record.js";
-import type { FillRequest, GetReply, Loaded, LoadRequest } from "../../model/data-request.js";
+import { type DataRecord, flattenRecord } from "../../model/data-record.js";
+import type { FillRequest, GetReply, LoadRequest, LoadResult } from "../../model/data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Settings } from "../../model/settings.js";
@@ -34,13 +34,13 @@ export class LoadWaiters {
   }
 
   /** Counts a waiter. Returns false at the limit. */
-  enter(): boolean {
+  tryAcquire(): boolean {
     if (this.#count >= limits.loadWaitersPerNodeMax) return false;
     this.#count++;
     return true;
   }
 
-  leave(): void {
+  release(): void {
     this.#count--;
   }
 }
@@ -61,11 +61,14 @@ export type ShardLoadsOptions = {
   readonly append: (records: readonly DataRecord[], now: Instant) => Sequence;
   /** The reply to the last read. */
   readonly reply: (request: LoadRequest, hit: boolean, now: Instant) => GetReply;
-  /** Responds once `need` is acknowledged. Returns false when this replica may not serve now. */
-  readonly answer: (call: ShardCall, reply: GetReply, need: number) => boolean;
+  /**
+   * Responds once `requiredSequence` is acknowledged. Returns false when this replica may not serve
+   * now.
+   */
+  readonly respond: (call: ShardCall, reply: GetReply, requiredSequence: number) => boolean;
 };
 
-type Waiting = {
+type LoadWaiter = {
   readonly request: LoadRequest;
   readonly call: ShardCall;
   /** When to respond that the load is still running. */
@@ -86,34 +89,34 @@ type Decision =
   | {
       readonly kind: "answer";
       readonly reply: GetReply;
-      readonly need: number;
-      readonly given?: GrantedLease | undefined;
+      readonly requiredSequence: number;
+      readonly granted?: GrantedLease | undefined;
     };
 
-type LoadOutcome = "hit" | "stale" | "negative" | "miss";
+type LookupResult = "hit" | "stale" | "negative" | "miss";
 
 /** The maximum age of a turn's cached clock reading. */
 const tickMs = 25;
 
 /** The part of a caller's timeout reserved for sending the LOADING response. */
-const responseMs = 50;
+const responseMarginMs = 50;
 
 /** The number of consecutive leases that must end without a value to indicate a problem. */
 const unfilledMin = 2;
 /** The count assumed for a value that can never be stored: sixteen callers then load at once. */
-const unfilledCertain = unfilledMin + 2;
+const unfilledIfUnstorable = unfilledMin + 2;
 
 export class ShardLoads {
   readonly #options: ShardLoadsOptions;
   /** Waiters by key hash, in arrival order. */
-  readonly #queues = new Map<number, Waiting[]>();
+  readonly #queues = new Map<number, LoadWaiter[]>();
   /** For hashes with a queue: the number of leases in a row that ended without a value. */
   readonly #unfilled = new Map<number, number>();
   /** The key hashes whose waiters must be retried. */
   readonly #woken = new Set<number>();
   /** Leases that could not be delivered to their callers. */
   #undelivered: GrantedLease[] = [];
-  #now: Instant = longAgo;
+  #now: Instant = distantPast;
 
   constructor(options: ShardLoadsOptions) {
     this.#options = options;
@@ -125,7 +128,7 @@ export class ShardLoads {
   request(request: LoadRequest, call: ShardCall): boolean {
     const decision = this.#decide(request, call.now);
     if (decision.kind !== "wait") return this.#finish(decision, call);
-    if (this.#wait(request, call)) decision.origin?.await(this.#addressOf(request), call.now);
+    if (this.#wait(request, call)) decision.origin?.enqueue(this.#addressOf(request), call.now);
     return true;
   }
 
@@ -133,8 +136,12 @@ export class ShardLoads {
   onLoadDone(fill: FillRequest): void {
     const { store, origins, loadEnds } = this.#options;
     const namespace = store.resolve(fill.namespace)?.id;
-    if (namespace === undefined || origins.of(namespace) === undefined) return;
-    const ended = { namespace, load: this.#nameOf(fill, fill.lease), how: endOf(fill.loaded) };
+    if (namespace === undefined || origins.get(namespace) === undefined) return;
+    const ended = {
+      namespace,
+      load: this.#loadIdOf(fill, fill.lease),
+      how: outcomeOf(fill.loaded),
+    };
     // ⚑ permit-returns-with-load
     loadEnds.report(ended, slotOf(fill.key));
   }
@@ -143,10 +150,11 @@ export class ShardLoads {
    * Handles a loaded value that can never be stored. Every waiter will have to load it, so many may
    * start as soon as the lease ends.
    */
-  cannotStore({ namespace, key }: FillRequest): void {
+  onUnstorable({ namespace, key }: FillRequest): void {
     const id = this.#options.store.resolve(namespace)?.id;
     const hash = id && this.#options.store.hashOf({ namespace: id, key });
-    if (hash !== undefined && this.#queues.has(hash)) this.#unfilled.set(hash, unfilledCertain);
+    if (hash !== undefined && this.#queues.has(hash))
+      this.#unfilled.set(hash, unfilledIfUnstorable);
   }
 
   admit(hash: number): void {
@@ -157,7 +165,7 @@ export class ShardLoads {
   onRecords(records: readonly DataRecord[], now: Instant): void {
     if (this.#queues.size === 0) return;
     this.#now = now;
-    for (const record of records.flatMap(recordsIn)) {
+    for (const record of records.flatMap(flattenRecord)) {
       switch (record.kind) {
         case "set":
           this.#unfilled.delete(this.#options.store.hashOf(record));
@@ -193,7 +201,7 @@ export class ShardLoads {
     for (const hash of woken) this.#serve(hash, this.#now);
   }
 
-  get isAwaited(): boolean {
+  get hasWaiters(): boolean {
     return this.#queues.size > 0;
   }
 
@@ -201,14 +209,14 @@ export class ShardLoads {
   tick(now: Instant): void {
     this.#now = now;
     this.#endUndelivered(now);
-    if (!this.isAwaited) return;
+    if (!this.hasWaiters) return;
     for (const [hash, queue] of this.#queues) {
       const late = queue.filter(({ until }) => until <= now);
       this.#remove(hash, queue, late);
-      for (const { request, call } of late) this.#stillLoading(request, { ...call, now });
+      for (const { request, call } of late) this.#respondLoading(request, { ...call, now });
       const [first] = queue;
       if (first === undefined) continue;
-      const isAwaited = this.#originOf(first.request)?.isAwaited(this.#addressAt(hash));
+      const isAwaited = this.#originOf(first.request)?.hasWaiters(this.#addressAt(hash));
       if (isAwaited !== true && !this.#isLeased(first.request, now)) this.#wake(hash);
     }
   }
@@ -230,7 +238,7 @@ export class ShardLoads {
     this.#unfilled.clear();
     this.#woken.clear();
     for (const { call } of queues.flat()) {
-      this.#options.waiters.leave();
+      this.#options.waiters.release();
       call.respond({ ok: false, error: primaryChangedError() });
     }
   }
@@ -246,7 +254,7 @@ export class ShardLoads {
     const time = replica.shardTime(now);
     const outcome = this.#lookUp(request, id, time);
     // ⚑ fill-waits-for-replicas
-    const need = read.dependsOn;
+    const requiredSequence = read.dependsOn;
     const { expiresAt } = read;
     const name = { namespace: id, key: request.key };
     const reply = this.#replyTo(request, outcome, now);
@@ -254,40 +262,49 @@ export class ShardLoads {
       request.lease !== "none" &&
       (outcome === "miss" ||
         (outcome === "stale" && request.lease === "if-miss-or-stale") ||
-        (outcome === "hit" && store.refreshDue(name, time, expiresAt)));
-    if (!wantsLease) return { kind: "answer", reply, need };
-    const origin = this.#options.origins.of(id);
+        (outcome === "hit" && store.isRefreshDue(name, time, expiresAt)));
+    if (!wantsLease) return { kind: "answer", reply, requiredSequence };
+    const origin = this.#options.origins.get(id);
     const leaseMs = Math.min(request.leaseMs, origin?.timeoutMs ?? request.leaseMs);
-    const right = store.loadRight(name, time, leaseMs);
+    const leaseState = store.leaseAvailability(name, time, leaseMs);
     const isPermitted = origin === undefined || origin.mayLoad(this.#addressOf(request), now);
-    if (right.kind === "free" && isPermitted) {
-      const stamp = append([right.record], now);
+    if (leaseState.kind === "free" && isPermitted) {
+      const stamp = append([leaseState.record], now);
       // The lease's time starts when the caller receives it.
       const until = after(now, 2 * limits.loadLeaseMsMax);
-      origin?.begin(this.#nameOf(request, stamp), this.#addressOf(request), until, now);
+      origin?.begin(this.#loadIdOf(request, stamp), this.#addressOf(request), until, now);
       const leased = { lease: { stamp, leaseMs }, ...reply, loadStamp: stamp };
-      return { kind: "answer", reply: leased, need, given: { request, lease: stamp, origin } };
+      return {
+        kind: "answer",
+        reply: leased,
+        requiredSequence,
+        granted: { request, lease: stamp, origin },
+      };
     }
     const isMissing = outcome === "miss" || (outcome === "stale" && !request.acceptStale);
-    if (right.kind === "taken" && isMissing && mayWait) return { kind: "wait" };
+    if (leaseState.kind === "taken" && isMissing && mayWait) return { kind: "wait" };
     // No load may bypass the budget, even if loads keep failing.
     if (origin !== undefined && isMissing) {
-      return { kind: "wait", origin: right.kind === "taken" ? undefined : origin };
+      return { kind: "wait", origin: leaseState.kind === "taken" ? undefined : origin };
     }
-    return { kind: "answer", reply, need };
+    return { kind: "answer", reply, requiredSequence };
   }
 
-  #lookUp({ key, lease, acceptStale }: LoadRequest, id: NamespaceId, time: ShardTime): LoadOutcome {
+  #lookUp(
+    { key, lease, acceptStale }: LoadRequest,
+    id: NamespaceId,
+    time: ShardTime,
+  ): LookupResult {
     const { store, read } = this.#options;
     if (store.read(id, key, time, read)) return "hit";
-    const revealed = read.dependsOn;
+    const dependency = read.dependsOn;
     const acceptsStale = acceptStale || lease === "if-miss-or-stale";
     const outcome = store.readStale(id, key, time, read, acceptsStale);
-    if (read.dependsOn < revealed) read.dependsOn = revealed;
+    if (read.dependsOn < dependency) read.dependsOn = dependency;
     return outcome;
   }
 
-  #replyTo(request: LoadRequest, outcome: LoadOutcome, now: Instant): GetReply {
+  #replyTo(request: LoadRequest, outcome: LookupResult, now: Instant): GetReply {
     const reply = this.#options.reply(request, outcome === "hit" || outcome === "stale", now);
     if (outcome === "stale") return { ...reply, status: "STALE", ttlMs: undefined };
     return outcome === "negative" ? { ...reply, status: "NEGATIVE" } : reply;
@@ -295,14 +312,14 @@ export class ShardLoads {
 
   #finish(decision: Exclude<Decision, { kind: "wait" }>, call: ShardCall): boolean {
     if (decision.kind === "answer") {
-      const { reply, need, given } = decision;
-      if (given === undefined) return this.#options.answer(call, reply, need);
-      const hasResponded = this.#options.answer(
-        this.#startOnDelivery(call, given, reply),
+      const { reply, requiredSequence, granted } = decision;
+      if (granted === undefined) return this.#options.respond(call, reply, requiredSequence);
+      const hasResponded = this.#options.respond(
+        this.#startOnDelivery(call, granted, reply),
         reply,
-        need,
+        requiredSequence,
       );
-      if (!hasResponded) this.#revoke(given, call.now);
+      if (!hasResponded) this.#revoke(granted, call.now);
       return hasResponded;
     }
     call.respond({ ok: false, error: decision.error });
@@ -318,7 +335,7 @@ export class ShardLoads {
         const now = later(call.now, this.#now);
         const until = after(now, loadMsMax(lease?.leaseMs ?? 0, settings) + tickMs);
         if (response.ok)
-          granted.origin?.onDelivered(this.#nameOf(granted.request, granted.lease), until, now);
+          granted.origin?.onDelivered(this.#loadIdOf(granted.request, granted.lease), until, now);
         else this.#revoke(granted, now);
         call.respond(response);
       },
@@ -329,7 +346,7 @@ export class ShardLoads {
    * Revokes an undeliverable lease, so that other callers do not wait for a load that never runs.
    */
   #revoke(granted: GrantedLease, now: Instant): void {
-    granted.origin?.end(this.#nameOf(granted.request, granted.lease), "unused", now);
+    granted.origin?.end(this.#loadIdOf(granted.request, granted.lease), "unused", now);
     this.#undelivered.push(granted);
   }
 
@@ -350,12 +367,12 @@ export class ShardLoads {
 
   /** Returns false if the caller needed an immediate response. */
   #wait(request: LoadRequest, call: ShardCall): boolean {
-    const until = earlier(after(call.now, request.waitMs), after(call.deadline, -responseMs));
+    const until = earlier(after(call.now, request.waitMs), after(call.deadline, -responseMarginMs));
     const hash = this.#hashOf(request);
     const queue = this.#queues.get(hash) ?? [];
     const hasRoom = queue.length < limits.loadWaitersPerKeyMax;
-    if (until <= call.now || !hasRoom || !this.#options.waiters.enter()) {
-      this.#stillLoading(request, call);
+    if (until <= call.now || !hasRoom || !this.#options.waiters.tryAcquire()) {
+      this.#respondLoading(request, call);
       return false;
     }
     queue.push({ request, call, until });
@@ -393,7 +410,7 @@ export class ShardLoads {
       const mayWait = extraLoaders === 0;
       const decision = this.#decide(request, now, mayWait);
       if (decision.kind === "wait") {
-        decision.origin?.await(this.#addressAt(hash), now);
+        decision.origin?.enqueue(this.#addressAt(hash), now);
         return;
       }
       if (!mayWait && decision.kind === "answer" && loadsWithoutLease(decision.reply))
@@ -408,10 +425,10 @@ export class ShardLoads {
 
   #respondToAll(
     decision: Exclude<Decision, { kind: "wait" }>,
-    served: readonly Waiting[],
+    served: readonly LoadWaiter[],
     now: Instant,
   ): void {
-    let deadline = longAgo;
+    let deadline = distantPast;
     for (const { call } of served) if (call.deadline > deadline) deadline = call.deadline;
     const respond: ShardCall["respond"] = (response) => {
       for (const { call } of served) call.respond(response);
@@ -420,37 +437,39 @@ export class ShardLoads {
     if (!answered) respond({ ok: false, error: primaryChangedError() });
   }
 
-  #stillLoading(request: LoadRequest, call: ShardCall): void {
-    const { read, reply, answer } = this.#options;
+  #respondLoading(request: LoadRequest, call: ShardCall): void {
+    const { read, reply, respond } = this.#options;
     read.dependsOn = 0 as Sequence;
     const originBusy = this.#originOf(request) !== undefined && !this.#isLeased(request, call.now);
     const answered = reply(request, false, call.now);
     const loading: GetReply = { ...answered, status: "LOADING", originBusy };
-    if (!answer(call, loading, 0)) call.respond({ ok: false, error: primaryChangedError() });
+    if (!respond(call, loading, 0)) call.respond({ ok: false, error: primaryChangedError() });
   }
 
-  #remove(hash: number, queue: Waiting[], gone: readonly Waiting[]): void {
+  #remove(hash: number, queue: LoadWaiter[], gone: readonly LoadWaiter[]): void {
     if (gone.length === 0) return;
-    const left = new Set(gone);
-    const rest = queue.filter((one) => !left.has(one));
+    const removed = new Set(gone);
+    const rest = queue.filter((one) => !removed.has(one));
     queue.splice(0, queue.length, ...rest);
     if (rest.length === 0) {
       this.#queues.delete(hash);
       this.#unfilled.delete(hash);
     }
-    for (const _ of gone) this.#options.waiters.leave();
+    for (const _ of gone) this.#options.waiters.release();
   }
 
   #isLeased({ namespace, key }: LoadRequest, now: Instant): boolean {
     const { store, replica } = this.#options;
     const id = store.resolve(namespace)?.id;
     if (id === undefined) return false;
-    return store.loadRight({ namespace: id, key }, replica.shardTime(now), 1).kind === "taken";
+    return (
+      store.leaseAvailability({ namespace: id, key }, replica.shardTime(now), 1).kind === "taken"
+    );
   }
 
   #originOf({ namespace }: LoadRequest): Origin | undefined {
     const id = this.#options.store.resolve(namespace)?.id;
-    return id && this.#options.origins.of(id);
+    return id && this.#options.origins.get(id);
   }
 
   #addressOf(request: LoadRequest): KeyAddress {
@@ -462,7 +481,7 @@ export class ShardLoads {
   }
 
   /** A cluster-wide name for a load. It excludes the shard, which may be split or merged. */
-  #nameOf(request: LoadRequest | FillRequest, stamp: number): string {
+  #loadIdOf(request: LoadRequest | FillRequest, stamp: number): string {
     return `${this.#hashOf(request)} ${stamp}`;
   }
 
@@ -473,14 +492,14 @@ export class ShardLoads {
   }
 }
 
-function endOf(loaded: Loaded): LoadEnd {
+function outcomeOf(loaded: LoadResult): LoadStatus {
   if (loaded.kind !== "failed") return "worked";
   return loaded.isUnused ? "unused" : "failed";
 }
 
 /** Whether the caller has disconnected. */
-function isDisconnected({ call }: Waiting): boolean {
-  return call.isWanted?.() === false;
+function isDisconnected({ call }: LoadWaiter): boolean {
+  return call.isAwaited?.() === false;
 }
 
 /** Whether the caller loads without a lease. */

@@ -18,7 +18,7 @@ import type { MergedReplica } from "../../replication/replica.js";
 import type { RestoredReplica } from "../../replication/sealed-replica.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import type { Journals } from "../journal/journals.js";
-import type { Inheritance } from "../journal/shard-journal.js";
+import type { SegmentAncestry } from "../journal/shard-journal.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
 import type { LongSteps } from "./long-steps.js";
@@ -38,7 +38,7 @@ export type ShardOptions<Driver> = {
   readonly merged?: MergedReplica | undefined;
   readonly recovered?: Omit<MergedReplica, "merge"> | undefined;
   /** How its journal continues others after a split, merge or recovery. */
-  readonly inheritance?: Inheritance | undefined;
+  readonly inheritance?: SegmentAncestry | undefined;
   readonly journals: Pick<Journals, "open" | "now">;
   readonly state: () => ControlState;
   /** The replica restored from the previous process's checkpoint, and when it was loaded. */
@@ -74,7 +74,7 @@ export type ShardOptions<Driver> = {
   /** The map version of this node's control state. */
   readonly mapVersion: () => MapVersion;
   /** The replica of another shard in this process. */
-  readonly copyOf: (shard: ShardId) => Driver | undefined;
+  readonly replicaOf: (shard: ShardId) => Driver | undefined;
   /** Reports that there are effects to carry out. */
-  readonly dirty: (driver: Driver) => void;
+  readonly markDirty: (driver: Driver) => void;
 };

@@ -17,7 +17,7 @@ export type ShardResponsesOptions = {
   /** Whether the lease currently allows serving at this epoch. */
   readonly hasLease: () => boolean;
   /** Reports that there are effects to carry out. */
-  readonly dirty: () => void;
+  readonly markDirty: () => void;
 };
 
 /** If a caller waits this many ticks (25 ms) for an acknowledgement, the shard is slow. */
@@ -50,11 +50,11 @@ export class ShardResponses {
    * Responds to a read once the data it depends on is acknowledged. Returns false if this replica
    * may not serve.
    */
-  read(call: ShardCall, reply: DataReply, need: number): boolean {
+  read(call: ShardCall, reply: DataReply, requiredSequence: number): boolean {
     const { replica, mayServe } = this.#options;
-    if (need > replica.acked()) {
+    if (requiredSequence > replica.acked()) {
       if (this.#held.full) return refuse(call, overloaded());
-      this.write(call, () => reply, need, undefined);
+      this.write(call, () => reply, requiredSequence, undefined);
       return true;
     }
     // The lease must be checked after the read, before the response is sent.
@@ -64,25 +64,25 @@ export class ShardResponses {
   }
 
   /**
-   * Responds to a write, or to a read evaluated like one, once `need` is acknowledged.
-   * @param promise undefined means that nothing was written
+   * Responds to a write, or to a read evaluated like one, once `requiredSequence` is acknowledged.
+   * @param requirement undefined means that nothing was written
    */
   write(
     call: ShardCall,
     reply: () => DataReply,
-    need: number,
-    promise: AckRequirement | undefined,
+    requiredSequence: number,
+    requirement: AckRequirement | undefined,
   ): void {
     const waiter: Waiter = {
       release: () => call.respond({ ok: true, reply: reply() }),
       fail: (error) => call.respond({ ok: false, error }),
     };
-    this.hold({ need, deadline: call.deadline, promise, waiter, ticket: 0 });
+    this.hold({ requiredSequence, deadline: call.deadline, requirement, waiter, ticket: 0 });
   }
 
   hold(reply: HeldReply): void {
     this.#held.push(reply);
-    this.#options.dirty();
+    this.#options.markDirty();
   }
 
   /** Sends the responses whose records are acknowledged. Call this after replication advances. */
@@ -114,16 +114,16 @@ export class ShardResponses {
   #release(acked: number): void {
     const { replica, requirements } = this.#options;
     while (this.#held.isDue(acked)) {
-      const { need, promise, waiter, ticket } = this.#held.take();
+      const { requiredSequence, requirement, waiter, ticket } = this.#held.take();
       // ⚑ min-in-sync-at-ack
-      if (promise !== undefined && promise.minInSync > replica.inSyncCount()) {
+      if (requirement !== undefined && requirement.minInSync > replica.inSyncCount()) {
         waiter.fail(indeterminate("not enough in-sync replicas"), ticket);
         continue;
       }
       // ⚑ two-regions-at-ack
-      if (promise?.insync && !requirements.survivesRegion()) {
+      if (requirement?.insync && !requirements.survivesRegion()) {
         waiter.fail(indeterminate("all in-sync replicas are in one region"), ticket);
-      } else waiter.release(need, ticket);
+      } else waiter.release(requiredSequence, ticket);
     }
   }
 }

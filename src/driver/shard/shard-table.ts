@@ -2,7 +2,13 @@
 // map changes, runs their timers, and sends their messages in one batch per peer.
 
 import { assert } from "../../base/assert.js";
-import { after, type Duration, type Instant, isSameInterval, longAgo } from "../../base/time.js";
+import {
+  after,
+  type Duration,
+  distantPast,
+  type Instant,
+  isSameInterval,
+} from "../../base/time.js";
 import { WorkList } from "../../base/work-list.js";
 import type { SealedReplicas } from "../../control/commands/command.js";
 import type {
@@ -20,9 +26,9 @@ import {
 } from "../../control/state/control-state.js";
 import type { Epoch, MapVersion, NodeId, ShardId } from "../../model/ids.js";
 import {
+  allReplicasOf,
   hasMember,
-  holdersOf,
-  isReplaced,
+  isShardIdReused,
   isWithin,
   type Member,
   type Shard,
@@ -48,7 +54,7 @@ import { IncomingFrames } from "./incoming-frames.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
 import { LongSteps } from "./long-steps.js";
-import { join, localMergesOf } from "./merged-replicas.js";
+import { localMergesOf, mergeStores } from "./merged-replicas.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
 import { ReplicaReports, type ReplicaReportsOptions } from "./replica-reports.js";
@@ -73,7 +79,7 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   readonly stepRunner: StepRunner;
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
   /** Whether no earlier primary may still serve the shard. */
-  readonly isAlone: (shard: ShardId, epoch: Epoch) => boolean;
+  readonly isTakeoverWaitOver: (shard: ShardId, epoch: Epoch) => boolean;
   readonly mapVersion: () => MapVersion;
   /** Called with updates for the leader: a release is complete, or a config is effective. */
   readonly onUpdate: () => void;
@@ -104,7 +110,7 @@ export class ShardTable {
   readonly #pacer = new CatchUpPacer();
   readonly #contacts = new Contacts();
   readonly #loadWaiters = new LoadWaiters();
-  readonly room: Evictor;
+  readonly evictor: Evictor;
   readonly journals: Journals;
   readonly memory: MemoryDriver;
   readonly throttles = new WriteThrottles();
@@ -120,17 +126,17 @@ export class ShardTable {
   /**
    * Replicas awaiting restore from the checkpoint, with their shards' epochs, and those being read.
    */
-  #awaited = new Map<ShardId, Epoch>();
+  #toRestore = new Map<ShardId, Epoch>();
   readonly #reading = new Set<ShardId>();
   /** The namespaces as they were before the config changes that are not yet logged. */
-  #configsSince: ControlState["namespaces"] | undefined;
+  #loggedNamespaces: ControlState["namespaces"] | undefined;
   /** Whether all replicas have been idle since the last tick. */
   isIdle = false;
   /**
    * The times of the last tick and the last full tick, and the number of consecutive idle ticks.
    */
-  #tickedAt: Instant = longAgo;
-  #allTickedAt: Instant = longAgo;
+  #tickedAt: Instant = distantPast;
+  #fullTickAt: Instant = distantPast;
   #quietTicks = 0;
   #deferredTimer: Timer | undefined;
   /** Whether all replicas are sealed, because the node is shutting down. */
@@ -155,7 +161,7 @@ export class ShardTable {
       onDropped: (shard, items) => this.#reports.recordDroppedItems(shard, items),
     });
     const replicate = (): void => this.#dirty.run(this.#drain);
-    this.room = new Evictor(options.engine, this.#drivers, this.memory, replicate);
+    this.evictor = new Evictor(options.engine, this.#drivers, this.memory, replicate);
     this.#reports = new ReplicaReports(options);
     const isFull = () => this.memory.isFull();
     this.journals = new Journals({ ...options, ...options.journal, isFull, copies: this.#drivers });
@@ -165,7 +171,7 @@ export class ShardTable {
       shards: () => this.#drivers.keys(),
       reclaim: (shard, max) => this.#drivers.get(shard)?.replica.sweep(max) ?? 0,
       maintain: () => options.engine.maintain(),
-      isUrgent: () => this.room.waits.needsReclaiming(options.clock.now()),
+      isUrgent: () => this.evictor.waits.needsReclaiming(options.clock.now()),
       clock: options.clock,
       timers: options.timers,
     });
@@ -196,7 +202,7 @@ export class ShardTable {
     if (this.isSealed) return;
     this.#state = next;
     this.isIdle = false;
-    this.#allTickedAt = longAgo;
+    this.#fullTickAt = distantPast;
     this.#reports.losses = next.losses;
     this.#options.locks.reconfigure(next, before, now);
     // Set the version before applying the map, since it affects what a new primary writes.
@@ -207,7 +213,7 @@ export class ShardTable {
     }
     if (next.namespaces !== before.namespaces) this.#options.origins.reconfigure(next, now);
     const applyMap = (): void => this.#applyMap(next, before, now);
-    if (this.#changesEpochs(next)) this.room.reassign(applyMap, now, this.#awaited.size > 0);
+    if (this.#changesEpochs(next)) this.evictor.reassign(applyMap, now, this.#toRestore.size > 0);
     else applyMap();
     this.memory.configure(next);
     if (next.namespaces !== before.namespaces) this.#recordNamespaces(before.namespaces);
@@ -235,7 +241,7 @@ export class ShardTable {
     const { recoveries } = this.journals;
     for (const shard of recoveries.isBusy ? state.shards : []) {
       if (!recoveries.isSourceOf(shard)) continue;
-      this.#awaited.delete(shard.id);
+      this.#toRestore.delete(shard.id);
       this.#abandonRestore(shard.id);
       this.#drop(shard.id);
       const { store, time, inheritance } = recoveries.adopt(shard);
@@ -256,7 +262,7 @@ export class ShardTable {
       if (state !== "GONE") continue;
       this.#frames.forget(id);
       this.#contacts.forget(id);
-      this.memory.allowances.learn(id, 1);
+      this.memory.allowances.update(id, 1);
     }
   }
 
@@ -265,17 +271,17 @@ export class ShardTable {
    * turn, so that the admin response is not delayed. The old settings apply until then.
    */
   #recordNamespaces(before: ControlState["namespaces"]): void {
-    const since = this.#configsSince ?? before;
+    const since = this.#loggedNamespaces ?? before;
     const update = namespaceUpdate(this.#state.namespaces, since);
     const isKnown = ({ id, name }: NamespaceRecord): boolean => since.get(name)?.id === id;
     if (update.removed.length > 0 || !update.changed.every(isKnown)) {
       this.#logConfigs(since, update);
       return;
     }
-    if (this.#configsSince !== undefined) return;
-    this.#configsSince = before;
+    if (this.#loggedNamespaces !== undefined) return;
+    this.#loggedNamespaces = before;
     this.#options.timers.soon(() => {
-      const from = this.#configsSince;
+      const from = this.#loggedNamespaces;
       if (from === undefined || this.isSealed) return;
       this.#logConfigs(from, namespaceUpdate(this.#state.namespaces, from));
       this.#options.wake();
@@ -283,7 +289,7 @@ export class ShardTable {
   }
 
   #logConfigs(before: ControlState["namespaces"], update: NamespaceUpdate): void {
-    this.#configsSince = undefined;
+    this.#loggedNamespaces = undefined;
     const now = this.#options.clock.now();
     for (const driver of this.#drivers.values()) {
       driver.logConfigs(this.#state, now, { before, update });
@@ -295,18 +301,18 @@ export class ShardTable {
   }
 
   /** Registers replicas that are about to be loaded from disk. They do not respond until then. */
-  awaitReplicas(shards: readonly Shard[]): void {
-    this.#awaited = new Map(shards.map(({ id, epoch }) => [id, epoch]));
+  expectRestore(shards: readonly Shard[]): void {
+    this.#toRestore = new Map(shards.map(({ id, epoch }) => [id, epoch]));
   }
 
   /** Opens a store for a replica being restored; undefined if the replica is no longer needed. */
-  openAwaited(shard: ShardId): ShardStore | undefined {
-    if (!this.#awaited.has(shard)) return undefined;
+  openForRestore(shard: ShardId): ShardStore | undefined {
+    if (!this.#toRestore.has(shard)) return undefined;
     this.#reading.add(shard);
     return this.#options.engine.open(shard);
   }
 
-  /** Whether the store returned by {@link openAwaited} is still needed. */
+  /** Whether the store returned by {@link openForRestore} is still needed. */
   isReading(shard: ShardId): boolean {
     return this.#reading.has(shard);
   }
@@ -314,7 +320,7 @@ export class ShardTable {
   /** Activates a replica that has finished loading. */
   restore(store: ShardStore, copy: RestoredReplica, now: Instant): void {
     const shard = this.#state.shards[store.shard];
-    this.#awaited.delete(store.shard);
+    this.#toRestore.delete(store.shard);
     this.#reading.delete(store.shard);
     if (copy.dropped > 0) this.#reports.recordDroppedItems(store.shard, copy.dropped);
     this.#open(store, this.#state, { restored: { copy, now } });
@@ -324,8 +330,8 @@ export class ShardTable {
   }
 
   /** Explains why expected replicas will never be loaded; undefined if all have been. */
-  missing(): string | undefined {
-    const { size } = this.#awaited;
+  restoreProblem(): string | undefined {
+    const { size } = this.#toRestore;
     return size === 0 ? undefined : `${size} replicas have not been restored`;
   }
 
@@ -334,7 +340,7 @@ export class ShardTable {
     const sealed: SealedShard[] = [];
     for (const driver of this.#drivers.values()) {
       const { record, shard } = driver;
-      const alone = record !== undefined && this.#options.isAlone(shard, record.epoch);
+      const alone = record !== undefined && this.#options.isTakeoverWaitOver(shard, record.epoch);
       const parts = driver.seal(now);
       this.throttles.end(driver);
       if (record === undefined || parts === undefined) continue;
@@ -355,16 +361,16 @@ export class ShardTable {
   /** @param lateMs how late this tick is */
   tick(now: Instant, lateMs: Duration): void {
     if (this.isSealed) return;
-    this.room.expireOverdrafts(now, this.#awaited.size > 0);
-    const areAllDue = this.#areAllDue(now);
-    if (areAllDue || !this.isIdle) this.#tickReplicas(now, lateMs, areAllDue);
+    this.evictor.expireOverdrafts(now, this.#toRestore.size > 0);
+    const isFullTick = this.#isFullTickDue(now);
+    if (isFullTick || !this.isIdle) this.#tickReplicas(now, lateMs, isFullTick);
     else this.#quietTicks++;
     this.#tickedAt = now;
     this.#frames.flushAcks();
     this.memory.tick(now);
     this.#options.origins.tick(now);
     if (this.#options.origins.hasUpdates()) this.#options.onUpdate();
-    if (areAllDue)
+    if (isFullTick)
       this.#options.metrics.gauge("holdfast_replication_log_bytes", this.#logMemory.bytes);
     this.#options.wake();
   }
@@ -376,21 +382,21 @@ export class ShardTable {
   }
 
   /** Whether even idle replicas need this tick. Runs in constant time. */
-  #areAllDue(now: Instant): boolean {
-    if (!isSameInterval(this.#allTickedAt, now, idleTickMs) || this.room.isBusy) return true;
+  #isFullTickDue(now: Instant): boolean {
+    if (!isSameInterval(this.#fullTickAt, now, idleTickMs) || this.evictor.isBusy) return true;
     if (this.#dropAt.size > 0) return true;
     return this.#contacts.isResponseOverdue(now, this.#state.settings.heartbeatMs);
   }
 
   /** Processes the replicas' deadlines, and determines whether all of them are idle. */
-  #tickReplicas(now: Instant, lateMs: Duration, areAllDue: boolean): void {
+  #tickReplicas(now: Instant, lateMs: Duration, isFullTick: boolean): void {
     this.#pacer.refill(this.#isOverloaded(lateMs));
-    this.room.tick(now);
+    this.evictor.tick(now);
     this.throttles.tick(now);
-    if (areAllDue) this.#allTickedAt = now;
-    let isIdle = this.#awaited.size === 0 && !this.throttles.isBusy;
+    if (isFullTick) this.#fullTickAt = now;
+    let isIdle = this.#toRestore.size === 0 && !this.throttles.isBusy;
     for (const driver of this.#drivers.values()) {
-      if (driver.skipsTicks && !areAllDue) continue;
+      if (driver.skipsTicks && !isFullTick) continue;
       // Otherwise a primary would mistake its skipped ticks for a process pause.
       driver.replica.recordIdle(this.#tickedAt);
       driver.tick(now);
@@ -400,7 +406,7 @@ export class ShardTable {
     }
     this.#reclaimer.tick(1 + this.#quietTicks);
     this.#quietTicks = 0;
-    this.isIdle = isIdle && !this.#reclaimer.isBusy && !this.room.isBusy;
+    this.isIdle = isIdle && !this.#reclaimer.isBusy && !this.evictor.isBusy;
     this.#reports.events.tick(now);
     // No primary can evict from a removed replica, so writes would wait until it is dropped.
     // ⚑ removed-replica-yields-memory
@@ -415,7 +421,7 @@ export class ShardTable {
       this.#drivers.get(shardOfAddress(address))?.admitLoad(hashOfAddress(address));
     }
     this.throttles.settle(now);
-    this.room.settle(now);
+    this.evictor.settle(now);
     // A replica that becomes dirty again is requeued behind the others.
     this.#dirty.run(this.#drain);
     this.#frames.send();
@@ -433,7 +439,7 @@ export class ShardTable {
   }
 
   /** Releases held replies after a lease renewal. */
-  leaseRenewed(): void {
+  onLeaseRenewed(): void {
     for (const driver of this.#drivers.values()) driver.settleReplies();
   }
 
@@ -471,7 +477,7 @@ export class ShardTable {
   /** Fails all pending requests, and drops all data. */
   stop(): void {
     this.isStopped = true;
-    this.#configsSince = undefined;
+    this.#loggedNamespaces = undefined;
     this.#reports.events.finish();
     this.#options.locks.stop();
     for (const driver of this.#drivers.values()) {
@@ -503,25 +509,25 @@ export class ShardTable {
 
   #isConfigured(shard: Shard): boolean {
     const record = this.#drivers.get(shard.id)?.record;
-    return record === shard || (record === undefined && !this.#holds(shard));
+    return record === shard || (record === undefined && !this.#isAssigned(shard));
   }
 
-  #holds(shard: Shard): boolean {
-    return hasMember(holdersOf(shard), this.#options.self);
+  #isAssigned(shard: Shard): boolean {
+    return hasMember(allReplicasOf(shard), this.#options.self);
   }
 
   #configure(shard: Shard, state: ControlState, now: Instant): void {
     // ⚑ awaited-replica-is-silent
-    if (this.#awaited.has(shard.id)) return;
-    const holds = this.#holds(shard);
+    if (this.#toRestore.has(shard.id)) return;
+    const isAssigned = this.#isAssigned(shard);
     let driver = this.#drivers.get(shard.id);
     if (driver === undefined) {
-      if (!holds) return;
+      if (!isAssigned) return;
       driver = this.#open(this.#options.engine.open(shard.id), state);
     }
     this.#reports.recordShrink(driver.record, shard, now);
     driver.configure(shard, state, now);
-    if (holds) this.#dropAt.delete(shard.id);
+    if (isAssigned) this.#dropAt.delete(shard.id);
     else if (!this.#dropAt.has(shard.id)) {
       // ⚑ drop-after-leases
       this.#dropAt.set(shard.id, after(now, 2 * state.settings.leaseWaitMs));
@@ -532,17 +538,17 @@ export class ShardTable {
    * Merges or drops the replicas of merged shards, before any of them uses the new map (ADR 35).
    */
   #mergeAll(state: ControlState, now: Instant): void {
-    for (const [shard, epoch] of this.#awaited) {
-      if (!isReplaced(epoch, state.shards[shard])) continue;
-      this.#awaited.delete(shard);
+    for (const [shard, epoch] of this.#toRestore) {
+      if (!isShardIdReused(epoch, state.shards[shard])) continue;
+      this.#toRestore.delete(shard);
       this.#abandonRestore(shard);
     }
     const replaced = [...this.#drivers.values()].filter(({ record, shard }) => {
       // ⚑ replaced-replica-goes
-      return record !== undefined && isReplaced(record.epoch, state.shards[shard]);
+      return record !== undefined && isShardIdReused(record.epoch, state.shards[shard]);
     });
     if (replaced.length === 0) return;
-    const shards = state.shards.filter(({ id }) => !this.#awaited.has(id));
+    const shards = state.shards.filter(({ id }) => !this.#toRestore.has(id));
     const merges = localMergesOf(replaced, shards, this.#options.self);
     const inheritances = merges.map(({ merge, parts }) => mergedInheritance(merge, parts));
     const used = new Set(merges.flatMap(({ parts }) => parts.map(({ copy }) => copy)));
@@ -550,8 +556,8 @@ export class ShardTable {
       if (used.has(replica)) this.#close(replica);
       else this.#drop(replica.shard);
     }
-    for (const [at, joining] of merges.entries()) {
-      const { store, merged } = join(this.#options.engine, joining, now);
+    for (const [at, merge] of merges.entries()) {
+      const { store, merged } = mergeStores(this.#options.engine, merge, now);
       this.#open(store, state, { merged, inheritance: inheritances[at] });
     }
   }
@@ -581,9 +587,9 @@ export class ShardTable {
       (shard) =>
         shard.id !== driver.shard &&
         isWithin(shard.slots, held) &&
-        this.#holds(shard) &&
+        this.#isAssigned(shard) &&
         !this.#drivers.has(shard.id) &&
-        !this.#awaited.has(shard.id),
+        !this.#toRestore.has(shard.id),
     );
     const retained = state.shards[driver.shard]?.slots ?? held;
     const children = parts.map(({ id, slots }) => ({ shard: id, slots }));
@@ -618,10 +624,10 @@ export class ShardTable {
       pacer: this.#pacer,
       contacts: this.#contacts,
       logMemory: this.#logMemory,
-      trims: this.room.trims,
+      trims: this.evictor.trims,
       longSteps: this.longSteps,
       throttles: this.throttles,
-      roomWaits: this.room.waits,
+      roomWaits: this.evictor.waits,
       retained: this.retained,
       loadWaiters: this.#loadWaiters,
       hotKeys: this.#options.hotKeys,
@@ -633,8 +639,8 @@ export class ShardTable {
       loadEnds,
       hasLease,
       mapVersion,
-      copyOf: (other) => this.#drivers.get(other),
-      dirty: (dirty) => {
+      replicaOf: (other) => this.#drivers.get(other),
+      markDirty: (dirty) => {
         this.#dirty.add(dirty);
         this.#options.wake();
       },

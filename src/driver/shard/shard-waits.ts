@@ -2,8 +2,8 @@
 // changes, they run again from the start in arrival order. After a primary change the callers'
 // nodes resend them with the time already waited, which preserves that order.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
-import { type DataRecord, recordsIn } from "../../model/data-record.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
+import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { RequestIdentity, StepRequest } from "../../model/data-request.js";
 import type { ShardStore } from "../../model/shard-store.js";
 import type { StepWait } from "../../model/step.js";
@@ -31,7 +31,7 @@ export type ShardWaitsOptions = {
 
 type StepIdentity = Pick<RequestIdentity, "clientId" | "requestSeq">;
 
-type Waiting = {
+type BlockedStep = {
   readonly request: StepRequest;
   readonly call: ShardCall;
   /** See {@link StepWait}. */
@@ -47,26 +47,26 @@ type Waiting = {
 export class ShardWaits {
   readonly #options: ShardWaitsOptions;
   /** Waiters by key hash, in arrival order. */
-  readonly #queues = new Map<number, Waiting[]>();
-  readonly #all = new Set<Waiting>();
+  readonly #queues = new Map<number, BlockedStep[]>();
+  readonly #all = new Set<BlockedStep>();
   /** Hashes of keys that have changed. */
   readonly #woken = new Set<number>();
   /** The blocked steps of each changed key that did not fit in its time slice, by hash. */
-  readonly #unserved = new Map<number, readonly Waiting[]>();
-  #sliceEnd: Instant = longAgo;
+  readonly #unserved = new Map<number, readonly BlockedStep[]>();
+  #sliceEnd: Instant = distantPast;
   #sliceSteps = 0;
   #isServing = false;
   /** The waiter that is being retried. It keeps its place if it has to keep waiting. */
-  #retrying: Waiting | undefined;
+  #retrying: BlockedStep | undefined;
   /** The most recently blocked call. */
-  #latest: Waiting | undefined;
-  #now: Instant = longAgo;
+  #latest: BlockedStep | undefined;
+  #now: Instant = distantPast;
 
   constructor(options: ShardWaitsOptions) {
     this.#options = options;
   }
 
-  get isAwaited(): boolean {
+  get hasWaiters(): boolean {
     return this.#all.size > 0;
   }
 
@@ -74,7 +74,7 @@ export class ShardWaits {
   add(request: StepRequest, call: ShardCall, { keys, line, nextLine, msMax }: StepWait): void {
     const { store, waiters } = this.#options;
     const namespace = store.resolve(request.namespace)?.id;
-    if (namespace === undefined || !waiters.enter()) {
+    if (namespace === undefined || !waiters.tryAcquire()) {
       call.respond({ ok: false, error: overloaded() });
       return;
     }
@@ -100,7 +100,7 @@ export class ShardWaits {
   #takeOriginal(
     { identity, waitedMs }: StepRequest,
     hashes: readonly number[],
-  ): Waiting | undefined {
+  ): BlockedStep | undefined {
     if (identity === undefined || waitedMs === undefined) return undefined;
     const original = this.#queues
       .get(hashes[0] ?? 0)
@@ -115,7 +115,7 @@ export class ShardWaits {
   onRecords(records: readonly DataRecord[], now: Instant): void {
     if (this.#queues.size === 0) return;
     this.#now = now;
-    for (const record of records.flatMap(recordsIn)) {
+    for (const record of records.flatMap(flattenRecord)) {
       if (record.kind !== "set" && record.kind !== "delete") continue;
       const hash = this.#options.store.hashOf(record);
       if (this.#queues.has(hash)) this.#woken.add(hash);
@@ -187,10 +187,10 @@ export class ShardWaits {
 
   #isSliceOver(): boolean {
     if (this.#sliceSteps++ < slice.steps) return false;
-    return (this.#options.clock?.now() ?? longAgo) >= this.#sliceEnd;
+    return (this.#options.clock?.now() ?? distantPast) >= this.#sliceEnd;
   }
 
-  #serveKey(hash: number, queue: readonly Waiting[]): void {
+  #serveKey(hash: number, queue: readonly BlockedStep[]): void {
     /** Queues whose first waiter found nothing. */
     const empty = new Set<string>();
     let nextLine: string | undefined;
@@ -217,26 +217,26 @@ export class ShardWaits {
    * Whether a waiter is queued behind one that began to wait at that time, or that is being
    * retried.
    */
-  #isBehind(other: Waiting | undefined, since: Instant): boolean {
+  #isBehind(other: BlockedStep | undefined, since: Instant): boolean {
     if (other === undefined) return false;
     return this.#retrying === undefined ? other.since > since : other.since >= since;
   }
 
   /** Retries a step. Returns whether it is still blocked. */
-  #retry(waiter: Waiting, waitMs: number): boolean {
+  #retry(waiter: BlockedStep, waitMs: number): boolean {
     const { request, call, since } = waiter;
-    const later = { ...call, now: this.#now };
+    const retried = { ...call, now: this.#now };
     const waitedMs = Math.max(1, this.#now - since);
     this.#retrying = waiter;
-    const isAccepted = this.#options.run({ ...request, waitMs, waitedMs }, later);
+    const isAccepted = this.#options.run({ ...request, waitMs, waitedMs }, retried);
     this.#retrying = undefined;
     if (!isAccepted) call.respond({ ok: false, error: primaryChangedError() });
-    return this.#latest?.call === later;
+    return this.#latest?.call === retried;
   }
 
-  #remove(waiter: Waiting): void {
+  #remove(waiter: BlockedStep): void {
     if (!this.#all.delete(waiter)) return;
-    this.#options.waiters.leave();
+    this.#options.waiters.release();
     for (const hash of waiter.hashes) {
       const queue = this.#queues.get(hash) ?? [];
       const at = queue.indexOf(waiter);
@@ -246,10 +246,10 @@ export class ShardWaits {
   }
 }
 
-function hasIdentity({ request }: Waiting, { clientId, requestSeq }: StepIdentity): boolean {
+function hasIdentity({ request }: BlockedStep, { clientId, requestSeq }: StepIdentity): boolean {
   return request.identity?.requestSeq === requestSeq && request.identity.clientId === clientId;
 }
 
-function isDisconnected({ call }: Waiting): boolean {
-  return call.isWanted?.() === false;
+function isDisconnected({ call }: BlockedStep): boolean {
+  return call.isAwaited?.() === false;
 }

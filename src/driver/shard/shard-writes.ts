@@ -11,12 +11,12 @@ import {
   valueBytesOf,
 } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
-import { isExceedsSlice } from "../../model/long-steps/signals.js";
+import { isSliceExceeded } from "../../model/long-steps/signals.js";
 import { PlainItem } from "../../model/plain-item.js";
 import type { Evaluation, Eviction, MutationRequest, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
-import type { Cause } from "./link-records.js";
+import type { WriteCause } from "./link-records.js";
 import type { LongSteps } from "./long-steps.js";
 import { indeterminate, leaseExpired, overloaded } from "./refusals.js";
 import {
@@ -40,12 +40,12 @@ type Driver = Parameters<LongSteps["add"]>[0] &
     readonly replica: Replica;
     readonly uses: KeyUses;
     readonly isListed: boolean;
-    readonly fastPath: { readonly mayBeAwaited: boolean };
+    readonly fastPath: { readonly mayHaveWaiters: boolean };
     mayServe(): boolean;
     execute(request: DataRequest, call: ShardCall): boolean;
   };
 
-type ShardWritesParts = {
+type ShardWritesDeps = {
   readonly driver: Driver;
   /** What the shards of the node share. */
   readonly node: {
@@ -59,32 +59,32 @@ type ShardWritesParts = {
   readonly loads: ShardLoads;
   readonly waits: ShardWaits;
   /** Reports that there are effects to carry out. */
-  readonly dirty: () => void;
-  readonly append: (records: readonly DataRecord[], now: Instant, cause?: Cause) => Sequence;
+  readonly markDirty: () => void;
+  readonly append: (records: readonly DataRecord[], now: Instant, cause?: WriteCause) => Sequence;
   /** Runs the follow-up work of `append` for records that are already logged. */
-  readonly appended: (records: readonly DataRecord[], now: Instant) => void;
+  readonly onAppended: (records: readonly DataRecord[], now: Instant) => void;
   readonly evict: (evictions: readonly Eviction[], now: Instant) => void;
   readonly replyContext: (now: Instant, sequence: Sequence) => ReplyContext;
 };
 
 /** A request that can wait. `insync` means its caller waits for the backups anyway. */
-type Source = Cause & { readonly call: ShardCall; readonly insync: boolean };
+type Source = WriteCause & { readonly call: ShardCall; readonly insync: boolean };
 
 type Rejected = Extract<Evaluation, { kind: "refuse" }>;
 type Accepted = Exclude<Evaluation, Rejected>;
 
 export class ShardWrites {
-  readonly #parts: ShardWritesParts;
+  readonly #deps: ShardWritesDeps;
 
-  constructor(parts: ShardWritesParts) {
-    this.#parts = parts;
+  constructor(deps: ShardWritesDeps) {
+    this.#deps = deps;
   }
 
   /**
    * Calls `respond` once, unless it returns false. The caller has checked that the shard serves.
    */
   run(request: MutationRequest, call: ShardCall): boolean {
-    const { driver, node, waits, dirty } = this.#parts;
+    const { driver, node, waits, markDirty } = this.#deps;
     const { replica, store, uses } = driver;
     const { retained } = node;
     uses.write(request);
@@ -93,11 +93,11 @@ export class ShardWrites {
     const evaluation = store.evaluate(request, { now, last: replica.last(), retained });
     if (evaluation.kind === "refuse") return this.#reject(request, evaluation, call);
     if (request.kind === "step" && evaluation.kind === "answer") {
-      uses.furtherReads(request.namespace, evaluation.keysRead);
+      uses.recordExtraReads(request.namespace, evaluation.keysRead);
       if ((request.waitMs ?? 0) > 0 && evaluation.awaits !== undefined) {
         waits.add(request, call, evaluation.awaits);
         // An idle replica is ticked too rarely for blocked clients.
-        dirty();
+        markDirty();
         return true;
       }
     }
@@ -105,18 +105,18 @@ export class ShardWrites {
   }
 
   #reject(request: MutationRequest, evaluation: Rejected, call: ShardCall): boolean {
-    const { driver, node, loads, append, dirty } = this.#parts;
-    if (request.kind === "step" && isExceedsSlice(evaluation)) {
+    const { driver, node, loads, append, markDirty } = this.#deps;
+    if (request.kind === "step" && isSliceExceeded(evaluation)) {
       return node.longSteps.add(driver, request, call);
     }
     if (evaluation.records !== undefined) {
-      if (request.kind === "fill") loads.cannotStore(request);
+      if (request.kind === "fill") loads.onUnstorable(request);
       append(evaluation.records, call.now);
     }
     const error = new CacheError(evaluation.code, evaluation.message);
-    if (evaluation.isEarly) {
-      dirty();
-      const retry = (later: ShardCall): boolean => driver.execute(request, later);
+    if (evaluation.awaitsEviction) {
+      markDirty();
+      const retry = (retried: ShardCall): boolean => driver.execute(request, retried);
       if (node.roomWaits.add({ call, bytes: valueBytesOf(request), error, retry })) return true;
     }
     return refuse(call, error);
@@ -135,7 +135,7 @@ export class ShardWrites {
     now: Instant,
     source?: Source,
   ): Sequence | CacheError | undefined {
-    const { driver, node } = this.#parts;
+    const { driver, node } = this.#deps;
     const { longSteps, throttles } = node;
     // ⚑ long-step-locks-keys
     const isLocked =
@@ -149,22 +149,22 @@ export class ShardWrites {
       if (!source || throttles.holds(driver, source.request, source.call, source.insync))
         return undefined;
     }
-    if (evictions !== undefined && evictions.length > 0) this.#parts.evict(evictions, now);
-    if (!(change instanceof PlainItem)) return this.#parts.append(change, now, source);
+    if (evictions !== undefined && evictions.length > 0) this.#deps.evict(evictions, now);
+    if (!(change instanceof PlainItem)) return this.#deps.append(change, now, source);
     driver.replica.appendPlain(change, now);
-    if (driver.fastPath.mayBeAwaited || !driver.isListed) this.#parts.appended([change], now);
+    if (driver.fastPath.mayHaveWaiters || !driver.isListed) this.#deps.onAppended([change], now);
     return change.sequence;
   }
 
   #blocker(minInSync: number): CacheError | undefined {
-    const { requirements, responses } = this.#parts;
+    const { requirements, responses } = this.#deps;
     return (
       requirements.blocker(minInSync, minInSync > 0) ?? (responses.full ? overloaded() : undefined)
     );
   }
 
   #accept(request: MutationRequest, evaluation: Accepted, call: ShardCall): boolean {
-    const { driver, requirements, responses, replyContext } = this.#parts;
+    const { driver, requirements, responses, replyContext } = this.#deps;
     const { replica } = driver;
     const insync = evaluation.insync && !waitsForPrimaryOnly(request);
     const mutation = !isRead(request) && !isEmptyStep(evaluation);
@@ -181,19 +181,24 @@ export class ShardWrites {
       return refuse(call, repeated ? indeterminate(sequence.message) : sequence);
     }
     // ⚑ ack-needs-replicas
-    const need = insync ? sequence : readDependency(evaluation);
+    const requiredSequence = insync ? sequence : readDependency(evaluation);
     const reply = (): DataReply => replyTo(request, evaluation, replyContext(call.now, sequence));
     // No other node could replay this reply, so it waits for the lease to be renewed.
     // ⚑ large-reply-awaits-lease
     const awaitsLease = hasLargeResult(evaluation) && !driver.mayServe();
-    if (need <= replica.acked() && !awaitsLease) {
+    if (requiredSequence <= replica.acked() && !awaitsLease) {
       if (driver.mayServe()) call.respond({ ok: true, reply: reply() });
       else call.respond({ ok: false, error: leaseExpired() });
       return true;
     }
     // The changes that it reveals may have been sent long ago.
-    if (evaluation.kind === "answer" || need !== sequence) replica.requestAcks();
-    responses.write(call, reply, need, mutation ? { insync: isStrict, minInSync } : undefined);
+    if (evaluation.kind === "answer" || requiredSequence !== sequence) replica.requestAcks();
+    responses.write(
+      call,
+      reply,
+      requiredSequence,
+      mutation ? { insync: isStrict, minInSync } : undefined,
+    );
     return true;
   }
 
@@ -210,7 +215,7 @@ export class ShardWrites {
     const sequence = this.commit(records, elsewhere, minInSync, call.now, source);
     if (typeof sequence !== "number" || request.kind !== "step") return sequence;
     if (request.identity && step && hasLargeResult(evaluation)) {
-      const { driver, node } = this.#parts;
+      const { driver, node } = this.#deps;
       node.retained.add(request.identity, {
         shard: driver.store.shard,
         record: sequence,

@@ -18,7 +18,7 @@ export type TagProbe = {
 };
 
 /** A shard scans one item per slot and round, so the cost does not depend on the shard count. */
-const scannedMin = 64;
+const scanBatchMin = 64;
 const noTags: readonly string[] = [];
 
 /** Returns the tags that must be logged; undefined means all. The caller has checked the lease. */
@@ -33,19 +33,19 @@ export function skipTags(
   if (lo <= home && home <= hi) return undefined;
   const { skips } = store;
   const last = replica.last();
-  const base = skips.build(last, Math.max(scannedMin, hi - lo));
+  const base = skips.build(last, Math.max(scanBatchMin, hi - lo));
   // Before the end of the scan, a replica or a journal may have items that the scan did not see.
   if (base > 0 && isFullyReplicated(replica, base)) skips.adopt();
   // Near caches need no record: their marks cover the whole log.
   // ⚑ barrier-awaits-replicas
   if (isBarrier && !isFullyReplicated(replica, last)) return undefined;
-  let held: string[] | undefined;
+  let toLog: string[] | undefined;
   for (const tag of tags) {
     if (skips.skip(id, tag, last, now)) continue;
-    held ??= [];
-    held.push(tag.name);
+    toLog ??= [];
+    toLog.push(tag.name);
   }
-  return held ?? noTags;
+  return toLog ?? noTags;
 }
 
 /** Whether all replicas and the journal have the log up to `base`. */

@@ -40,9 +40,9 @@ type Primary = {
   execute(request: MutationRequest, call: ShardCall): boolean;
 };
 
-type Held = { readonly request: MutationRequest; readonly call: ShardCall };
+type HeldWrite = { readonly request: MutationRequest; readonly call: ShardCall };
 
-type Sent = {
+type SentWrite = {
   readonly previous: Sequence;
   readonly bytes: number;
   readonly ahead: number;
@@ -51,9 +51,9 @@ type Sent = {
 
 class Lane {
   readonly window = new DelayWindow(windowBytesMin, windowBytesMin);
-  readonly sent = new RingBuffer<Sent>();
+  readonly sent = new RingBuffer<SentWrite>();
   sentBytes = 0;
-  readonly held = new RingBuffer<Held>();
+  readonly held = new RingBuffer<HeldWrite>();
   /** How many writes are held for each key, by its hash. */
   readonly keys = new Map<number, number>();
 
@@ -63,7 +63,7 @@ class Lane {
 
   /** Moves overdue writes, and earlier ones of their keys, to the front. Returns how many. */
   expedite(now: Instant): number {
-    const [due, others, keys] = [[] as Held[], [] as Held[], new Set<number>()];
+    const [due, others, keys] = [[] as HeldWrite[], [] as HeldWrite[], new Set<number>()];
     for (const one of [...this.held].reverse()) {
       const { request, call } = one;
       if (now - call.now >= (call.deadline - call.now) * heldFraction) keys.add(hashOf(request));
@@ -79,7 +79,7 @@ class Lane {
     for (let one = this.sent.at(0); one && one.previous < replicated; one = this.sent.at(0)) {
       this.sent.shift();
       this.sentBytes -= one.bytes;
-      this.window.passed(one.bytes, one.ahead, now - one.at, lagMsMax);
+      this.window.onCompleted(one.bytes, one.ahead, now - one.at, lagMsMax);
     }
   }
 }
@@ -97,7 +97,7 @@ type Throttle = {
 /** The throttled primaries of a process. */
 export class WriteThrottles {
   /** Incremented whenever a write starts to wait. */
-  begun = 0;
+  waitCount = 0;
   readonly #throttles = new Map<object, Throttle>();
   readonly #held = { count: 0, bytes: 0 };
   #resumed: ShardCall | undefined;
@@ -146,9 +146,9 @@ export class WriteThrottles {
     const bytes = bytesOf(request);
     const hash = hash32(request.key);
     // Preserve the order of writes to the same key.
-    const behind = throttle.lanes.find(({ keys }) => keys.has(hash));
-    if (insync && (isResumed || behind === undefined)) return false;
-    const lane = behind ?? throttle.lanes[bytes < largeBytes ? 0 : 1];
+    const keyLane = throttle.lanes.find(({ keys }) => keys.has(hash));
+    if (insync && (isResumed || keyLane === undefined)) return false;
+    const lane = keyLane ?? throttle.lanes[bytes < largeBytes ? 0 : 1];
     if (isResumed || (lane.held.length === 0 && lane.hasRoom)) {
       throttle.isOverrun ||= !lane.hasRoom;
       const previous = primary.replica.last();
@@ -160,7 +160,7 @@ export class WriteThrottles {
     lane.held.push({ request, call });
     this.#count(lane, request, 1);
     throttle.cooldownEndsAt = after(call.now, cooldownMs);
-    this.begun++;
+    this.waitCount++;
     return true;
   }
 

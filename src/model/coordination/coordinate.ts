@@ -4,6 +4,7 @@
 import { DecodeError } from "../../base/binary.js";
 import {
   counter,
+  enumOf,
   flag,
   list,
   message,
@@ -11,7 +12,6 @@ import {
   text,
   union,
   type ValueOf,
-  word,
 } from "../../base/shape.js";
 import { assertValid, numberProblem } from "../argument-check.js";
 import { CacheError } from "../cache-error.js";
@@ -19,14 +19,14 @@ import type { StepRequest } from "../data-request.js";
 import { limits } from "../limits.js";
 import type { PlainItems, StepItems, StepPayload, StepProgram } from "../step.js";
 import {
-  decide,
+  evaluateLock,
   type LockRequest,
   type LockState,
   lockState,
   positionOf,
   unlocked,
 } from "./lock-queue.js";
-import { type Limit, passedMarks, take } from "./sliding-window.js";
+import { consumeQuota, type RateLimit, windowBuckets } from "./sliding-window.js";
 
 /** The first byte of these messages. Redis steps start with lower values. */
 const format = 0xc0;
@@ -35,7 +35,7 @@ const requestShape = union({
   limit: struct({ max: counter(), periodMs: counter(), cost: counter() }),
   lock: struct({
     owner: text(),
-    want: word(["take", "renew", "leave"]),
+    want: enumOf(["take", "renew", "leave"]),
     ttlMs: counter(),
     placeMs: counter(),
   }),
@@ -54,18 +54,18 @@ const responseShape = union({
 export type CoordinationResponse = ValueOf<typeof responseShape>;
 
 /** The state stored in the item. */
-const stored = union({
-  limit: struct({ windows: list(struct({ periodMs: counter(), marks: passedMarks })) }),
+const storedState = union({
+  limit: struct({ windows: list(struct({ periodMs: counter(), marks: windowBuckets })) }),
   lock: struct({ state: lockState }),
 });
-type Windows = Extract<ValueOf<typeof stored>, { kind: "limit" }>["windows"];
+type Windows = Extract<ValueOf<typeof storedState>, { kind: "limit" }>["windows"];
 
 /** The maximum number of distinct periods per key. */
 const windowsMax = 8;
 
 const requests = message(requestShape, { what: "a rate limit or lock request", format });
 const responses = message(responseShape, { what: "a rate limit or lock response", format });
-const values = message(stored, { what: "a limit or lock", format });
+const values = message(storedState, { what: "a limit or lock", format });
 
 export const encodeRequest = requests.encode;
 export const decodeResponse = responses.decode;
@@ -86,7 +86,7 @@ type LimitFields = {
 };
 
 /** Validates and builds a rate limit request. @throws {CacheError} INVALID_ARGUMENT */
-export function limitQuery({ max, periodMs, cost }: LimitFields): CoordinationRequest {
+export function buildLimitRequest({ max, periodMs, cost }: LimitFields): CoordinationRequest {
   assertValid(numberProblem("max", max, 1, limits.limitMax));
   assertValid(numberProblem("period_ms", periodMs, 1, limits.ttlMsMax));
   const taken = cost ?? 1;
@@ -105,7 +105,7 @@ type LockFields = {
 const lockActions = ["take", "renew", "leave"] as const;
 
 /** Validates and builds a lock request. @throws {CacheError} INVALID_ARGUMENT */
-export function lockQuery({ owner, want, ttlMs, placeMs }: LockFields): CoordinationRequest {
+export function buildLockRequest({ owner, want, ttlMs, placeMs }: LockFields): CoordinationRequest {
   assertValid(numberProblem("the length of owner", owner.length, 1, limits.clientIdMax));
   assertValid(numberProblem("want", want, 0, lockActions.length - 1));
   const action = lockActions[want] ?? "leave";
@@ -139,7 +139,7 @@ export function isCoordination(bytes: Uint8Array): boolean {
 
 /** Whether an item's value is a lock that has a holder or waiters. */
 export function isLockInUse(bytes: Uint8Array): boolean {
-  const value = decoded(bytes);
+  const value = tryDecode(bytes);
   if (value?.kind !== "lock") return false;
   return value.state.holder !== undefined || value.state.waiting.length > 0;
 }
@@ -147,7 +147,7 @@ export function isLockInUse(bytes: Uint8Array): boolean {
 /** Whether the value at `start` is a rate limit counter. */
 export function isRateLimit(source: Uint8Array, start: number, length: number): boolean {
   if (source[start] !== format) return false;
-  const value = decoded(source.subarray(start, start + length));
+  const value = tryDecode(source.subarray(start, start + length));
   return value?.kind === "limit" && value.windows.length > 0;
 }
 
@@ -159,15 +159,15 @@ export function lockToGrant(
   namespace: PlainItems["namespace"],
 ): LockRequest | undefined {
   if (!(call instanceof Uint8Array) || !isCoordination(call)) return undefined;
-  const requested = requests.decode(call);
-  if (requested.kind !== "lock" || requested.want === "leave") return undefined;
+  const request = requests.decode(call);
+  if (request.kind !== "lock" || request.want === "leave") return undefined;
   const { ttlMaxMs } = namespace.config;
-  if (ttlMaxMs > 0 && requested.ttlMs > ttlMaxMs + 1) return undefined;
-  return requested.want === "take" && lockBlocker(namespace) !== undefined ? undefined : requested;
+  if (ttlMaxMs > 0 && request.ttlMs > ttlMaxMs + 1) return undefined;
+  return request.want === "take" && lockConfigError(namespace) !== undefined ? undefined : request;
 }
 
 /** A program that responds as if another owner held the lock for this many milliseconds more. */
-export function withheldLock({ want, owner }: LockRequest, heldMs: number): StepProgram {
+export function lockHeldProgram({ want, owner }: LockRequest, heldMs: number): StepProgram {
   return (_call, items) => {
     const blocks = want === "take" && !items.hasWaited;
     if (blocks) items.wait({ keys: [items.key], line: owner, msMax: heldMs });
@@ -180,27 +180,27 @@ type CoordinationItems = PlainItems & Partial<Pick<StepItems, "wait" | "hasWaite
 
 /** Executes a lock or rate limit request; see {@link StepProgram}. */
 export function coordinate(call: Uint8Array, items: CoordinationItems): Uint8Array {
-  const requested = requests.decode(call);
+  const request = requests.decode(call);
   const existing = items.get(items.key);
-  const value = existing === undefined ? undefined : decoded(existing.value);
+  const value = existing === undefined ? undefined : tryDecode(existing.value);
   if (existing !== undefined && value === undefined) throw taken("limit or lock");
-  if (value !== undefined && value.kind !== requested.kind) throw taken(requested.kind);
-  if (requested.kind === "limit") {
-    return limit(value?.kind === "limit" ? value.windows : [], requested, items);
+  if (value !== undefined && value.kind !== request.kind) throw taken(request.kind);
+  if (request.kind === "limit") {
+    return limit(value?.kind === "limit" ? value.windows : [], request, items);
   }
-  const blocker = requested.want === "take" ? lockBlocker(items.namespace) : undefined;
+  const blocker = request.want === "take" ? lockConfigError(items.namespace) : undefined;
   if (blocker !== undefined) throw blocker;
-  return lock(value?.kind === "lock" ? value.state : unlocked, requested, items);
+  return lock(value?.kind === "lock" ? value.state : unlocked, request, items);
 }
 
-function lock(before: LockState, requested: LockRequest, items: CoordinationItems): Uint8Array {
+function lock(before: LockState, request: LockRequest, items: CoordinationItems): Uint8Array {
   const { key, now } = items;
-  const position = requested.want === "take" ? positionOf(before, requested, now) : undefined;
+  const position = request.want === "take" ? positionOf(before, request, now) : undefined;
   const isIdle = position !== undefined && position.idleMs > 0;
   if (isIdle) {
     items.wait?.({
       keys: [key],
-      line: requested.owner,
+      line: request.owner,
       nextLine: position.first,
       msMax: position.idleMs,
     });
@@ -213,24 +213,24 @@ function lock(before: LockState, requested: LockRequest, items: CoordinationItem
   }
   // ⚑ fence-above-all-records
   const nextFence = items.last + 1;
-  const { state, fence, ahead, heldMs } = decide(before, requested, { now, nextFence });
+  const { state, fence, ahead, heldMs } = evaluateLock(before, request, { now, nextFence });
   if (state !== undefined) {
     const { holder, waiting, gone } = state;
-    const ends = [waiting.lastExpiry, holder?.until ?? 0, ...gone.map(({ until }) => until)];
-    storeUntil(items, { kind: "lock", state }, Math.max(...ends));
+    const expiries = [waiting.lastExpiry, holder?.until ?? 0, ...gone.map(({ until }) => until)];
+    storeUntil(items, { kind: "lock", state }, Math.max(...expiries));
   }
   return responses.encode({ kind: "lock", fenceToken: fence, ahead, heldMs });
 }
 
 /** Each period has its own count: 15 in a minute and 100 in a day may share a key. */
-function limit(before: Windows, request: Limit, items: PlainItems): Uint8Array {
+function limit(before: Windows, request: RateLimit, items: PlainItems): Uint8Array {
   const { now } = items;
   const { periodMs } = request;
   const own = before.find((one) => one.periodMs === periodMs);
-  const { marks, ...result } = take(own?.marks ?? [], request, now);
+  const { marks, ...result } = consumeQuota(own?.marks ?? [], request, now);
   if (marks !== undefined) {
-    const endOf = (one: Windows[number]) => (one.marks.at(-1)?.at ?? 0) + one.periodMs;
-    const others = before.filter((one) => one !== own && endOf(one) > now);
+    const expiryOf = (one: Windows[number]) => (one.marks.at(-1)?.at ?? 0) + one.periodMs;
+    const others = before.filter((one) => one !== own && expiryOf(one) > now);
     if (others.length >= windowsMax) {
       throw new CacheError(
         "INVALID_ARGUMENT",
@@ -238,7 +238,7 @@ function limit(before: Windows, request: Limit, items: PlainItems): Uint8Array {
       );
     }
     const windows = [...others, { periodMs, marks }];
-    storeUntil(items, { kind: "limit", windows }, Math.max(...windows.map(endOf)));
+    storeUntil(items, { kind: "limit", windows }, Math.max(...windows.map(expiryOf)));
   }
   return responses.encode({ kind: "limit", ...result });
 }
@@ -247,7 +247,7 @@ function limit(before: Windows, request: Limit, items: PlainItems): Uint8Array {
  * Writes the item so that it lasts until the given time, despite the namespace's TTL jitter.
  * @throws {CacheError} INVALID_ARGUMENT when the namespace does not allow such a long TTL
  */
-function storeUntil(items: PlainItems, value: ValueOf<typeof stored>, until: number): void {
+function storeUntil(items: PlainItems, value: ValueOf<typeof storedState>, until: number): void {
   const { name, config } = items.namespace;
   const share = 1 - config.ttlJitterPct / 100;
   const ttl = Math.max(1, Math.ceil((until - items.now) / share));
@@ -262,7 +262,7 @@ function storeUntil(items: PlainItems, value: ValueOf<typeof stored>, until: num
   items.set(items.key, values.encode(value), { ttl: Math.min(ttl, limits.ttlMsMax), tags: [] });
 }
 
-function decoded(bytes: Uint8Array): ValueOf<typeof stored> | undefined {
+function tryDecode(bytes: Uint8Array): ValueOf<typeof storedState> | undefined {
   try {
     if (isCoordination(bytes)) return values.decode(bytes);
   } catch (error) {
@@ -276,7 +276,7 @@ function taken(what: string): CacheError {
 }
 
 /** Explains why a namespace cannot hold locks and how to fix that; undefined if it can. */
-function lockBlocker({ name, config }: PlainItems["namespace"]): CacheError | undefined {
+function lockConfigError({ name, config }: PlainItems["namespace"]): CacheError | undefined {
   const { eviction, writeConcern, minInSync } = config;
   // ⚑ locks-are-never-evicted
   const mayEvict = eviction !== "none";

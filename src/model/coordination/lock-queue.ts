@@ -29,12 +29,12 @@ export type LockState = ValueOf<typeof lockState>;
 export const unlocked: LockState = { holder: undefined, waiting: LockWaiters.none, gone: [] };
 
 /** The retention time and maximum number of `gone` entries. */
-const goneMs = 5000;
-const goneMax = 16;
+const tombstoneTtlMs = 5000;
+const tombstonesMax = 16;
 
-/** Above this length, the head of the queue renews all entries, for `longPlaceMs`. */
+/** Above this length, the head of the queue renews all entries, for `longQueueTtlMs`. */
 export const shortQueueMax = 32;
-export const longPlaceMs = 15_000;
+export const longQueueTtlMs = 15_000;
 
 /** A caller's request for a lock. */
 export type LockRequest = {
@@ -66,13 +66,13 @@ export type LockResponse = {
  * @param nextFence greater than every earlier fencing token of the key
  * @throws {CacheError} OVERLOADED when the queue is full
  */
-export function decide(
+export function evaluateLock(
   before: LockState,
   request: LockRequest,
   { now, nextFence }: { readonly now: number; readonly nextFence: number },
 ): LockResponse {
   const { owner, want } = request;
-  const { holder, waiting, gone } = unexpired(before, now);
+  const { holder, waiting, gone } = withoutExpired(before, now);
   if (want === "leave") return release({ holder, waiting, gone }, request, now);
   const until = Math.floor(now + request.ttlMs);
   if (holder?.owner === owner) {
@@ -89,7 +89,7 @@ export function decide(
   const ahead = (index < 0 ? waiting.length : index) + (holder === undefined ? 0 : 1);
   // ⚑ locks-wait-in-order
   if (ahead === 0) {
-    const others = renewedByHead(waiting.without(owner), now);
+    const others = renewAllWaiters(waiting.without(owner), now);
     const state = { holder: { owner, fence: nextFence, until }, waiting: others, gone };
     return { fence: nextFence, ahead, heldMs: request.ttlMs, state };
   }
@@ -115,7 +115,7 @@ export function positionOf(
   { owner, placeMs }: LockRequest,
   now: number,
 ): QueuePosition | undefined {
-  const { holder, waiting } = unexpired(state, now);
+  const { holder, waiting } = withoutExpired(state, now);
   const index = waiting.indexOf(owner);
   const [first, own] = [waiting.get(0), waiting.get(index)];
   if (first === undefined || own === undefined) return undefined;
@@ -136,13 +136,13 @@ function renewalTime(waiting: LockWaiters, index: number, placeMs: number): numb
   const own = (waiting.get(index)?.until ?? 0) - placeMs / 2;
   if (index > 0 || waiting.length <= shortQueueMax) return own;
   // The head of the queue renews well before the others need to.
-  return Math.min(own, (waiting.get(1)?.until ?? 0) - 0.7 * longPlaceMs);
+  return Math.min(own, (waiting.get(1)?.until ?? 0) - 0.7 * longQueueTtlMs);
 }
 
-function unexpired({ holder, waiting, gone }: LockState, now: number): LockState {
+function withoutExpired({ holder, waiting, gone }: LockState, now: number): LockState {
   return {
     holder: holder !== undefined && holder.until > now ? holder : undefined,
-    waiting: waiting.unexpired(now),
+    waiting: waiting.withoutExpired(now),
     gone: gone.filter(({ until }) => until > now),
   };
 }
@@ -154,11 +154,11 @@ function release(
 ): LockResponse {
   const isHolder = holder?.owner === owner;
   const others = gone.filter((one) => one.owner !== owner);
-  const retired = ttlMs === 0 ? [] : [{ owner, until: Math.ceil(now + goneMs) }];
+  const retired = ttlMs === 0 ? [] : [{ owner, until: Math.ceil(now + tombstoneTtlMs) }];
   const state = {
     holder: isHolder ? undefined : holder,
     waiting: waiting.without(owner),
-    gone: [...others, ...retired].slice(-goneMax),
+    gone: [...others, ...retired].slice(-tombstonesMax),
   };
   return { fence: isHolder ? holder.fence : 0, ahead: 0, heldMs: 0, state };
 }
@@ -172,7 +172,7 @@ function enqueue(
 ): LockState | undefined {
   if (placeMs === 0) return undefined;
   const isFarBack = (index < 0 ? waiting.length : index) >= shortQueueMax;
-  const until = Math.ceil(now + Math.max(placeMs, isFarBack ? longPlaceMs : 0));
+  const until = Math.ceil(now + Math.max(placeMs, isFarBack ? longQueueTtlMs : 0));
   const existing = waiting.get(index);
   if (existing === undefined) {
     if (waiting.length >= limits.lockWaitersMax) {
@@ -183,7 +183,7 @@ function enqueue(
   // Every change is a replicated record, so avoid one per request.
   if (now < renewalTime(waiting, index, placeMs)) return undefined;
   const renewed = waiting.with(index, { owner, until });
-  return { holder, waiting: index === 0 ? renewedByHead(renewed, now) : renewed, gone };
+  return { holder, waiting: index === 0 ? renewAllWaiters(renewed, now) : renewed, gone };
 }
 
 /**
@@ -191,7 +191,10 @@ function enqueue(
  * dead waiter does no harm until it reaches the head. Then these renewals stop, live waiters renew
  * their own entries, and the dead ones expire together.
  */
-function renewedByHead(waiting: LockWaiters, now: number): LockWaiters {
+function renewAllWaiters(waiting: LockWaiters, now: number): LockWaiters {
   if (waiting.length <= shortQueueMax) return waiting;
-  return waiting.extended({ soon: now + 0.8 * longPlaceMs, until: Math.ceil(now + longPlaceMs) });
+  return waiting.withExtendedExpiry({
+    soon: now + 0.8 * longQueueTtlMs,
+    until: Math.ceil(now + longQueueTtlMs),
+  });
 }

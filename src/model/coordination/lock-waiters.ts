@@ -38,7 +38,7 @@ export class LockWaiters {
     }
     this.length = length;
     this.lastExpiry = lastExpiry;
-    this.#bytes = reader.since(start);
+    this.#bytes = reader.bytesSince(start);
   }
 
   get(index: number): Waiter | undefined {
@@ -72,7 +72,13 @@ export class LockWaiters {
   }
 
   /** If an entry after the first expires before `soon`, extends all of those to `until`. */
-  extended({ soon, until }: { readonly soon: number; readonly until: number }): LockWaiters {
+  withExtendedExpiry({
+    soon,
+    until,
+  }: {
+    readonly soon: number;
+    readonly until: number;
+  }): LockWaiters {
     if (this.#expiries.every((expiry, index) => index === 0 || expiry >= soon)) return this;
     const reader = new Reader(this.#entries(1));
     const writer = new Writer(this.#bytes.length);
@@ -81,7 +87,7 @@ export class LockWaiters {
     return LockWaiters.#join([this.#entries(0, 1), writer.finish()], this.length);
   }
 
-  unexpired(now: number): LockWaiters {
+  withoutExpired(now: number): LockWaiters {
     if (this.#expiries.every((until) => until > now)) return this;
     const entries = this.#expiries.flatMap((until, index) =>
       until > now ? [this.#entries(index, index + 1)] : [],

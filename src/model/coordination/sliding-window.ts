@@ -6,18 +6,18 @@ import { counter, list, struct, type ValueOf } from "../../base/shape.js";
 import { CacheError } from "../cache-error.js";
 
 /** Above this many marks, adjacent ones are merged. */
-const marksMax = 32;
+const bucketsMax = 32;
 
-export const passedMarks = list(
+export const windowBuckets = list(
   struct({
     /** Shard time in whole milliseconds, rounded up. */
     at: counter(),
     count: counter(),
   }),
 );
-export type PassedMarks = ValueOf<typeof passedMarks>;
+export type WindowBuckets = ValueOf<typeof windowBuckets>;
 
-export type Limit = {
+export type RateLimit = {
   readonly max: number;
   readonly periodMs: number;
   /** The number of units to consume. 0 only queries the limit. */
@@ -32,13 +32,13 @@ export type LimitResult = {
   /** Milliseconds until the full limit is available again. */
   readonly resetMs: number;
   /** The updated marks, or undefined if unchanged. */
-  readonly marks: PassedMarks | undefined;
+  readonly marks: WindowBuckets | undefined;
 };
 
 /** @throws {CacheError} INVALID_ARGUMENT when the cost exceeds the limit */
-export function take(
-  before: PassedMarks,
-  { max, periodMs, cost }: Limit,
+export function consumeQuota(
+  before: WindowBuckets,
+  { max, periodMs, cost }: RateLimit,
   now: number,
 ): LimitResult {
   if (cost > max) {
@@ -48,22 +48,22 @@ export function take(
   const marks = before.filter(({ at }) => at + periodMs > now);
   const used = marks.reduce((sum, { count }) => sum + count, 0);
   const allowed = used + cost <= max;
-  const isTaken = allowed && cost > 0;
-  const after = isTaken
-    ? mergeMarks([...marks, { at: Math.ceil(now), count: cost }], periodMs)
+  const isConsumed = allowed && cost > 0;
+  const after = isConsumed
+    ? mergeBuckets([...marks, { at: Math.ceil(now), count: cost }], periodMs)
     : marks;
   const last = after.at(-1);
   return {
     allowed,
-    remaining: Math.max(0, max - used - (isTaken ? cost : 0)),
+    remaining: Math.max(0, max - used - (isConsumed ? cost : 0)),
     retryAfterMs: allowed ? 0 : msUntilFree(marks, used + cost - max, now - periodMs),
     resetMs: last === undefined ? 0 : Math.ceil(last.at + periodMs - now),
-    marks: isTaken ? after : undefined,
+    marks: isConsumed ? after : undefined,
   };
 }
 
 /** Milliseconds until this many units are free. @param since marks up to this time have expired */
-function msUntilFree(marks: PassedMarks, missing: number, since: number): number {
+function msUntilFree(marks: WindowBuckets, missing: number, since: number): number {
   let freed = 0;
   for (const { at, count } of marks) {
     freed += count;
@@ -72,18 +72,18 @@ function msUntilFree(marks: PassedMarks, missing: number, since: number): number
   return 0;
 }
 
-function mergeMarks(marks: PassedMarks, periodMs: number): PassedMarks {
-  if (marks.length <= marksMax) return marks;
+function mergeBuckets(marks: WindowBuckets, periodMs: number): WindowBuckets {
+  if (marks.length <= bucketsMax) return marks;
   const merged: { at: number; count: number }[] = [];
-  const bucketMs = periodMs / marksMax;
+  const bucketMs = periodMs / bucketsMax;
   for (const { at, count } of marks) {
     const last = merged.at(-1);
     // ⚑ joined-marks-count-longer
     if (last !== undefined && Math.floor(last.at / bucketMs) === Math.floor(at / bucketMs))
       last.at = at;
     else merged.push({ at, count: 0 });
-    const present = merged.at(-1);
-    if (present !== undefined) present.count += count;
+    const current = merged.at(-1);
+    if (current !== undefined) current.count += count;
   }
   return merged;
 }

@@ -50,7 +50,7 @@ export const fetchRequest = message(list(fetch));
 
 const error = struct({ code: errorCode, message: text() });
 
-const fetched = union({
+const fetchResult = union({
   missing: struct({}),
   item: struct({
     version: counter<Sequence>(),
@@ -66,8 +66,8 @@ const fetched = union({
   keys: struct({ keys: list(bytes), cursor: counter() }),
   error,
 });
-export type Fetched = ValueOf<typeof fetched>;
-export const fetchResponse = message(list(fetched));
+export type FetchResult = ValueOf<typeof fetchResult>;
+export const fetchResponse = message(list(fetchResult));
 
 /** The net effect of the operation on one key. */
 const write = struct({

@@ -7,28 +7,28 @@ import { CacheError } from "../cache-error.js";
 /** The cluster version from which the client's node knows how to wait for a long operation. */
 export const longStepsSince = 4;
 
-const exceedsSliceText = "the operation is too long for the main thread";
-const needsTimeText = "the request timed out during a long operation, and has had no effect";
+const sliceExceededText = "the operation is too long for the main thread";
+const timeoutText = "the request timed out during a long operation, and has had no effect";
 
 /** Thrown by a program: the step has had no effect, and must run in the background. */
-export function exceedsSlice(): CacheError {
-  return new CacheError("OVERLOADED", exceedsSliceText);
+export function sliceExceededError(): CacheError {
+  return new CacheError("OVERLOADED", sliceExceededText);
 }
 
-export function isExceedsSlice({ message }: { readonly message: string }): boolean {
-  return message === exceedsSliceText;
+export function isSliceExceeded({ message }: { readonly message: string }): boolean {
+  return message === sliceExceededText;
 }
 
 /**
  * The request has had no effect: it is a long operation or waits for one, and needs a longer
  * deadline.
  */
-export function needsTime(): CacheError {
-  return new CacheError("OVERLOADED", needsTimeText);
+export function longStepTimeoutError(): CacheError {
+  return new CacheError("OVERLOADED", timeoutText);
 }
 
-export function isNeedsTime({ message }: CacheError): boolean {
-  return message === needsTimeText;
+export function isLongStepTimeout({ message }: CacheError): boolean {
+  return message === timeoutText;
 }
 
 /**

@@ -31,7 +31,7 @@ export const shardUsage = struct({
 export type ShardUsage = ValueOf<typeof shardUsage>;
 
 /** The bytes of a shard that cannot be evicted. */
-export function pinnedOf({ bytes, pool, fixed }: ShardUsage): number {
+export function unevictableBytesOf({ bytes, pool, fixed }: ShardUsage): number {
   return bytes - pool.bytes - fixed.bytes;
 }
 
@@ -41,9 +41,9 @@ export function evictionScore({ bytes, hot }: Evictable): number {
 }
 
 /**
- * A node's memory grant to one primary. Limits refer to the counters of its {@link RoomAccount}.
+ * A node's memory grant to one primary. Limits refer to the counters of its {@link MemoryAccount}.
  */
-export const roomTerms = struct({
+export const memoryGrant = struct({
   /** The node's memory for items. */
   capacity: counter(),
   limit: signed,
@@ -64,9 +64,9 @@ export const roomTerms = struct({
   /** Whether that primary has so much more cold data that writes wait for it to evict instead. */
   defersToPeer: flag,
 });
-export type RoomTerms = ValueOf<typeof roomTerms>;
+export type MemoryGrant = ValueOf<typeof memoryGrant>;
 
-const noTerms: RoomTerms = {
+const unlimitedGrant: MemoryGrant = {
   capacity: Number.POSITIVE_INFINITY,
   limit: Number.POSITIVE_INFINITY,
   pinnedLimit: Number.POSITIVE_INFINITY,
@@ -81,7 +81,7 @@ const noTerms: RoomTerms = {
 /**
  * A primary's memory grant and usage on one node, for all of its shards that have a replica there.
  */
-export class RoomAccount {
+export class MemoryAccount {
   /** The net growth of those shards since the account was opened. Handovers do not change it. */
   grown = 0;
   /** The counter for unevictable bytes in the pool. */
@@ -89,27 +89,27 @@ export class RoomAccount {
   /** The bytes evicted to stay within this grant. */
   evicted = 0;
   /** The size of the largest waiting write. */
-  wanted = 0;
+  waitingBytes = 0;
   /** Bytes to evict although they were granted: free memory is too fragmented, or still in use. */
   shortBy = 0;
   /** Unlimited until the first grant. */
-  terms = noTerms;
+  grant = unlimitedGrant;
   /** Whether the node is unresponsive, in which case writes must not wait for it. */
   isUnresponsive = false;
   /** Whether the grant is exceeded and nothing is evictable. */
   isStuck = false;
 
   /** Negative if the shards exceed their grant. */
-  get room(): number {
-    return this.terms.limit - this.grown;
+  get headroom(): number {
+    return this.grant.limit - this.grown;
   }
 
-  get pinnedRoom(): number {
-    return this.terms.pinnedLimit - this.pinned;
+  get pinnedHeadroom(): number {
+    return this.grant.pinnedLimit - this.pinned;
   }
 
   /** The bytes that must be evicted even without writes. */
-  get debt(): number {
-    return this.isStuck ? 0 : Math.max(this.shortBy, this.terms.isFull ? -this.room : 0);
+  get bytesToEvict(): number {
+    return this.isStuck ? 0 : Math.max(this.shortBy, this.grant.isFull ? -this.headroom : 0);
   }
 }

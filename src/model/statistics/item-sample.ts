@@ -4,11 +4,11 @@ import {
   bytes,
   counter,
   double,
+  enumOf,
   list,
   struct,
   text,
   type ValueOf,
-  word,
 } from "../../base/shape.js";
 
 /** Shards track all items of at least this size, so that no sample misses the largest. */
@@ -33,7 +33,7 @@ export const sampledItem = struct({
    * The item's use since it was written. `unobserved`: not read here, but written before this node
    * became its primary. `dead`: expired or invalidated, but not yet freed.
    */
-  use: word(["read", "unread", "unobserved", "dead"]),
+  use: enumOf(["read", "unread", "unobserved", "dead"]),
 });
 export type SampledItem = ValueOf<typeof sampledItem>;
 

@@ -109,7 +109,7 @@ export type MemoryReport = {
 };
 
 /** The fraction of a group's bytes that was never read; undefined if unknown. */
-export function unreadPartOf(group: ItemGroup): number | undefined {
+export function unreadFractionOf(group: ItemGroup): number | undefined {
   const observed = group.bytes - group.unobservedBytes;
   return observed > group.bytes / 2 ? Math.min(1, group.unreadBytes / observed) : undefined;
 }

@@ -6,7 +6,7 @@ import { counter, double, list, struct, type ValueOf } from "../../base/shape.js
 export const curveScales: readonly number[] = [0.5, 1, 1.5, 2, 4];
 
 /** The index of the current size in {@link curveScales}. */
-export const presentScale = 1;
+export const currentScaleIndex = 1;
 
 /** With fewer simulated reads, the curve would be dominated by noise. */
 export const sampledReadsMin = 1000;
@@ -56,10 +56,10 @@ export function missCurveOf(nodes: readonly CurveCounts[]): MissCurve | undefine
  * than occurred.
  */
 function missesAt({ reads, misses, simulatedMisses }: CurveCounts, scale: number): number {
-  const present = simulatedMisses[presentScale] ?? 0;
+  const current = simulatedMisses[currentScaleIndex] ?? 0;
   const other = simulatedMisses[scale] ?? 0;
-  if (other < present) return (misses * other) / present;
-  return Math.min(reads, misses + other - present);
+  if (other < current) return (misses * other) / current;
+  return Math.min(reads, misses + other - current);
 }
 
 /**

@@ -1,9 +1,9 @@
 // The per-namespace counters of a shard replica, and their aggregation.
 
-import { counter, sentAs, struct, type ValueOf } from "../../base/shape.js";
+import { counter, encodedAs, struct, type ValueOf } from "../../base/shape.js";
 import type { NamespaceId } from "../ids.js";
 
-const count = sentAs<number, number>(counter(), { to: Math.round, from: (value) => value });
+const count = encodedAs<number, number>(counter(), { to: Math.round, from: (value) => value });
 
 /** Gauges for the current contents, and counters since the replica was opened. */
 export const namespaceCounts = struct({

@@ -9,7 +9,7 @@ type Parser = Record<"msgRelation" | "readTuple", (reader: Reader, ...more: unkn
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 const decodeText = (bytes: Uint8Array): string => decoder.decode(bytes);
 
-export function decodeExactly(plugin: PgoutputPlugin): void {
+export function preserveBom(plugin: PgoutputPlugin): void {
   const parser = Reflect.get(plugin, "parser") as Parser;
   for (const method of ["msgRelation", "readTuple"] as const) {
     const read = parser[method].bind(parser);

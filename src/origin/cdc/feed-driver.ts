@@ -24,13 +24,13 @@ export type FeedPorts = {
   /** Whether the database is still serving this stream. */
   readonly isServed: () => Promise<boolean>;
   /** Called whenever the feed's positions may have advanced. */
-  readonly advanced?: (() => void) | undefined;
+  readonly onAdvance?: (() => void) | undefined;
   /** Pauses or resumes reading the WAL. */
   readonly pause: (isPaused: boolean) => void;
 };
 
 /** The maximum number of invalidation targets in flight. The rest wait in the feed. */
-const sendingMax = 50_000;
+const inFlightMax = 50_000;
 /** Milliseconds between checks for a change that readers do not see yet. */
 const pollMsMin = 1;
 const pollMsMax = 20;
@@ -45,12 +45,12 @@ const responseMsMax = 5000;
 export class FeedDriver {
   readonly #feed: ChangeFeed;
   readonly #ports: FeedPorts;
-  readonly #end = new AbortController();
+  readonly #abort = new AbortController();
   /** Targets in flight. */
-  #sending = 0;
+  #inFlight = 0;
   #isPolling = false;
   /** Replicas with a position query in flight. */
-  readonly #requested = new Set<number>();
+  readonly #pollingReplicas = new Set<number>();
   #isCounting = false;
   #isScheduled = false;
   #isPaused = false;
@@ -62,17 +62,17 @@ export class FeedDriver {
     this.#feed = feed;
     this.#ports = ports;
     this.#confirmed = feed.discardable;
-    setMaxListeners(0, this.#end.signal);
+    setMaxListeners(0, this.#abort.signal);
   }
 
   /** Aborted when the driver stops. */
   get signal(): AbortSignal {
-    return this.#end.signal;
+    return this.#abort.signal;
   }
 
   /** Runs until something fails or {@link stop} is called. @throws the failure */
   async run(): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#abort;
     const timer = setInterval(() => this.#tick(), confirmMs);
     try {
       await new Promise<void>((resolve) => {
@@ -82,16 +82,16 @@ export class FeedDriver {
     } finally {
       clearInterval(timer);
     }
-    if (signal.reason !== undefined && signal.reason !== stopped) throw signal.reason;
+    if (signal.reason !== undefined && signal.reason !== stopReason) throw signal.reason;
     if (this.#feed.discardable > this.#confirmed) this.#confirm();
   }
 
   stop(): void {
-    this.#end.abort(stopped);
+    this.#abort.abort(stopReason);
   }
 
   fail(reason: unknown): void {
-    this.#end.abort(reason);
+    this.#abort.abort(reason);
   }
 
   /** Call it after each input to the feed. */
@@ -103,43 +103,44 @@ export class FeedDriver {
     // Handle the inputs of one event loop turn as a batch.
     setImmediate(() => {
       this.#isScheduled = false;
-      this.#work();
+      this.#process();
     });
   }
 
-  #work(): void {
-    if (this.#end.signal.aborted) return;
-    if (this.#feed.awaitsSnapshot) this.#begin("look");
-    if (this.#feed.awaitedItems !== undefined) this.#begin("count");
+  #process(): void {
+    if (this.#abort.signal.aborted) return;
+    if (this.#feed.awaitsSnapshot) this.#startTask("look");
+    if (this.#feed.awaitedItems !== undefined) this.#startTask("count");
     for (let replica = 0; replica < this.#ports.replicas; replica++) {
-      if (this.#feed.awaitedReplay(replica) === undefined || this.#requested.has(replica)) continue;
+      if (this.#feed.awaitedReplay(replica) === undefined || this.#pollingReplicas.has(replica))
+        continue;
       this.#awaitReplica(replica).catch((error: unknown) => this.fail(error));
     }
-    while (this.#sending < sendingMax) {
+    while (this.#inFlight < inFlightMax) {
       const batch = this.#feed.take();
       if (batch === undefined) break;
       this.#send(batch);
     }
-    this.#ports.advanced?.();
+    this.#ports.onAdvance?.();
     if (this.#feed.isFull !== this.#isPaused) this.#throttle();
   }
 
   #send(batch: Batch): void {
     const { size } = batch.targets;
-    this.#sending += size;
-    this.#ports.invalidate(batch.targets, this.#end.signal).then(
+    this.#inFlight += size;
+    this.#ports.invalidate(batch.targets, this.#abort.signal).then(
       () => {
-        this.#sending -= size;
-        this.#feed.received(batch);
-        this.#work();
+        this.#inFlight -= size;
+        this.#feed.acknowledge(batch);
+        this.#process();
       },
       (error: unknown) => this.fail(error),
     );
   }
 
-  #begin(what: "look" | "count" | "ask"): void {
-    const tasks = { look: this.#pollSnapshot, count: this.#count, ask: this.#checkLiveness };
-    tasks[what].call(this).catch((error: unknown) => this.fail(error));
+  #startTask(task: "look" | "count" | "ask"): void {
+    const tasks = { look: this.#pollSnapshot, count: this.#countItems, ask: this.#checkLiveness };
+    tasks[task].call(this).catch((error: unknown) => this.fail(error));
   }
 
   /**
@@ -147,12 +148,12 @@ export class FeedDriver {
    * and ignores pings. A new connection would begin with the same transaction again.
    */
   async #checkLiveness(): Promise<void> {
-    const timeout = this.#pause(responseMsMax).then(() => false);
+    const timeout = this.#sleep(responseMsMax).then(() => false);
     const isServed = await Promise.race([this.#ports.isServed(), timeout]);
     if (!isServed) throw new Error("the database dropped the replication stream");
   }
 
-  async #count(): Promise<void> {
+  async #countItems(): Promise<void> {
     const namespace = this.#feed.awaitedItems;
     if (this.#isCounting || namespace === undefined) return;
     this.#isCounting = true;
@@ -167,28 +168,28 @@ export class FeedDriver {
     this.#isPolling = true;
     for (let pauseMs = pollMsMin; this.#feed.awaitsSnapshot; ) {
       this.#feed.onSnapshot(await this.#ports.snapshot());
-      this.#work();
+      this.#process();
       if (!this.#feed.awaitsSnapshot) break;
-      await this.#pause(pauseMs);
+      await this.#sleep(pauseMs);
       pauseMs = Math.min(2 * pauseMs, pollMsMax);
     }
     this.#isPolling = false;
   }
 
   async #awaitReplica(replica: number): Promise<void> {
-    this.#requested.add(replica);
+    this.#pollingReplicas.add(replica);
     while (this.#feed.awaitedReplay(replica) !== undefined) {
       const position = await this.#ports.replayed(replica);
-      if (position !== undefined) this.#feed.replayed(replica, position);
-      this.#work();
+      if (position !== undefined) this.#feed.onReplayed(replica, position);
+      this.#process();
       if (this.#feed.awaitedReplay(replica) === undefined) break;
-      await this.#pause(position === undefined ? replicaRetryMs : pollMsMax);
+      await this.#sleep(position === undefined ? replicaRetryMs : pollMsMax);
     }
-    this.#requested.delete(replica);
+    this.#pollingReplicas.delete(replica);
   }
 
-  #pause(ms: number): Promise<void> {
-    return delay(ms, undefined, { signal: this.#end.signal });
+  #sleep(ms: number): Promise<void> {
+    return delay(ms, undefined, { signal: this.#abort.signal });
   }
 
   #throttle(): void {
@@ -202,7 +203,7 @@ export class FeedDriver {
     if (this.#isPaused) this.#lastContactAt = now;
     if (now - this.#lastContactAt > idleMsMax) {
       this.#lastContactAt = now;
-      this.#begin("ask");
+      this.#startTask("ask");
     }
     if (this.#feed.discardable > this.#confirmed) this.#confirm();
     if (now - this.#pingedAt < pingMs) return;
@@ -216,4 +217,4 @@ export class FeedDriver {
   }
 }
 
-const stopped = new Error("stopped");
+const stopReason = new Error("stopped");

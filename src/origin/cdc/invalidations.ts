@@ -8,7 +8,7 @@ import type { Targets } from "../../changes/targets.js";
 import { CacheError } from "../../model/cache-error.js";
 import { slotOfText } from "../../model/slot.js";
 import type { Cache, CacheClient } from "../../sdk/cache-client.js";
-import { queriesName } from "../../sdk/query-board.js";
+import { queriesNamespace } from "../../sdk/query-board.js";
 
 /** Milliseconds before a failed invalidation is retried. */
 const pauseMsMin = 50;
@@ -23,8 +23,8 @@ const requestMsMax = 4000;
  * Bounds on the keys or tags per request. A node processes a request without yielding, so the batch
  * size adapts to its response time.
  */
-const namesMin = 64;
-const namesMax = 256;
+const batchSizeMin = 64;
+const batchSizeMax = 256;
 const slowMs = 500;
 /** Requests in flight in each lane. */
 const concurrency = 2;
@@ -39,7 +39,7 @@ export type SendOptions = {
 type Job = {
   readonly options: SendOptions;
   /** The number of unacknowledged parts. */
-  open: number;
+  pendingParts: number;
   readonly resolve: () => void;
   readonly reject: (reason: unknown) => void;
 };
@@ -83,7 +83,7 @@ export class Invalidations {
    * Mapped namespaces that do not exist. Each is reported once, except the query cache's namespace,
    * which the first worker creates.
    */
-  readonly #absent = new Set<string>([queriesName]);
+  readonly #missingNamespaces = new Set<string>([queriesNamespace]);
 
   constructor(cache: InvalidationsCache) {
     this.#cache = cache;
@@ -95,13 +95,13 @@ export class Invalidations {
    */
   send(targets: Targets, options: SendOptions): Promise<void> {
     return new Promise((resolve, reject) => {
-      const job = { options, open: 1, resolve, reject };
+      const job = { options, pendingParts: 1, resolve, reject };
       for (const [namespace, { isWhole, keys, tags }] of targets.entries()) {
         if (isWhole) this.#add({ job, namespace, kind: "whole", names: [] });
         if (tags.size > 0) this.#add({ job, namespace, kind: "tags", names: [...tags] });
         if (keys.size > 0) this.#add({ job, namespace, kind: "keys", names: [...keys] });
       }
-      finish(job);
+      finishPart(job);
     });
   }
 
@@ -118,9 +118,9 @@ export class Invalidations {
       const laneKey = `${kind} ${namespace} ${node}`;
       const lane = this.#lanes.get(laneKey) ?? newLane();
       this.#lanes.set(laneKey, lane);
-      for (let at = 0; at === 0 || at < all.length; at += namesMin) {
-        job.open++;
-        lane.waiting.push({ job, namespace, kind, names: all.slice(at, at + namesMin) });
+      for (let at = 0; at === 0 || at < all.length; at += batchSizeMin) {
+        job.pendingParts++;
+        lane.waiting.push({ job, namespace, kind, names: all.slice(at, at + batchSizeMin) });
       }
       this.#dispatch(lane);
     }
@@ -153,21 +153,24 @@ export class Invalidations {
     try {
       await this.#invalidate(first, [...names], { signal, timeoutMs });
       const isSlow = performance.now() - startedAt > slowMs;
-      lane.names = isSlow ? Math.max(namesMin, lane.names / 2) : Math.min(namesMax, lane.names * 2);
+      lane.names = isSlow
+        ? Math.max(batchSizeMin, lane.names / 2)
+        : Math.min(batchSizeMax, lane.names * 2);
       lane.pauseMs = pauseMsMin;
-      for (const part of parts) finish(part.job);
+      for (const part of parts) finishPart(part.job);
       return;
     } catch (error) {
       isRefused = error instanceof CacheError && !error.retryable;
       const isAbsent = error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE";
-      if (!signal.aborted && !(isAbsent && this.#absent.has(namespace))) onFailure(error);
+      if (!signal.aborted && !(isAbsent && this.#missingNamespaces.has(namespace)))
+        onFailure(error);
       if (isAbsent) {
-        this.#absent.add(namespace);
-        for (const part of parts) finish(part.job);
+        this.#missingNamespaces.add(namespace);
+        for (const part of parts) finishPart(part.job);
         return;
       }
     }
-    lane.names = namesMin;
+    lane.names = batchSizeMin;
     await delay(lane.pauseMs, undefined, { signal }).catch(() => undefined);
     lane.pauseMs = Math.min(2 * lane.pauseMs, pauseMsMax);
     for (const part of parts) {
@@ -175,7 +178,7 @@ export class Invalidations {
       // Other nodes may serve the keys by now. If the cache rejects a name, invalidate the whole
       // namespace.
       else this.#add(isRefused ? { ...part, kind: "whole", names: [] } : part);
-      finish(part.job);
+      finishPart(part.job);
     }
   }
 
@@ -195,12 +198,12 @@ export class Invalidations {
 }
 
 function newLane(): Lane {
-  return { waiting: [], running: 0, names: namesMax, pauseMs: pauseMsMin };
+  return { waiting: [], running: 0, names: batchSizeMax, pauseMs: pauseMsMin };
 }
 
-function finish(job: Job): void {
-  job.open--;
-  if (job.open === 0) job.resolve();
+function finishPart(job: Job): void {
+  job.pendingParts--;
+  if (job.pendingParts === 0) job.resolve();
 }
 
 /** Dequeues as many parts as fit into one request, counting duplicate names once. */

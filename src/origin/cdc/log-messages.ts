@@ -3,10 +3,10 @@
 
 import type { Pgoutput } from "pg-logical-replication";
 import type { ChangeFeed } from "../../changes/change-feed.js";
-import { logPosition } from "../../changes/log-position.js";
+import { parseLsn } from "../../changes/log-position.js";
 import type { QueriedRows } from "../../changes/queried-rows.js";
 import type { SchemaSnapshot } from "../../changes/schema-snapshot.js";
-import { addOutdated, type TableMapping } from "../../changes/table-mapping.js";
+import { addInvalidations, type TableMapping } from "../../changes/table-mapping.js";
 import type { Row } from "../../changes/template.js";
 import type { MappedTable } from "../origin-options.js";
 
@@ -55,18 +55,20 @@ export function loggedTables(
       names.add(loggedAs);
       if (identity === null) continue;
       const { identity: before } = entry;
-      entry.identity = new Set(identity.filter((name) => before === all || before.has(name)));
+      entry.identity = new Set(
+        identity.filter((name) => before === allColumns || before.has(name)),
+      );
     }
   }
   return logged;
 }
 
 function newTable(): LoggedTable {
-  return { mappings: [], queried: [], columns: new Set(), identity: all };
+  return { mappings: [], queried: [], columns: new Set(), identity: allColumns };
 }
 
 /** A sentinel that means all columns. */
-const all: ReadonlySet<string> = new Set();
+const allColumns: ReadonlySet<string> = new Set();
 
 /** The first bytes of messages that describe one row: insert, update and delete. */
 const rowMessageTypes: ReadonlySet<number | undefined> = new Set(
@@ -95,14 +97,14 @@ export function notifyFeed(
   tables: LoggedTables,
   message: Pgoutput.Message,
 ): number {
-  const of = ({ relationOid }: Pgoutput.MessageRelation) => tables.get(relationOid >>> 0);
+  const tableOf = ({ relationOid }: Pgoutput.MessageRelation) => tables.get(relationOid >>> 0);
   switch (message.tag) {
     case "begin":
       // The decoder reads the transaction ID as a signed integer.
-      feed.begin(message.xid >>> 0, logPosition(message.commitLsn ?? "0/0"));
+      feed.begin(message.xid >>> 0, parseLsn(message.commitLsn ?? "0/0"));
       return 0;
     case "commit":
-      feed.commit(logPosition(message.commitEndLsn ?? "0/0"));
+      feed.commit(parseLsn(message.commitEndLsn ?? "0/0"));
       return 0;
     case "relation":
       // Keys use PostgreSQL's text representation, so values must not be parsed.
@@ -111,24 +113,24 @@ export function notifyFeed(
       message.keyColumns = message.columns.map(({ name }) => name);
       return 0;
     case "truncate": {
-      const emptied = message.relations.flatMap((relation) => of(relation)?.mappings ?? []);
-      for (const { namespace } of emptied) {
-        feed.change(namespace, (to) => to.addWhole(namespace));
+      const truncated = message.relations.flatMap((relation) => tableOf(relation)?.mappings ?? []);
+      for (const { namespace } of truncated) {
+        feed.change(namespace, (targets) => targets.addNamespace(namespace));
       }
-      const queried = message.relations.flatMap((relation) => of(relation)?.queried ?? []);
+      const queried = message.relations.flatMap((relation) => tableOf(relation)?.queried ?? []);
       for (const one of queried) one.invalidateAll(feed);
-      return emptied.length + queried.length;
+      return truncated.length + queried.length;
     }
     case "insert":
     case "update":
     case "delete": {
-      const table = of(message.relation);
+      const table = tableOf(message.relation);
       if (table === undefined) return 0;
       const change = { before: rowBefore(message, table), after: rowAfter(message, table) };
       for (const mapping of table.mappings) {
-        feed.change(mapping.namespace, (to) => addOutdated(to, mapping, change));
+        feed.change(mapping.namespace, (targets) => addInvalidations(targets, mapping, change));
       }
-      for (const queried of table.queried) queried.changed(feed, change);
+      for (const queried of table.queried) queried.onChange(feed, change);
       return 1;
     }
     default:
@@ -152,7 +154,7 @@ function rowBefore(message: RowMessage, { columns, identity }: LoggedTable): Row
     if (typeof value === "string") return value;
     // A column that is not logged looks like NULL ⚑.
     // ⚑ null-may-be-unknown
-    if (identity !== all && !identity.has(name)) return undefined;
+    if (identity !== allColumns && !identity.has(name)) return undefined;
     return old !== null && name in old ? null : unchanged[name];
   };
   return Object.fromEntries([...columns].map((name) => [name, oldValue(name)]));

@@ -5,25 +5,25 @@ import type { Duplex } from "node:stream";
 import type { Client, ClientConfig } from "pg";
 import type { LogicalReplicationService, Pgoutput } from "pg-logical-replication";
 import { ChangeFeed } from "../../changes/change-feed.js";
-import { type LogPosition, logPosition } from "../../changes/log-position.js";
+import { type LogPosition, parseLsn } from "../../changes/log-position.js";
 import type { Catalogue } from "../../changes/schema-snapshot.js";
 import type { Targets } from "../../changes/targets.js";
-import { connectionTo, type Database, textSettings } from "../../postgres/database.js";
+import { connectionConfig, type Database, sessionSettingsSql } from "../../postgres/database.js";
 import { loadPg, loadReplication, type Replication } from "../../postgres/packages.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
-import { inspect } from "../catalogue.js";
+import { readCatalogue } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
-import { decodeExactly } from "./exact-text.js";
+import { preserveBom } from "./exact-text.js";
 import { FeedDriver } from "./feed-driver.js";
 import { type LoggedTables, loggedTables, notifyFeed, skippedRows } from "./log-messages.js";
 import { QueryInvalidator } from "./query-invalidator.js";
-import { replayedBy } from "./replicas.js";
+import { replayPositionOf } from "./replicas.js";
 import { type OpenSlot, openSlot, slotError, sweepSlots } from "./slot.js";
 import { handOverSlot } from "./slot-handover.js";
 import { statusMessages } from "./standby-status.js";
 import { type Gap, SlotRenamed, TableWatcher } from "./table-watcher.js";
 
-export type LogStreamParts = {
+export type LogStreamDeps = {
   readonly settings: OriginSettings;
   /** The URL of the primary database. */
   readonly url: string;
@@ -33,7 +33,7 @@ export type LogStreamParts = {
   readonly cacheId: string;
   readonly client: CacheClient;
   /** The WAL position that this worker reached on earlier connections. */
-  readonly followed: LogPosition;
+  readonly resumePosition: LogPosition;
   readonly invalidate: (targets: Targets, signal: AbortSignal) => Promise<void>;
   /** Counts tags that were invalidated without `invalidate`. */
   readonly onInvalidated: (tags: number) => void;
@@ -77,29 +77,29 @@ const sweepMs = 10 * 60_000;
  * @throws {SlotInUse} when another worker holds the slot
  * @throws any connection error
  */
-export async function followLog(parts: LogStreamParts): Promise<void> {
+export async function followLog(deps: LogStreamDeps): Promise<void> {
   const library = await loadReplication();
-  const config = connectionTo(parts.url) as ClientConfig;
+  const config = connectionConfig(deps.url) as ClientConfig;
   const acknowledge = { auto: false, timeoutSeconds: 0 };
-  using queries = await QueryInvalidator.open(parts);
-  for (let former: LogStream | undefined; ; ) {
+  using queries = await QueryInvalidator.open(deps);
+  for (let previous: LogStream | undefined; ; ) {
     const service = new library.LogicalReplicationService(config, { acknowledge });
-    const stream: LogStream = new LogStream({ ...parts, queries }, service, former);
+    const stream: LogStream = new LogStream({ ...deps, queries }, service, previous);
     try {
       await stream.run(library);
       return;
     } catch (error) {
       if (!(error instanceof SlotRenamed)) throw error;
-      former = stream;
+      previous = stream;
     }
   }
 }
 
 class LogStream {
-  readonly #parts: LogStreamParts & { readonly queries: QueryInvalidator | undefined };
+  readonly #deps: LogStreamDeps & { readonly queries: QueryInvalidator | undefined };
   readonly #service: LogicalReplicationService;
   /** The previous stream, whose slot has been renamed. */
-  readonly #former: LogStream | undefined;
+  readonly #previous: LogStream | undefined;
   #tables: LoggedTables = new Map();
   #slot: OpenSlot | undefined;
   #watcher: TableWatcher | undefined;
@@ -109,22 +109,22 @@ class LogStream {
   #socket: Duplex | undefined;
   /** The end of the log, as the database last reported. */
   #received: LogPosition = 0n;
-  #sweeping: NodeJS.Timeout | undefined;
+  #sweepTimer: NodeJS.Timeout | undefined;
   #unusedSlots: ReadonlySet<string> = new Set();
   /** Called with the driver's promise once it has started. */
   #onStarted = (_working: Promise<void>): void => undefined;
 
   constructor(
-    parts: LogStreamParts & { readonly queries: QueryInvalidator | undefined },
+    deps: LogStreamDeps & { readonly queries: QueryInvalidator | undefined },
     service: LogicalReplicationService,
-    former: LogStream | undefined,
+    previous: LogStream | undefined,
   ) {
-    this.#parts = parts;
+    this.#deps = deps;
     this.#service = service;
-    this.#former = former;
+    this.#previous = previous;
     service.on("error", (error) => this.#driver?.fail(error));
     service.on("heartbeat", (end, _time, wantsResponse) => {
-      this.#received = logPosition(end);
+      this.#received = parseLsn(end);
       this.#feed?.advanceTo(this.#received);
       if (wantsResponse) this.#sendStatus(undefined, false);
       this.#driver?.schedule();
@@ -132,8 +132,8 @@ class LogStream {
   }
 
   /** The last log position received. */
-  get reached(): LogPosition | undefined {
-    return this.#feed?.reached;
+  get lastPosition(): LogPosition | undefined {
+    return this.#feed?.readPosition;
   }
 
   get slotName(): string | undefined {
@@ -151,7 +151,7 @@ class LogStream {
   }
 
   async run({ PgoutputPlugin }: Replication): Promise<void> {
-    const { settings, signal } = this.#parts;
+    const { settings, signal } = this.#deps;
     const read = (bytes: Buffer, decode: () => Pgoutput.Message) => this.#read(bytes, decode);
     const open = (client: Client) => this.#open(client);
     /** Handles each message synchronously, to preserve its order relative to position updates. */
@@ -167,15 +167,16 @@ class LogStream {
       }
     }
     const follower = new Follower({ protoVersion: 1, publicationNames: [settings.publication] });
-    decodeExactly(follower);
+    preserveBom(follower);
     const finished = new AbortController();
     try {
       await new Promise<void>((resolve, reject) => {
         this.#onStarted = (working) => void working.then(resolve, reject);
         const stop = (): void => (this.#driver === undefined ? resolve() : this.#driver.stop());
         signal.addEventListener("abort", stop, { signal: finished.signal });
-        const ended = (): void => reject(new Error("the database closed the replication stream"));
-        this.#service.subscribe(follower, "").then(ended, reject);
+        const onClosed = (): void =>
+          reject(new Error("the database closed the replication stream"));
+        this.#service.subscribe(follower, "").then(onClosed, reject);
       });
     } catch (error) {
       throw slotError(error);
@@ -187,17 +188,17 @@ class LogStream {
 
   /** Opens the slot, prepares for streaming and returns the slot's name. */
   async #open(client: Client): Promise<string> {
-    const { database, settings, replicas, signal, invalidate, countItems, queries } = this.#parts;
+    const { database, settings, replicas, signal, invalidate, countItems, queries } = this.#deps;
     const { stream } = client.connection;
     this.#socket = stream;
     this.#client = client;
-    await client.query(`${textSettings}; SET wal_sender_timeout = ${senderTimeoutMs}`);
-    const followed = this.#former?.reached ?? this.#parts.followed;
-    const onWaiting = (reason: string) => this.#parts.onWaiting("transactions", reason);
-    const renamed = this.#former?.nextSlot;
-    const slot = await openSlot({ ...this.#parts, client, followed, renamed, onWaiting });
-    this.#parts.onSlot();
-    const catalogue = await inspect(database, settings);
+    await client.query(`${sessionSettingsSql}; SET wal_sender_timeout = ${senderTimeoutMs}`);
+    const resumePosition = this.#previous?.lastPosition ?? this.#deps.resumePosition;
+    const onWaiting = (reason: string) => this.#deps.onWaiting("transactions", reason);
+    const renamed = this.#previous?.nextSlot;
+    const slot = await openSlot({ ...this.#deps, client, resumePosition, renamed, onWaiting });
+    this.#deps.onSlot();
+    const catalogue = await readCatalogue(database, settings);
     this.#useSchema(catalogue);
     signal.throwIfAborted();
     const hasSuccessors = slot.nameFor(catalogue.text) !== undefined;
@@ -215,7 +216,7 @@ class LogStream {
       confirm: (position) => this.#confirm(position),
       ping: () => this.#sendStatus(undefined, true),
       isServed: () => database.isServing(slot.name, client),
-      advanced: () => queries?.advanced(feed),
+      onAdvance: () => queries?.onAdvance(feed),
       pause: (isPaused) => void (isPaused ? stream.pause() : stream.resume()),
     });
     this.#driver = driver;
@@ -231,27 +232,27 @@ class LogStream {
     feed: ChangeFeed,
     driver: FeedDriver,
   ): Promise<void> {
-    const { database, settings, replicas, clear, onFollowing, onWaiting } = this.#parts;
+    const { database, settings, replicas, clear, onFollowing, onWaiting } = this.#deps;
     const { signal } = driver;
-    const former = this.#former?.slotName;
+    const previous = this.#previous?.slotName;
     // The previous slot is superseded, and would retain WAL needlessly.
-    if (former !== undefined) await database.dropSlot(former).catch(() => undefined);
-    this.#sweeping = setInterval(() => void this.#sweep(slot.name), sweepMs).unref();
+    if (previous !== undefined) await database.dropSlot(previous).catch(() => undefined);
+    this.#sweepTimer = setInterval(() => void this.#sweep(slot.name), sweepMs).unref();
     this.#watcher = new TableWatcher({
       ...{ database, settings, slot, catalogue, signal },
-      before: this.#former?.catalogue,
-      read: (present) => this.#useSchema(present),
+      previous: this.#previous?.catalogue,
+      useSchema: (current) => this.#useSchema(current),
       isReplayed: async (position) => {
         const positions = await Promise.all(replicas.map((_one, at) => this.#replayedBy(at)));
         return positions.every((one) => one !== undefined && one >= position);
       },
       clear: async (suspect) => {
-        await this.#parts.queries?.raiseWatermark();
+        await this.#deps.queries?.raiseWatermark();
         await clear(suspect, signal);
       },
-      queried: (table) => this.#parts.queries?.board.tagsOf(table) ?? [],
+      queryTagsOf: (table) => this.#deps.queries?.board.tagsOf(table) ?? [],
       onFollowing: (gap) => onFollowing(feed, gap),
-      onSettled: (present) => void this.#parts.queries?.board.following(present),
+      onSettled: (current) => void this.#deps.queries?.board.refresh(current),
       onWaiting: (reason) => onWaiting("transactions", reason),
     });
     await this.#watcher.run().catch((error: unknown) => driver.fail(error));
@@ -259,15 +260,15 @@ class LogStream {
 
   /** Decodes the log with a new schema snapshot from now on. */
   #useSchema(catalogue: Catalogue): void {
-    const { settings, queries } = this.#parts;
+    const { settings, queries } = this.#deps;
     queries?.board.setSchema(catalogue);
-    this.#tables = loggedTables(settings.tables, catalogue.tables, queries?.board.queriedOf);
+    this.#tables = loggedTables(settings.tables, catalogue.tables, queries?.board.queriedRowsOf);
   }
 
   #replayedBy(at: number): Promise<LogPosition | undefined> {
-    const [replica] = this.#parts.replicas.slice(at, at + 1);
+    const [replica] = this.#deps.replicas.slice(at, at + 1);
     if (replica === undefined) return Promise.resolve(undefined);
-    return replayedBy(replica, (reason) => this.#parts.onWaiting(`replica ${at}`, reason));
+    return replayPositionOf(replica, (reason) => this.#deps.onWaiting(`replica ${at}`, reason));
   }
 
   #read(bytes: Buffer, decode: () => Pgoutput.Message): Pgoutput.Message {
@@ -275,12 +276,12 @@ class LogStream {
     try {
       const rows = feed && skippedRows(feed, this.#tables, bytes);
       if (rows !== undefined) {
-        this.#parts.onChanges(rows);
+        this.#deps.onChanges(rows);
         this.#driver?.schedule();
         return placeholder;
       }
       const message = decode();
-      if (feed !== undefined) this.#parts.onChanges(notifyFeed(feed, this.#tables, message));
+      if (feed !== undefined) this.#deps.onChanges(notifyFeed(feed, this.#tables, message));
       this.#driver?.schedule();
       return message;
     } catch (error) {
@@ -301,8 +302,8 @@ class LogStream {
     for (const message of statusMessages(status)) connection?.sendCopyFromChunk(message);
   }
 
-  async #sweep(present: string): Promise<void> {
-    const unused = await sweepSlots(this.#parts, present, this.#unusedSlots).catch(() => undefined);
+  async #sweep(current: string): Promise<void> {
+    const unused = await sweepSlots(this.#deps, current, this.#unusedSlots).catch(() => undefined);
     if (unused !== undefined) this.#unusedSlots = unused;
   }
 
@@ -316,13 +317,13 @@ class LogStream {
     // replicas.
     if (isPersistent || feed.confirmed < feed.discardable) return;
     const renaming = { name: slot.name, as: slot.handoverName(text) };
-    await handOverSlot(await loadPg(), this.#parts.url, renaming);
+    await handOverSlot(await loadPg(), this.#deps.url, renaming);
   }
 
   async #close(): Promise<void> {
-    clearInterval(this.#sweeping);
+    clearInterval(this.#sweepTimer);
     this.#driver?.stop();
-    if (this.#parts.signal.aborted && this.#parts.keepsPosition()) await this.#handOverPosition();
+    if (this.#deps.signal.aborted && this.#deps.keepsPosition()) await this.#handOverPosition();
     this.#socket?.resume();
     const timeout = setTimeout(() => this.#socket?.destroy(), closeMs);
     await this.#service.stop().catch(() => undefined);

@@ -8,7 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { LogPosition } from "../../changes/log-position.js";
 import { failureOf } from "../../sdk/call/call-failure.js";
 
-export type NearConfirmationParts = {
+export type NearConfirmationDeps = {
   /** Invalidates with `wait: "all"`. */
   readonly invalidate: (tags: readonly string[], timeoutMs: number) => Promise<unknown>;
   readonly fencedNodes: () => readonly string[];
@@ -36,7 +36,7 @@ type Queue = {
 };
 
 export class NearConfirmation {
-  readonly #parts: NearConfirmationParts;
+  readonly #deps: NearConfirmationDeps;
   #invalidated: LogPosition = 0n;
   /** The position at which near caches were last known to be up to date. */
   #confirmed: LogPosition = 0n;
@@ -46,8 +46,8 @@ export class NearConfirmation {
   /** Open only at the start of a request. */
   #queue: Queue | undefined;
 
-  constructor(parts: NearConfirmationParts) {
-    this.#parts = parts;
+  constructor(deps: NearConfirmationDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -61,19 +61,19 @@ export class NearConfirmation {
   }
 
   /** Every {@link send} for changes up to the position has resolved. */
-  invalidated(position: LogPosition): void {
+  onInvalidated(position: LogPosition): void {
     this.#invalidated = position;
     if (this.#unconfirmed === 0) this.#advance(position);
-    else if (!this.#isWaiting && !this.#parts.signal.aborted) void this.#confirm([barrierTag]);
+    else if (!this.#isWaiting && !this.#deps.signal.aborted) void this.#confirm([barrierTag]);
   }
 
   /** Whether near caches, too, have applied the invalidation. If not, it may not have been sent. */
   #sendToAll(tags: readonly string[]): boolean | Promise<boolean> {
     const queue = this.#queue;
     const count = tags.length + (queue?.tags.length ?? 0);
-    if (count > tagsMax || this.#parts.fencedNodes().length > 0) return false;
+    if (count > tagsMax || this.#deps.fencedNodes().length > 0) return false;
     if (queue === undefined) {
-      return !this.#isWaiting && this.#unconfirmed === 0 && this.#confirmSoon(tags);
+      return !this.#isWaiting && this.#unconfirmed === 0 && this.#confirmWithTimeout(tags);
     }
     queue.tags.push(...tags);
     return new Promise((resolve) => queue.callers.push(resolve));
@@ -83,11 +83,11 @@ export class NearConfirmation {
     const queue = this.#queue;
     this.#queue = undefined;
     if (queue === undefined || queue.callers.length === 0) return;
-    const result = maySend && this.#confirmSoon([...new Set(queue.tags)]);
+    const result = maySend && this.#confirmWithTimeout([...new Set(queue.tags)]);
     for (const resolve of queue.callers) resolve(result);
   }
 
-  #confirmSoon(tags: readonly string[]): Promise<boolean> {
+  #confirmWithTimeout(tags: readonly string[]): Promise<boolean> {
     return new Promise((resolve) => {
       const timer = setTimeout(resolve, hedgeMs, false).unref();
       void this.#confirm(tags).then((isConfirmed) => {
@@ -110,14 +110,14 @@ export class NearConfirmation {
     clearTimeout(timer);
     this.#isWaiting = false;
     this.#closeQueue(isConfirmed);
-    this.invalidated(this.#invalidated);
+    this.onInvalidated(this.#invalidated);
     return isConfirmed;
   }
 
   async #request(tags: readonly string[]): Promise<boolean> {
-    const fenced = this.#parts.fencedNodes();
+    const fenced = this.#deps.fencedNodes();
     try {
-      await this.#parts.invalidate(tags, fenced.length === 0 ? timeoutMs : fencedTimeoutMs);
+      await this.#deps.invalidate(tags, fenced.length === 0 ? timeoutMs : fencedTimeoutMs);
       return true;
     } catch (error) {
       // Clients that reach only fenced nodes cannot read the heartbeat, and bypass the cache.
@@ -131,6 +131,6 @@ export class NearConfirmation {
   #advance(position: LogPosition): void {
     if (position <= this.#confirmed) return;
     this.#confirmed = position;
-    this.#parts.onConfirmed(position);
+    this.#deps.onConfirmed(position);
   }
 }

@@ -5,7 +5,7 @@ type Transactions = { snapshot(): Promise<{ readonly oldest: bigint; readonly ne
 
 export class NewTables {
   /** Undefined before the first call, whose tables were tracked from the start. */
-  #settled: ReadonlySet<string> | undefined;
+  #cacheable: ReadonlySet<string> | undefined;
   /** The other tables, each with the next transaction ID at its discovery. */
   #pending: ReadonlyMap<string, bigint> = new Map();
 
@@ -14,20 +14,23 @@ export class NewTables {
   }
 
   /** Returns those of the current tables that may be cached, and forgets dropped tables. */
-  async settledOf(names: readonly string[], database: Transactions): Promise<ReadonlySet<string>> {
-    const settled = new Set(names.filter((name) => this.#settled?.has(name) ?? true));
-    const others = new Set(names.filter((name) => !settled.has(name)));
+  async filterCacheable(
+    names: readonly string[],
+    database: Transactions,
+  ): Promise<ReadonlySet<string>> {
+    const cacheable = new Set(names.filter((name) => this.#cacheable?.has(name) ?? true));
+    const others = new Set(names.filter((name) => !cacheable.has(name)));
     const pending = new Map([...this.#pending].filter(([name]) => others.has(name)));
-    this.#settled = settled;
+    this.#cacheable = cacheable;
     this.#pending = pending;
-    if (others.size === 0) return settled;
+    if (others.size === 0) return cacheable;
     const { oldest, next } = await database.snapshot();
     for (const name of others) {
       const since = pending.get(name) ?? next;
       pending.delete(name);
-      if (oldest >= since) settled.add(name);
+      if (oldest >= since) cacheable.add(name);
       else pending.set(name, since);
     }
-    return settled;
+    return cacheable;
   }
 }

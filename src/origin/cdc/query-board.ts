@@ -8,18 +8,18 @@ import type { LogPosition } from "../../changes/log-position.js";
 import { type QueriedColumn, QueriedRows } from "../../changes/queried-rows.js";
 import {
   type Catalogue,
-  gapOf,
-  nameOf,
+  qualifiedName,
+  replicationProblem,
   type SchemaSnapshot,
 } from "../../changes/schema-snapshot.js";
-import { checkHint, type Database, databaseProblem } from "../../postgres/database.js";
+import { checkHint, type Database, describeDbError } from "../../postgres/database.js";
 import {
   type QueryBoard as Board,
   columnTag,
   type KeyColumn,
   type KeyKind,
   pausedReason,
-  queriesName,
+  queriesNamespace,
   rowTag,
   type TrackedTable,
   tableName,
@@ -27,14 +27,14 @@ import {
   tableWideTags,
   type ViewParts,
   valueTag,
-  wholeTag,
+  wholeTableTag,
 } from "../../sdk/query-board.js";
 import { isSameTable, type OriginSettings } from "../origin-options.js";
 import { NewTables } from "./new-tables.js";
-import { type Relation, relationsOf, writersOf } from "./relations.js";
+import { type Relation, relationsOf, volatileFunctionsOf } from "./relations.js";
 import type { UnreadTables } from "./unread-tables.js";
 
-export type QueryBoardParts = {
+export type QueryBoardDeps = {
   readonly settings: Pick<OriginSettings, "queries" | "replicas">;
   readonly database: Database;
   readonly databaseId: string;
@@ -44,7 +44,7 @@ export type QueryBoardParts = {
 };
 
 /** A snapshot of the system catalogs. */
-type Description = {
+type CatalogState = {
   readonly catalogue: Catalogue;
   readonly relations: readonly Relation[];
   readonly writers: readonly string[];
@@ -55,12 +55,12 @@ type Description = {
 /** Changes that were read before a column had tags must be invalidated before it is announced. */
 type TaggedColumn = QueriedColumn & { readonly usableAt: LogPosition };
 
-const unlisted = "is not listed in the origin worker's queries option";
-const isNew = "is new; caching starts once older transactions have ended";
+const unlistedReason = "is not listed in the origin worker's queries option";
+const newTableReason = "is new; caching starts once older transactions have ended";
 
 const refreshMs = 2000;
 /** The feed groups targets by namespace, so each table gets a name that no namespace can have. */
-const feedPrefix = `${queriesName} of `;
+const feedPrefix = `${queriesNamespace} of `;
 
 /** The table whose tags the feed has under this name; undefined for a real namespace. */
 export function tableOfFeedNamespace(namespace: string): string | undefined {
@@ -68,14 +68,14 @@ export function tableOfFeedNamespace(namespace: string): string | undefined {
 }
 
 export class QueryBoard {
-  readonly #parts: QueryBoardParts;
+  readonly #deps: QueryBoardDeps;
   /** Part of all cache keys: an earlier worker may have paused tables or tagged other columns. */
   readonly epoch: string = randomUUID();
   /** By table. No column is removed, since cached results may still have its tags. */
   readonly #columns = new Map<string, TaggedColumn[]>();
   #feed: ChangeFeed | undefined;
   #schemaInUse = "";
-  #description: Description | undefined;
+  #catalogState: CatalogState | undefined;
   #refreshAt = 0;
   #isRefreshing = false;
   #board: Board | undefined;
@@ -83,25 +83,26 @@ export class QueryBoard {
   #rebuildAt: LogPosition | undefined;
   readonly #newTables = new NewTables();
 
-  constructor(parts: QueryBoardParts) {
-    this.#parts = parts;
+  constructor(deps: QueryBoardDeps) {
+    this.#deps = deps;
   }
 
   /** The tags of all results that read a table. */
   tagsOf(snapshot: SchemaSnapshot): readonly string[] {
-    if (!this.#isWanted(snapshot)) return [];
-    return tableWideTags(this.#parts.databaseId, tableName(snapshot.schema, snapshot.table));
+    if (!this.#isConfigured(snapshot)) return [];
+    return tableWideTags(this.#deps.databaseId, tableName(snapshot.schema, snapshot.table));
   }
 
   /** How row changes invalidate a table's query results; undefined means they are not cached. */
-  readonly queriedOf = (snapshot: SchemaSnapshot): QueriedRows | undefined => {
-    if (!this.#isWanted(snapshot) || gapOf(snapshot) !== undefined) return undefined;
-    const { databaseId } = this.#parts;
+  readonly queriedRowsOf = (snapshot: SchemaSnapshot): QueriedRows | undefined => {
+    if (!this.#isConfigured(snapshot) || replicationProblem(snapshot) !== undefined)
+      return undefined;
+    const { databaseId } = this.#deps;
     const name = tableName(snapshot.schema, snapshot.table);
     return new QueriedRows({
       namespace: feedPrefix + name,
       any: tableTag(databaseId, name),
-      all: wholeTag(databaseId, name),
+      all: wholeTableTag(databaseId, name),
       key: keyOf(snapshot).map(([column]) => column),
       tagOf: (key) => rowTag(databaseId, name, key),
       columns: this.#columnsOf(name),
@@ -119,22 +120,25 @@ export class QueryBoard {
   }
 
   /** Call regularly, once everything that the last schema change affected is invalidated. */
-  async following(catalogue: Catalogue): Promise<void> {
-    const { database, onWaiting } = this.#parts;
-    const isSame = this.#description?.catalogue.text === catalogue.text && this.#newTables.isEmpty;
+  async refresh(catalogue: Catalogue): Promise<void> {
+    const { database, onWaiting } = this.#deps;
+    const isSame = this.#catalogState?.catalogue.text === catalogue.text && this.#newTables.isEmpty;
     if (this.#isRefreshing || (isSame && performance.now() < this.#refreshAt)) return;
     this.#isRefreshing = true;
     try {
       const names = catalogue.tables.map(({ schema, table }) => tableName(schema, table));
-      const settled = await this.#newTables.settledOf(names, database);
-      const [relations, writers] = [await relationsOf(database), await writersOf(database)];
+      const settled = await this.#newTables.filterCacheable(names, database);
+      const [relations, writers] = [
+        await relationsOf(database),
+        await volatileFunctionsOf(database),
+      ];
       const isStandby = (await database.standbyRun()) !== undefined;
-      this.#description = { catalogue, relations, writers, settled, isStandby };
+      this.#catalogState = { catalogue, relations, writers, settled, isStandby };
       this.#refreshAt = performance.now() + refreshMs;
       onWaiting("queries", rejectedWritesIn(catalogue));
     } catch (error) {
-      this.#description = undefined;
-      onWaiting("queries", `query caching is unavailable: ${databaseProblem(error)}`);
+      this.#catalogState = undefined;
+      onWaiting("queries", `query caching is unavailable: ${describeDbError(error)}`);
     } finally {
       this.#board = undefined;
       this.#isRefreshing = false;
@@ -142,21 +146,21 @@ export class QueryBoard {
   }
 
   /** Call after a table was paused or resumed. */
-  statesChanged(): void {
+  onStatesChanged(): void {
     this.#board = undefined;
   }
 
   /** The board; undefined while it would not describe the schema in use. */
   current(): Board | undefined {
-    const [description, feed] = [this.#description, this.#feed];
+    const [description, feed] = [this.#catalogState, this.#feed];
     if (feed === undefined || description?.catalogue.text !== this.#schemaInUse) return undefined;
     if (this.#rebuildAt !== undefined && feed.confirmed >= this.#rebuildAt) this.#board = undefined;
     this.#board ??= this.#build(description, feed);
     return this.#board;
   }
 
-  #isWanted(snapshot: SchemaSnapshot): boolean {
-    const { queries = [] } = this.#parts.settings;
+  #isConfigured(snapshot: SchemaSnapshot): boolean {
+    const { queries = [] } = this.#deps.settings;
     return queries === "all" || queries.some(isSameTable(snapshot));
   }
 
@@ -166,23 +170,24 @@ export class QueryBoard {
     return columns;
   }
 
-  #build(description: Description, feed: ChangeFeed): Board {
+  #build(description: CatalogState, feed: ChangeFeed): Board {
     const { catalogue, relations, writers, settled, isStandby } = description;
-    const { unread, settings } = this.#parts;
+    const { unread, settings } = this.#deps;
     const tables: Record<string, TrackedTable | string> = {};
     const uncached: Record<string, TrackedTable["changes"]> = {};
     const views: Record<string, ViewParts> = {};
-    const wanted = catalogue.tables.filter((one) => this.#isWanted(one));
-    const snapshots = new Map(wanted.map((one) => [tableName(one.schema, one.table), one]));
+    const configured = catalogue.tables.filter((one) => this.#isConfigured(one));
+    const snapshots = new Map(configured.map((one) => [tableName(one.schema, one.table), one]));
     this.#rebuildAt = undefined;
     for (const relation of relations) {
-      const { name, problem = unlisted, view, changes } = relation;
+      const { name, problem = unlistedReason, view, changes } = relation;
       if (view !== undefined) views[name] = view;
       const snapshot = snapshots.get(name);
-      const gap = snapshot === undefined ? problem : gapOf(snapshot);
+      const gap = snapshot === undefined ? problem : replicationProblem(snapshot);
       if (gap !== undefined || unread.stateOf(name) === "paused") uncached[name] = changes;
       if (snapshot === undefined || gap !== undefined) tables[name] = gap ?? problem;
-      else tables[name] = settled.has(name) ? this.#entryOf(relation, snapshot, feed) : isNew;
+      else
+        tables[name] = settled.has(name) ? this.#entryOf(relation, snapshot, feed) : newTableReason;
     }
     const schemaVersion = hashOf([catalogue.text, views]);
     const hasReplicas = isStandby || settings.replicas.length > 0;
@@ -193,13 +198,13 @@ export class QueryBoard {
 
   #entryOf(relation: Relation, snapshot: SchemaSnapshot, feed: ChangeFeed): TrackedTable | string {
     const { name, changes, security, unique } = relation;
-    const { unread } = this.#parts;
+    const { unread } = this.#deps;
     if (unread.stateOf(name) !== "active") return pausedReason;
     const { oid, columns, key, shape, labels } = snapshot;
     return {
       version: hashOf([this.epoch, unread.generationOf(name), oid, columns, key, shape, labels]),
       key: keyOf(snapshot),
-      columns: relation.columns.filter(([column]) => this.#tag(name, column, feed)),
+      columns: relation.columns.filter(([column]) => this.#trackColumn(name, column, feed)),
       changes,
       ...(unique.length > 0 && { unique }),
       ...security,
@@ -207,11 +212,11 @@ export class QueryBoard {
   }
 
   /** Tags changes with a column's values from now on. Returns whether results may rely on that. */
-  #tag(table: string, name: string, feed: ChangeFeed): boolean {
+  #trackColumn(table: string, name: string, feed: ChangeFeed): boolean {
     const columns = this.#columnsOf(table);
     let column = columns.find((one) => one.name === name);
     if (column === undefined) {
-      const all = columnTag(this.#parts.databaseId, table, name);
+      const all = columnTag(this.#deps.databaseId, table, name);
       column = { name, all, tagOf: (value) => valueTag(all, value), usableAt: feed.barrier };
       columns.push(column);
     }
@@ -231,7 +236,7 @@ function rejectedWritesIn({ tables }: Catalogue): string | undefined {
     parts.some(({ loggedAs, identity }) => loggedAs !== null && identity?.length === 0),
   );
   const problem = "is published without a primary key, so PostgreSQL rejects UPDATE and DELETE";
-  return table && `${nameOf(table)} ${problem}; ${checkHint}`;
+  return table && `${qualifiedName(table)} ${problem}; ${checkHint}`;
 }
 
 /** Returns no key if its text could differ between a query and the WAL. */

@@ -4,7 +4,7 @@
 // time. A worker that is behind therefore publishes nothing, just like a dead one.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { type LogPosition, logPosition } from "../../changes/log-position.js";
+import { type LogPosition, parseLsn } from "../../changes/log-position.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Database } from "../../postgres/database.js";
 import type { NamespaceClient } from "../../sdk/namespace-client.js";
@@ -18,7 +18,7 @@ import {
   walEndQuery,
 } from "../../sdk/query-board.js";
 
-export type QueryHeartbeatParts = {
+export type QueryHeartbeatDeps = {
   readonly database: Pick<Database, "rows">;
   readonly databaseId: string;
   readonly items: NamespaceClient<unknown>;
@@ -47,22 +47,22 @@ const flushAfterMs = 50;
 const exactTtl = { ttlJitterPct: 0, graceMs: 0 };
 
 export class QueryHeartbeat {
-  readonly #parts: QueryHeartbeatParts;
+  readonly #deps: QueryHeartbeatDeps;
   #publishedId: string | undefined;
   #renewAt = 0;
 
-  constructor(parts: QueryHeartbeatParts) {
-    this.#parts = parts;
+  constructor(deps: QueryHeartbeatDeps) {
+    this.#deps = deps;
   }
 
   /** Runs until the signal is aborted. Never rejects. */
   async run(): Promise<void> {
-    const { signal, board, onError } = this.#parts;
+    const { signal, board, onError } = this.#deps;
     while (!signal.aborted) {
       const isReady = board() !== undefined;
       const next = delay(isReady ? heartbeatMs : pollMs, undefined, { ref: false });
       try {
-        if (isReady && (await this.#beat()) === "announced") await this.#beat();
+        if (isReady && (await this.#sendHeartbeat()) === "announced") await this.#sendHeartbeat();
         onError(undefined);
       } catch (error) {
         if (!signal.aborted) onError(error);
@@ -71,10 +71,10 @@ export class QueryHeartbeat {
     }
   }
 
-  async #beat(): Promise<"announced" | undefined> {
-    const { items, databaseId, maxStalenessMs, signal } = this.#parts;
+  async #sendHeartbeat(): Promise<"announced" | undefined> {
+    const { items, databaseId, maxStalenessMs, signal } = this.#deps;
     const expiresAt = performance.now() + maxStalenessMs;
-    const board = (await this.#catchUp(expiresAt)) ? this.#parts.board() : undefined;
+    const board = (await this.#catchUp(expiresAt)) ? this.#deps.board() : undefined;
     if (board === undefined) return undefined;
     await this.#publish(board);
     const ttl = Math.floor(expiresAt - performance.now());
@@ -91,10 +91,10 @@ export class QueryHeartbeat {
 
   /** Whether everything committed before this call was invalidated by the deadline. */
   async #catchUp(deadline: number): Promise<boolean> {
-    const { database, invalidated, signal } = this.#parts;
+    const { database, invalidated, signal } = this.#deps;
     const [row] = await database.rows<{ at: string; isStandby: boolean }>(visibleEndQuery);
     if (row === undefined) return false;
-    const end = logPosition(row.at);
+    const end = parseLsn(row.at);
     let flushAt = row.isStandby ? deadline : performance.now() + flushAfterMs;
     while (invalidated() < end) {
       if (performance.now() >= deadline) return false;
@@ -109,10 +109,10 @@ export class QueryHeartbeat {
   }
 
   async #publish(board: QueryBoard): Promise<void> {
-    const { items, databaseId, createNamespace, signal } = this.#parts;
+    const { items, databaseId, createNamespace, signal } = this.#deps;
     if (board.id === this.#publishedId && performance.now() < this.#renewAt) return;
     const key = boardKey(databaseId);
-    const options = { ttl: `${Math.max(boardTtlMs, this.#parts.maxStalenessMs)}ms`, signal };
+    const options = { ttl: `${Math.max(boardTtlMs, this.#deps.maxStalenessMs)}ms`, signal };
     const write = () => items.set(key, board, { ...options, ...exactTtl });
     const isNew = board.id !== this.#publishedId;
     this.#publishedId = undefined;
@@ -123,7 +123,7 @@ export class QueryHeartbeat {
       await createNamespace();
       await write();
     }
-    if (isNew) await this.#parts.onNewBoard?.(board);
+    if (isNew) await this.#deps.onNewBoard?.(board);
     this.#publishedId = board.id;
     this.#renewAt = performance.now() + boardRenewalMs;
   }

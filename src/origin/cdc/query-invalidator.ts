@@ -3,9 +3,9 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../../changes/change-feed.js";
-import { type LogPosition, logPosition, positionText } from "../../changes/log-position.js";
+import { formatLsn, type LogPosition, parseLsn } from "../../changes/log-position.js";
 import { Targets } from "../../changes/targets.js";
-import { type Database, databaseProblem } from "../../postgres/database.js";
+import { type Database, describeDbError } from "../../postgres/database.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { json } from "../../sdk/codec.js";
 import type { NamespaceClient } from "../../sdk/namespace-client.js";
@@ -14,7 +14,7 @@ import {
   databaseIdQuery,
   heartbeatKey,
   positionKey,
-  queriesName,
+  queriesNamespace,
   readersKey,
   standbyReadersKey,
   tableWideTags,
@@ -28,7 +28,7 @@ import { boardTtlMs, QueryHeartbeat, visibleEndQuery } from "./query-heartbeat.j
 import { QueryWatermark } from "./query-watermark.js";
 import { UnreadTables } from "./unread-tables.js";
 
-export type QueryInvalidatorParts = {
+export type QueryInvalidatorDeps = {
   readonly settings: Pick<OriginSettings, "queries" | "replicas" | "maxStalenessMs">;
   readonly database: Database;
   readonly client: CacheClient;
@@ -39,7 +39,7 @@ export type QueryInvalidatorParts = {
   readonly onWaiting: (subject: string, reason: string | undefined) => void;
 };
 
-const reviewMs = 1000;
+const pollIntervalMs = 1000;
 /**
  * Unrelated WAL advances the position too. While no writer waits, it is published at this interval.
  */
@@ -47,13 +47,13 @@ const idleIntervalMs = 200;
 
 export class QueryInvalidator implements Disposable {
   readonly board: QueryBoard;
-  readonly #parts: QueryInvalidatorParts;
-  readonly #id: string;
+  readonly #deps: QueryInvalidatorDeps;
+  readonly #databaseId: string;
   readonly #items: NamespaceClient<unknown>;
-  readonly #unread: UnreadTables;
+  readonly #unreadTables: UnreadTables;
   readonly #near: NearConfirmation;
   readonly #watermark: QueryWatermark;
-  readonly #end = new AbortController();
+  readonly #abort = new AbortController();
   /** The WAL position up to which the in-sync replicas have applied all invalidations. */
   #invalidated: LogPosition = 0n;
   /** The position up to which near caches have applied them too. */
@@ -70,20 +70,20 @@ export class QueryInvalidator implements Disposable {
   #hasStandbyReaders = false;
   #hasReplicas = false;
 
-  private constructor(parts: QueryInvalidatorParts, id: string) {
-    const { client, settings } = parts;
-    const { signal } = this.#end;
-    this.#parts = parts;
-    this.#id = id;
-    this.#items = client.namespace(queriesName, { codec: json<unknown>() });
+  private constructor(deps: QueryInvalidatorDeps, id: string) {
+    const { client, settings } = deps;
+    const { signal } = this.#abort;
+    this.#deps = deps;
+    this.#databaseId = id;
+    this.#items = client.namespace(queriesNamespace, { codec: json<unknown>() });
     // A heartbeat's TTL starts when it arrives, which may take another `max_staleness`.
-    this.#unread = new UnreadTables(Math.max(boardTtlMs, 2 * settings.maxStalenessMs));
-    this.board = new QueryBoard({ ...parts, databaseId: id, unread: this.#unread });
+    this.#unreadTables = new UnreadTables(Math.max(boardTtlMs, 2 * settings.maxStalenessMs));
+    this.board = new QueryBoard({ ...deps, databaseId: id, unread: this.#unreadTables });
     const key = watermarkKey(id);
     const remove = (): Promise<void> => {
       const targets = new Targets();
-      targets.addKey(queriesName, key);
-      return parts.invalidate(targets, signal);
+      targets.addKey(queriesNamespace, key);
+      return deps.invalidate(targets, signal);
     };
     const isNeeded = (): boolean => this.#hasStandbyReaders || this.#hasReplicas;
     const { epoch } = this.board;
@@ -106,10 +106,10 @@ export class QueryInvalidator implements Disposable {
   }
 
   /** Returns undefined if query caching is not configured. */
-  static async open(parts: QueryInvalidatorParts): Promise<QueryInvalidator | undefined> {
-    if (parts.settings.queries === undefined) return undefined;
-    const [row] = await parts.database.rows<Record<string, string>>(databaseIdQuery);
-    return new QueryInvalidator(parts, Object.values(row ?? {})[0] ?? "");
+  static async open(deps: QueryInvalidatorDeps): Promise<QueryInvalidator | undefined> {
+    if (deps.settings.queries === undefined) return undefined;
+    const [row] = await deps.database.rows<Record<string, string>>(databaseIdQuery);
+    return new QueryInvalidator(deps, Object.values(row ?? {})[0] ?? "");
   }
 
   /**
@@ -122,11 +122,11 @@ export class QueryInvalidator implements Disposable {
     for (const [namespace, targets] of batch.entries()) {
       const table = tableOfFeedNamespace(namespace);
       if (table === undefined) mapped.addEntry(namespace, targets);
-      else if (this.#unread.changed(table)) {
-        tags.push(...(targets.isWhole ? tableWideTags(this.#id, table) : targets.tags));
+      else if (this.#unreadTables.recordChange(table)) {
+        tags.push(...(targets.isWhole ? tableWideTags(this.#databaseId, table) : targets.tags));
       }
     }
-    await Promise.all([this.#parts.invalidate(mapped, signal), this.#sendTags(tags, end, signal)]);
+    await Promise.all([this.#deps.invalidate(mapped, signal), this.#sendTags(tags, end, signal)]);
   }
 
   /**
@@ -134,45 +134,45 @@ export class QueryInvalidator implements Disposable {
    * changes to paused tables, and those before this worker started.
    */
   async raiseWatermark(): Promise<void> {
-    const [row] = await this.#parts.database.rows<{ at: string }>(visibleEndQuery);
-    await this.#watermark.raise(logPosition(`${row?.at}`));
+    const [row] = await this.#deps.database.rows<{ at: string }>(visibleEndQuery);
+    await this.#watermark.raise(parseLsn(`${row?.at}`));
   }
 
   /** Call whenever the feed may have advanced. Only the worker that holds the slot has one. */
-  advanced(feed: ChangeFeed): void {
+  onAdvance(feed: ChangeFeed): void {
     if (!this.#isStarted) this.#start();
     this.#invalidated = feed.invalidated;
-    if (this.#hasTakenOver) this.#near.invalidated(feed.invalidated);
+    if (this.#hasTakenOver) this.#near.onInvalidated(feed.invalidated);
   }
 
   [Symbol.dispose](): void {
-    this.#end.abort();
+    this.#abort.abort();
   }
 
   #start(): void {
-    const { database, client, settings, onWaiting } = this.#parts;
+    const { database, client, settings, onWaiting } = this.#deps;
     this.#isStarted = true;
-    void this.#reviewRegularly();
+    void this.#pollReadersLoop();
     void new QueryHeartbeat({
       database,
-      databaseId: this.#id,
+      databaseId: this.#databaseId,
       items: this.#items,
       maxStalenessMs: settings.maxStalenessMs,
       board: () => this.board.current(),
       invalidated: () => this.#invalidated,
       onNewBoard: (board) => this.#prepareFor(board),
-      createNamespace: () => client.admin.createNamespace(queriesName, {}),
+      createNamespace: () => client.admin.createNamespace(queriesNamespace, {}),
       onError: (error) => {
-        const reason = `query caching is unavailable: ${databaseProblem(error)}`;
+        const reason = `query caching is unavailable: ${describeDbError(error)}`;
         onWaiting("heartbeat", error === undefined ? undefined : reason);
       },
-      signal: this.#end.signal,
+      signal: this.#abort.signal,
     }).run();
   }
 
   async #prepareFor({ tables, hasReplicas }: Board): Promise<void> {
     this.#hasReplicas = hasReplicas;
-    const { signal } = this.#end;
+    const { signal } = this.#abort;
     await this.raiseWatermark();
     // The namespace may not have existed before.
     await this.#watermark.renew();
@@ -180,13 +180,13 @@ export class QueryInvalidator implements Disposable {
     // Readers may still use the last worker's results, and changes had no column tags until the
     // board was built. So writers get no position before those results are gone.
     const options = { readMode: "linearizable", signal } as const;
-    if ((await this.#items.get(heartbeatKey(this.#id), options)) !== undefined) {
+    if ((await this.#items.get(heartbeatKey(this.#databaseId), options)) !== undefined) {
       const tracked = Object.keys(tables).filter((name) => typeof tables[name] === "object");
-      const tags = tracked.flatMap((table) => tableWideTags(this.#id, table));
+      const tags = tracked.flatMap((table) => tableWideTags(this.#databaseId, table));
       await this.#sendTags(tags, this.#invalidated, signal);
     }
     this.#hasTakenOver = true;
-    this.#near.invalidated(this.#invalidated);
+    this.#near.onInvalidated(this.#invalidated);
   }
 
   async #sendTags(tags: readonly string[], end: LogPosition, signal: AbortSignal): Promise<void> {
@@ -194,43 +194,43 @@ export class QueryInvalidator implements Disposable {
     await this.#watermark.raise(end);
     const targets = new Targets();
     await this.#near.send(tags, () => {
-      for (const tag of tags) targets.addTag(queriesName, tag);
-      return this.#parts.invalidate(targets, signal);
+      for (const tag of tags) targets.addTag(queriesNamespace, tag);
+      return this.#deps.invalidate(targets, signal);
     });
-    if (targets.size === 0) this.#parts.onInvalidated(tags.length);
+    if (targets.size === 0) this.#deps.onInvalidated(tags.length);
     this.#urgentUntil = performance.now() + idleIntervalMs;
   }
 
-  async #reviewRegularly(): Promise<void> {
-    const { signal } = this.#end;
+  async #pollReadersLoop(): Promise<void> {
+    const { signal } = this.#abort;
     while (!signal.aborted) {
       // The heartbeat reports an unavailable cache.
-      await this.#review().catch(() => undefined);
-      await delay(reviewMs, undefined, { ref: false });
+      await this.#pollReaders().catch(() => undefined);
+      await delay(pollIntervalMs, undefined, { ref: false });
     }
   }
 
-  async #review(): Promise<void> {
-    const { signal } = this.#end;
+  async #pollReaders(): Promise<void> {
+    const { signal } = this.#abort;
     // The last update may have failed or been evicted, with no change after it.
     this.#published = 0n;
     void this.#publishPosition();
-    const tables = this.#unread.candidates();
+    const tables = this.#unreadTables.candidates();
     const keys = [
-      writersKey(this.#id),
-      standbyReadersKey(this.#id),
-      ...tables.map((table) => readersKey(this.#id, table)),
+      writersKey(this.#databaseId),
+      standbyReadersKey(this.#databaseId),
+      ...tables.map((table) => readersKey(this.#databaseId, table)),
     ];
     const [writers, standbyReaders, ...readers] = await this.#items.getMany(keys, { signal });
     this.#hasWriters = writers !== undefined;
     this.#hasStandbyReaders = standbyReaders !== undefined;
     this.#watermark.renew().catch(() => undefined);
     const unread = new Set(tables.filter((_table, at) => readers[at] === undefined));
-    const changed = this.#unread.review(unread, performance.now());
-    if (changed.length > 0) this.board.statesChanged();
+    const changed = this.#unreadTables.updateStates(unread, performance.now());
+    if (changed.length > 0) this.board.onStatesChanged();
     // Frees the memory of results that will never be used again.
-    const paused = changed.filter((table) => this.#unread.stateOf(table) === "paused");
-    const tags = paused.flatMap((table) => tableWideTags(this.#id, table));
+    const paused = changed.filter((table) => this.#unreadTables.stateOf(table) === "paused");
+    const tags = paused.flatMap((table) => tableWideTags(this.#databaseId, table));
     if (tags.length > 0) await this.#items.invalidateTags(tags, { local: true, signal });
   }
 
@@ -240,7 +240,7 @@ export class QueryInvalidator implements Disposable {
   }
 
   async #publishPosition(): Promise<void> {
-    const { signal } = this.#end;
+    const { signal } = this.#abort;
     if (this.#isPublishing || signal.aborted || this.#published >= this.#confirmed) return;
     const now = performance.now();
     const isAwaited = this.#hasWriters || now < this.#urgentUntil;
@@ -253,7 +253,7 @@ export class QueryInvalidator implements Disposable {
     this.#isPublishing = true;
     this.#published = this.#confirmed;
     this.#publishedAt = performance.now();
-    const [key, value] = [positionKey(this.#id), positionText(this.#confirmed)];
+    const [key, value] = [positionKey(this.#databaseId), formatLsn(this.#confirmed)];
     await this.#items.set(key, value, { ttl: "1d", signal }).catch(() => undefined);
     this.#isPublishing = false;
     void this.#publishPosition();

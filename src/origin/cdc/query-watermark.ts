@@ -1,12 +1,12 @@
 // Publishes the watermark, against which applications check results from standbys. It may be absent
 // at any time, but must never be lower than a commit whose invalidation has begun.
 
-import { type LogPosition, positionText } from "../../changes/log-position.js";
+import { formatLsn, type LogPosition } from "../../changes/log-position.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { NamespaceClient } from "../../sdk/namespace-client.js";
 import type { Watermark } from "../../sdk/query-board.js";
 
-export type QueryWatermarkParts = {
+export type QueryWatermarkDeps = {
   readonly items: Pick<NamespaceClient<unknown>, "set">;
   readonly key: string;
   readonly epoch: string;
@@ -18,63 +18,64 @@ export type QueryWatermarkParts = {
 };
 
 /** A failover must not bring back an earlier value. */
-const replicated = { writeConcern: "insync", ttl: "1d", timeoutMs: 1000 } as const;
+const writeOptions = { writeConcern: "insync", ttl: "1d", timeoutMs: 1000 } as const;
 
 export class QueryWatermark {
-  readonly #parts: QueryWatermarkParts;
-  #wanted: LogPosition = 0n;
-  #covered: LogPosition = 0n;
+  readonly #deps: QueryWatermarkDeps;
+  #target: LogPosition = 0n;
+  #published: LogPosition = 0n;
   /** The version of the item, if this worker wrote it last. */
   #version: number | undefined;
   #isBlank = false;
   #writing: Promise<void> | undefined;
 
-  constructor(parts: QueryWatermarkParts) {
-    this.#parts = parts;
+  constructor(deps: QueryWatermarkDeps) {
+    this.#deps = deps;
   }
 
   /** Resolves once a lower watermark can no longer be read. */
   async raise(position: LogPosition): Promise<void> {
-    if (position > this.#wanted) this.#wanted = position;
-    while (!this.#isBlank && this.#covered < position) await this.renew();
+    if (position > this.#target) this.#target = position;
+    while (!this.#isBlank && this.#published < position) await this.renew();
   }
 
   /** Call regularly, since the item may be evicted. */
   renew(): Promise<void> {
-    this.#writing ??= this.#write(this.#wanted).finally(() => {
+    this.#writing ??= this.#write(this.#target).finally(() => {
       this.#writing = undefined;
     });
     return this.#writing;
   }
 
   async #write(position: LogPosition): Promise<void> {
-    const isNeeded = this.#parts.isNeeded();
+    const isNeeded = this.#deps.isNeeded();
     if (this.#isBlank && !isNeeded) return;
     this.#isBlank = false;
-    const isSafe = await (isNeeded ? this.#store(position) : this.#blank().then(() => true)).catch(
-      (error) => error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE",
-    );
+    const isSafe = await (isNeeded
+      ? this.#store(position)
+      : this.#writeBlank().then(() => true)
+    ).catch((error) => error instanceof CacheError && error.code === "UNKNOWN_NAMESPACE");
     // A full namespace rejects writes, which must not stop invalidations.
-    if (!isSafe) await this.#parts.remove();
-    this.#covered = position;
+    if (!isSafe) await this.#deps.remove();
+    this.#published = position;
     this.#isBlank = !isNeeded;
   }
 
   /** Returns the item's version. */
-  async #blank(): Promise<number> {
-    const { items, key, signal } = this.#parts;
-    return (await items.set(key, {}, { signal, ...replicated })).version;
+  async #writeBlank(): Promise<number> {
+    const { items, key, signal } = this.#deps;
+    return (await items.set(key, {}, { signal, ...writeOptions })).version;
   }
 
   /** Positions are written conditionally, because a write that timed out may still arrive. */
   async #store(position: LogPosition): Promise<boolean> {
-    const { items, key, epoch, signal } = this.#parts;
-    const [options, known] = [{ signal, ...replicated }, this.#version];
+    const { items, key, epoch, signal } = this.#deps;
+    const [options, lastVersion] = [{ signal, ...writeOptions }, this.#version];
     this.#version = undefined;
-    const ifVersion = known ?? (await this.#blank());
-    const watermark: Watermark = { epoch, position: positionText(position) };
+    const ifVersion = lastVersion ?? (await this.#writeBlank());
+    const watermark: Watermark = { epoch, position: formatLsn(position) };
     const { stored, version } = await items.set(key, watermark, { ifVersion, ...options });
     if (stored) this.#version = version;
-    return stored || (known !== undefined && this.#store(position));
+    return stored || (lastVersion !== undefined && this.#store(position));
   }
 }

@@ -69,7 +69,7 @@ export const taggedColumnsSql = `SELECT attname::text AS name, ${keyKindSql} AS 
 
 // Definitions are read as trees: pg_get_viewdef would wait for the locks of a migration. The first
 // nine kinds of SQLVALUEFUNCTION are CURRENT_DATE and its relatives.
-const relations = String.raw`
+const relationsSql = String.raw`
   WITH policy AS NOT MATERIALIZED (
     SELECT polrelid, refclassid, refobjid FROM pg_policy p
     JOIN pg_depend ON classid = 'pg_policy'::regclass AND objid = p.oid
@@ -120,18 +120,18 @@ const relations = String.raw`
     AND nspname <> ALL (ARRAY['information_schema', 'holdfast']) AND NOT nspname ^@ 'pg_'
   ORDER BY c.oid`;
 
-const kinds: Readonly<Record<string, string>> = {
+const reasonByKind: Readonly<Record<string, string>> = {
   v: "is a view; list its underlying tables instead",
   m: "is a materialized view, which logical replication does not cover",
   f: "is a foreign table, which logical replication does not cover",
 };
 
 export async function relationsOf(database: Database): Promise<readonly Relation[]> {
-  const rows = await database.rows<RelationRow>(relations);
+  const rows = await database.rows<RelationRow>(relationsSql);
   const byName = new Map(rows.map((one) => [one.name, one]));
   return rows.map((row) => {
     const { name, kind, isPart, isSecured, guards, isGuardedByCalls, sources, calls } = row;
-    const problem = isPart ? partitionReason : kinds[kind];
+    const problem = isPart ? partitionReason : reasonByKind[kind];
     const security = isSecured
       ? {
           guards: isGuardedByCalls ? ("any" as const) : guards,
@@ -145,7 +145,7 @@ export async function relationsOf(database: Database): Promise<readonly Relation
       name,
       problem,
       view,
-      changes: changesOf(name, byName),
+      changes: affectedTablesOf(name, byName),
       columns: row.columns.map(([column, type]): KeyColumn => [column, type]),
       unique: row.columns.flatMap(([column, , isUnique]) => (isUnique ? column : [])),
       security,
@@ -154,7 +154,7 @@ export async function relationsOf(database: Database): Promise<readonly Relation
 }
 
 /** The names of user-defined functions that a query may call, and that may write. */
-export async function writersOf(database: Database): Promise<readonly string[]> {
+export async function volatileFunctionsOf(database: Database): Promise<readonly string[]> {
   const functions = await database.rows<{ name: string }>(
     `SELECT DISTINCT lower(proname) AS name FROM pg_proc
      WHERE oid >= ${firstUserOid} AND provolatile = 'v' AND prorettype <> 'trigger'::regtype
@@ -164,16 +164,16 @@ export async function writersOf(database: Database): Promise<readonly string[]> 
 }
 
 /** All tables that a write to this table can also change; null means any table. */
-function changesOf(
+function affectedTablesOf(
   name: string,
   byName: ReadonlyMap<string, RelationRow>,
 ): readonly string[] | null {
-  const reached = new Set([name]);
-  for (const one of reached) {
+  const affected = new Set([name]);
+  for (const one of affected) {
     const { isTriggered = true, cascades = [] } = byName.get(one) ?? {};
     if (isTriggered) return null;
-    for (const other of cascades) reached.add(other);
+    for (const other of cascades) affected.add(other);
   }
-  reached.delete(name);
-  return [...reached];
+  affected.delete(name);
+  return [...affected];
 }

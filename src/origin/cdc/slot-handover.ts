@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
-import { connectionTo } from "../../postgres/database.js";
+import { connectionConfig } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
 
 const holdSeconds = 120;
@@ -24,7 +24,7 @@ export async function handOverSlot(
   url: string,
   slot: { readonly name: string; readonly as: string },
 ): Promise<void> {
-  const client = new pg.Client(connectionTo(url));
+  const client = new pg.Client(connectionConfig(url));
   client.on("error", () => undefined);
   const cancel = new AbortController();
   const timeout = delay(handoverMsMax, undefined, { signal: cancel.signal });

@@ -3,13 +3,13 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
-import { type LogPosition, logPosition } from "../../changes/log-position.js";
+import { type LogPosition, parseLsn } from "../../changes/log-position.js";
 import { clusterPrefix, historyPrefix, nextSlotStep, slotName } from "../../changes/slot-start.js";
 import type { Database, ListedSlot } from "../../postgres/database.js";
 import { type CatalogueQuery, fingerprintOf } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 
-export type SlotParts = {
+export type SlotDeps = {
   /** The connection that will stream. A temporary slot belongs to it. */
   readonly client: Client;
   readonly database: Database;
@@ -17,7 +17,7 @@ export type SlotParts = {
   /** The cache cluster's id. */
   readonly cacheId: string;
   /** The WAL position that this worker reached on earlier connections. */
-  readonly followed: LogPosition;
+  readonly resumePosition: LogPosition;
   /** The slot's new name, if the worker is resuming after a rename. */
   readonly renamed: string | undefined;
   /** Called once the server has begun creating a slot, which will report all later commits. */
@@ -51,7 +51,7 @@ const pollMs = 50;
 /** SQLSTATE codes for an active slot and a duplicate slot name. */
 const inUseCodes: ReadonlySet<unknown> = new Set(["55006", "42710"]);
 
-const waitingForPrimary =
+const waitingForPrimaryText =
   "the standby is waiting for the primary to log its running transactions; " +
   "if the primary is idle, run SELECT pg_log_standby_snapshot() there";
 
@@ -69,8 +69,8 @@ function inUseError(cause?: unknown): SlotInUse {
  * @throws {Error} when there is no such publication
  * @throws {SlotInUse} when another worker holds the slot or is creating it
  */
-export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
-  const { client, database, settings, cacheId, renamed } = parts;
+export async function openSlot(deps: SlotDeps): Promise<OpenSlot> {
+  const { client, database, settings, cacheId, renamed } = deps;
   const identified = await client.query<{ systemid: string; timeline: number; xlogpos: string }>(
     "IDENTIFY_SYSTEM",
   );
@@ -86,26 +86,28 @@ export async function openSlot(parts: SlotParts): Promise<OpenSlot> {
   const prefix = historyPrefix(settings.slot, history);
   const names = renamed === undefined ? [name] : [name, renamed];
   const mayBeRetained = await database.limitsSlots();
-  let { followed } = parts;
+  let { resumePosition } = deps;
   let created: LogPosition | undefined;
   for (;;) {
     const tempName = temporaryName(prefix);
     const existing =
       created === undefined ? await database.slot(names, prefix, tempName) : undefined;
     if (existing?.isActive) throw inUseError();
-    const end = logPosition(xlogpos);
-    switch (nextSlotStep({ existing, end, followed, isCreated: created !== undefined })) {
+    const end = parseLsn(xlogpos);
+    switch (
+      nextSlotStep({ existing, end, followed: resumePosition, isCreated: created !== undefined })
+    ) {
       case "drop":
         if (existing?.leftWith === undefined) await database.dropSlot(existing?.name ?? name);
         else await database.disconnect({ processID: existing.leftWith });
-        followed = 0n;
+        resumePosition = 0n;
         break;
       case "create":
-        created = await createSlot(parts, tempName);
+        created = await createSlot(deps, tempName);
         break;
       case "stream": {
         const isPersistent = existing !== undefined && existing.leftWith === undefined;
-        if (existing !== undefined && !isPersistent) await takeSlot(parts, existing, tempName);
+        if (existing !== undefined && !isPersistent) await takeSlot(deps, existing, tempName);
         const handoverName = (current: string) => slotName(settings.slot, history, current);
         return {
           name: isPersistent ? existing.name : tempName,
@@ -130,7 +132,7 @@ function temporaryName(prefix: string): string {
  * earlier mappings, and would retain WAL needlessly. Returns those that are unused.
  */
 export async function sweepSlots(
-  { database, settings, cacheId }: Pick<SlotParts, "database" | "settings" | "cacheId">,
+  { database, settings, cacheId }: Pick<SlotDeps, "database" | "settings" | "cacheId">,
   current: string,
   unusedBefore: ReadonlySet<string>,
 ): Promise<ReadonlySet<string>> {
@@ -145,7 +147,7 @@ export async function sweepSlots(
 
 /** Takes over the slot that a previous worker handed over. */
 async function takeSlot(
-  { client, database }: SlotParts,
+  { client, database }: SlotDeps,
   { name, leftWith: processID }: ListedSlot,
   tempName: string,
 ): Promise<void> {
@@ -163,8 +165,8 @@ async function takeSlot(
  * Creates a temporary slot, for which PostgreSQL waits until all current write transactions have
  * ended. Replication commands take no parameters; the name consists of plain letters.
  */
-async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> {
-  const { client, signal } = parts;
+async function createSlot(deps: SlotDeps, name: string): Promise<LogPosition> {
+  const { client, signal } = deps;
   const cancel = new AbortController();
   const slot = client.escapeIdentifier(name);
   const creating = client.query<{ consistent_point: string }>(
@@ -172,12 +174,12 @@ async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> 
   );
   try {
     const both = AbortSignal.any([signal, cancel.signal]);
-    const { rows } = await Promise.race([creating, reportSlot(parts, name, both)]);
-    return logPosition(rows[0]?.consistent_point ?? "0/0");
+    const { rows } = await Promise.race([creating, reportSlot(deps, name, both)]);
+    return parseLsn(rows[0]?.consistent_point ?? "0/0");
   } catch (error) {
     creating.catch(() => undefined);
     // While it waits, the server does not notice that its client has gone, and holds the name.
-    if (signal.aborted) await parts.database.disconnect(client).catch(() => undefined);
+    if (signal.aborted) await deps.database.disconnect(client).catch(() => undefined);
     throw slotError(error);
   } finally {
     cancel.abort();
@@ -185,8 +187,8 @@ async function createSlot(parts: SlotParts, name: string): Promise<LogPosition> 
 }
 
 /** @throws when the database is unreachable, or the signal is aborted */
-async function reportSlot(parts: SlotParts, name: string, signal: AbortSignal): Promise<never> {
-  const { client, database, onSlot, onWaiting } = parts;
+async function reportSlot(deps: SlotDeps, name: string, signal: AbortSignal): Promise<never> {
+  const { client, database, onSlot, onWaiting } = deps;
   do await delay(pollMs, undefined, { signal });
   while (!(await database.isServing(name, client)));
   if (!signal.aborted) onSlot();
@@ -194,12 +196,12 @@ async function reportSlot(parts: SlotParts, name: string, signal: AbortSignal): 
     await delay(reportMs, undefined, { signal });
     const writer = await database.oldestWriter();
     const isStandby = (await database.standbyRun()) !== undefined;
-    const reason = isStandby ? waitingForPrimary : writer && waitingFor(writer);
+    const reason = isStandby ? waitingForPrimaryText : writer && blockedByMessage(writer);
     if (reason !== undefined && !signal.aborted) onWaiting(reason);
   }
 }
 
 /** Formats the status message for a worker that a write transaction blocks. */
-export function waitingFor(writer: string): string {
+export function blockedByMessage(writer: string): string {
   return `waiting for a write transaction to end: ${writer}`;
 }

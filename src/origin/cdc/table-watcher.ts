@@ -5,9 +5,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { LogPosition } from "../../changes/log-position.js";
 import {
   type Catalogue,
-  gapOf,
   hasSameRows,
-  nameOf,
+  qualifiedName,
+  replicationProblem,
   type SchemaSnapshot,
 } from "../../changes/schema-snapshot.js";
 import {
@@ -16,31 +16,31 @@ import {
   nextWatchStep,
   type Visibility,
   visibility,
-  type WatchFacts,
+  type WatchState,
 } from "../../changes/table-watch.js";
 import { Targets } from "../../changes/targets.js";
 import type { Database } from "../../postgres/database.js";
-import { serverCode } from "../../postgres/server-errors.js";
-import { queriesName } from "../../sdk/query-board.js";
-import { fingerprintOf, inspect, neverFilled } from "../catalogue.js";
+import { sqlStateOf } from "../../postgres/server-errors.js";
+import { queriesNamespace } from "../../sdk/query-board.js";
+import { findAlwaysEmptyTables, fingerprintOf, readCatalogue } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
-import { type OpenSlot, waitingFor } from "./slot.js";
+import { blockedByMessage, type OpenSlot } from "./slot.js";
 
-export type TableWatcherParts = {
+export type TableWatcherDeps = {
   readonly database: Database;
   readonly settings: Pick<OriginSettings, "publication" | "tables" | "queries">;
   readonly slot: OpenSlot;
   /** The snapshot used to decode the log so far. */
   readonly catalogue: Catalogue;
   /** The previous stream's last snapshot, if this stream continues it. */
-  readonly before: Catalogue | undefined;
+  readonly previous: Catalogue | undefined;
   /** Switches WAL decoding to another schema snapshot. */
-  readonly read: (catalogue: Catalogue) => void;
+  readonly useSchema: (catalogue: Catalogue) => void;
   /** Whether all replicas have replayed the WAL up to a position. */
   readonly isReplayed: (position: LogPosition) => Promise<boolean>;
   readonly clear: (suspect: Targets) => Promise<void>;
   /** The tags of all cached results of queries that read a table. */
-  readonly queried: (table: SchemaSnapshot) => readonly string[];
+  readonly queryTagsOf: (table: SchemaSnapshot) => readonly string[];
   /** Called repeatedly while all earlier commits are invalidated. */
   readonly onFollowing: (gap: Gap | undefined) => void;
   /** Called when, in addition, no invalidation is pending for the current snapshot. */
@@ -60,7 +60,7 @@ export class SlotRenamed extends Error {
 /**
  * Milliseconds between table checks, and the maximum fraction of time that they take.
  */
-const pauseMs = 1000;
+const checkIntervalMs = 1000;
 const shareMax = 0.1;
 /** Milliseconds between checks for the end of transactions, and before they are reported. */
 const waitMsMin = 20;
@@ -70,7 +70,7 @@ const timeoutMs = 100;
 
 /** The SQLSTATE code for no free replication slot, and the retry delay. */
 const noFreeSlot = "53400";
-const slotMs = 5000;
+const slotRetryMs = 5000;
 const noFreeSlotText =
   "max_replication_slots is too small: " +
   "without a second free slot, the next worker must flush the namespaces";
@@ -86,24 +86,24 @@ type SnapshotPoint = {
 };
 
 export class TableWatcher {
-  readonly #parts: TableWatcherParts;
+  readonly #deps: TableWatcherDeps;
   #catalogue: Catalogue;
   /** Items that may be stale. */
-  #suspect = new Targets();
-  #facts: WatchFacts;
+  #maybeStale = new Targets();
+  #state: WatchState;
   #snapshotPoint: SnapshotPoint = { next: 0n, end: undefined };
   #snapshotAt = 0;
   #quickCheckMs = 0;
   /** When to retry after finding no free slot. */
-  #slotAt = 0;
+  #slotRetryAt = 0;
 
-  constructor(parts: TableWatcherParts) {
-    const { catalogue, slot } = parts;
-    this.#parts = parts;
+  constructor(deps: TableWatcherDeps) {
+    const { catalogue, slot } = deps;
+    this.#deps = deps;
     this.#catalogue = catalogue;
     const reach = visibility.everywhere;
     const cleared = slot.tables === catalogue.text ? reach : undefined;
-    this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
+    this.#state = { isChanged: false, reach, cleared, isNamed: this.#isSlotNameCurrent() };
   }
 
   /** The schema snapshot used to decode the WAL. */
@@ -114,12 +114,12 @@ export class TableWatcher {
   /** Whether the database may discard the WAL that was read. */
   get mayDiscardWal(): boolean {
     // No other worker uses a temporary slot, so none relies on its name.
-    return this.#parts.slot.isTemporary || mayDiscardWal(this.#facts);
+    return this.#deps.slot.isTemporary || mayDiscardWal(this.#state);
   }
 
   /** Whether the next worker can safely resume from this position. */
   get mayHandOver(): boolean {
-    return mayHandOver(this.#facts);
+    return mayHandOver(this.#state);
   }
 
   /**
@@ -127,39 +127,39 @@ export class TableWatcher {
    * @throws {SlotRenamed} when the stream must restart
    */
   async run(): Promise<never> {
-    const { slot, before } = this.#parts;
-    const isKnown = before !== undefined && slot.name === slot.nameFor(before.text);
-    if (this.#facts.cleared === undefined) await this.#compare(isKnown ? before : undefined);
+    const { slot, previous } = this.#deps;
+    const isKnown = previous !== undefined && slot.name === slot.nameFor(previous.text);
+    if (this.#state.cleared === undefined) await this.#compare(isKnown ? previous : undefined);
     for (;;) {
-      this.#parts.signal.throwIfAborted();
+      this.#deps.signal.throwIfAborted();
       await this.#step();
     }
   }
 
   async #step(): Promise<void> {
-    const { database, settings, read, clear } = this.#parts;
-    switch (nextWatchStep(this.#facts)) {
+    const { database, settings, useSchema, clear } = this.#deps;
+    switch (nextWatchStep(this.#state)) {
       case "read": {
         const before = this.#catalogue;
-        this.#catalogue = await inspect(database, settings);
-        read(this.#catalogue);
-        const gap = this.#gap();
-        if (gap !== undefined) this.#parts.onFollowing(gap);
+        this.#catalogue = await readCatalogue(database, settings);
+        useSchema(this.#catalogue);
+        const gap = this.#findGap();
+        if (gap !== undefined) this.#deps.onFollowing(gap);
         await this.#compare(before);
         return;
       }
       case "clear": {
-        const { reach } = this.#facts;
-        await clear(this.#suspect);
-        if (reach === visibility.everywhere) this.#suspect = new Targets();
-        this.#facts = { ...this.#facts, cleared: reach };
+        const { reach } = this.#state;
+        await clear(this.#maybeStale);
+        if (reach === visibility.everywhere) this.#maybeStale = new Targets();
+        this.#state = { ...this.#state, cleared: reach };
         return;
       }
       case "wait":
         await this.#wait();
         return;
       case "name":
-        if (performance.now() >= this.#slotAt) await this.#renameSlot();
+        if (performance.now() >= this.#slotRetryAt) await this.#renameSlot();
         await this.#awaitNextCheck();
         return;
       case "rest":
@@ -173,14 +173,14 @@ export class TableWatcher {
    * @throws {SlotRenamed} on success
    */
   async #renameSlot(): Promise<void> {
-    const { database, slot, onFollowing, onSettled, onWaiting } = this.#parts;
+    const { database, slot, onFollowing, onSettled, onWaiting } = this.#deps;
     const name = slot.nameFor(this.#catalogue.text) ?? slot.name;
     try {
       await database.keepSlot(slot.name, name);
     } catch (error) {
-      if (serverCode(error) !== noFreeSlot) throw error;
-      this.#slotAt = performance.now() + slotMs;
-      onFollowing(this.#gap());
+      if (sqlStateOf(error) !== noFreeSlot) throw error;
+      this.#slotRetryAt = performance.now() + slotRetryMs;
+      onFollowing(this.#findGap());
       onSettled(this.#catalogue);
       onWaiting(noFreeSlotText);
       return;
@@ -189,54 +189,54 @@ export class TableWatcher {
   }
 
   async #awaitNextCheck(): Promise<void> {
-    await this.#pause(Math.max(pauseMs, this.#quickCheckMs / shareMax));
+    await this.#sleep(Math.max(checkIntervalMs, this.#quickCheckMs / shareMax));
     await this.#quickCheck();
   }
 
   /** Determines which items a schema change may have made stale. */
   async #compare(before: Catalogue | undefined): Promise<void> {
-    const { database } = this.#parts;
+    const { database } = this.#deps;
     const { tables } = this.#catalogue;
     const oids = new Set(before?.tables.flatMap(({ parts }) => parts.map(({ oid }) => oid)));
     const parts = tables.flatMap((table) => table.parts.map(({ oid }) => oid));
     const added = before === undefined ? [] : parts.filter((oid) => !oids.has(oid));
-    const empty = await neverFilled(database, added);
-    this.#markSuspect(before, empty);
+    const empty = await findAlwaysEmptyTables(database, added);
+    this.#markStale(before, empty);
     this.#snapshotAt = performance.now();
     this.#snapshotPoint = { next: (await database.snapshot()).next, end: undefined };
     let reach: Visibility = visibility.everywhere;
-    const isSuspect = this.#suspect.size > 0;
+    const isSuspect = this.#maybeStale.size > 0;
     for (let isFirst = true; isSuspect; isFirst = false) {
-      if (!isFirst) await this.#pause(waitMsMin);
-      reach = await this.#reach();
+      if (!isFirst) await this.#sleep(waitMsMin);
+      reach = await this.#checkVisibility();
       if (reach === visibility.everywhere || this.#ageMs() > timeoutMs) break;
     }
     const cleared = isSuspect ? undefined : reach;
-    this.#facts = { isChanged: false, reach, cleared, isNamed: this.#hasName() };
+    this.#state = { isChanged: false, reach, cleared, isNamed: this.#isSlotNameCurrent() };
   }
 
   /** @param empty OIDs of the partitions that have never had a row */
-  #markSuspect(before: Catalogue | undefined, empty: ReadonlySet<string>): void {
-    const { settings, queried } = this.#parts;
-    const current = new Map(this.#catalogue.tables.map((one) => [nameOf(one), one]));
-    const old = new Map(before?.tables.map((one) => [nameOf(one), one]));
+  #markStale(before: Catalogue | undefined, empty: ReadonlySet<string>): void {
+    const { settings, queryTagsOf } = this.#deps;
+    const current = new Map(this.#catalogue.tables.map((one) => [qualifiedName(one), one]));
+    const old = new Map(before?.tables.map((one) => [qualifiedName(one), one]));
     const isSame = (name: string): boolean => {
       const [one, other] = [old.get(name), current.get(name)];
       return one !== undefined && other !== undefined && hasSameRows(one, other, empty);
     };
     for (const table of settings.tables) {
-      if (isSame(nameOf(table))) continue;
-      for (const { namespace } of table.mappings) this.#suspect.addWhole(namespace);
+      if (isSame(qualifiedName(table))) continue;
+      for (const { namespace } of table.mappings) this.#maybeStale.addNamespace(namespace);
     }
     // Applications do not cache queries on a new table until the worker tracks it.
     for (const [name, table] of before === undefined ? current : old) {
       if (isSame(name)) continue;
-      for (const tag of queried(table)) this.#suspect.addTag(queriesName, tag);
+      for (const tag of queryTagsOf(table)) this.#maybeStale.addTag(queriesNamespace, tag);
     }
   }
 
-  async #reach(): Promise<Visibility> {
-    const { database, isReplayed } = this.#parts;
+  async #checkVisibility(): Promise<Visibility> {
+    const { database, isReplayed } = this.#deps;
     const point = this.#snapshotPoint;
     if ((await database.snapshot()).oldest < point.next) return visibility.hidden;
     // Only now does the WAL contain all their commits, which the replicas must replay.
@@ -245,35 +245,35 @@ export class TableWatcher {
   }
 
   async #wait(): Promise<void> {
-    const { database, onWaiting } = this.#parts;
+    const { database, onWaiting } = this.#deps;
     const isLong = this.#ageMs() > reportMs;
-    await this.#pause(isLong ? pauseMs : waitMsMin);
-    const reach = await this.#reach();
-    this.#facts = { ...this.#facts, reach };
-    if (reach !== visibility.hidden && this.#facts.cleared === reach) this.#report();
+    await this.#sleep(isLong ? checkIntervalMs : waitMsMin);
+    const reach = await this.#checkVisibility();
+    this.#state = { ...this.#state, reach };
+    if (reach !== visibility.hidden && this.#state.cleared === reach) this.#report();
     if (!isLong) return;
     const writer = reach === visibility.hidden ? await database.oldestWriter() : undefined;
-    if (writer !== undefined) onWaiting(waitingFor(writer));
+    if (writer !== undefined) onWaiting(blockedByMessage(writer));
     await this.#quickCheck();
   }
 
   async #quickCheck(): Promise<void> {
-    const { database, settings } = this.#parts;
+    const { database, settings } = this.#deps;
     const startedAt = performance.now();
     const isChanged = (await fingerprintOf(database, settings)) !== this.#catalogue.text;
     this.#quickCheckMs = performance.now() - startedAt;
-    this.#facts = { ...this.#facts, isChanged };
+    this.#state = { ...this.#state, isChanged };
   }
 
   #report(): void {
-    this.#parts.onWaiting(undefined);
-    this.#parts.onFollowing(this.#gap());
-    this.#parts.onSettled(this.#catalogue);
+    this.#deps.onWaiting(undefined);
+    this.#deps.onFollowing(this.#findGap());
+    this.#deps.onSettled(this.#catalogue);
   }
 
-  #gap(): Gap | undefined {
-    const { tables: named } = this.#parts.settings;
-    const reasons = this.#catalogue.tables.slice(0, named.length).map(gapOf);
+  #findGap(): Gap | undefined {
+    const { tables: named } = this.#deps.settings;
+    const reasons = this.#catalogue.tables.slice(0, named.length).map(replicationProblem);
     const [reason] = reasons.filter((one) => one !== undefined);
     if (reason === undefined) return undefined;
     const tables = named.filter((_table, at) => reasons[at] !== undefined);
@@ -282,8 +282,8 @@ export class TableWatcher {
   }
 
   /** Whether the slot's name matches the snapshot. A temporary slot's name need not match. */
-  #hasName(): boolean {
-    const { slot } = this.#parts;
+  #isSlotNameCurrent(): boolean {
+    const { slot } = this.#deps;
     const name = slot.nameFor(this.#catalogue.text);
     return name === undefined || name === slot.name;
   }
@@ -292,7 +292,7 @@ export class TableWatcher {
     return performance.now() - this.#snapshotAt;
   }
 
-  #pause(ms: number): Promise<void> {
-    return delay(ms, undefined, { signal: this.#parts.signal });
+  #sleep(ms: number): Promise<void> {
+    return delay(ms, undefined, { signal: this.#deps.signal });
   }
 }

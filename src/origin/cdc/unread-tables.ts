@@ -47,7 +47,7 @@ export class UnreadTables {
   }
 
   /** Counts a batch of changes, and returns whether it must be invalidated. */
-  changed(name: string): boolean {
+  recordChange(name: string): boolean {
     let table = this.#tables.get(name);
     table ??= { state: "active", since: 0, busyAt: 0, changes: 0, generation: 0 };
     this.#tables.set(name, table);
@@ -66,7 +66,7 @@ export class UnreadTables {
    * Call about once a second. Returns the tables whose state changed.
    * @param unread the {@link candidates} without readers
    */
-  review(unread: ReadonlySet<string>, now: number): string[] {
+  updateStates(unread: ReadonlySet<string>, now: number): string[] {
     const changed: string[] = [];
     for (const [name, table] of this.#tables) {
       if (table.changes >= busyMin) table.busyAt = now;
@@ -84,9 +84,9 @@ export class UnreadTables {
   }
 }
 
-function nextState(state: TableState, shouldPause: boolean, isKnownToAll: boolean): TableState {
-  if (state === "resuming") return isKnownToAll ? "active" : state;
+function nextState(state: TableState, shouldPause: boolean, hasPropagated: boolean): TableState {
+  if (state === "resuming") return hasPropagated ? "active" : state;
   if (state === "paused") return shouldPause ? state : "resuming";
   if (!shouldPause) return "active";
-  return state === "draining" && isKnownToAll ? "paused" : "draining";
+  return state === "draining" && hasPropagated ? "paused" : "draining";
 }

@@ -7,21 +7,21 @@ export type OriginFinding = {
   /** The fix as SQL, or as a comment if SQL cannot fix it. */
   readonly cure: string;
   /** If false, a worker can run without the fix, in a degraded way. */
-  readonly isNeeded: boolean;
+  readonly isRequired: boolean;
 };
 
-export function needed(problem: string, fix: string): OriginFinding {
-  return { problem, cure: fix, isNeeded: true };
+export function requirement(problem: string, fix: string): OriginFinding {
+  return { problem, cure: fix, isRequired: true };
 }
 
 export function recommendation(problem: string, fix: string): OriginFinding {
-  return { problem, cure: fix, isNeeded: false };
+  return { problem, cure: fix, isRequired: false };
 }
 
 export function quoted(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
-export function tableInSql(name: { readonly schema: string; readonly table: string }): string {
+export function quoteTable(name: { readonly schema: string; readonly table: string }): string {
   return `${quoted(name.schema)}.${quoted(name.table)}`;
 }

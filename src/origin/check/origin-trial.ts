@@ -3,16 +3,16 @@
 // back. Short timeouts keep it from blocking other sessions.
 
 import type { ClientConfig, PoolClient } from "pg";
-import { connectionTo, type Database, databaseProblem } from "../../postgres/database.js";
+import { connectionConfig, type Database, describeDbError } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
-import { serverCode } from "../../postgres/server-errors.js";
+import { sqlStateOf } from "../../postgres/server-errors.js";
 import type { MappedTable, OriginSettings } from "../origin-options.js";
-import { hidesRows } from "../row-security.js";
-import { fenceTables } from "../sources/fence.js";
+import { mayHideRows } from "../row-security.js";
+import { fenceTablesSql } from "../sources/fence.js";
 import { TableRows } from "../sources/table-rows.js";
-import { needed, type OriginFinding, quoted, recommendation, tableInSql } from "./finding.js";
+import { type OriginFinding, quoted, quoteTable, recommendation, requirement } from "./finding.js";
 
-export type DryRunParts = {
+export type DryRunDeps = {
   readonly pg: Pg;
   readonly database: Database;
   readonly url: string;
@@ -24,19 +24,21 @@ export type DryRunParts = {
 const lockMsMax = 1000;
 const statementMsMax = 3000;
 const slotMsMax = 5000;
-const limits =
+const timeoutsSql =
   `SET LOCAL lock_timeout = ${lockMsMax}; ` + `SET LOCAL statement_timeout = ${statementMsMax}`;
 
 /** Tests the replication connection. */
-export async function replicationFindings(parts: DryRunParts): Promise<OriginFinding[]> {
-  const { pg, database, url } = parts;
+export async function replicationFindings(deps: DryRunDeps): Promise<OriginFinding[]> {
+  const { pg, database, url } = deps;
   const findings: OriginFinding[] = [];
   if (await database.isPooled()) {
     const problem =
       "the connection goes through a pooler, which does not support logical replication";
-    return [needed(problem, "-- set postgres to the database server itself, not to its pooler")];
+    return [
+      requirement(problem, "-- set postgres to the database server itself, not to its pooler"),
+    ];
   }
-  const config = { ...connectionTo(url), replication: "database" } as ClientConfig;
+  const config = { ...connectionConfig(url), replication: "database" } as ClientConfig;
   const client = new pg.Client({ ...config, query_timeout: slotMsMax });
   client.on("error", () => undefined);
   try {
@@ -46,7 +48,7 @@ export async function replicationFindings(parts: DryRunParts): Promise<OriginFin
       `CREATE_REPLICATION_SLOT ${slot} TEMPORARY LOGICAL pgoutput NOEXPORT_SNAPSHOT`,
     );
   } catch (error) {
-    const timedOut = serverCode(error) === undefined && !client.connection.stream.destroyed;
+    const timedOut = sqlStateOf(error) === undefined && !client.connection.stream.destroyed;
     if (timedOut) {
       await database.disconnect(client);
       const [cause, fix] =
@@ -56,9 +58,9 @@ export async function replicationFindings(parts: DryRunParts): Promise<OriginFin
       const problem = `timed out creating a replication slot: PostgreSQL is waiting for ${cause}`;
       findings.push(recommendation(problem, fix));
     } else {
-      const reason = databaseProblem(error);
+      const reason = describeDbError(error);
       const fix = "-- the worker needs a direct connection to the server with replication=database";
-      findings.push(needed(`cannot start logical replication: ${reason}`, fix));
+      findings.push(requirement(`cannot start logical replication: ${reason}`, fix));
     }
   }
   // The slot is dropped when its connection closes.
@@ -72,22 +74,22 @@ export async function replicationFindings(parts: DryRunParts): Promise<OriginFin
  * written now
  */
 export async function rowFindings(
-  parts: DryRunParts,
+  deps: DryRunDeps,
   { tables }: Pick<OriginSettings, "tables">,
   written: ReadonlySet<string> | undefined,
 ): Promise<OriginFinding[]> {
   const findings: OriginFinding[] = [];
   for (const table of tables) {
     const isWritten = table.mappings.some(({ namespace }) => written?.has(namespace));
-    const granted = await privilegesOf(parts, table);
+    const granted = await privilegesOf(deps, table);
     // Missing tables are reported elsewhere.
     if (granted === undefined) continue;
-    const missing = privilegeFindings(parts, table, granted, isWritten);
+    const missing = privilegeFindings(deps, table, granted, isWritten);
     findings.push(...missing);
     if (isWritten) findings.push(...indexFindings(table, granted, written));
-    if (await hidesRows(parts.database, table))
-      findings.push(rowSecurityFix(parts, table, isWritten));
-    else if (missing.length === 0) findings.push(...(await tryRow(parts, table, written)));
+    if (await mayHideRows(deps.database, table))
+      findings.push(rowSecurityFix(deps, table, isWritten));
+    else if (missing.length === 0) findings.push(...(await tryRow(deps, table, written)));
   }
   return findings;
 }
@@ -103,13 +105,14 @@ type Privileges = {
 };
 
 async function privilegesOf(
-  { database }: DryRunParts,
+  { database }: DryRunDeps,
   { schema, table }: MappedTable,
 ): Promise<Privileges | undefined> {
-  const may = (granted: string) => `has_table_privilege(c.oid, '${granted}') AS ${granted}`;
+  const privilegeSql = (granted: string) =>
+    `has_table_privilege(c.oid, '${granted}') AS ${granted}`;
   const [privileges] = await database.rows<Privileges>(
     `SELECT has_schema_privilege(n.oid, 'USAGE') AS usage,
-       ${["select", "insert", "update", "delete"].map(may).join(", ")},
+       ${["select", "insert", "update", "delete"].map(privilegeSql).join(", ")},
        COALESCE((SELECT jsonb_agg(ARRAY(SELECT attname FROM pg_attribute
            WHERE attrelid = c.oid AND attnum = ANY ((i.indkey::int2[])[0 : i.indnkeyatts - 1])))
          FROM pg_index i WHERE indrelid = c.oid AND indisunique AND indimmediate AND indisvalid
@@ -122,27 +125,27 @@ async function privilegesOf(
 }
 
 function privilegeFindings(
-  { role }: DryRunParts,
+  { role }: DryRunDeps,
   table: MappedTable,
   granted: Privileges,
   isWritten: boolean,
 ): OriginFinding[] {
   const findings: OriginFinding[] = [];
-  const name = tableInSql(table);
-  const to = `TO ${quoted(role)}; -- as the owner`;
+  const name = quoteTable(table);
+  const grantee = `TO ${quoted(role)}; -- as the owner`;
   if (!granted.usage) {
     const schema = quoted(table.schema);
     const problem = `the worker's role lacks USAGE on schema ${schema}`;
-    findings.push(needed(problem, `GRANT USAGE ON SCHEMA ${schema} ${to}`));
+    findings.push(requirement(problem, `GRANT USAGE ON SCHEMA ${schema} ${grantee}`));
   }
   const changes = (["insert", "update", "delete"] as const).filter((one) => !granted[one]);
   if (isWritten && changes.length > 0) {
     const all = [...(granted.select ? [] : ["select"]), ...changes].join(", ");
     const problem = `the worker's role lacks ${all.toUpperCase()} on ${name}, which writes require`;
-    findings.push(needed(problem, `GRANT ${all.toUpperCase()} ON ${name} ${to}`));
+    findings.push(requirement(problem, `GRANT ${all.toUpperCase()} ON ${name} ${grantee}`));
   } else if (!granted.select) {
     const problem = `the worker's role lacks SELECT on ${name}, which loads and inspections need`;
-    findings.push(recommendation(problem, `GRANT SELECT ON ${name} ${to}`));
+    findings.push(recommendation(problem, `GRANT SELECT ON ${name} ${grantee}`));
   }
   return findings;
 }
@@ -152,7 +155,7 @@ function indexFindings(
   { unique }: Privileges,
   written: ReadonlySet<string> | undefined,
 ): OriginFinding[] {
-  const name = tableInSql(table);
+  const name = quoteTable(table);
   const textOf = (columns: readonly string[]) => JSON.stringify([...new Set(columns)].sort());
   const uniqueTexts = new Set(unique.map(textOf));
   const fixes = table.mappings.flatMap(({ namespace, key }) => {
@@ -161,7 +164,7 @@ function indexFindings(
     return `CREATE UNIQUE INDEX ON ${name} (${[...new Set(key.columns)].map(quoted).join(", ")});`;
   });
   const problem = `${name} has no unique index on the key columns, which writes require`;
-  return [...new Set(fixes)].map((fix) => needed(problem, fix));
+  return [...new Set(fixes)].map((fix) => requirement(problem, fix));
 }
 
 /** Runs `work` in a transaction that is rolled back. Returns the server's error, if any. */
@@ -173,7 +176,7 @@ async function errorOfDryRun(
   const outcome = await database
     .transaction(
       async (client) => {
-        await client.query(limits);
+        await client.query(timeoutsSql);
         await work(client);
         throw rollback;
       },
@@ -181,31 +184,31 @@ async function errorOfDryRun(
     )
     .catch((error: unknown) => error);
   if (outcome === rollback) return undefined;
-  if (serverCode(outcome) === undefined && !(outcome instanceof RangeError)) throw outcome;
+  if (sqlStateOf(outcome) === undefined && !(outcome instanceof RangeError)) throw outcome;
   return outcome;
 }
 
 function rowSecurityFix(
-  { role }: DryRunParts,
+  { role }: DryRunDeps,
   table: MappedTable,
   isWritten: boolean,
 ): OriginFinding {
-  const name = tableInSql(table);
+  const name = quoteTable(table);
   const problem = `row-level security may hide rows of ${name} from the worker's role`;
   const kind = isWritten ? "" : "FOR SELECT ";
   const checks = isWritten ? " WITH CHECK (true)" : "";
   const policy = `CREATE POLICY ${quoted(`holdfast_${role}`)} ON ${name}`;
   const fix = `${policy} ${kind}TO ${quoted(role)} USING (true)${checks};`;
-  return needed(`${problem}, so loading them fails`, fix);
+  return requirement(`${problem}, so loading them fails`, fix);
 }
 
 /** Reads a row as the worker would and, if items are written, writes it back unchanged. */
 async function tryRow(
-  { pg, database }: DryRunParts,
+  { pg, database }: DryRunDeps,
   table: MappedTable,
   written: ReadonlySet<string> | undefined,
 ): Promise<OriginFinding[]> {
-  const name = tableInSql(table);
+  const name = quoteTable(table);
   const readError = await errorOfDryRun(database, (client) => {
     return client.query(`SELECT FROM ${name} LIMIT 1`);
   });
@@ -216,7 +219,7 @@ async function tryRow(
     await rows.prepare();
     const writeError = await errorOfDryRun(database, (client) => rows.dryRun(client));
     // A missing index has already been reported.
-    if (writeError === undefined || serverCode(writeError) === "42P10") continue;
+    if (writeError === undefined || sqlStateOf(writeError) === "42P10") continue;
     return [findingFor(`write items of ${namespace} to ${name}`, writeError)];
   }
   return [];
@@ -225,15 +228,15 @@ async function tryRow(
 /** Lock conflicts and overload are transient, so they yield only a recommendation. */
 function findingFor(what: string, error: unknown): OriginFinding {
   const reason = error instanceof Error ? error.message : String(error);
-  const isTransient = /^(?:40|53|55|57)/.test(serverCode(error) ?? "");
+  const isTransient = /^(?:40|53|55|57)/.test(sqlStateOf(error) ?? "");
   const problem = `the worker's role cannot ${what}: ${reason}`;
   return isTransient
     ? recommendation(problem, "-- this may be temporary; run the check again later")
-    : needed(problem, "-- change the table or the mapping");
+    : requirement(problem, "-- change the table or the mapping");
 }
 
 /** Checks that the worker can use or create the fencing tables that `write_behind` needs. */
-export async function fenceFindings({ database, role }: DryRunParts): Promise<OriginFinding[]> {
+export async function fenceFindings({ database, role }: DryRunDeps): Promise<OriginFinding[]> {
   const [row] = await database.rows<{ exist: boolean; usable: boolean }>(
     `WITH its AS (
        SELECT relname AS name, has_schema_privilege(relnamespace, 'USAGE')
@@ -250,12 +253,12 @@ export async function fenceFindings({ database, role }: DryRunParts): Promise<Or
        ) AS usable FROM its`,
   );
   if (row === undefined || row.usable) return [];
-  const to = `TO ${quoted(role)};`;
+  const grantee = `TO ${quoted(role)};`;
   const grants = [
-    `GRANT USAGE ON SCHEMA holdfast ${to}`,
-    `GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA holdfast ${to}`,
+    `GRANT USAGE ON SCHEMA holdfast ${grantee}`,
+    `GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA holdfast ${grantee}`,
   ];
   const verb = row.exist ? "use" : "create";
   const problem = `the worker's role lacks privileges to ${verb} the write-behind tables`;
-  return [needed(problem, [fenceTables, ...grants].join("\n"))];
+  return [requirement(problem, [fenceTablesSql, ...grants].join("\n"))];
 }

@@ -3,10 +3,10 @@
 // PostgreSQL reject a write, on a current table or a later one.
 
 import type { Database } from "../../postgres/database.js";
-import { snapshotOf } from "../catalogue.js";
+import { querySchema } from "../catalogue.js";
 import { taggedColumnsSql } from "../cdc/relations.js";
 import { isSameTable, type OriginSettings } from "../origin-options.js";
-import { needed, type OriginFinding, quoted, recommendation, tableInSql } from "./finding.js";
+import { type OriginFinding, quoted, quoteTable, recommendation, requirement } from "./finding.js";
 
 type TableRow = {
   readonly schema: string;
@@ -24,7 +24,7 @@ type TableRow = {
   readonly mayBeFull: boolean;
 };
 
-const everyTable = `
+const allTablesSql = `
   SELECT nspname AS schema, relname AS "table", c.oid::text AS oid,
     COALESCE(pg_partition_root(c.oid)::oid, c.oid)::text AS root, relkind = 'p' AS "isPartitioned",
     EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisprimary AND indimmediate)
@@ -49,7 +49,7 @@ export async function queryFindings(
   { publication, queries }: Pick<OriginSettings, "publication" | "queries">,
 ): Promise<readonly OriginFinding[]> {
   if (queries === undefined) return [];
-  const tables = await database.rows<TableRow>(everyTable);
+  const tables = await database.rows<TableRow>(allTablesSql);
   if (queries === "all") {
     const findings = await publicationFindings(database, publication, tables);
     return [...findings, ...tables.flatMap(oldValueFindings)];
@@ -66,7 +66,7 @@ async function publicationFindings(
   publication: string,
   tables: readonly TableRow[],
 ): Promise<OriginFinding[]> {
-  const catalogue = await snapshotOf(database, { publication, tables: [], queries: "all" });
+  const catalogue = await querySchema(database, { publication, tables: [], queries: "all" });
   const parts = new Map(catalogue.tables.map((one) => [one.oid, one.parts]));
   const published = new Set(
     [...parts.values()].flat().flatMap(({ oid, loggedAs }) => (loggedAs === null ? [] : oid)),
@@ -79,15 +79,18 @@ async function publicationFindings(
     }),
   );
   const findings = tables.flatMap((one) => {
-    const name = tableInSql(one);
+    const name = quoteTable(one);
     if (published.has(one.oid) && isKeyless(one)) {
       const problem = `${name} has no primary key, so PostgreSQL rejects its updates and deletes`;
-      return needed(problem, one.mayBeFull ? fullIdentity(one) : `-- give ${name} a primary key`);
+      return requirement(
+        problem,
+        one.mayBeFull ? fullIdentitySql(one) : `-- give ${name} a primary key`,
+      );
     }
     const problem = `${name} has no primary key, so it cannot be published as it is`;
     if (unsafe.has(one.oid)) return recommendation(problem, `-- give ${name} a primary key`);
     return isKeyless(one) && !unsafe.has(one.root)
-      ? recommendation(problem, fullIdentity(one))
+      ? recommendation(problem, fullIdentitySql(one))
       : [];
   });
   const exists = "SELECT FROM pg_publication WHERE pubname = $1";
@@ -97,15 +100,15 @@ async function publicationFindings(
     if (oid !== root || unsafe.has(oid) || own.some((part) => unsafe.has(part.oid))) return false;
     return !isPresent || own.some((part) => part.isLogged && !published.has(part.oid));
   });
-  const list = missing.map(tableInSql).join(", ");
+  const list = missing.map(quoteTable).join(", ");
   if (!isPresent) {
     // FOR ALL TABLES would include later tables that have no primary key.
     const what = `${list && `FOR TABLE ${list} `}WITH (publish_via_partition_root = true)`;
     const fix = `CREATE PUBLICATION ${quoted(publication)} ${what};`;
     // A user who applies only the required fixes must not publish a table without a replica
     // identity.
-    const first = findings.map((one) => ({ ...one, isNeeded: !one.cure.startsWith("--") }));
-    return [...first, needed(`publication ${publication} does not exist`, fix)];
+    const first = findings.map((one) => ({ ...one, isRequired: !one.cure.startsWith("--") }));
+    return [...first, requirement(`publication ${publication} does not exist`, fix)];
   }
   if (missing.length === 0) return findings;
   const problem = `queries that read ${list} are not cached: the publication omits these tables`;
@@ -118,17 +121,17 @@ function oldValueFindings(table: TableRow): OriginFinding[] {
   const lacking = identity?.length ? tagged.filter((name) => !identity.includes(name)) : [];
   if (lacking.length === 0) return [];
   const problem =
-    `the WAL lacks the old values of ${lacking.join(", ")} in ${tableInSql(table)}, ` +
+    `the WAL lacks the old values of ${lacking.join(", ")} in ${quoteTable(table)}, ` +
     "so each update or delete invalidates all queries that select by them";
   const byIndex =
     "-- create a unique index with these columns and the primary key, for REPLICA IDENTITY";
-  return [recommendation(problem, mayBeFull ? fullIdentity(table) : byIndex)];
+  return [recommendation(problem, mayBeFull ? fullIdentitySql(table) : byIndex)];
 }
 
 function isKeyless({ isPartitioned, identity }: TableRow): boolean {
   return !isPartitioned && identity?.length === 0;
 }
 
-function fullIdentity(table: TableRow): string {
-  return `ALTER TABLE ${tableInSql(table)} REPLICA IDENTITY FULL;`;
+function fullIdentitySql(table: TableRow): string {
+  return `ALTER TABLE ${quoteTable(table)} REPLICA IDENTITY FULL;`;
 }

@@ -3,7 +3,7 @@
 import type { Database } from "../../postgres/database.js";
 import { type OriginFinding, quoted } from "./finding.js";
 
-export type Server = {
+export type ServerSettings = {
   readonly version: number;
   readonly role: string;
   readonly is_replica: boolean;
@@ -29,10 +29,10 @@ const managedSettings = {
   azure: "set the server parameter wal_level = logical, then restart",
 } as const;
 
-const restart = "-- then restart the server";
+const restartHint = "-- then restart the server";
 
 /** Reported by both the check and the worker. */
-export const anyStandby = {
+export const wildcardStandby = {
   problem:
     "synchronous_standby_names contains *, so a commit may briefly treat a " +
     "worker as a synchronous standby",
@@ -40,31 +40,32 @@ export const anyStandby = {
 } as const;
 
 /** Lists unmet server requirements, each with the SQL or provider setting that fixes it. */
-export function serverFindings(server: Server): OriginFinding[] {
+export function serverFindings(server: ServerSettings): OriginFinding[] {
   const findings: OriginFinding[] = [];
-  const need = (problem: string, fix: string, isNeeded = true): void => {
-    findings.push({ problem, cure: fix, isNeeded });
+  const addFinding = (problem: string, fix: string, isRequired = true): void => {
+    findings.push({ problem, cure: fix, isRequired });
   };
   const { managed } = server;
-  if (server.version < versionMin) need("PostgreSQL is older than 13", "-- upgrade the server");
+  if (server.version < versionMin)
+    addFinding("PostgreSQL is older than 13", "-- upgrade the server");
   if (server.is_replica && server.version < standbyVersionMin) {
     const problem = "the database is a standby, and following one requires PostgreSQL 16 or later";
-    need(problem, "-- connect to the primary database instead");
+    addFinding(problem, "-- connect to the primary database instead");
   } else if (server.is_replica && !server.has_feedback) {
     const problem = "hot_standby_feedback is off, so a VACUUM on the primary can destroy the slot";
-    need(problem, "ALTER SYSTEM SET hot_standby_feedback = on; SELECT pg_reload_conf();");
+    addFinding(problem, "ALTER SYSTEM SET hot_standby_feedback = on; SELECT pg_reload_conf();");
   }
   if (server.wal_level !== "logical") {
     const fix =
       managed === null
-        ? `ALTER SYSTEM SET wal_level = 'logical'; ${restart}`
+        ? `ALTER SYSTEM SET wal_level = 'logical'; ${restartHint}`
         : `-- ${managedSettings[managed]}`;
-    need(`wal_level is ${server.wal_level}, not logical`, fix);
+    addFinding(`wal_level is ${server.wal_level}, not logical`, fix);
   }
   if (!server.may_replicate) {
     const role = quoted(server.role);
     const grant = managed === "rds" ? `GRANT rds_replication TO ${role};` : undefined;
-    need(
+    addFinding(
       `role ${server.role} lacks the REPLICATION privilege`,
       grant ?? `ALTER ROLE ${role} REPLICATION;`,
     );
@@ -72,9 +73,12 @@ export function serverFindings(server: Server): OriginFinding[] {
   if (server.slots_left < 2) {
     const fix =
       managed === null
-        ? `ALTER SYSTEM SET max_replication_slots = ${server.slots_max + 10}; ${restart}`
+        ? `ALTER SYSTEM SET max_replication_slots = ${server.slots_max + 10}; ${restartHint}`
         : "-- raise max_replication_slots in the instance's parameters";
-    need(`only ${server.slots_left} replication slots are free; a worker needs 2 to start`, fix);
+    addFinding(
+      `only ${server.slots_left} replication slots are free; a worker needs 2 to start`,
+      fix,
+    );
   }
   if (server.slot_limit < 0) {
     const fix =
@@ -83,16 +87,16 @@ export function serverFindings(server: Server): OriginFinding[] {
         : "-- set max_slot_wal_keep_size in the instance's parameters, for example to 10 GB";
     const problem =
       "max_slot_wal_keep_size is unlimited, so a slot could fill the disk; workers therefore";
-    need(`${problem} use temporary slots, and each start flushes the namespaces`, fix, false);
+    addFinding(`${problem} use temporary slots, and each start flushes the namespaces`, fix, false);
   }
   if (server.has_any_standby) {
-    need(anyStandby.problem, anyStandby.cure, false);
+    addFinding(wildcardStandby.problem, wildcardStandby.cure, false);
   }
   return findings;
 }
 
-export async function serverOf(database: Database): Promise<Server> {
-  const [server] = await database.rows<Server>(`
+export async function readServerSettings(database: Database): Promise<ServerSettings> {
+  const [server] = await database.rows<ServerSettings>(`
     SELECT current_setting('server_version_num')::int AS version,
       current_user AS role,
       pg_is_in_recovery() AS is_replica,

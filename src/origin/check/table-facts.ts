@@ -32,7 +32,7 @@ export type RootTable = {
 export type TableContext = {
   readonly table: MappedTable;
   readonly snapshot: SchemaSnapshot;
-  readonly top: RootTable;
+  readonly root: RootTable;
   readonly publication: Publication | undefined;
 };
 
@@ -43,7 +43,7 @@ export function mappedColumns({ table }: Pick<TableContext, "table">): readonly 
 }
 
 /** Qualifies a name with the schema `public`, which schema snapshots omit. */
-export function qualified(name: string): string {
+export function qualify(name: string): string {
   return /^"(?:[^"]|"")*"$/.test(name) ? `"public".${name}` : name;
 }
 
@@ -52,7 +52,7 @@ export function plain(name: string): string {
   return name.replace(/"([a-z_][a-z0-9_]*)"/g, "$1");
 }
 
-const absent: RootTable = {
+const missingTable: RootTable = {
   ...{ kind: null, is_full: null, published: null, listed: null },
   ...{ has_generated: false, unlogged: [], narrow: [] },
 };
@@ -108,8 +108,8 @@ export async function rootTableOf(
   { publication, snapshot }: { readonly publication: string; readonly snapshot: SchemaSnapshot },
 ): Promise<RootTable> {
   const parts = snapshot.parts.map(({ oid }) => oid);
-  const [top] = await database.rows<RootTable>(rootTableSql, [schema, table, publication, parts]);
-  return top ?? absent;
+  const [root] = await database.rows<RootTable>(rootTableSql, [schema, table, publication, parts]);
+  return root ?? missingTable;
 }
 
 /** The publication's properties that matter to a worker. */

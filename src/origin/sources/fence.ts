@@ -7,7 +7,7 @@ import { slotOf } from "../../model/slot.js";
 import type { Database } from "../../postgres/database.js";
 
 /** The fencing tables. A cache that was set up later has a higher generation. */
-export const fenceTables = `CREATE SCHEMA IF NOT EXISTS holdfast;
+export const fenceTablesSql = `CREATE SCHEMA IF NOT EXISTS holdfast;
 CREATE TABLE IF NOT EXISTS holdfast.caches (
   id text PRIMARY KEY, generation bigint GENERATED ALWAYS AS IDENTITY);
 CREATE TABLE IF NOT EXISTS holdfast.fence (
@@ -23,7 +23,7 @@ function rethrowWithHint(error: unknown): never {
   if (code !== noPrivilege) throw error;
   const grants =
     "grant the worker USAGE on the schema, and SELECT, INSERT and UPDATE on its tables";
-  const advice = `Run this SQL as a privileged role, and ${grants}: ${fenceTables}`;
+  const advice = `Run this SQL as a privileged role, and ${grants}: ${fenceTablesSql}`;
   const text = `the worker's role lacks privileges to create the write-behind tables. ${advice}`;
   throw new Error(text.replaceAll(/\s+/g, " "), { cause: error });
 }
@@ -45,7 +45,7 @@ export class OutdatedParts extends Error {
 export class Fence {
   readonly #database: Database;
   readonly #cacheId: () => string;
-  #checkedId: string | undefined;
+  #registeredId: string | undefined;
 
   /** @param cacheId the cluster id */
   constructor(database: Database, cacheId: () => string) {
@@ -56,20 +56,20 @@ export class Fence {
   /** Creates the tables if needed, and registers this cache in them. */
   async prepare(): Promise<void> {
     const id = this.#cacheId();
-    if (this.#checkedId === id) return;
+    if (this.#registeredId === id) return;
     await this.#database.transaction(
       async (client) => {
         await client.query("SELECT pg_advisory_xact_lock($1)", [advisoryLockId]);
         const { rows } = await client.query<{ exists: boolean }>(
           "SELECT to_regclass('holdfast.fence') IS NOT NULL AS exists",
         );
-        if (rows[0]?.exists !== true) await client.query(fenceTables).catch(rethrowWithHint);
+        if (rows[0]?.exists !== true) await client.query(fenceTablesSql).catch(rethrowWithHint);
         const add = "INSERT INTO holdfast.caches (id) VALUES ($1) ON CONFLICT DO NOTHING";
         await client.query(add, [id]);
       },
       (error) => error,
     );
-    this.#checkedId = id;
+    this.#registeredId = id;
   }
 
   /**

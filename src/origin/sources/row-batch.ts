@@ -8,7 +8,7 @@ import {
   isLockTimeout,
   isRowError,
   isValueError,
-  serverCode,
+  sqlStateOf,
 } from "../../postgres/server-errors.js";
 import { type IndexName, violatedIndex, writeSwaps } from "./row-swaps.js";
 import {
@@ -58,7 +58,7 @@ const lockedRowMessage = "the row is locked by another transaction";
  * The values of a key's columns.
  * @throws {RangeError} if the key cannot be parsed unambiguously
  */
-export function keyValuesIn(text: string, key: Template): readonly string[] {
+export function parseKeyValues(text: string, key: Template): readonly string[] {
   const [values, other] = key.readings(text);
   if (values === undefined) throw new RangeError("the key does not match the table's key template");
   if (other !== undefined)
@@ -99,7 +99,7 @@ export class RowBatch {
   ): Promise<void> {
     try {
       const text = decodeText(name);
-      const values = keyValuesIn(text, key);
+      const values = parseKeyValues(text, key);
       const fields = value && (await this.#rows.fieldsOf(value, values));
       const columns = JSON.stringify(fields && [...fields.keys()]);
       const group = this.#groups.get(columns) ?? [];
@@ -123,7 +123,7 @@ export class RowBatch {
     const limit = mayDelay ? `; SET LOCAL lock_timeout = ${lockMs.first}` : "";
     // Check deferred constraints now, so that a violation rejects only its own row.
     await client.query(`SET CONSTRAINTS ALL IMMEDIATE${limit}`);
-    for (const group of this.#groups.values()) await this.#put(client, group, signal);
+    for (const group of this.#groups.values()) await this.#writeOrBisect(client, group, signal);
     await this.#retryRejected(client, signal);
     if (await this.#writeSwaps(client)) await this.#retryRejected(client, signal);
     const refused = this.#rejected.map(({ pending: { part, row }, message }) => {
@@ -139,7 +139,7 @@ export class RowBatch {
     for (let attempt = 0; attempt < retriesMax; attempt++) {
       const before = this.#rejected;
       this.#rejected = [];
-      for (const { pending } of before) await this.#put(client, [pending], signal);
+      for (const { pending } of before) await this.#writeOrBisect(client, [pending], signal);
       if (this.#rejected.length === before.length) break;
     }
   }
@@ -162,7 +162,7 @@ export class RowBatch {
   }
 
   /** Writes rows together. If one is rejected, retries each half separately. */
-  async #put(
+  async #writeOrBisect(
     client: PoolClient,
     pending: readonly PendingRow[],
     signal: AbortSignal,
@@ -189,11 +189,11 @@ export class RowBatch {
     const rest = isLockTimeout(failure) ? await this.#deferLocked(client, pending) : pending;
     const [first] = rest;
     if (rest.length < pending.length) {
-      if (first !== undefined) await this.#put(client, rest, signal);
+      if (first !== undefined) await this.#writeOrBisect(client, rest, signal);
     } else if (pending.length > 1) {
       const half = Math.ceil(pending.length / 2);
-      await this.#put(client, pending.slice(0, half), signal);
-      await this.#put(client, pending.slice(half), signal);
+      await this.#writeOrBisect(client, pending.slice(0, half), signal);
+      await this.#writeOrBisect(client, pending.slice(half), signal);
     } else if (first !== undefined) await this.#reject(client, first, failure);
   }
 
@@ -203,8 +203,8 @@ export class RowBatch {
       this.#delay(pending, message);
       return;
     }
-    const isFromServer = serverCode(failure) !== undefined;
-    if (isFromServer && !isValueError(failure)) await this.#requireTable(client, pending);
+    const isFromServer = sqlStateOf(failure) !== undefined;
+    if (isFromServer && !isValueError(failure)) await this.#checkTableWritable(client, pending);
     this.#rejected.push({ pending, message, index: violatedIndex(failure) });
   }
 
@@ -243,12 +243,12 @@ export class RowBatch {
    * Runs the same statement without rows, and rolls it back.
    * @throws when the table itself is at fault, such as for a missing privilege or index
    */
-  async #requireTable(client: PoolClient, { fields }: PendingRow): Promise<void> {
+  async #checkTableWritable(client: PoolClient, { fields }: PendingRow): Promise<void> {
     const columns = fields && [...fields.keys()];
     const kind = columns && JSON.stringify(columns);
     if (this.#acceptedColumns.has(kind)) return;
-    if (columns === undefined) await this.#rows.deleteNone(client);
-    else await this.#rows.upsertNone(client, columns);
+    if (columns === undefined) await this.#rows.probeDelete(client);
+    else await this.#rows.probeUpsert(client, columns);
     await client.query("ROLLBACK TO SAVEPOINT piece");
     this.#acceptedColumns.add(kind);
   }

@@ -2,7 +2,7 @@
 // violate the unique constraint.
 
 import type { PoolClient } from "pg";
-import { isRowError, serverCode } from "../../postgres/server-errors.js";
+import { isRowError, sqlStateOf } from "../../postgres/server-errors.js";
 import type { NewRow, TableRows } from "./table-rows.js";
 
 /** PostgreSQL's unique_violation error code. */
@@ -26,7 +26,7 @@ type BlockedRow = UniqueConflict & { readonly uniqueIndex: Index; readonly holde
 
 /** The unique index that a row violates; undefined if the error is about something else. */
 export function violatedIndex(error: unknown): IndexName | undefined {
-  if (serverCode(error) !== uniqueViolation) return undefined;
+  if (sqlStateOf(error) !== uniqueViolation) return undefined;
   const { schema, constraint: name } = error as Readonly<Record<string, string | undefined>>;
   return schema === undefined || name === undefined ? undefined : { schema, name };
 }
@@ -39,13 +39,14 @@ export async function writeSwaps(
 ): Promise<ReadonlyMap<string, string | undefined>> {
   const blockedRows = new Map<string, BlockedRow>();
   for (const conflict of conflicts) {
-    const uniqueIndex = await indexOf(client, conflict.index);
-    const holder = uniqueIndex && (await rows.holderOf(client, conflict.row, uniqueIndex.columns));
+    const uniqueIndex = await readIndex(client, conflict.index);
+    const holder =
+      uniqueIndex && (await rows.findConflictingKey(client, conflict.row, uniqueIndex.columns));
     if (uniqueIndex && holder)
       blockedRows.set(conflict.row.key, { ...conflict, uniqueIndex, holder });
   }
   const outcomes = new Map<string, string | undefined>();
-  for (const cycle of cyclesIn(blockedRows)) {
+  for (const cycle of findCycles(blockedRows)) {
     const isWritten = await writeCycle(client, rows, cycle);
     for (const blocked of cycle)
       outcomes.set(blocked.row.key, isWritten ? undefined : conflictMessage(blocked));
@@ -54,7 +55,7 @@ export async function writeSwaps(
 }
 
 /** Cycles of rows, each of which needs a value that the next one holds. */
-function cyclesIn(
+function findCycles(
   blockedRows: ReadonlyMap<string, BlockedRow>,
 ): readonly (readonly BlockedRow[])[] {
   const seen = new Set<BlockedRow>();
@@ -108,7 +109,7 @@ function conflictMessage({ uniqueIndex, index, holder }: BlockedRow): string {
 }
 
 /** Reads an index's columns. Returns undefined for an expression index. */
-async function indexOf(
+async function readIndex(
   client: PoolClient,
   { schema, name }: IndexName,
 ): Promise<Index | undefined> {

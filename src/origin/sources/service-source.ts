@@ -14,17 +14,17 @@ export type ServiceSettings = {
 };
 
 /** Header fields by their names in lower case. */
-type Fields = Readonly<Record<string, string>>;
-type CachedResponse = { readonly headers: Fields; readonly value: Uint8Array };
+type HeaderFields = Readonly<Record<string, string>>;
+type CachedResponse = { readonly headers: HeaderFields; readonly value: Uint8Array };
 
 /** Memory for cached responses. A worker has only a few services. */
 const cachedBytesMax = 32 * 1024 * 1024;
 /** Directives that set a response's lifetime. Without them, the namespace's TTL applies. */
-const lifetime = /\b(?:s-maxage|max-age|no-cache|no-store|private)\b/;
+const lifetimeDirectives = /\b(?:s-maxage|max-age|no-cache|no-store|private)\b/;
 /** Matches field-specific directives, and a directive that only restates the default behaviour. */
 const ignoredDirectives = /\b(?:(?:no-cache|private)\s*=\s*"[^"]*"|proxy-revalidate)/g;
 /** The longest single backoff that a service can request, in milliseconds. */
-const pauseMsMax = 60_000;
+const backoffMsMax = 60_000;
 
 export class ServiceSource implements Source {
   readonly #settings: ServiceSettings;
@@ -48,12 +48,15 @@ export class ServiceSource implements Source {
     }
     const url = urlOf(this.#settings.url, key);
     const cached = this.#cached.get(key);
-    const request = { ...this.#settings.headers, ...(cached && conditionsOf(cached.headers)) };
+    const request = {
+      ...this.#settings.headers,
+      ...(cached && conditionalHeaders(cached.headers)),
+    };
     const response = await sendRequest(url, request, signal);
     const { status } = response;
     const headers = Object.fromEntries(response.headers);
     if (status === 200 || status === 203)
-      return this.#itemOf(key, headers, await bodyOf(response, signal));
+      return this.#itemOf(key, headers, await readBody(response, signal));
     await response.body?.cancel();
     if (status === 304 && cached !== undefined) {
       // The response carries only changed headers, and resets the age.
@@ -65,7 +68,7 @@ export class ServiceSource implements Source {
       return undefined;
     }
     // Responses may arrive out of order.
-    const until = performance.now() + Math.min(retryAfterMsOf(response.headers), pauseMsMax);
+    const until = performance.now() + Math.min(retryAfterMsOf(response.headers), backoffMsMax);
     this.#backoffUntil = Math.max(this.#backoffUntil, until);
     const isRedirect = status >= 300 && status < 400 && status !== 304;
     throw new Error(
@@ -75,7 +78,7 @@ export class ServiceSource implements Source {
   }
 
   /** Builds the item, and stores its validators for the next conditional request. */
-  #itemOf(key: string, headers: Fields, value: Uint8Array): SourceItem {
+  #itemOf(key: string, headers: HeaderFields, value: Uint8Array): SourceItem {
     const { isStorable, ttlMs } = lifetimeOf(headers);
     const canRevalidate = headers["etag"] !== undefined || headers["last-modified"] !== undefined;
     if (canRevalidate && isStorable) this.#cached.set(key, { headers, value });
@@ -97,7 +100,7 @@ function urlOf(template: string, key: string): string {
 }
 
 /** Builds the headers of a conditional request. */
-function conditionsOf(headers: Fields): Fields {
+function conditionalHeaders(headers: HeaderFields): HeaderFields {
   const { etag, "last-modified": modified } = headers;
   if (etag !== undefined) return { "if-none-match": etag };
   return modified === undefined ? {} : { "if-modified-since": modified };
@@ -125,7 +128,7 @@ function wrapError(error: unknown, what: string, signal: AbortSignal): Error {
 }
 
 /** Reads at most the maximum item size. */
-async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Array> {
+async function readBody({ body }: Response, signal: AbortSignal): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let size = 0;
   try {
@@ -146,14 +149,18 @@ async function bodyOf({ body }: Response, signal: AbortSignal): Promise<Uint8Arr
  * itself, so neither its credentials nor a cookie, such as a load balancer's, make a response
  * private.
  */
-function lifetimeOf(headers: Fields): { readonly isStorable: boolean; ttlMs: number | undefined } {
+function lifetimeOf(headers: HeaderFields): {
+  readonly isStorable: boolean;
+  ttlMs: number | undefined;
+} {
   const { "set-cookie": _cookie, "cache-control": given, ...rest } = headers;
   const control = given?.toLowerCase().replaceAll(ignoredDirectives, "");
   const reported = control === undefined ? rest : { ...rest, "cache-control": control };
   const request = { method: "GET", headers: {} };
   const policy = new CachePolicy(request, { status: 200, headers: reported }, { shared: true });
   const isStorable = policy.storable();
-  const isUnspecified = !lifetime.test(control ?? "") && !(rest["expires"] ?? rest["pragma"]);
+  const isUnspecified =
+    !lifetimeDirectives.test(control ?? "") && !(rest["expires"] ?? rest["pragma"]);
   if (isUnspecified) return { isStorable, ttlMs: undefined };
   // The cache policy's own TTL includes the periods in which the response may be served stale.
   const ms = Math.floor((policy.maxAge() - policy.age()) * 1000);

@@ -19,7 +19,7 @@ export type LoadedRow = {
 };
 
 /** The values of a key's columns. */
-type Values = readonly string[];
+type KeyValues = readonly string[];
 
 /** New column values as JSON, including the key columns. */
 export type RowFields = ReadonlyMap<string, string>;
@@ -50,19 +50,19 @@ export class TableRows {
   readonly #options: RowsOptions;
   readonly #table: string;
   #columns: ReadonlyMap<string, Column> = new Map();
-  #requestedAt = Number.NEGATIVE_INFINITY;
+  #columnsReadAt = Number.NEGATIVE_INFINITY;
 
   constructor(database: Database, options: RowsOptions) {
     this.#database = database;
     this.#options = options;
     const { schema, table } = options.mapped;
-    this.#table = `${this.#quoted(schema)}.${this.#quoted(table)}`;
+    this.#table = `${this.#quote(schema)}.${this.#quote(table)}`;
   }
 
   /** The SELECT statement for one row, with the key's values as parameters. */
-  get select(): string {
+  get selectSql(): string {
     const { columns } = this.#options.key;
-    const where = columns.map((name, at) => `t.${this.#quoted(name)} = $${at + 1}`).join(" AND ");
+    const where = columns.map((name, at) => `t.${this.#quote(name)} = $${at + 1}`).join(" AND ");
     return `SELECT ${this.#selectList()} FROM ${this.#table} AS t WHERE ${where}`;
   }
 
@@ -123,7 +123,7 @@ export class TableRows {
     rows: readonly NewRow[],
     sets: readonly string[],
   ): Promise<readonly LoadedRow[]> {
-    const changes = sets.map((name) => `${this.#quoted(name)} = given.${this.#quoted(name)}`);
+    const changes = sets.map((name) => `${this.#quote(name)} = given.${this.#quote(name)}`);
     const matches = this.#isSame("given");
     const given = this.#inputRowsSql(rows[0]);
     const text =
@@ -143,9 +143,9 @@ export class TableRows {
       readonly isNumbered: boolean;
     },
   ): Promise<readonly LoadedRow[]> {
-    const names = how.names.map((name) => this.#quoted(name)).join(", ");
-    const keys = this.#options.key.columns.map((name) => this.#quoted(name)).join(", ");
-    const sets = how.sets.map((name) => `${this.#quoted(name)} = EXCLUDED.${this.#quoted(name)}`);
+    const names = how.names.map((name) => this.#quote(name)).join(", ");
+    const keys = this.#options.key.columns.map((name) => this.#quote(name)).join(", ");
+    const sets = how.sets.map((name) => `${this.#quote(name)} = EXCLUDED.${this.#quote(name)}`);
     const text = `
       INSERT INTO ${this.#table} AS t (${names}) ${how.isNumbered ? "OVERRIDING SYSTEM VALUE" : ""}
       SELECT ${names} FROM ${this.#inputRowsSql(rows[0])} ON CONFLICT (${keys})
@@ -156,7 +156,7 @@ export class TableRows {
 
   /** Loads or refreshes column metadata, so that a transaction does not have to. */
   async prepare(): Promise<void> {
-    if (performance.now() - this.#requestedAt > columnsValidMs) await this.#queryColumns();
+    if (performance.now() - this.#columnsReadAt > columnsValidMs) await this.#queryColumns();
   }
 
   /**
@@ -173,15 +173,15 @@ export class TableRows {
         { key: name, fields: await this.fieldsOf(utf8(row.value), values) },
       ]);
     }
-    await this.upsertNone(client, []);
-    await this.deleteNone(client);
+    await this.probeUpsert(client, []);
+    await this.probeDelete(client);
   }
 
   /**
    * Runs an upsert without rows, which fails if the table would reject every row.
    * @param given the columns that rows would have
    */
-  async upsertNone(client: PoolClient, given: readonly string[]): Promise<void> {
+  async probeUpsert(client: PoolClient, given: readonly string[]): Promise<void> {
     const { key } = this.#options;
     if (given.some((column) => !key.columns.includes(column))) {
       await client.query(`SELECT FROM ${this.#table} WHERE false FOR UPDATE`);
@@ -191,14 +191,14 @@ export class TableRows {
       return !isComputed || isNumbered;
     });
     if (names.length !== key.columns.length) return;
-    const columns = names.map((column) => this.#quoted(column)).join(", ");
+    const columns = names.map((column) => this.#quote(column)).join(", ");
     await client.query(`
       INSERT INTO ${this.#table} (${columns}) OVERRIDING SYSTEM VALUE
       SELECT ${columns} FROM ${this.#table} WHERE false ON CONFLICT (${columns}) DO NOTHING`);
   }
 
   /** Runs a delete without rows, which fails if the table would reject every delete. */
-  async deleteNone(client: PoolClient): Promise<void> {
+  async probeDelete(client: PoolClient): Promise<void> {
     await client.query(`DELETE FROM ${this.#table} WHERE false`);
   }
 
@@ -206,7 +206,7 @@ export class TableRows {
    * Deletes the rows with these keys, and returns them.
    * @throws {RowNotDeletedError} when a row was left unchanged
    */
-  async delete(client: PoolClient, keys: readonly Values[]): Promise<readonly LoadedRow[]> {
+  async delete(client: PoolClient, keys: readonly KeyValues[]): Promise<readonly LoadedRow[]> {
     const text = `
       DELETE FROM ${this.#table} AS t USING ${this.#inputRowsSql()}
       WHERE ${this.#isSame("given")} RETURNING ${this.#selectList()}`;
@@ -228,7 +228,7 @@ export class TableRows {
    */
   async lockedRows(
     client: PoolClient,
-    keys: readonly Values[],
+    keys: readonly KeyValues[],
     isDelete: boolean,
   ): Promise<ReadonlySet<string | null | undefined>> {
     const select = `
@@ -243,13 +243,13 @@ export class TableRows {
   }
 
   /** Returns the key of the row that currently holds a new row's values in these columns. */
-  async holderOf(
+  async findConflictingKey(
     client: PoolClient,
     row: NewRow,
     columns: readonly string[],
   ): Promise<string | null | undefined> {
     const same = columns.map((column) => {
-      const name = this.#quoted(column);
+      const name = this.#quote(column);
       const own = `SELECT o.${name} FROM ${this.#table} AS o WHERE ${this.#isSame("given", "o")}`;
       return `t.${name} = ${row.fields.has(column) ? `given.${name}` : `(${own})`}`;
     });
@@ -263,7 +263,7 @@ export class TableRows {
   /** Sets a row's column to NULL. */
   async setNull(client: PoolClient, row: NewRow, column: string): Promise<void> {
     const text = `
-      UPDATE ${this.#table} AS t SET ${this.#quoted(column)} = NULL
+      UPDATE ${this.#table} AS t SET ${this.#quote(column)} = NULL
       FROM ${this.#inputRowsSql(row)} WHERE ${this.#isSame("given")}`;
     await client.query(text, [jsonOf([row])]);
   }
@@ -277,18 +277,18 @@ export class TableRows {
   /** The select list for a row. In text form, columns are formatted as in the WAL. */
   #selectList(): string {
     const { key, value } = this.#options;
-    const texts = key.columns.map((name) => this.#textOf(name));
+    const texts = key.columns.map((name) => this.#asTextSql(name));
     // Without the star, this could refer to a column with the same name.
-    const item = value === undefined ? "row_to_json(t.*)::text" : this.#textOf(value);
+    const item = value === undefined ? "row_to_json(t.*)::text" : this.#asTextSql(value);
     return `${item} AS value, ARRAY[${texts.join(", ")}]::text[] AS texts`;
   }
 
-  #textOf(name: string): string {
-    const column = `t.${this.#quoted(name)}`;
+  #asTextSql(name: string): string {
+    const column = `t.${this.#quote(name)}`;
     return `CASE WHEN ${column} IS NULL THEN NULL ELSE concat(${column}) END`;
   }
 
-  #quoted(name: string): string {
+  #quote(name: string): string {
     return this.#options.pg.escapeIdentifier(name);
   }
 
@@ -302,17 +302,17 @@ export class TableRows {
       return `json_populate_recordset(NULL::${this.#table}, $1::json) AS given`;
     }
     // A domain type may reject the NULL used for an omitted column.
-    const typed = names.map((name) => `${this.#quoted(name)} ${this.#columns.get(name)?.type}`);
+    const typed = names.map((name) => `${this.#quote(name)} ${this.#columns.get(name)?.type}`);
     return `json_to_recordset($1::json) AS given (${typed.join(", ")})`;
   }
 
   #isSame(other: string, one = "t"): string {
-    const names = this.#options.key.columns.map((name) => this.#quoted(name));
+    const names = this.#options.key.columns.map((name) => this.#quote(name));
     return names.map((name) => `${one}.${name} = ${other}.${name}`).join(" AND ");
   }
 
   /** Encodes rows that have only key columns. */
-  #keysJson(keys: readonly Values[]): string {
+  #keysJson(keys: readonly KeyValues[]): string {
     const { columns } = this.#options.key;
     return JSON.stringify(
       keys.map((values) => Object.fromEntries(columns.map((name, at) => [name, values[at]]))),
@@ -329,7 +329,7 @@ export class TableRows {
   async #queryColumns(): Promise<void> {
     const requestedAt = performance.now();
     this.#columns = await columnsOf(this.#database, this.#options.mapped);
-    this.#requestedAt = requestedAt;
+    this.#columnsReadAt = requestedAt;
   }
 }
 

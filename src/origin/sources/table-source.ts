@@ -5,11 +5,11 @@ import { utf8 } from "../../base/bytes.js";
 import type { Template } from "../../changes/template.js";
 import type { Flushed, FlushPart } from "../../model/flush.js";
 import type { Database } from "../../postgres/database.js";
-import { isRefusedCommit, serverCode } from "../../postgres/server-errors.js";
+import { isRefusedCommit, sqlStateOf } from "../../postgres/server-errors.js";
 import type { MappedTable } from "../origin-options.js";
-import { hiddenRows, hidesRows } from "../row-security.js";
+import { hiddenRowsMessage, mayHideRows } from "../row-security.js";
 import { type Fence, OutdatedParts } from "./fence.js";
-import { keyValuesIn, RowBatch, skippedRowMessage } from "./row-batch.js";
+import { parseKeyValues, RowBatch, skippedRowMessage } from "./row-batch.js";
 import { type Source, type SourceItem, UnknownOutcome } from "./source.js";
 import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
 
@@ -18,7 +18,7 @@ const dataException = /^22/;
 /** How long the row visibility check is cached. */
 const visibilityTtlMs = 10_000;
 
-export type TableSourceParts = RowsOptions & {
+export type TableSourceDeps = RowsOptions & {
   readonly database: Database;
   readonly fence: Fence;
 };
@@ -32,7 +32,7 @@ export class TableSource implements Source {
   /** The cached result of the row visibility check. */
   #visibilityCheck: { readonly result: Promise<boolean>; readonly until: number } | undefined;
 
-  constructor({ database, fence, ...options }: TableSourceParts) {
+  constructor({ database, fence, ...options }: TableSourceDeps) {
     this.#database = database;
     this.#fence = fence;
     this.#rows = new TableRows(database, options);
@@ -44,12 +44,12 @@ export class TableSource implements Source {
     let isCertain = true;
     for (const values of this.#key.readings(key)) {
       try {
-        const [row] = await this.#database.rows<LoadedRow>(this.#rows.select, values, signal);
+        const [row] = await this.#database.rows<LoadedRow>(this.#rows.selectSql, values, signal);
         const item = this.#itemOf(row, key);
         if (item !== undefined) return item;
         if (row === undefined) isCertain = false;
       } catch (error) {
-        if (!dataException.test(serverCode(error) ?? "")) throw error;
+        if (!dataException.test(sqlStateOf(error) ?? "")) throw error;
       }
     }
     if (!isCertain) await this.#requireRowVisibility();
@@ -60,7 +60,7 @@ export class TableSource implements Source {
   async #requireRowVisibility(): Promise<void> {
     const now = performance.now();
     if (this.#visibilityCheck === undefined || this.#visibilityCheck.until < now) {
-      const result = hidesRows(this.#database, this.#table);
+      const result = mayHideRows(this.#database, this.#table);
       this.#visibilityCheck = { result, until: now + visibilityTtlMs };
     }
     const { result } = this.#visibilityCheck;
@@ -68,7 +68,7 @@ export class TableSource implements Source {
       this.#visibilityCheck = undefined;
       throw error;
     });
-    if (hides) throw new Error(hiddenRows);
+    if (hides) throw new Error(hiddenRowsMessage);
   }
 
   async write(
@@ -76,7 +76,7 @@ export class TableSource implements Source {
     value: Uint8Array | undefined,
     signal: AbortSignal,
   ): Promise<SourceItem | undefined> {
-    const values = keyValuesIn(key, this.#key);
+    const values = parseKeyValues(key, this.#key);
     await this.#rows.prepare();
     const fields = value && (await this.#rows.fieldsOf(value, values));
     const written = await this.#database.transaction(

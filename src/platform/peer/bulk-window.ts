@@ -27,18 +27,18 @@ export class BulkWindow {
   /** The round-trip time without queueing. */
   #minRttMs: Duration = Number.POSITIVE_INFINITY;
   /** Bytes that the window has delayed, which allow it to grow. */
-  #neededBytes = 0;
+  #growthCredit = 0;
   #ackedAt = Number.NEGATIVE_INFINITY;
 
   /** Whether a queued frame of this size, or `stepBytes` of it, may be sent. */
-  admits(bytes: number): boolean {
+  canSend(bytes: number): boolean {
     const isOpen = this.#unackedBytes < this.#size;
-    if (!isOpen || bytes > this.stepBytes) this.#neededBytes = this.#size;
+    if (!isOpen || bytes > this.stepBytes) this.#growthCredit = this.#size;
     return isOpen;
   }
 
   /** @param now called only for frames that trigger an acknowledgement */
-  sent(bytes: number, now: () => number): void {
+  onSent(bytes: number, now: () => number): void {
     this.#unackedBytes += bytes;
     this.#uncountedBytes += bytes;
     if (this.#uncountedBytes < this.stepBytes) return;
@@ -47,12 +47,12 @@ export class BulkWindow {
   }
 
   /** Returns whether `stepBytes` has changed, which the next frame must then announce. */
-  confirmed(bytes: number, now: number): boolean {
+  onAck(bytes: number, now: number): boolean {
     this.#unackedBytes = Math.max(0, this.#unackedBytes - bytes);
     const sentAt = this.#sendTimes.shift();
     if (sentAt === undefined) return false;
     // A window that the link has just delivered this quickly is safe, and saves acknowledgements.
-    if (bytes * queueMsMax > this.#size * (now - this.#ackedAt)) this.#neededBytes = this.#size;
+    if (bytes * queueMsMax > this.#size * (now - this.#ackedAt)) this.#growthCredit = this.#size;
     this.#ackedAt = now;
     this.#resize(bytes, now - sentAt);
     const before = this.stepBytes;
@@ -64,9 +64,9 @@ export class BulkWindow {
 
   #resize(bytes: number, rttMs: Duration): void {
     const minRttMs = Math.min(this.#minRttMs, rttMs);
-    const growth = Math.min(bytes, this.#neededBytes);
+    const growth = Math.min(bytes, this.#growthCredit);
     this.#minRttMs = minRttMs;
-    this.#neededBytes -= growth;
+    this.#growthCredit -= growth;
     if (rttMs <= minRttMs + Math.max(queueMsMax, minRttMs / 2)) {
       this.#size = Math.min(windowBytes.max, this.#size + growth);
     } else if (this.#size > windowBytes.min) {

@@ -6,12 +6,12 @@ import type { PeerLane, PeerMessage } from "../../ports/peer-transport.js";
 import { FrameWriter } from "../../wire/frame-writer.js";
 import { FrameCompression } from "./frame-compression.js";
 import type { PeerConnection } from "./peer-connection.js";
-import { writePart, writePeerMessage } from "./peer-frames.js";
+import { writeFragment, writePeerMessage } from "./peer-frames.js";
 
 /** The maximum payload of a frame. A larger message gets its own frame. */
 const frameBytesMax = 256 * 1024;
 /** Frames of both lanes are merged if the result is below this size, and so is never compressed. */
-const joinedBytesMax = 1024;
+const mergedBytesMax = 1024;
 /** Frames that the connection has accepted but not written yet. */
 const framesInFlightMax = 2;
 const spareWritersMax = 2 * framesInFlightMax;
@@ -35,7 +35,7 @@ export class LaneQueue {
   #queuedBytes = 0;
   /** The connection that was written to last, and how much of the first frame was written to it. */
   #connection: PeerConnection | undefined;
-  #partsBytes = 0;
+  #fragmentOffset = 0;
   #framesInFlight = 0;
   /** A pool of writers. Allocating one per frame would trigger full garbage collections. */
   readonly #writers: FrameWriter[] = [];
@@ -77,7 +77,7 @@ export class LaneQueue {
     for (const { messages } of this.#frames) dropped += messages;
     this.#frames.clear();
     this.#queuedBytes = 0;
-    this.#partsBytes = 0;
+    this.#fragmentOffset = 0;
     return dropped;
   }
 
@@ -85,12 +85,13 @@ export class LaneQueue {
    * Piggybacks a few messages from another queue, if the next write is certain to send them.
    * @param window limits this queue's frames; the control lane has none
    */
-  join(other: LaneQueue, window?: Pick<PeerConnection, "roomFor">): void {
+  piggyback(other: LaneQueue, window?: Pick<PeerConnection, "sendableBytes">): void {
     if (this.#frames.length !== 1 || other.#frames.length !== 1) return;
     const [own, theirs] = [this.#frames.at(0), other.#frames.at(0)];
     if (own === undefined || theirs === undefined || own.sealed || theirs.sealed) return;
     const bytes = own.bytes + theirs.bytes;
-    if (this.#framesInFlight > 0 || bytes > (window?.roomFor(bytes) ?? joinedBytesMax - 1)) return;
+    if (this.#framesInFlight > 0 || bytes > (window?.sendableBytes(bytes) ?? mergedBytesMax - 1))
+      return;
     own.writer.raw(theirs.writer.written);
     own.bytes = bytes;
     this.#queuedBytes += theirs.bytes;
@@ -110,27 +111,33 @@ export class LaneQueue {
   writeNext(connection: PeerConnection, isRemote: boolean, partner?: LaneQueue): boolean {
     if (connection !== this.#connection) {
       this.#connection = connection;
-      this.#partsBytes = 0;
+      this.#fragmentOffset = 0;
       this.#framesInFlight = 0;
     }
     const isBulk = this.lane === "bulk";
     const frame = this.#frames.at(0);
     if (frame === undefined || this.#framesInFlight >= framesInFlightMax) return false;
     // A frame that has to wait stays open for more messages.
-    if (isBulk && connection.roomFor(1) === 0) return false;
+    if (isBulk && connection.sendableBytes(1) === 0) return false;
     const bytes = frame.sealed ?? this.#seal(frame, isRemote);
     if (bytes === "compressing") return false;
-    const room = isBulk ? connection.roomFor(bytes.length - this.#partsBytes) : bytes.length;
+    const room = isBulk
+      ? connection.sendableBytes(bytes.length - this.#fragmentOffset)
+      : bytes.length;
     if (room >= bytes.length) {
       this.#shift(frame);
       this.#write(connection, bytes, frame.writer);
       return true;
     }
-    if (partner !== undefined && partner.#connection === connection && partner.#partsBytes > 0) {
+    if (
+      partner !== undefined &&
+      partner.#connection === connection &&
+      partner.#fragmentOffset > 0
+    ) {
       return false;
     }
     // Fragment the frame, so that other frames can be interleaved.
-    this.#writePart(connection, frame, bytes, room);
+    this.#writeFragment(connection, frame, bytes, room);
     return true;
   }
 
@@ -146,15 +153,20 @@ export class LaneQueue {
     return frame.sealed;
   }
 
-  #writePart(connection: PeerConnection, frame: Frame, encoded: Buffer, partBytes: number): void {
+  #writeFragment(
+    connection: PeerConnection,
+    frame: Frame,
+    encoded: Buffer,
+    partBytes: number,
+  ): void {
     const writer = this.#writers.pop() ?? new FrameWriter();
-    writePart(
+    writeFragment(
       writer,
-      encoded.subarray(this.#partsBytes, this.#partsBytes + partBytes),
+      encoded.subarray(this.#fragmentOffset, this.#fragmentOffset + partBytes),
       encoded.length,
     );
-    this.#partsBytes += partBytes;
-    if (this.#partsBytes >= encoded.length) {
+    this.#fragmentOffset += partBytes;
+    if (this.#fragmentOffset >= encoded.length) {
       this.#shift(frame);
       this.#recycle(frame.writer);
     }
@@ -177,7 +189,7 @@ export class LaneQueue {
   #shift(first: Frame): void {
     this.#frames.shift();
     this.#queuedBytes -= first.bytes;
-    this.#partsBytes = 0;
+    this.#fragmentOffset = 0;
   }
 
   #recycle(writer: FrameWriter): void {

@@ -10,20 +10,20 @@ import type { PeerProcess } from "../../ports/peer-transport.js";
 import type { CloseStatus, FrameListener, FrameStream } from "../../stream/frame-stream.js";
 import { ackIntervalBytes, BulkWindow } from "./bulk-window.js";
 import { decodePeerFrame, encodePeerFrame } from "./peer-frames.js";
-import { factsOf, type HelloFacts } from "./peer-hello.js";
+import { type HelloInfo, peerInfoOf } from "./peer-hello.js";
 
 /** Allows one message of the maximum size, plus some overhead. */
 export const peerFrameBytesMax = 2 * limits.messageBytesMax;
 
 export type ConnectionEvents = {
   /** A frame with messages. Its bytes are valid only during the call. */
-  readonly received: (connection: PeerConnection, frame: cache.v1.PeerFrame) => void;
+  readonly onFrame: (connection: PeerConnection, frame: cache.v1.PeerFrame) => void;
   /** Called when the connection can accept frames again. */
-  readonly opened: (connection: PeerConnection) => void;
+  readonly onWritable: (connection: PeerConnection) => void;
   /** Called when the peer retires this connection in favor of the one that this node opened. */
-  readonly retired: (connection: PeerConnection) => void;
+  readonly onRetired: (connection: PeerConnection) => void;
   /** Called once, also from within `end`. */
-  readonly ended: (connection: PeerConnection, closeStatus: CloseStatus) => void;
+  readonly onClosed: (connection: PeerConnection, closeStatus: CloseStatus) => void;
 };
 
 export type ConnectionOptions = {
@@ -45,12 +45,12 @@ const now = (): number => performance.now();
  * Listens to a stream whose first frame must be a hello.
  * @param onHello receives the hello, or undefined if the frame is not a hello; returns undefined to
  * reject
- * @param refused called when the stream ends without having become a connection
+ * @param onRejected called when the stream ends without having become a connection
  */
 export function awaitHello(
   stream: FrameStream,
   onHello: (hello: cache.v1.PeerHello | undefined) => PeerConnection | undefined,
-  refused: (closeStatus: CloseStatus) => void = ignore,
+  onRejected: (closeStatus: CloseStatus) => void = ignore,
 ): void {
   let connection: PeerConnection | undefined;
   let isFirst = true;
@@ -61,13 +61,14 @@ export function awaitHello(
       connection = onHello(decodePeerFrame(bytes)?.hello ?? undefined);
     },
     finished: () => (connection ?? stream).end(),
-    closed: (closeStatus) => (connection ? connection.closed(closeStatus) : refused(closeStatus)),
+    closed: (closeStatus) =>
+      connection ? connection.closed(closeStatus) : onRejected(closeStatus),
   });
 }
 
 export class PeerConnection implements FrameListener {
   readonly peerProcess: PeerProcess;
-  readonly facts: HelloFacts;
+  readonly facts: HelloInfo;
   /** Distinguishes the two connections that an earlier release opens. */
   readonly lane: number;
   readonly isDialed: boolean;
@@ -98,7 +99,7 @@ export class PeerConnection implements FrameListener {
 
   constructor({ stream, peer, hello, isDialed, isBidirectional, events }: ConnectionOptions) {
     this.peerProcess = { node: peer, process: hello.process, address: hello.address };
-    this.facts = factsOf(hello);
+    this.facts = peerInfoOf(hello);
     this.lane = hello.lane;
     this.isDialed = isDialed;
     this.canSend = isDialed;
@@ -110,9 +111,9 @@ export class PeerConnection implements FrameListener {
   }
 
   /** How many bytes of a bulk frame of this size may be sent now. */
-  roomFor(bytes: number): number {
+  sendableBytes(bytes: number): number {
     if (!this.supportsFragments) return bytes;
-    return this.#window.admits(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
+    return this.#window.canSend(bytes) ? Math.min(bytes, this.#window.stepBytes) : 0;
   }
 
   /** Roughly the bytes that a slow link transfers in 100 ms. */
@@ -121,12 +122,12 @@ export class PeerConnection implements FrameListener {
   }
 
   write(frame: Buffer, onWritten: () => void = ignore): void {
-    if (this.supportsFragments) this.#window.sent(frame.length, now);
+    if (this.supportsFragments) this.#window.onSent(frame.length, now);
     this.#stream.write(frame, onWritten);
   }
 
   /** Notifies the peer that it may also send on this connection. */
-  listen(): void {
+  announceListening(): void {
     this.write(encodePeerFrame({ listens: true }));
   }
 
@@ -146,7 +147,7 @@ export class PeerConnection implements FrameListener {
     if (this.#isEnded) return;
     this.#isEnded = true;
     this.#reassembled = undefined;
-    this.#events.ended(this, closeStatus);
+    this.#events.onClosed(this, closeStatus);
   }
 
   frame(bytes: Buffer): void {
@@ -169,7 +170,7 @@ export class PeerConnection implements FrameListener {
   }
 
   #deliver(frame: cache.v1.PeerFrame): void {
-    if (this.admission !== undefined) this.#events.received(this, frame);
+    if (this.admission !== undefined) this.#events.onFrame(this, frame);
   }
 
   #handleControlFrame(frame: cache.v1.PeerFrame): void {
@@ -177,17 +178,17 @@ export class PeerConnection implements FrameListener {
     if (part.length > 0) this.#receiveFragment(part, wholeBytes);
     else if (frame.receiptBytes > 0) this.#ackIntervalBytes = frame.receiptBytes;
     else if (receipt > 0) {
-      if (this.#window.confirmed(receipt, now()) && !this.isRetiring) {
+      if (this.#window.onAck(receipt, now()) && !this.isRetiring) {
         this.write(encodePeerFrame({ receiptBytes: this.#window.stepBytes }));
       }
-      this.#events.opened(this);
+      this.#events.onWritable(this);
     } else if (listens && this.isBidirectional) {
       this.canSend = true;
-      this.#events.opened(this);
+      this.#events.onWritable(this);
     } else if (retires && !this.isDialed) {
       // The stream closes once the peer has read to its end. Later messages must wait until then.
       this.isRetiring = true;
-      this.#events.retired(this);
+      this.#events.onRetired(this);
       this.#stream.end();
     }
   }
@@ -200,7 +201,7 @@ export class PeerConnection implements FrameListener {
       this.#refuse("inconsistent frame fragments");
       return;
     }
-    const buffer = this.#reassembled ?? bufferOf(wholeBytes);
+    const buffer = this.#reassembled ?? allocateBuffer(wholeBytes);
     buffer.set(part, this.#reassembledBytes);
     const isComplete = filled === wholeBytes;
     this.#reassembled = isComplete ? undefined : buffer;
@@ -215,7 +216,7 @@ export class PeerConnection implements FrameListener {
   }
 }
 
-function bufferOf(bytes: number): Buffer {
+function allocateBuffer(bytes: number): Buffer {
   if (bytes <= largeBufferBytes) return Buffer.allocUnsafeSlow(bytes);
   return Buffer.from(takeLargeBuffer(bytes), 0, bytes);
 }

@@ -2,7 +2,7 @@
 // of the expected peer.
 
 import type { ChannelCredentials } from "@grpc/grpc-js";
-import { certifiedNameOf, certifies } from "../../model/certified-name.js";
+import { coversNodeId, parseCertificateIdentity } from "../../model/certificate-identity.js";
 import type { NodeId } from "../../model/ids.js";
 import type { DialSecurity } from "../../stream/dialed-stream.js";
 import { channelCredentials } from "../../stream/grpc-stream.js";
@@ -12,15 +12,15 @@ import type { TlsMaterial } from "../tls-material.js";
  * The TLS options for one connection, from the current certificates.
  * @param peer the node; undefined means any node of the cluster
  */
-export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity {
+export function tlsOptionsFor(material: TlsMaterial, peer?: NodeId): DialSecurity {
   return {
     secureContext: material.context,
     // Node certificates identify nodes rather than hosts, so addresses may change.
     checkServerIdentity: (_host, { subjectaltname }) => {
-      const named = certifiedNameOf(subjectaltname ?? "", 0);
-      if (named?.kind === "node" && (peer === undefined || certifies(named, peer)))
+      const identity = parseCertificateIdentity(subjectaltname ?? "", 0);
+      if (identity?.kind === "node" && (peer === undefined || coversNodeId(identity, peer)))
         return undefined;
-      const subject = named === undefined ? "no node" : `${named.kind} ${named.name}`;
+      const subject = identity === undefined ? "no node" : `${identity.kind} ${identity.name}`;
       return new Error(`its certificate names ${subject}, not ${peer ?? "a node"}`);
     },
   };
@@ -28,7 +28,7 @@ export function securityFor(material: TlsMaterial, peer?: NodeId): DialSecurity 
 
 /** The equivalent credentials for a gRPC channel. */
 export function credentialsFor(material: TlsMaterial, peer?: NodeId): ChannelCredentials {
-  return channelCredentials(securityFor(material, peer));
+  return channelCredentials(tlsOptionsFor(material, peer));
 }
 
 /** Channel options for TLS. Without them, TLS would get an IP address as the server name. */

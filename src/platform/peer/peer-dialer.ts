@@ -11,7 +11,7 @@ import type { CloseStatus, FrameStream } from "../../stream/frame-stream.js";
 import { awaitHello, type ConnectionOptions, type PeerConnection } from "./peer-connection.js";
 import { dialPeer } from "./peer-dialing.js";
 import { encodePeerFrame } from "./peer-frames.js";
-import { factsOf, type Handshake } from "./peer-hello.js";
+import { type Handshake, peerInfoOf } from "./peer-hello.js";
 
 /** The timeout for the peer to respond to the hello, or to close a retiring connection. */
 const helloMsMax = 1000;
@@ -34,7 +34,7 @@ export type PeerDialerOptions = {
   /** Creates a connection from a stream that has completed the handshake. */
   readonly open: (options: Omit<ConnectionOptions, "events">) => PeerConnection;
   /** Returns this node's admission decision for the peer process. */
-  readonly receive: (connection: PeerConnection) => Admission;
+  readonly admit: (connection: PeerConnection) => Admission;
   /** Whether the peer is connected to this node. */
   readonly hasInbound: () => boolean;
   /** Called with the peer's response to the hello. */
@@ -89,10 +89,14 @@ export class PeerDialer {
     const [current, before] = [this.address, this.#addresses];
     this.#addresses = addresses;
     const isMoved = addresses[0] !== before[0];
-    const fresh = addresses.findIndex((address) => !before.includes(address));
+    const newIndex = addresses.findIndex((address) => !before.includes(address));
     const isOpen = this.#connection !== undefined;
-    const stays = !isMoved && (fresh < 0 || isOpen) && addresses.includes(current);
-    this.#addressIndex = stays ? addresses.indexOf(current) : isMoved ? 0 : Math.max(0, fresh);
+    const keepsAddress = !isMoved && (newIndex < 0 || isOpen) && addresses.includes(current);
+    this.#addressIndex = keepsAddress
+      ? addresses.indexOf(current)
+      : isMoved
+        ? 0
+        : Math.max(0, newIndex);
     if (current === this.address) return;
     this.disconnect();
     this.#failures = 0;
@@ -122,7 +126,7 @@ export class PeerDialer {
    * Called when a connection to the peer closes.
    * @param successor the same process's connection that replaces a retired one
    */
-  ended(
+  onConnectionClosed(
     connection: PeerConnection,
     closeStatus: CloseStatus,
     successor: PeerConnection | undefined,
@@ -165,18 +169,18 @@ export class PeerDialer {
       },
     );
     this.#timer = setTimeout(() => this.#reconnectLater("no answer"), helloMsMax);
-    stream.write(encodePeerFrame({ hello: hello.to(peer) }), () => undefined);
+    stream.write(encodePeerFrame({ hello: hello.helloFor(peer) }), () => undefined);
   }
 
   /** Validates the peer's hello, and aborts the attempt if it is unacceptable. */
   #validateHello(response: cache.v1.PeerHello | undefined): response is cache.v1.PeerHello {
     const { hello, peer } = this.#options;
-    const blocker =
+    const reason =
       response?.from === peer
-        ? hello.rejectionReason(peer, factsOf(response))
+        ? hello.rejectionReason(peer, peerInfoOf(response))
         : `the response is not a handshake from ${peer}`;
-    if (blocker !== undefined) this.#refuse(blocker);
-    return blocker === undefined;
+    if (reason !== undefined) this.#refuse(reason);
+    return reason === undefined;
   }
 
   #onConnected(connection: PeerConnection): PeerConnection {
@@ -186,18 +190,18 @@ export class PeerDialer {
     this.#lastRejection = undefined;
     this.#failures = 0;
     this.#isOneWayReported = false;
-    if (connection.isBidirectional) this.#listen(connection);
+    if (connection.isBidirectional) this.#admitInbound(connection);
     this.#onChange();
     this.#options.onAdmission("welcome");
     return connection;
   }
 
   /** Applies the same admission check as for an inbound connection. */
-  #listen(connection: PeerConnection): void {
-    const admission = this.#options.receive(connection);
+  #admitInbound(connection: PeerConnection): void {
+    const admission = this.#options.admit(connection);
     if (this.#connection !== connection || typeof admission === "object") return;
-    if (admission !== "later") connection.listen();
-    else this.#timer = setTimeout(() => this.#listen(connection), retryMs);
+    if (admission !== "later") connection.announceListening();
+    else this.#timer = setTimeout(() => this.#admitInbound(connection), retryMs);
   }
 
   #onClosed({ code, details }: CloseStatus): void {
@@ -212,12 +216,12 @@ export class PeerDialer {
   }
 
   /** Disconnects, and logs the reason once: only an operator can fix it. */
-  #refuse(blocker: string): void {
+  #refuse(reason: string): void {
     const { logger, peer } = this.#options;
-    const isNew = blocker !== this.#lastRejection;
-    if (isNew) logger.warn("peer handshake failed", { peer, why: blocker });
-    this.#lastRejection = blocker;
-    this.#reconnectLater(blocker);
+    const isNew = reason !== this.#lastRejection;
+    if (isNew) logger.warn("peer handshake failed", { peer, why: reason });
+    this.#lastRejection = reason;
+    this.#reconnectLater(reason);
   }
 
   #reconnectLater(why: string, pauseMs?: number): void {
@@ -229,9 +233,12 @@ export class PeerDialer {
     this.disconnect();
     // A peer that asked for a retry is at this address, so do not rotate to the next.
     if (pauseMs === undefined) this.#addressIndex++;
-    const longest = Math.min(backoffMs.max, backoffMs.first * 2 ** Math.min(this.#failures, 10));
+    const backoffCapMs = Math.min(
+      backoffMs.max,
+      backoffMs.first * 2 ** Math.min(this.#failures, 10),
+    );
     this.#failures++;
-    const pause = pauseMs ?? longest * (0.5 + Math.random() / 2);
+    const pause = pauseMs ?? backoffCapMs * (0.5 + Math.random() / 2);
     this.#timer = setTimeout(() => this.#connect(), pause);
     this.#onChange();
   }

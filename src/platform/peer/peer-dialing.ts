@@ -2,7 +2,7 @@
 
 import { Client } from "@grpc/grpc-js";
 import { peerServiceDefinition } from "../../gen/services.js";
-import { writeAllAtOnce } from "../../stream/descriptor.js";
+import { tryWritev } from "../../stream/descriptor.js";
 import { DialedStream, type DialSecurity } from "../../stream/dialed-stream.js";
 import type { FrameStream } from "../../stream/frame-stream.js";
 import { channelCredentials, openCall } from "../../stream/grpc-stream.js";
@@ -55,7 +55,7 @@ export function dialPeer(
     path,
     frameBytesMax: peerFrameBytesMax,
     fallBack,
-    direct: writeAllAtOnce,
+    direct: tryWritev,
     connect: connectWithSharedBuffer,
   });
 }

@@ -12,17 +12,17 @@ export function encodePeerFrame(frame: cache.v1.PeerFrame.$Properties): Buffer {
 }
 
 /** Adds a message to a PeerFrame, as the generated code would. */
-export function writePeerMessage(to: FrameWriter, { kind, payload }: PeerMessage): void {
-  const start = to.begin(0x12, payload.length + 4);
-  to.uint(0x08, kindNumbers[kind]);
-  if (payload.length > 0) to.bytes(0x12, payload);
-  to.end(start, payload.length + 4);
+export function writePeerMessage(writer: FrameWriter, { kind, payload }: PeerMessage): void {
+  const start = writer.begin(0x12, payload.length + 4);
+  writer.uint(0x08, kindNumbers[kind]);
+  if (payload.length > 0) writer.bytes(0x12, payload);
+  writer.end(start, payload.length + 4);
 }
 
 /** Encodes a fragment of a larger frame as a PeerFrame, as the generated code would. */
-export function writePart(to: FrameWriter, part: Uint8Array, wholeBytes: number): void {
-  to.bytes(0x3a, part);
-  to.uint(0x40, wholeBytes);
+export function writeFragment(writer: FrameWriter, part: Uint8Array, wholeBytes: number): void {
+  writer.bytes(0x3a, part);
+  writer.uint(0x40, wholeBytes);
 }
 
 /** Returns undefined if the bytes are malformed. */

@@ -9,10 +9,10 @@ import {
   supportsVersion,
 } from "../../model/cluster-version.js";
 import { type ClusterId, clusterId, isSuccessor, type NodeId } from "../../model/ids.js";
-import type { PeerFacts } from "../../ports/peer-transport.js";
+import type { PeerInfo } from "../../ports/peer-transport.js";
 
 /** What a node advertises about itself and its cluster. */
-export type HelloFacts = PeerFacts & {
+export type HelloInfo = PeerInfo & {
   readonly version: ClusterVersion;
   /** Empty until the node joins a cluster. */
   readonly cluster: string;
@@ -22,28 +22,28 @@ export type HelloFacts = PeerFacts & {
 export class Handshake {
   readonly #self: NodeId;
   readonly #address: string;
-  readonly #facts: PeerFacts;
+  readonly #info: PeerInfo;
   #version: ClusterVersion;
   /** This node's cluster; empty while it belongs to none. */
   cluster = "";
   /** The cluster that replaced this node's own, according to one of its nodes. */
   successor: ClusterId | undefined;
 
-  constructor(self: NodeId, facts: PeerFacts, address = "") {
+  constructor(self: NodeId, info: PeerInfo, address = "") {
     this.#self = self;
     this.#address = address;
-    this.#facts = facts;
-    this.#version = facts.versions.oldest;
+    this.#info = info;
+    this.#version = info.versions.oldest;
   }
 
   /** The cluster version as this node knows it, but at least the oldest that it supports. */
   set version(version: ClusterVersion) {
-    this.#version = Math.max(version, this.#facts.versions.oldest);
+    this.#version = Math.max(version, this.#info.versions.oldest);
   }
 
   /** The first message to a peer. */
-  to(peer: NodeId): cache.v1.PeerHello.$Properties {
-    const { versions, holdsVersion } = this.#facts;
+  helloFor(peer: NodeId): cache.v1.PeerHello.$Properties {
+    const { versions, holdsVersion } = this.#info;
     return {
       protocol: this.#version,
       from: this.#self,
@@ -54,7 +54,7 @@ export class Handshake {
       holdsVersion,
       clusterId: this.cluster,
       address: this.#address,
-      process: this.#facts.process ?? "",
+      process: this.#info.process ?? "",
       twoWay: true,
     };
   }
@@ -63,7 +63,7 @@ export class Handshake {
    * Why the connection must be rejected: the nodes belong to different clusters ⚑, or one does not
    * support the other's cluster version. A new node has none yet, so the higher version applies.
    */
-  rejectionReason(peer: NodeId, remote: HelloFacts): string | undefined {
+  rejectionReason(peer: NodeId, remote: HelloInfo): string | undefined {
     const { cluster } = remote;
     if (cluster !== "" && this.cluster !== "" && cluster !== this.cluster) {
       if (isSuccessor(cluster, this.cluster)) this.successor = clusterId(cluster);
@@ -71,7 +71,7 @@ export class Handshake {
     }
     const version = Math.max(this.#version, remote.version);
     const tooOld = [
-      { node: this.#self, versions: this.#facts.versions },
+      { node: this.#self, versions: this.#info.versions },
       { node: peer, versions: remote.versions },
     ].find(({ versions }) => !supportsVersion(versions, version));
     if (tooOld === undefined) return undefined;
@@ -83,7 +83,7 @@ export class Handshake {
   }
 }
 
-export function factsOf(hello: cache.v1.PeerHello): HelloFacts {
+export function peerInfoOf(hello: cache.v1.PeerHello): HelloInfo {
   const { protocol, oldestVersion, newestVersion, holdsVersion, process } = hello;
   const versions =
     newestVersion === 0 ? firstReleaseVersions : { oldest: oldestVersion, newest: newestVersion };

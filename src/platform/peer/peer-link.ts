@@ -4,7 +4,7 @@
 import { status } from "@grpc/grpc-js";
 import { limits } from "../../model/limits.js";
 import type { Metrics } from "../../ports/metrics.js";
-import type { PeerFacts, PeerLane, PeerMessage } from "../../ports/peer-transport.js";
+import type { PeerInfo, PeerLane, PeerMessage } from "../../ports/peer-transport.js";
 import type { CloseStatus } from "../../stream/frame-stream.js";
 import { LaneQueue, messageOverheadBytes } from "./lane-queue.js";
 import type { PeerConnection } from "./peer-connection.js";
@@ -29,9 +29,9 @@ const stallCheckMs = 500;
 
 export type PeerLinkOptions = PeerDialerOptions & {
   /** Whether the connection that the peer opened is the one to keep. */
-  readonly yields: boolean;
+  readonly prefersInbound: boolean;
   /** Inbound connections from processes with the peer's node ID that accept messages on them. */
-  readonly offers: () => readonly PeerConnection[];
+  readonly inboundConnections: () => readonly PeerConnection[];
   /** The limit on queued bytes, for both lanes together. */
   readonly queueBytesMax: number;
   /** A peer may pause this long without a failover, so its responses should not be lost either. */
@@ -59,7 +59,7 @@ export class PeerLink {
   /** The timer for the next check of queued messages. */
   #stallTimer: NodeJS.Timeout | undefined;
   /** The totals already added to the metrics. Updating them for each frame would be slow. */
-  readonly #counted = new Map<LaneQueue, { bytes: number; frames: number }>();
+  readonly #reported = new Map<LaneQueue, { bytes: number; frames: number }>();
 
   /** Whether the peer is in another region. */
   isRemote = false;
@@ -75,7 +75,7 @@ export class PeerLink {
   }
 
   /** What the receiving process announced about itself; undefined without a connection. */
-  get facts(): PeerFacts | undefined {
+  get facts(): PeerInfo | undefined {
     const facts = this.#active?.facts;
     const { connection, address } = this.#dialer;
     return facts && connection ? { ...facts, address } : facts;
@@ -101,7 +101,7 @@ export class PeerLink {
    */
   send(lane: PeerLane, message: PeerMessage): boolean {
     const isCall = message.kind === "call" || message.kind === "answer";
-    const problem = this.#add(lane, message, isCall);
+    const problem = this.#enqueue(lane, message, isCall);
     if (problem !== undefined) {
       this.#drop(lane, problem, 1);
       return false;
@@ -118,7 +118,7 @@ export class PeerLink {
   }
 
   /** Called when a connection to the peer becomes writable. */
-  opened(connection: PeerConnection): void {
+  onWritable(connection: PeerConnection): void {
     if (connection !== this.#active) {
       this.selectConnection();
       return;
@@ -130,41 +130,43 @@ export class PeerLink {
 
   /** Chooses the sending connection, and retires a second connection to the same process. */
   selectConnection(): void {
-    const { offers, yields } = this.#options;
+    const { inboundConnections, prefersInbound } = this.#options;
     const dialed = this.#dialer.connection;
     const active = this.#active;
     if (dialed === undefined) {
       // A process that is only provisionally admitted may be a duplicate of the peer's node ID.
-      this.#use(active ?? offers().find(({ admission }) => admission === "welcome"));
+      this.#setActive(
+        active ?? inboundConnections().find(({ admission }) => admission === "welcome"),
+      );
       return;
     }
-    this.#use(active?.peerProcess.process === dialed.peerProcess.process ? active : dialed);
-    const isRedundant = yields && dialed.isDialed && !dialed.isRetiring;
+    this.#setActive(active?.peerProcess.process === dialed.peerProcess.process ? active : dialed);
+    const isRedundant = prefersInbound && dialed.isDialed && !dialed.isRetiring;
     if (isRedundant && this.#successorOf(dialed) !== undefined) this.#dialer.retire();
   }
 
   /** Called when a connection to the peer closes. */
-  ended(connection: PeerConnection, closeStatus: CloseStatus): void {
+  onConnectionClosed(connection: PeerConnection, closeStatus: CloseStatus): void {
     if (connection === this.#active) {
       this.#active = undefined;
       // After message loss, the queued messages would arrive late and with a gap before them.
       if (!connection.isRetiring) this.#clear();
     }
     const successor = connection.isRetiring ? this.#successorOf(connection) : undefined;
-    this.#dialer.ended(connection, closeStatus, successor);
+    this.#dialer.onConnectionClosed(connection, closeStatus, successor);
     this.selectConnection();
   }
 
   /** Adds what was sent since the last call to the metrics. */
-  measure(): void {
+  updateMetrics(): void {
     const { metrics, peer } = this.#options;
     for (const queue of [this.#control, this.#bulk, this.#calls]) {
       const { lane, sentBytes, sentFrames } = queue;
-      const { bytes, frames } = this.#counted.get(queue) ?? { bytes: 0, frames: 0 };
+      const { bytes, frames } = this.#reported.get(queue) ?? { bytes: 0, frames: 0 };
       if (sentFrames === frames) continue;
       metrics.count("holdfast_peer_sent_bytes_total", sentBytes - bytes, { peer, lane });
       metrics.count("holdfast_peer_sent_frames_total", sentFrames - frames, { peer, lane });
-      this.#counted.set(queue, { bytes: sentBytes, frames: sentFrames });
+      this.#reported.set(queue, { bytes: sentBytes, frames: sentFrames });
     }
   }
 
@@ -177,11 +179,11 @@ export class PeerLink {
 
   #successorOf({ peerProcess }: PeerConnection): PeerConnection | undefined {
     return this.#options
-      .offers()
-      .find((offer) => offer.peerProcess.process === peerProcess.process);
+      .inboundConnections()
+      .find((inbound) => inbound.peerProcess.process === peerProcess.process);
   }
 
-  #use(active: PeerConnection | undefined): void {
+  #setActive(active: PeerConnection | undefined): void {
     if (active !== this.#active) this.#silentSince = undefined;
     this.#active = active;
     if (active !== undefined) this.#scheduleFlush();
@@ -189,7 +191,7 @@ export class PeerLink {
   }
 
   /** Queues a message, or returns the reason for dropping it. */
-  #add(lane: PeerLane, message: PeerMessage, isCall: boolean): string | undefined {
+  #enqueue(lane: PeerLane, message: PeerMessage, isCall: boolean): string | undefined {
     if (message.payload.length + messageOverheadBytes > limits.messageBytesMax) return "too-large";
     // While reconnecting, treat the peer as gone, so that callers do not wait for it.
     if (this.#active === undefined && !this.#dialer.mayConnectSoon) return "disconnected";
@@ -239,10 +241,10 @@ export class PeerLink {
       active.end({ code: status.UNAVAILABLE, details: "the peer stopped responding" });
       return;
     }
-    this.#control.join(this.#bulk);
-    if (this.#bulk.isEmpty) this.#control.join(this.#calls);
+    this.#control.piggyback(this.#bulk);
+    if (this.#bulk.isEmpty) this.#control.piggyback(this.#calls);
     this.#control.flush(active, this.isRemote);
-    if (!this.isRemote) this.#bulk.join(this.#calls, active);
+    if (!this.isRemote) this.#bulk.piggyback(this.#calls, active);
     this.#flushBulk(active);
     if (this.#isEmpty()) return;
     // Check again later, in case the peer stops reading and no further send triggers a flush.

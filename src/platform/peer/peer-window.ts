@@ -5,18 +5,18 @@ import type { Http2Session } from "node:http2";
 
 /** Enough for 50 MB a second at round trips of 150 ms. */
 const windowBytes = 8 * 1024 * 1024;
-const opened = new WeakSet<Http2Session>();
+const enlarged = new WeakSet<Http2Session>();
 
 /**
  * Enlarges the flow control window of a call's connection. gRPC has an option for the windows of
  * its clients only, so this looks for the server's session inside the call. Without one, the window
  * stays small.
  */
-export function openWindow(call: object): void {
+export function enlargeWindow(call: object): void {
   const { call: inner } = call as { readonly call?: { readonly stream?: object } };
   const { session } = (inner?.stream ?? {}) as { readonly session?: Http2Session };
-  if (session === undefined || session.destroyed || opened.has(session)) return;
-  opened.add(session);
+  if (session === undefined || session.destroyed || enlarged.has(session)) return;
+  enlarged.add(session);
   session.settings({ initialWindowSize: windowBytes });
   session.setLocalWindowSize(windowBytes);
 }

@@ -3,7 +3,7 @@
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
-import { type CertifiedNode, certifies } from "../../model/certified-name.js";
+import { coversNodeId, type NodeCertificateIdentity } from "../../model/certificate-identity.js";
 import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
 import { type ClusterId, isNodeId, type NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -11,7 +11,7 @@ import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type {
   Admission,
-  PeerFacts,
+  PeerInfo,
   PeerLane,
   PeerMessage,
   PeerProcess,
@@ -27,9 +27,9 @@ import {
   type ConnectionOptions,
   PeerConnection,
 } from "./peer-connection.js";
-import { securityFor } from "./peer-credentials.js";
+import { tlsOptionsFor } from "./peer-credentials.js";
 import { encodePeerFrame, kindOf } from "./peer-frames.js";
-import { factsOf, Handshake } from "./peer-hello.js";
+import { Handshake, peerInfoOf } from "./peer-hello.js";
 import { PeerLink } from "./peer-link.js";
 
 export type TcpPeerTransportOptions = {
@@ -46,13 +46,13 @@ export type TcpPeerTransportOptions = {
    * The information advertised to peers. Default: the versions of this release, and no request to
    * hold the version.
    */
-  readonly facts?: PeerFacts;
+  readonly facts?: PeerInfo;
 };
 
 export type PeerTls = {
   readonly material: TlsMaterial;
   /** Whether to also try plaintext, for nodes that have not enabled TLS yet. */
-  readonly plainToo: boolean;
+  readonly allowPlaintext: boolean;
 };
 
 type Handler = (from: NodeId, message: PeerMessage, process: string) => void;
@@ -65,8 +65,8 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #connections = new Set<PeerConnection>();
   /** Nodes in other regions. */
   readonly #remotePeers = new Set<NodeId>();
-  readonly #facts: PeerFacts;
-  readonly #hello: Handshake;
+  readonly #info: PeerInfo;
+  readonly #handshake: Handshake;
   #handler: Handler | undefined;
   #admitPeer: Parameters<PeerTransport["onPeerConnect"]>[0] = () => "welcome";
   #admissionListener: ((by: NodeId, admission: Admission) => void) | undefined;
@@ -77,8 +77,8 @@ export class TcpPeerTransport implements PeerTransport {
   constructor(options: TcpPeerTransportOptions) {
     this.#options = options;
     const { self, address = "" } = options;
-    this.#facts = options.facts ?? { versions: supportedVersions, holdsVersion: false };
-    this.#hello = new Handshake(self, this.#facts, address);
+    this.#info = options.facts ?? { versions: supportedVersions, holdsVersion: false };
+    this.#handshake = new Handshake(self, this.#info, address);
   }
 
   send(to: NodeId, lane: PeerLane, message: PeerMessage): boolean {
@@ -101,19 +101,19 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   onPeerConnect(
-    receive: (peerProcess: PeerProcess, others: readonly PeerProcess[]) => Admission,
+    listener: (peerProcess: PeerProcess, others: readonly PeerProcess[]) => Admission,
   ): void {
-    this.#admitPeer = receive;
+    this.#admitPeer = listener;
   }
 
-  onAdmission(receive: (by: NodeId, admission: Admission) => void): void {
-    this.#admissionListener = receive;
+  onAdmission(listener: (by: NodeId, admission: Admission) => void): void {
+    this.#admissionListener = listener;
   }
 
   setAddress(node: NodeId, ...addresses: readonly string[]): void {
     if (this.#closed || node === this.#options.self) return;
     const link = this.#links.get(node);
-    if (link === undefined) this.#links.set(node, this.#link(node, addresses));
+    if (link === undefined) this.#links.set(node, this.#createLink(node, addresses));
     else link.setAddresses(addresses);
   }
 
@@ -132,35 +132,38 @@ export class TcpPeerTransport implements PeerTransport {
     return this.#links.get(node)?.sentBytes ?? 0;
   }
 
-  factsOf(node: NodeId): PeerFacts | undefined {
-    return node === this.#options.self ? this.#facts : this.#links.get(node)?.facts;
+  peerInfo(node: NodeId): PeerInfo | undefined {
+    return node === this.#options.self ? this.#info : this.#links.get(node)?.facts;
   }
 
   setVersion(version: ClusterVersion): void {
-    this.#hello.version = version;
+    this.#handshake.version = version;
     this.#disconnectRejected();
   }
 
   setCluster(id: ClusterId): void {
-    this.#hello.cluster = id;
+    this.#handshake.cluster = id;
     this.#disconnectRejected();
   }
 
   successor(): ClusterId | undefined {
-    return this.#hello.successor;
+    return this.#handshake.successor;
   }
 
   /** Disconnects peers whose cluster or version is no longer compatible. */
   #disconnectRejected(): void {
     for (const connection of [...this.#connections]) {
-      const details = this.#hello.rejectionReason(connection.peerProcess.node, connection.facts);
+      const details = this.#handshake.rejectionReason(
+        connection.peerProcess.node,
+        connection.facts,
+      );
       if (details !== undefined) connection.end({ code: status.FAILED_PRECONDITION, details });
     }
   }
 
   /** Brings the metrics of sent frames up to date. Call it before they are read. */
   measure(): void {
-    for (const link of this.#links.values()) link.measure();
+    for (const link of this.#links.values()) link.updateMetrics();
   }
 
   /** Whether messages to the peer can be sent. For tests and status. */
@@ -168,9 +171,9 @@ export class TcpPeerTransport implements PeerTransport {
     return this.#links.get(node)?.facts !== undefined;
   }
 
-  /** @param certified the node ID in the caller's certificate; undefined if none was required */
-  accept(stream: FrameStream, certified?: CertifiedNode): void {
-    awaitHello(stream, (hello) => this.#acceptHello(stream, hello, certified));
+  /** @param identity the node ID in the caller's certificate; undefined if none was required */
+  accept(stream: FrameStream, identity?: NodeCertificateIdentity): void {
+    awaitHello(stream, (hello) => this.#acceptHello(stream, hello, identity));
   }
 
   /** Ends all connections. Nothing is sent or received afterwards. */
@@ -182,18 +185,18 @@ export class TcpPeerTransport implements PeerTransport {
     for (const connection of [...this.#connections]) connection.end();
   }
 
-  #link(peer: NodeId, addresses: readonly string[]): PeerLink {
+  #createLink(peer: NodeId, addresses: readonly string[]): PeerLink {
     const { self, tls, logger, metrics, queueBytesMax = limits.peerQueueBytesMax } = this.#options;
     const link = new PeerLink({
-      hello: this.#hello,
+      hello: this.#handshake,
       peer,
       addresses,
       hasTls: tls !== undefined,
       security: (failures) => this.#securityFor(peer, failures / addresses.length),
       open: (options) => this.#open(options),
-      receive: (connection) => this.#receiveDialed(connection),
-      yields: peer < self,
-      offers: () => {
+      admit: (connection) => this.#admitDialed(connection),
+      prefersInbound: peer < self,
+      inboundConnections: () => {
         return this.#inboundFrom(peer).filter((one) => {
           return !one.isDialed && one.canSend && !one.isRetiring;
         });
@@ -211,16 +214,17 @@ export class TcpPeerTransport implements PeerTransport {
   }
 
   readonly #events: ConnectionEvents = {
-    received: ({ peerProcess }, frame) => this.#receive(peerProcess, frame),
-    opened: (connection) => this.#links.get(connection.peerProcess.node)?.opened(connection),
-    retired: ({ peerProcess }) => {
+    onFrame: ({ peerProcess }, frame) => this.#listener(peerProcess, frame),
+    onWritable: (connection) =>
+      this.#links.get(connection.peerProcess.node)?.onWritable(connection),
+    onRetired: ({ peerProcess }) => {
       for (const one of this.#inboundFrom(peerProcess.node)) {
         if (one.isDialed && one.peerProcess.process === peerProcess.process) one.isSuccessor = true;
       }
     },
-    ended: (connection, closeStatus) => {
+    onClosed: (connection, closeStatus) => {
       this.#connections.delete(connection);
-      this.#links.get(connection.peerProcess.node)?.ended(connection, closeStatus);
+      this.#links.get(connection.peerProcess.node)?.onConnectionClosed(connection, closeStatus);
       const isDrained = connection.isRetiring && closeStatus.code === status.OK;
       if (!isDrained) this.#reportLoss(connection.peerProcess.node);
     },
@@ -242,17 +246,17 @@ export class TcpPeerTransport implements PeerTransport {
   /** Uses TLS, alternating with plaintext if the peer may not have enabled TLS yet. */
   #securityFor(peer: NodeId, rounds: number): DialSecurity | undefined {
     const { tls } = this.#options;
-    const isPlain = tls === undefined || (tls.plainToo && Math.floor(rounds) % 2 === 1);
-    return isPlain ? undefined : securityFor(tls.material, peer);
+    const isPlain = tls === undefined || (tls.allowPlaintext && Math.floor(rounds) % 2 === 1);
+    return isPlain ? undefined : tlsOptionsFor(tls.material, peer);
   }
 
   /** Responds to a peer's hello, or rejects the stream. */
   #acceptHello(
     stream: FrameStream,
     hello: cache.v1.PeerHello | undefined,
-    certified: CertifiedNode | undefined,
+    identity: NodeCertificateIdentity | undefined,
   ): PeerConnection | undefined {
-    const problem = this.#problemOf(hello, certified);
+    const problem = this.#validateHello(hello, identity);
     if (problem !== undefined || !hello || !isNodeId(hello.from)) {
       // Shutdown is temporary. Any other problem persists until an operator fixes it.
       const code = this.#closed ? status.UNAVAILABLE : status.FAILED_PRECONDITION;
@@ -269,14 +273,14 @@ export class TcpPeerTransport implements PeerTransport {
       stream.end({ code: status.ABORTED, details: `another process may be using node ID ${peer}` });
       return undefined;
     }
-    stream.write(encodePeerFrame({ hello: this.#hello.to(peer) }), () => undefined);
+    stream.write(encodePeerFrame({ hello: this.#handshake.helloFor(peer) }), () => undefined);
     // A process dials again only when it has lost its connection, or the one that replaced it.
     for (const older of this.#inboundFrom(peer)) {
       const isReplaced = older.isSuccessor || (!older.isDialed && older.lane === lane);
       if (isReplaced && older.peerProcess.process === process) older.end();
     }
     // A node with TLS sends nothing to an unauthenticated caller.
-    const isBidirectional = this.#options.tls === undefined || certified !== undefined;
+    const isBidirectional = this.#options.tls === undefined || identity !== undefined;
     const connection = this.#open({ stream, peer, hello, isDialed: false, isBidirectional });
     connection.admission = admission;
     // A returning peer sends requests at once, and the responses must not wait for a backoff.
@@ -284,7 +288,7 @@ export class TcpPeerTransport implements PeerTransport {
     return connection;
   }
 
-  #receiveDialed(connection: PeerConnection): Admission {
+  #admitDialed(connection: PeerConnection): Admission {
     const admission = this.#admit(connection.peerProcess);
     if (admission === "welcome" || admission === "beside") connection.admission = admission;
     return admission;
@@ -304,19 +308,19 @@ export class TcpPeerTransport implements PeerTransport {
     return admission;
   }
 
-  #problemOf(
+  #validateHello(
     hello: cache.v1.PeerHello | undefined,
-    certified: CertifiedNode | undefined,
+    identity: NodeCertificateIdentity | undefined,
   ): string | undefined {
     const { self } = this.#options;
     if (this.#closed) return `${self} is shutting down`;
     if (!hello) return "the first frame must be a handshake";
     if (hello.to !== self) return `connected to the wrong node: this is ${self}, not ${hello.to}`;
     if (!isNodeId(hello.from)) return "the sender has no valid node id";
-    if (certified !== undefined && !certifies(certified, hello.from)) {
-      return `the sender claims to be ${hello.from}, but its certificate names ${certified.name}`;
+    if (identity !== undefined && !coversNodeId(identity, hello.from)) {
+      return `the sender claims to be ${hello.from}, but its certificate names ${identity.name}`;
     }
-    return this.#hello.rejectionReason(hello.from, factsOf(hello));
+    return this.#handshake.rejectionReason(hello.from, peerInfoOf(hello));
   }
 
   #messagesOf(from: NodeId, frame: cache.v1.PeerFrame): readonly cache.v1.PeerMessage[] {
@@ -333,7 +337,7 @@ export class TcpPeerTransport implements PeerTransport {
     }
   }
 
-  #receive({ node: from, process }: PeerProcess, frame: cache.v1.PeerFrame): void {
+  #listener({ node: from, process }: PeerProcess, frame: cache.v1.PeerFrame): void {
     if (this.#closed) return;
     this.#links.get(from)?.recordContact();
     for (const { kind, payload } of this.#messagesOf(from, frame)) {

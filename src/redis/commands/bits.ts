@@ -38,7 +38,7 @@ function offsetOf(arg: Uint8Array | undefined): number {
 }
 
 /** Returns a copy, zero-padded to at least this many bits. */
-function grownTo(value: Uint8Array, bits: number): Uint8Array {
+function paddedCopy(value: Uint8Array, bits: number): Uint8Array {
   const copy = pooledBytes(Math.max(value.length, Math.ceil(bits / 8)));
   copy.set(value);
   return copy;
@@ -49,7 +49,7 @@ function setbit(items: Items, [, key = none, offsetArg, given]: Args): Reply {
   const invalidBit = "ERR bit is not an integer or out of range";
   const bit = Number(bigintOf(given, invalidBit));
   if (bit !== 0 && bit !== 1) throw new CommandError(invalidBit);
-  const value = grownTo(items.text(key) ?? none, offset + 1);
+  const value = paddedCopy(items.text(key) ?? none, offset + 1);
   const old = bitAt(value, offset);
   putBit(value, offset, bit);
   items.put(key, value, "keep");
@@ -90,8 +90,8 @@ function bitcount(items: Items, args: Args): Reply {
 }
 
 function bitpos(items: Items, args: Args): Reply {
-  const [, key = none, wanted, start, stop, unit] = args;
-  const bit = integerOf(wanted);
+  const [, key = none, bitArg, start, stop, unit] = args;
+  const bit = integerOf(bitArg);
   if (bit !== 0 && bit !== 1) throw new CommandError("ERR The bit argument must be 1 or 0.");
   if (args.length > 6) throw new CommandError(syntaxError);
   const from = start === undefined ? 0 : integerOf(start);
@@ -202,7 +202,7 @@ function applyOverflow(
   return isSigned ? -max - 1n : 0n;
 }
 
-type FieldTask = {
+type FieldOp = {
   readonly kind: string;
   readonly field: Field;
   readonly by: bigint;
@@ -210,8 +210,8 @@ type FieldTask = {
 };
 
 /** @throws {CommandError} before anything is changed */
-function fieldTasks(args: Args, mayWrite: boolean): FieldTask[] {
-  const tasks: FieldTask[] = [];
+function parseFieldOps(args: Args, mayWrite: boolean): FieldOp[] {
+  const ops: FieldOp[] = [];
   let overflow = "WRAP";
   for (let at = 2; at < args.length; ) {
     const kind = upper(args[at]);
@@ -229,24 +229,24 @@ function fieldTasks(args: Args, mayWrite: boolean): FieldTask[] {
     }
     const field = fieldOf(args[at + 1], args[at + 2]);
     const by = kind === "GET" ? 0n : bigintOf(args[at + 3]);
-    tasks.push({ kind, field, by, overflow });
+    ops.push({ kind, field, by, overflow });
     at += length;
   }
-  if (!mayWrite && tasks.some(({ kind }) => kind !== "GET")) {
+  if (!mayWrite && ops.some(({ kind }) => kind !== "GET")) {
     throw new CommandError("ERR BITFIELD_RO only supports the GET subcommand");
   }
-  return tasks;
+  return ops;
 }
 
 const bitfield =
   (mayWrite: boolean) =>
   (items: Items, args: Args): Reply => {
     const [, key = none] = args;
-    const tasks = fieldTasks(args, mayWrite);
+    const ops = parseFieldOps(args, mayWrite);
     const current = items.text(key) ?? none;
-    const ends = tasks.map(({ kind, field }) => (kind === "GET" ? 0 : field.at + field.width));
-    const value = grownTo(current, Math.max(0, ...ends));
-    const replies = tasks.map(({ kind, field, by, overflow }): Reply => {
+    const ends = ops.map(({ kind, field }) => (kind === "GET" ? 0 : field.at + field.width));
+    const value = paddedCopy(current, Math.max(0, ...ends));
+    const replies = ops.map(({ kind, field, by, overflow }): Reply => {
       const old = readField(value, field);
       if (kind === "GET") return old;
       // Redis reads the value for an unsigned field as unsigned, so a negative one is too large.

@@ -42,7 +42,7 @@ function blockOn(items: Items, keys: Args, kind: Kind): Reply {
 }
 
 /** The keys that may have elements. After blocking, a value of another type is not an error. */
-function usable(items: Items, keys: Args, kind: Kind): Args {
+function usableKeys(items: Items, keys: Args, kind: Kind): Args {
   return keys.filter((key) => {
     const actual = items.kind(key);
     if (actual === kind) return true;
@@ -57,7 +57,7 @@ function popOne(name: string, kind: Kind): ItemCommand["run"] {
     timeoutMsOf(args.at(-1));
     const keys = args.slice(1, -1);
     for (const key of keys) {
-      if (usable(items, [key], kind).length === 0) continue;
+      if (usableKeys(items, [key], kind).length === 0) continue;
       const reply = run(items, name, [key]);
       return Array.isArray(reply) ? [key, ...reply] : [key, reply];
     }
@@ -70,7 +70,7 @@ function popMany(name: string, kind: Kind): ItemCommand["run"] {
   return (items, args) => {
     timeoutMsOf(args[1]);
     const { keys, rest } = keysAfterCount(args, 2);
-    const requested = items.hasWaited ? usable(items, keys, kind) : keys;
+    const requested = items.hasWaited ? usableKeys(items, keys, kind) : keys;
     const count = bytesOf(String(requested.length));
     const reply = requested.length === 0 ? null : run(items, name, [count, ...requested, ...rest]);
     return Array.isArray(reply) ? reply : blockOn(items, keys, kind);
@@ -82,7 +82,7 @@ function move(name: string): ItemCommand["run"] {
   return (items, args) => {
     const [, from = none, ...rest] = args.slice(0, -1);
     timeoutMsOf(args.at(-1));
-    const isUsable = usable(items, [from], "list").length > 0;
+    const isUsable = usableKeys(items, [from], "list").length > 0;
     const moved = isUsable ? run(items, name, [from, ...rest]) : null;
     if (moved === null) blockOn(items, [from], "list");
     return moved;
@@ -93,18 +93,18 @@ const timeoutLast = { writes: true, waitMs: (args: Args) => timeoutMsOf(args.at(
 const timeoutFirst = { writes: true, waitMs: (args: Args) => timeoutMsOf(args[1]) } as const;
 const anyKey = { ...timeoutLast, keys: { first: 1, last: -2, step: 1 } } as const;
 const twoKeys = { ...timeoutLast, keys: { first: 1, last: 2, step: 1 } } as const;
-const counted = { ...timeoutFirst, keys: { count: 2 } } as const;
+const countedKeys = { ...timeoutFirst, keys: { count: 2 } } as const;
 
 export const blockingListCommands = itemCommands("list", {
   blpop: [-3, "Blocking variant of LPOP.", { ...anyKey, run: popOne("lpop", "list") }],
   brpop: [-3, "Blocking variant of RPOP.", { ...anyKey, run: popOne("rpop", "list") }],
   blmove: [6, "Blocking variant of LMOVE.", { ...twoKeys, run: move("lmove") }],
   brpoplpush: [4, "Blocking variant of RPOPLPUSH.", { ...twoKeys, run: move("rpoplpush") }],
-  blmpop: [-5, "Blocking variant of LMPOP.", { ...counted, run: popMany("lmpop", "list") }],
+  blmpop: [-5, "Blocking variant of LMPOP.", { ...countedKeys, run: popMany("lmpop", "list") }],
 });
 
 export const blockingSetCommands = itemCommands("sorted-set", {
   bzpopmin: [-3, "Blocking variant of ZPOPMIN.", { ...anyKey, run: popOne("zpopmin", "zset") }],
   bzpopmax: [-3, "Blocking variant of ZPOPMAX.", { ...anyKey, run: popOne("zpopmax", "zset") }],
-  bzmpop: [-5, "Blocking variant of ZMPOP.", { ...counted, run: popMany("zmpop", "zset") }],
+  bzmpop: [-5, "Blocking variant of ZMPOP.", { ...countedKeys, run: popMany("zmpop", "zset") }],
 });

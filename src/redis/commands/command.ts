@@ -90,12 +90,12 @@ export type ItemCommand = CommandInfo & {
 const oneKey: KeyIndexes = { first: 1, last: 1, step: 1 };
 export const everyKey: KeyIndexes = { first: 1, last: -1, step: 1 };
 
-type Row = Pick<ItemCommand, "run"> & Partial<ItemCommand>;
+type CommandSpec = Pick<ItemCommand, "run"> & Partial<ItemCommand>;
 
 /** The commands of one family, by name. Each has one key by default. */
 export function itemCommands(
   group: CommandGroup,
-  rows: Readonly<Record<string, readonly [arity: number, summary: string, row: Row]>>,
+  rows: Readonly<Record<string, readonly [arity: number, summary: string, row: CommandSpec]>>,
 ): ItemCommand[] {
   return Object.entries(rows).map(([name, [arity, summary, row]]) => {
     const { keys = oneKey, writes, parts, precheck, isLong, waitMs, spread } = row;
@@ -126,7 +126,7 @@ export function itemCommands(
  * Defines a command that removes elements by name. Applications invalidate with these, so a
  * failover must not undo one, nor an earlier removal that made it a no-op.
  */
-export function removal(run: ItemCommand["run"]): Row {
+export function removalCommand(run: ItemCommand["run"]): CommandSpec {
   return {
     writes: true,
     run: (items, args) => {
@@ -192,13 +192,13 @@ export function requireOneSlot(keys: readonly Uint8Array[], slotOf: SlotOf): voi
   if (keys.length > 1 && new Set(keys.map(slotOf)).size > 1) throw unsupported(crossSlot);
 }
 
-function fits(arity: number, args: number): boolean {
+function matchesArity(arity: number, args: number): boolean {
   return arity < 0 ? args >= -arity : args === arity;
 }
 
 /** Why a request is malformed, with Redis' error text; undefined if it is not. */
-export function malformed({ name, arity, parts }: CommandInfo, args: Args): string | undefined {
-  if (!fits(arity, args.length)) return wrongArity(name);
+export function syntaxProblem({ name, arity, parts }: CommandInfo, args: Args): string | undefined {
+  if (!matchesArity(arity, args.length)) return wrongArity(name);
   const second = args[1];
   if (parts === undefined || second === undefined) return undefined;
   if (isHelp(args)) return args.length === 2 ? undefined : wrongArity(`${name}|help`);
@@ -207,5 +207,5 @@ export function malformed({ name, arity, parts }: CommandInfo, args: Args): stri
   if (needed === undefined) {
     return `ERR unknown subcommand '${textOf(second)}'. Try ${name.toUpperCase()} HELP.`;
   }
-  return fits(needed, args.length) ? undefined : wrongArity(`${name}|${part}`);
+  return matchesArity(needed, args.length) ? undefined : wrongArity(`${name}|${part}`);
 }

@@ -4,7 +4,7 @@ import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { isError, ok, type Reply } from "../../resp/reply.js";
-import { NotCopyable, type Part, sizeOf } from "../rdb/key-content.js";
+import { type KeyCommand, NotCopyable, sizeOf } from "../rdb/key-content.js";
 import { DamagedFile, memorySource, RdbInput } from "../rdb/rdb-input.js";
 import { RdbOutput } from "../rdb/rdb-output.js";
 import { valueReaderOf } from "../rdb/rdb-values.js";
@@ -19,7 +19,7 @@ import {
   upper,
 } from "../types/args.js";
 import type { Items } from "../types/items.js";
-import { type ItemCommand, itemCommands, malformed } from "./command.js";
+import { type ItemCommand, itemCommands, syntaxProblem } from "./command.js";
 import { invoke } from "./invoke.js";
 
 type Lookup = (name: Uint8Array | undefined) => ItemCommand | undefined;
@@ -48,7 +48,7 @@ function dump(items: Items, [, key = emptyBytes]: Args): Reply {
     chunks.push(new Uint8Array(bytes));
   });
   writer.write(output.byte(writer.type));
-  const version = writer.isDialect
+  const version = writer.isVendorSpecific
     ? versions.fieldExpiry
     : versions[kind === "stream" ? kind : "plain"];
   output
@@ -77,7 +77,7 @@ function restore(items: Items, args: Args, lookUp: Lookup): Reply {
     const request = [...name.split(" ").map(bytesOf), key, ...tail];
     const command = lookUp(request[0]);
     // This rolls back the whole atomic operation, including the parts already applied.
-    if (!command || malformed(command, request) || isError(invoke(items, command, request))) {
+    if (!command || syntaxProblem(command, request) || isError(invoke(items, command, request))) {
       throw unsupported(badFormat);
     }
   }
@@ -99,7 +99,7 @@ function optionsOf(args: Args): ReadonlySet<string> {
 }
 
 /** The commands that recreate a value. @throws {CommandError} if the payload is malformed */
-function decode({ work, wall }: Items, payload: Buffer): Part[] {
+function decode({ work, wall }: Items, payload: Buffer): KeyCommand[] {
   work.charge(payload.length / bytesPerElement);
   const end = payload.length - versionBytes - checksumBytes;
   if (end < 1 || payload.readBigUInt64LE(end + versionBytes) !== checksumOf(payload)) {
@@ -111,7 +111,7 @@ function decode({ work, wall }: Items, payload: Buffer): Part[] {
     () => wall,
     limits.longStepBytesMax,
   );
-  const parts: Part[] = [];
+  const parts: KeyCommand[] = [];
   try {
     const type = input.byte();
     const read = valueReaderOf(type, vendor);

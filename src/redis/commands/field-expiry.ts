@@ -7,8 +7,8 @@ import { type Args, textOf } from "../types/args.js";
 import type { Hash } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { type Deadline, ExpiringHash } from "../types/paged/expiring-hash.js";
-import { type ItemCommand, itemCommands, removal } from "./command.js";
-import { accessOptions, dateAt, expireOptions, fieldsOf } from "./field-options.js";
+import { type ItemCommand, itemCommands, removalCommand } from "./command.js";
+import { accessOptions, expireOptions, fieldsOf, parseExpiry } from "./field-options.js";
 
 const none = emptyBytes;
 
@@ -34,11 +34,11 @@ function expireField(items: Items, hash: ExpiringHash, field: string, wall: numb
   return outcomes.changed;
 }
 
-function expire(unitMs: 1 | 1000, isDate: boolean): ItemCommand["run"] {
+function expire(unitMs: 1 | 1000, isAbsolute: boolean): ItemCommand["run"] {
   return (items, args) => {
     const [, key = none] = args;
     const exists = items.hash(key).size > 0;
-    const wall = dateAt(args, 2, { unitMs, isDate }, items.wall);
+    const wall = parseExpiry(args, 2, { unitMs, isAbsolute }, items.wall);
     const { fields, condition } = expireOptions(args);
     if (!exists) return fields.map(() => outcomes.absent);
     const hash = items.expiringHash(key);
@@ -87,7 +87,7 @@ function getAndExpire(items: Items, args: Args): Reply {
   });
   if (event === undefined) return values;
   items.putHash(key, hash);
-  items.announce(key, event);
+  items.notify(key, event);
   return values;
 }
 
@@ -105,13 +105,13 @@ function setAndExpire(items: Items, args: Args): Reply {
     if (typeof expiry === "number") expireField(items, hash as ExpiringHash, field, expiry);
   }
   items.putHash(key, hash);
-  items.announce(key, "hset");
-  if (typeof expiry === "number") items.announce(key, expiry > items.wall ? "hexpire" : "hdel");
+  items.notify(key, "hset");
+  if (typeof expiry === "number") items.notify(key, expiry > items.wall ? "hexpire" : "hdel");
   return 1;
 }
 
 /** @param format converts a deadline to the reply value */
-function timeLeft(format: (deadline: Deadline, now: number) => number): ItemCommand["run"] {
+function ttlHandler(format: (deadline: Deadline, now: number) => number): ItemCommand["run"] {
   return (items, args) => {
     const hash = items.hash(args[1] ?? none);
     return fieldsOf(args).map((field) => {
@@ -151,7 +151,11 @@ export const fieldExpiryCommands = itemCommands("hash", {
     { ...writes, run: expire(1, true) },
   ],
   hpersist: [-5, "Removes the TTL of fields.", { ...writes, run: persist }],
-  hgetdel: [-5, "Returns fields and deletes them.", { reads: true, ...removal(getAndDelete) }],
+  hgetdel: [
+    -5,
+    "Returns fields and deletes them.",
+    { reads: true, ...removalCommand(getAndDelete) },
+  ],
   hgetex: [
     -5,
     "Returns fields and changes their TTL.",
@@ -165,21 +169,21 @@ export const fieldExpiryCommands = itemCommands("hash", {
   httl: [
     -5,
     "Returns the TTL of fields in seconds.",
-    { run: timeLeft(({ at }, now) => (at - now) / 1000) },
+    { run: ttlHandler(({ at }, now) => (at - now) / 1000) },
   ],
   hpttl: [
     -5,
     "Returns the TTL of fields in milliseconds.",
-    { run: timeLeft(({ at }, now) => at - now) },
+    { run: ttlHandler(({ at }, now) => at - now) },
   ],
   hexpiretime: [
     -5,
     "Returns the expiry of fields as Unix time in seconds.",
-    { run: timeLeft(({ wall }) => wall / 1000) },
+    { run: ttlHandler(({ wall }) => wall / 1000) },
   ],
   hpexpiretime: [
     -5,
     "Returns the expiry of fields as Unix time in milliseconds.",
-    { run: timeLeft(({ wall }) => wall) },
+    { run: ttlHandler(({ wall }) => wall) },
   ],
 });

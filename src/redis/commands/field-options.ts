@@ -5,30 +5,35 @@ import {
   type Args,
   bigintOf,
   CommandError,
-  type GivenTime,
   integerOf,
+  type TimeFormat,
   textOf,
   upper,
 } from "../types/args.js";
 
-type Unit = Pick<GivenTime, "unitMs" | "isDate">;
+type Unit = Pick<TimeFormat, "unitMs" | "isAbsolute">;
 
 /** The latest expiry that Redis accepts, as Unix time in milliseconds. */
-const wallMax = 2 ** 46 - 1;
+const unixMsMax = 2 ** 46 - 1;
 
 const units = new Map<string, Unit>([
-  ["EX", { unitMs: 1000, isDate: false }],
-  ["PX", { unitMs: 1, isDate: false }],
-  ["EXAT", { unitMs: 1000, isDate: true }],
-  ["PXAT", { unitMs: 1, isDate: true }],
+  ["EX", { unitMs: 1000, isAbsolute: false }],
+  ["PX", { unitMs: 1, isAbsolute: false }],
+  ["EXAT", { unitMs: 1000, isAbsolute: true }],
+  ["PXAT", { unitMs: 1, isAbsolute: true }],
 ]);
 
 /** Parses an argument as Unix time in milliseconds. @throws {CommandError} when it is invalid */
-export function dateAt(args: Args, at: number, { unitMs, isDate }: Unit, now: number): number {
+export function parseExpiry(
+  args: Args,
+  at: number,
+  { unitMs, isAbsolute }: Unit,
+  now: number,
+): number {
   const given = integerOf(args[at]);
   if (given < 0) throw new CommandError("ERR invalid expire time, must be >= 0");
-  const wall = given * unitMs + (isDate ? 0 : now);
-  if (wall <= wallMax) return wall;
+  const wall = given * unitMs + (isAbsolute ? 0 : now);
+  if (wall <= unixMsMax) return wall;
   const name = textOf(args[0] ?? emptyBytes).toLowerCase();
   throw new CommandError(`ERR invalid expire time in '${name}' command`);
 }
@@ -120,23 +125,23 @@ export function accessOptions(
   now: number,
 ): AccessOptions {
   const isSet = command === "HSETEX";
-  const own = isSet ? "KEEPTTL" : "PERSIST";
+  const ttlFlag = isSet ? "KEEPTTL" : "PERSIST";
   let expiry: AccessOptions["expiry"];
   let condition: AccessOptions["condition"];
-  const onlyOne = (names: string): CommandError =>
+  const conflictError = (names: string): CommandError =>
     new CommandError(`ERR Only one of ${names} arguments can be specified`);
   const option = (name: string, at: number): number => {
     if (isSet && (name === "FNX" || name === "FXX")) {
-      if (condition !== undefined) throw onlyOne("FXX or FNX");
+      if (condition !== undefined) throw conflictError("FXX or FNX");
       condition = name;
       return 1;
     }
     const unit = units.get(name);
-    if (unit === undefined && name !== own) return 0;
-    if (expiry !== undefined) throw onlyOne(`EX, PX, EXAT, PXAT or ${own}`);
+    if (unit === undefined && name !== ttlFlag) return 0;
+    if (expiry !== undefined) throw conflictError(`EX, PX, EXAT, PXAT or ${ttlFlag}`);
     if (unit !== undefined && at + 1 === args.length)
       throw new CommandError("ERR missing expire time");
-    expiry = unit === undefined ? own : dateAt(args, at + 1, unit, now);
+    expiry = unit === undefined ? ttlFlag : parseExpiry(args, at + 1, unit, now);
     return unit === undefined ? 1 : 2;
   };
   const countError = "ERR invalid number of fields";

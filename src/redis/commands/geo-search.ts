@@ -17,7 +17,7 @@ import type { Items } from "../types/items.js";
 import { scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands, requireOneSlot } from "./command.js";
-import { distanceReply, pointAt, pointOfMember, pointReply, unitOf } from "./geo.js";
+import { distanceReply, parsePoint, pointOfMember, pointReply, unitOf } from "./geo.js";
 
 const none = emptyBytes;
 
@@ -41,14 +41,14 @@ type Hit = { readonly member: string; readonly score: number; readonly distance:
 
 const details = ["WITHDIST", "WITHHASH", "WITHCOORD"];
 
-function circleAt(args: Args, at: number): Area {
+function parseCircle(args: Args, at: number): Area {
   const radius = scoreOf(args[at], "ERR need numeric radius");
   if (radius < 0) throw new CommandError("ERR radius cannot be negative");
   const unit = unitOf(args[at + 1]);
   return { shape: { radius: radius * unit }, unit };
 }
 
-function boxAt(args: Args, at: number): Area {
+function parseBox(args: Args, at: number): Area {
   const width = scoreOf(args[at], "ERR need numeric width");
   const height = scoreOf(args[at + 1], "ERR need numeric height");
   if (width < 0 || height < 0) throw new CommandError("ERR height or width cannot be negative");
@@ -57,7 +57,7 @@ function boxAt(args: Args, at: number): Area {
 }
 
 /** The centre is irrelevant if the set is empty. */
-function centreAt(scores: Scores, member: Uint8Array | undefined): Point {
+function memberCentre(scores: Scores, member: Uint8Array | undefined): Point {
   const centre = scores.size === 0 ? pointOf(0) : pointOfMember(scores, member);
   if (centre === undefined) throw new CommandError("ERR could not decode requested zset member");
   return centre;
@@ -98,30 +98,34 @@ const areaOption: OptionReader = (search, args, at, scores) => {
     const length = option === "FROMMEMBER" ? 2 : 3;
     if (at + length > args.length || (search.from ?? option) !== option) return 0;
     search.from = option;
-    search.centre = length === 2 ? centreAt(scores, args[at + 1]) : pointAt(args, at + 1);
+    search.centre = length === 2 ? memberCentre(scores, args[at + 1]) : parsePoint(args, at + 1);
     return length;
   }
   if (option !== "BYRADIUS" && option !== "BYBOX") return 0;
   const length = option === "BYRADIUS" ? 3 : 4;
   if (at + length > args.length || (search.by ?? option) !== option) return 0;
   search.by = option;
-  search.area = length === 3 ? circleAt(args, at + 1) : boxAt(args, at + 1);
+  search.area = length === 3 ? parseCircle(args, at + 1) : parseBox(args, at + 1);
   return length;
 };
 
 /** The argument syntax of one search command. */
 type Syntax = {
-  readonly keyAt: number;
-  readonly optionsAt: number;
+  readonly keyIndex: number;
+  readonly optionsIndex: number;
   /** Parses the arguments that precede the options. */
   readonly head: (args: Args, scores: Scores) => Omit<Search, "flags">;
   readonly ownOption?: OptionReader;
 };
 
 /** @throws {CommandError} when the arguments are malformed */
-function searchOf(args: Args, scores: Scores, syntax: Syntax): Search & Area & { centre: Point } {
+function parseSearch(
+  args: Args,
+  scores: Scores,
+  syntax: Syntax,
+): Search & Area & { centre: Point } {
   const search: Search = { flags: new Set(), ...syntax.head(args, scores) };
-  for (let at = syntax.optionsAt; at < args.length; ) {
+  for (let at = syntax.optionsIndex; at < args.length; ) {
     const length =
       commonOption(search, args, at, scores) || syntax.ownOption?.(search, args, at, scores);
     if (!length) throw new CommandError(syntaxError);
@@ -130,7 +134,7 @@ function searchOf(args: Args, scores: Scores, syntax: Syntax): Search & Area & {
   const { centre, area, flags, target, count } = search;
   const name = textOf(args[0] ?? none);
   if (target !== undefined && details.some((detail) => flags.has(detail))) {
-    const what = syntax.keyAt === 2 ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS";
+    const what = syntax.keyIndex === 2 ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS";
     const others = "WITHDIST, WITHHASH and WITHCOORD options";
     throw new CommandError(`ERR ${what} is not compatible with ${others}`);
   }
@@ -144,13 +148,13 @@ function searchOf(args: Args, scores: Scores, syntax: Syntax): Search & Area & {
   return { ...search, ...area, centre };
 }
 
-function hitsOf(items: Items, scores: Scores, search: ReturnType<typeof searchOf>): Hit[] {
+function findHits(items: Items, scores: Scores, search: ReturnType<typeof parseSearch>): Hit[] {
   const { centre, shape, unit, count, flags } = search;
   const limit = flags.has("ANY") ? count : undefined;
   const hits: Hit[] = [];
   const ranges = rangesAround(centre, shape).map(({ min, max }) => {
-    const index = scores.below(min, false);
-    return { index, length: scores.below(max, false) - index };
+    const index = scores.countBelow(min, false);
+    return { index, length: scores.countBelow(max, false) - index };
   });
   const hint = "search a smaller area, or use COUNT … ANY";
   const candidates = ranges.reduce((sum, { length }) => sum + length, 0);
@@ -177,12 +181,12 @@ function hitReply({ member, score, distance }: Hit, flags: ReadonlySet<string>):
 
 function searchHandler(syntax: Syntax): ItemCommand["run"] {
   return (items, args) => {
-    const key = args[syntax.keyAt] ?? none;
+    const key = args[syntax.keyIndex] ?? none;
     const scores = items.scores(key);
-    const search = searchOf(args, scores, syntax);
+    const search = parseSearch(args, scores, syntax);
     const { count, flags, target } = search;
     if (target !== undefined) items.requireSameSlot(key, target);
-    const all = hitsOf(items, scores, search);
+    const all = findHits(items, scores, search);
     // COUNT implies nearest first, unless ANY is given.
     const order = search.order ?? (count === undefined || flags.has("ANY") ? undefined : "ASC");
     if (order !== undefined)
@@ -197,17 +201,17 @@ function searchHandler(syntax: Syntax): ItemCommand["run"] {
 }
 
 const aroundPoint: Syntax = {
-  keyAt: 1,
-  optionsAt: 6,
-  head: (args) => ({ centre: pointAt(args, 2), area: circleAt(args, 4) }),
+  keyIndex: 1,
+  optionsIndex: 6,
+  head: (args) => ({ centre: parsePoint(args, 2), area: parseCircle(args, 4) }),
 };
 const aroundMember: Syntax = {
-  keyAt: 1,
-  optionsAt: 5,
+  keyIndex: 1,
+  optionsIndex: 5,
   head: (args, scores) => ({
-    centre: centreAt(scores, args[2]),
+    centre: memberCentre(scores, args[2]),
     // Redis does not read the radius if the key is missing.
-    area: scores.size === 0 ? { shape: { radius: 0 }, unit: 1 } : circleAt(args, 3),
+    area: scores.size === 0 ? { shape: { radius: 0 }, unit: 1 } : parseCircle(args, 3),
   }),
 };
 
@@ -217,9 +221,9 @@ function storeHandler(syntax: Syntax): Pick<ItemCommand, "writes" | "run" | "pre
     writes: true,
     run: searchHandler({ ...syntax, ownOption: storeOption }),
     precheck: (args, slotOf) => {
-      const options = args.slice(syntax.optionsAt);
+      const options = args.slice(syntax.optionsIndex);
       const target = options.findLast((_, at) => /^STORE(?:DIST)?$/.test(upper(options[at - 1])));
-      if (target !== undefined) requireOneSlot([args[syntax.keyAt] ?? none, target], slotOf);
+      if (target !== undefined) requireOneSlot([args[syntax.keyIndex] ?? none, target], slotOf);
     },
   };
 }
@@ -228,7 +232,9 @@ export const geoSearchCommands = itemCommands("geo", {
   geosearch: [
     -7,
     "Returns the members in a circle or a box.",
-    { run: searchHandler({ keyAt: 1, optionsAt: 2, head: () => ({}), ownOption: areaOption }) },
+    {
+      run: searchHandler({ keyIndex: 1, optionsIndex: 2, head: () => ({}), ownOption: areaOption }),
+    },
   ],
   geosearchstore: [
     -8,
@@ -237,8 +243,8 @@ export const geoSearchCommands = itemCommands("geo", {
       writes: true,
       keys: { first: 1, last: 2, step: 1 },
       run: searchHandler({
-        keyAt: 2,
-        optionsAt: 3,
+        keyIndex: 2,
+        optionsIndex: 3,
         head: ([, target = none]) => ({ target }),
         ownOption: areaOption,
       }),

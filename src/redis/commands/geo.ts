@@ -30,7 +30,7 @@ export function unitOf(arg: Uint8Array | undefined): number {
 }
 
 /** Parses a point from two arguments. @throws {CommandError} when it is out of range */
-export function pointAt(args: Args, at: number): Point {
+export function parsePoint(args: Args, at: number): Point {
   const [longitude, latitude] = [scoreOf(args[at]), scoreOf(args[at + 1])];
   if (Math.abs(longitude) <= longitudeMax && Math.abs(latitude) <= latitudeMax) {
     return { longitude, latitude };
@@ -60,7 +60,7 @@ function add(items: Items, args: Args): Reply {
   if ((args.length - first) % 3 !== 0 || isConflicting) throw new CommandError(syntaxError);
   const scored = args.slice(0, first);
   for (let at = first; at < args.length; at += 3) {
-    scored.push(bytesOf(String(scoreOfPoint(pointAt(args, at)))), args[at + 2] ?? none);
+    scored.push(bytesOf(String(scoreOfPoint(parsePoint(args, at)))), args[at + 2] ?? none);
   }
   return addScores(items, scored);
 }

@@ -15,7 +15,7 @@ import {
 import { decimalOf, sumText } from "../types/decimals.js";
 import type { Items } from "../types/items.js";
 import { sample } from "../types/random-elements.js";
-import { itemCommands, removal } from "./command.js";
+import { itemCommands, removalCommand } from "./command.js";
 import { scanItem } from "./item-scan.js";
 
 const none = emptyBytes;
@@ -34,7 +34,7 @@ function setFields(items: Items, args: Args): number {
 }
 
 /** Computes, stores and returns a field's new value. */
-function change(
+function updateField(
   items: Items,
   [, key = none, field = none]: Args,
   next: (current: Uint8Array | undefined) => string,
@@ -48,7 +48,7 @@ function change(
 
 function incrby(items: Items, args: Args): Reply {
   const delta = bigintOf(args[3]);
-  const value = change(items, args, (current) => {
+  const value = updateField(items, args, (current) => {
     const old = current === undefined ? 0n : bigintOf(current, "ERR hash value is not an integer");
     const sum = old + delta;
     if (BigInt.asIntN(64, sum) === sum) return String(sum);
@@ -121,7 +121,7 @@ export const hashCommands = itemCommands("hash", {
   hdel: [
     -3,
     "Deletes fields of a hash.",
-    removal((items, [, key = none, ...fields]) => {
+    removalCommand((items, [, key = none, ...fields]) => {
       const hash = items.hash(key);
       const removedCount = fields.filter((field) => hash.delete(textOf(field))).length;
       if (removedCount > 0) items.putHash(key, hash);
@@ -171,7 +171,7 @@ export const hashCommands = itemCommands("hash", {
         const infinite = "ERR value is NaN or Infinity";
         const delta = decimalOf(args[3], "ERR value is not a valid float");
         if (delta === "infinite") throw new CommandError(infinite);
-        return change(items, args, (current) => {
+        return updateField(items, args, (current) => {
           const old =
             current === undefined ? 0n : decimalOf(current, "ERR hash value is not a float");
           return sumText(old, delta, infinite);

@@ -19,6 +19,6 @@ export function invoke(items: Items, command: ItemCommand, args: Args): Reply {
     return errorReply(error.message);
   } finally {
     items.countLookups(false);
-    items.work.ran();
+    items.work.endCommand();
   }
 }

@@ -4,8 +4,8 @@ import { emptyBytes } from "../../base/bytes.js";
 import { matchesGlob } from "../../model/glob.js";
 import type { Reply } from "../../resp/reply.js";
 import { type Args, CommandError, integerOf, syntaxError, textOf, upper } from "../types/args.js";
-import type { Named } from "../types/collection-access.js";
-import type { Work } from "../types/work.js";
+import type { NamedElements } from "../types/collection-access.js";
+import type { WorkMeter } from "../types/work.js";
 
 /** An element's name and its associated values. */
 type ScanEntry = readonly [name: Uint8Array, ...rest: Reply[]];
@@ -21,8 +21,8 @@ const countMax = 2000;
  * @throws {CommandError} when the options are malformed
  */
 export function scanItem<E>(
-  { args, work }: { readonly args: Args; readonly work: Work },
-  open: () => Named<E>,
+  { args, work }: { readonly args: Args; readonly work: WorkMeter },
+  open: () => NamedElements<E>,
   format: (element: E) => ScanEntry,
   namesOnlyOption?: string,
 ): Reply {
@@ -46,7 +46,7 @@ export function scanItem<E>(
     else if (option !== "COUNT" || integerOf(value) < 1) throw new CommandError(syntaxError);
     else count = Math.min(integerOf(value), countMax);
   }
-  const part = all.part(Number(cursor), count);
+  const part = all.scan(Number(cursor), count);
   // A single call is always within the work limit, but a transaction may have thousands.
   work.spend(Math.min(part.count, countMax, work.max), "scan outside of the transaction");
   work.charge(Math.max(0, part.count - countMax));

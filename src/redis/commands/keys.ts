@@ -6,7 +6,7 @@ import {
   type Args,
   CommandError,
   integerOf,
-  lifetimeOf,
+  parseTtlMs,
   syntaxError,
   textOf,
   unsupported,
@@ -54,12 +54,12 @@ function expireOptions(args: Args): ReadonlySet<string> {
   return options;
 }
 
-function expire(unitMs: 1 | 1000, isDate: boolean) {
-  const command = `${unitMs === 1 ? "p" : ""}expire${isDate ? "at" : ""}`;
+function expire(unitMs: 1 | 1000, isAbsolute: boolean) {
+  const command = `${unitMs === 1 ? "p" : ""}expire${isAbsolute ? "at" : ""}`;
   return (items: Items, args: Args): Reply => {
     const [, key = none, time] = args;
     const options = expireOptions(args);
-    const ms = lifetimeOf(time, { unitMs, isDate, command, wall: items.wall });
+    const ms = parseTtlMs(time, { unitMs, isAbsolute, command, wall: items.wall });
     const current = items.ttlOf(key);
     // Like DEL: a load may be running, or a linked cluster may have the key.
     if (current === undefined && ms <= 0 && args.length === 3) items.invalidate(key);
@@ -70,7 +70,7 @@ function expire(unitMs: 1 | 1000, isDate: boolean) {
 }
 
 /** @param read converts the remaining milliseconds to the reply */
-function timeLeft(read: (ms: number, wall: number) => number) {
+function ttlHandler(read: (ms: number, wall: number) => number) {
   return (items: Items, [, key = none]: Args): Reply => {
     const ms = items.ttlOf(key);
     if (ms === undefined) return -2;
@@ -114,7 +114,7 @@ function copy(items: Items, args: Args): Reply {
 const smallBytes = 64;
 const smallSizes = { hash: 512, set: 128, zset: 128 } as const;
 const smallListBytes = 8192;
-const largeNames = { hash: "hashtable", set: "hashtable", zset: "skiplist" } as const;
+const largeEncodings = { hash: "hashtable", set: "hashtable", zset: "skiplist" } as const;
 
 /** The encoding that Redis would use for a value. Tools depend on it. */
 function encodingOf(items: Items, key: Uint8Array, value: Uint8Array): string {
@@ -128,12 +128,12 @@ function encodingOf(items: Items, key: Uint8Array, value: Uint8Array): string {
     const isSmall = isPaged(value) ? isShort(items.list(key)) : value.length <= smallListBytes;
     return isSmall ? "listpack" : "quicklist";
   }
-  if (sizeOf(items, key, kind) > smallSizes.hash) return largeNames[kind];
+  if (sizeOf(items, key, kind) > smallSizes.hash) return largeEncodings[kind];
   const names = namesIn(items, key, kind);
   const isSmall = names.every((name) => name.length <= smallBytes);
   if (kind === "set" && names.length <= 512 && names.every(isInteger)) return "intset";
   const limit = smallSizes[kind] * (kind === "hash" ? 2 : 1);
-  return isSmall && names.length <= limit ? "listpack" : largeNames[kind];
+  return isSmall && names.length <= limit ? "listpack" : largeEncodings[kind];
 }
 
 function isShort(list: List): boolean {
@@ -160,8 +160,8 @@ function isInteger(text: string): boolean {
   return /^(?:0|-?[1-9]\d{0,18})$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
 }
 
-function object(items: Items, [, what = none, key = none]: Args): Reply {
-  const name = upper(what);
+function object(items: Items, [, subcommand = none, key = none]: Args): Reply {
+  const name = upper(subcommand);
   const item = items.item(key);
   if (item === undefined) return null;
   if (name === "ENCODING") return encodingOf(items, key, item.value);
@@ -233,18 +233,22 @@ export const keyCommands = itemCommands("generic", {
   ttl: [
     2,
     "Returns the TTL of a key in seconds.",
-    { run: timeLeft((ms) => Math.round(ms / 1000)) },
+    { run: ttlHandler((ms) => Math.round(ms / 1000)) },
   ],
-  pttl: [2, "Returns the TTL of a key in milliseconds.", { run: timeLeft((ms) => Math.ceil(ms)) }],
+  pttl: [
+    2,
+    "Returns the TTL of a key in milliseconds.",
+    { run: ttlHandler((ms) => Math.ceil(ms)) },
+  ],
   expiretime: [
     2,
     "Returns the expiry of a key as Unix time in seconds.",
-    { run: timeLeft((ms, wall) => Math.round((wall + ms) / 1000)) },
+    { run: ttlHandler((ms, wall) => Math.round((wall + ms) / 1000)) },
   ],
   pexpiretime: [
     2,
     "Returns the expiry of a key as Unix time in milliseconds.",
-    { run: timeLeft((ms, wall) => Math.round(wall + ms)) },
+    { run: ttlHandler((ms, wall) => Math.round(wall + ms)) },
   ],
   rename: [
     3,

@@ -11,11 +11,11 @@ import {
   upper,
   wrongArity,
 } from "../types/args.js";
-import type { End, List } from "../types/collection-access.js";
+import type { List, ListEnd } from "../types/collection-access.js";
 import { indexRange } from "../types/collections.js";
 import type { Items } from "../types/items.js";
 import { SmallList } from "../types/small-collections.js";
-import { type ItemCommand, itemCommands, removal } from "./command.js";
+import { type ItemCommand, itemCommands, removalCommand } from "./command.js";
 import { keysAfterCount } from "./several-keys.js";
 
 const none = emptyBytes;
@@ -23,7 +23,7 @@ const notPositive = "ERR value is out of range, must be positive";
 /** Advice for when a list is too large for one command. */
 const splitHint = "read it in parts with LRANGE";
 
-function push(end: End, needsList: boolean): ItemCommand["run"] {
+function push(end: ListEnd, needsList: boolean): ItemCommand["run"] {
   return (items, args) => {
     const key = args[1] ?? none;
     const list = items.list(key);
@@ -34,22 +34,22 @@ function push(end: End, needsList: boolean): ItemCommand["run"] {
   };
 }
 
-function pop(end: End): ItemCommand["run"] {
+function pop(end: ListEnd): ItemCommand["run"] {
   return (items, args) => {
-    const [, key = none, wanted] = args;
+    const [, key = none, requested] = args;
     if (args.length > 3) throw new CommandError(wrongArity(end === "LEFT" ? "lpop" : "rpop"));
-    const count = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
+    const count = requested === undefined ? 1 : Number(bigintOf(requested, notPositive));
     if (count < 0) throw new CommandError(notPositive);
     const list = items.list(key);
-    if (list.size === 0) return wanted === undefined ? null : { kind: "no-list" };
+    if (list.size === 0) return requested === undefined ? null : { kind: "no-list" };
     items.work.spend(Math.min(count, list.size), splitHint);
     const elements = list.take(end, count);
     if (elements.length > 0) items.putList(key, list);
-    return wanted === undefined ? (elements[0] ?? null) : elements;
+    return requested === undefined ? (elements[0] ?? null) : elements;
   };
 }
 
-function endOf(arg: Uint8Array | undefined): End {
+function parseEnd(arg: Uint8Array | undefined): ListEnd {
   const end = upper(arg);
   if (end === "LEFT" || end === "RIGHT") return end;
   throw new CommandError(syntaxError);
@@ -58,7 +58,7 @@ function endOf(arg: Uint8Array | undefined): End {
 function popFirst(items: Items, args: Args): Reply {
   const { keys, rest } = keysAfterCount(args, 1);
   const [end, option, given] = rest;
-  const from = endOf(end);
+  const from = parseEnd(end);
   if (rest.length !== 1 && (rest.length !== 3 || upper(option) !== "COUNT")) {
     throw new CommandError(syntaxError);
   }
@@ -76,7 +76,11 @@ function popFirst(items: Items, args: Args): Reply {
   return { kind: "no-list" };
 }
 
-type Move = { readonly from: Uint8Array; readonly to: Uint8Array; readonly ends: [End, End] };
+type Move = {
+  readonly from: Uint8Array;
+  readonly to: Uint8Array;
+  readonly ends: [ListEnd, ListEnd];
+};
 
 function move(items: Items, { from, to, ends: [fromEnd, toEnd] }: Move): Reply {
   const source = items.list(from);
@@ -96,15 +100,15 @@ const searchBatchSize = 32;
 
 type Search = {
   readonly value: Uint8Array;
-  readonly from: End;
+  readonly from: ListEnd;
   /** The search stops after this many matches, or after this many elements. */
   readonly matchesMax: number;
   readonly scannedMax?: number;
 };
 
 /** The indexes of a value, in the order in which they are found. */
-function search(items: Items, list: List, wanted: Search): number[] {
-  const { value, from, matchesMax, scannedMax = list.size } = wanted;
+function search(items: Items, list: List, requested: Search): number[] {
+  const { value, from, matchesMax, scannedMax = list.size } = requested;
   const end = Math.min(list.size, scannedMax);
   const indexes: number[] = [];
   for (let scanned = 0; scanned < end && indexes.length < matchesMax; scanned += searchBatchSize) {
@@ -131,9 +135,9 @@ function insert(items: Items, [, key = none, where, pivot = none, value = none]:
   return list.size;
 }
 
-function remove(items: Items, [, key = none, wanted, value = none]: Args): Reply {
-  const count = integerOf(wanted);
-  if (bigintOf(wanted) === -(2n ** 63n)) {
+function remove(items: Items, [, key = none, requested, value = none]: Args): Reply {
+  const count = integerOf(requested);
+  if (bigintOf(requested) === -(2n ** 63n)) {
     const range = "between -9223372036854775807 and 9223372036854775807";
     throw new CommandError(`ERR value is out of range, value must ${range}`);
   }
@@ -151,7 +155,7 @@ function remove(items: Items, [, key = none, wanted, value = none]: Args): Reply
 }
 
 /** Converts an index to zero-based form. Negative indexes count from the end. */
-function indexIn({ size }: List, index: number): number {
+function resolveIndex({ size }: List, index: number): number {
   return index < 0 ? size + index : index;
 }
 
@@ -163,7 +167,7 @@ function lpos(items: Items, args: Args): Reply {
   const [, key = none, value = none] = args;
   let [rank, length] = [1, 0];
   let count: number | undefined;
-  const notNegative = (arg: Uint8Array | undefined, name: string): number => {
+  const parseNonNegative = (arg: Uint8Array | undefined, name: string): number => {
     const failure = `ERR ${name} can't be negative`;
     const given = Number(bigintOf(arg, failure));
     if (given < 0) throw new CommandError(failure);
@@ -174,8 +178,8 @@ function lpos(items: Items, args: Args): Reply {
     const arg = args[at + 1];
     if (arg === undefined) throw new CommandError(syntaxError);
     if (option === "RANK") rank = integerOf(arg);
-    else if (option === "COUNT") count = notNegative(arg, "COUNT");
-    else if (option === "MAXLEN") length = notNegative(arg, "MAXLEN");
+    else if (option === "COUNT") count = parseNonNegative(arg, "COUNT");
+    else if (option === "MAXLEN") length = parseNonNegative(arg, "MAXLEN");
     else throw new CommandError(syntaxError);
     if (rank === 0) throw new CommandError(zeroRankError);
     if (rank <= -(2 ** 63)) throw new CommandError("ERR value is out of range");
@@ -215,7 +219,7 @@ export const listCommands = itemCommands("list", {
     {
       ...twoKeys,
       run: (items, [, from = none, to = none, fromEnd, toEnd]) =>
-        move(items, { from, to, ends: [endOf(fromEnd), endOf(toEnd)] }),
+        move(items, { from, to, ends: [parseEnd(fromEnd), parseEnd(toEnd)] }),
     },
   ],
   rpoplpush: [
@@ -240,8 +244,8 @@ export const listCommands = itemCommands("list", {
       run: (items, [, key = none, from, to]) => {
         const [start, end] = [integerOf(from), integerOf(to)];
         const list = items.list(key);
-        const wanted = indexRange(list.size, start, end);
-        const { index, count } = items.returned(wanted.index, wanted.count);
+        const requested = indexRange(list.size, start, end);
+        const { index, count } = items.replyRange(requested.index, requested.count);
         return [...list.from(index, count)];
       },
     },
@@ -252,7 +256,7 @@ export const listCommands = itemCommands("list", {
     {
       run: (items, [, key = none, at]) => {
         const list = items.list(key);
-        return list.size === 0 ? null : (list.at(indexIn(list, integerOf(at))) ?? null);
+        return list.size === 0 ? null : (list.at(resolveIndex(list, integerOf(at))) ?? null);
       },
     },
   ],
@@ -264,7 +268,7 @@ export const listCommands = itemCommands("list", {
       run: (items, [, key = none, at, value = none]) => {
         const list = items.list(key);
         if (list.size === 0) throw new CommandError("ERR no such key");
-        const index = indexIn(list, integerOf(at));
+        const index = resolveIndex(list, integerOf(at));
         if (list.at(index) === undefined) throw new CommandError("ERR index out of range");
         list.set(index, value);
         items.putList(key, list);
@@ -273,7 +277,7 @@ export const listCommands = itemCommands("list", {
     },
   ],
   linsert: [5, "Inserts an element before or after another.", { ...writes, run: insert }],
-  lrem: [4, "Removes elements equal to a value.", removal(remove)],
+  lrem: [4, "Removes elements equal to a value.", removalCommand(remove)],
   ltrim: [
     4,
     "Trims a list to a range.",

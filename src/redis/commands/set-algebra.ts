@@ -6,12 +6,12 @@ import { type Args, bytesOf, textOf, upper } from "../types/args.js";
 import type { Members } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { SmallMembers } from "../types/small-collections.js";
-import type { Work } from "../types/work.js";
-import { everyKey, type ItemCommand, itemCommands, removal } from "./command.js";
-import { countLimit, keysAfterCount } from "./several-keys.js";
+import type { WorkMeter } from "../types/work.js";
+import { everyKey, type ItemCommand, itemCommands, removalCommand } from "./command.js";
+import { keysAfterCount, parseLimit } from "./several-keys.js";
 
 const none = emptyBytes;
-type SetOperation = (first: Members, others: readonly Members[], work: Work) => SmallMembers;
+type SetOperation = (first: Members, others: readonly Members[], work: WorkMeter) => SmallMembers;
 
 /** Iterates over the smallest set, and looks up each member in the others. */
 const inter: SetOperation = (first, others, work) => {
@@ -58,28 +58,28 @@ function move(items: Items, [, from = none, to = none, member = none]: Args): Re
 }
 
 function count(items: Items, args: Args): Reply {
-  const few = "ERR numkeys should be greater than 0";
-  const many = "ERR Number of keys can't be greater than number of args";
-  const { keys, rest } = keysAfterCount(args, 1, { few, many, noNumber: few });
-  const limit = countLimit(rest, upper(rest[0]));
+  const tooFew = "ERR numkeys should be greater than 0";
+  const tooMany = "ERR Number of keys can't be greater than number of args";
+  const { keys, rest } = keysAfterCount(args, 1, { tooFew, tooMany, notNumeric: tooFew });
+  const limit = parseLimit(rest, upper(rest[0]));
   const { size } = combine(items, keys, inter);
   return limit === 0 ? size : Math.min(size, limit);
 }
 
-const read = { keys: everyKey } as const;
-const written = { writes: true, keys: everyKey } as const;
+const readsAll = { keys: everyKey } as const;
+const writesAll = { writes: true, keys: everyKey } as const;
 
 export const setAlgebraCommands = itemCommands("set", {
-  sinter: [-2, "Returns the intersection of sets.", { ...read, run: replyHandler(inter) }],
-  sinterstore: [-3, "Stores the intersection of sets.", { ...written, run: storeHandler(inter) }],
+  sinter: [-2, "Returns the intersection of sets.", { ...readsAll, run: replyHandler(inter) }],
+  sinterstore: [-3, "Stores the intersection of sets.", { ...writesAll, run: storeHandler(inter) }],
   sintercard: [-3, "Counts the intersection of sets.", { keys: { count: 1 }, run: count }],
-  sunion: [-2, "Returns the union of sets.", { ...read, run: replyHandler(union) }],
-  sunionstore: [-3, "Stores the union of sets.", { ...written, run: storeHandler(union) }],
-  sdiff: [-2, "Returns the difference of sets.", { ...read, run: replyHandler(diff) }],
-  sdiffstore: [-3, "Stores the difference of sets.", { ...written, run: storeHandler(diff) }],
+  sunion: [-2, "Returns the union of sets.", { ...readsAll, run: replyHandler(union) }],
+  sunionstore: [-3, "Stores the union of sets.", { ...writesAll, run: storeHandler(union) }],
+  sdiff: [-2, "Returns the difference of sets.", { ...readsAll, run: replyHandler(diff) }],
+  sdiffstore: [-3, "Stores the difference of sets.", { ...writesAll, run: storeHandler(diff) }],
   smove: [
     4,
     "Moves a member from one set to another.",
-    { keys: { first: 1, last: 2, step: 1 }, ...removal(move) },
+    { keys: { first: 1, last: 2, step: 1 }, ...removalCommand(move) },
   ],
 });

@@ -5,12 +5,12 @@ import type { Reply } from "../../resp/reply.js";
 import { type Args, bigintOf, bytesOf, CommandError, syntaxError, textOf } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { sample } from "../types/random-elements.js";
-import { itemCommands, removal } from "./command.js";
+import { itemCommands, removalCommand } from "./command.js";
 import { scanItem } from "./item-scan.js";
 
 const none = emptyBytes;
 
-function pick(items: Items, args: Args, removes: boolean): Reply {
+function pickRandom(items: Items, args: Args, removes: boolean): Reply {
   const [, key = none, count] = args;
   if (args.length > 3) throw new CommandError(syntaxError);
   const notPositive = "ERR value is out of range, must be positive";
@@ -47,7 +47,7 @@ export const setCommands = itemCommands("set", {
   srem: [
     -3,
     "Removes members of a set.",
-    removal((items, [, key = none, ...removed]) => {
+    removalCommand((items, [, key = none, ...removed]) => {
       const members = items.members(key);
       const removedCount = removed.filter((one) => members.delete(textOf(one))).length;
       if (removedCount > 0) items.putMembers(key, members);
@@ -88,9 +88,13 @@ export const setCommands = itemCommands("set", {
   spop: [
     -2,
     "Removes and returns random members.",
-    { writes: true, run: (items, args) => pick(items, args, true) },
+    { writes: true, run: (items, args) => pickRandom(items, args, true) },
   ],
-  srandmember: [-2, "Returns random members.", { run: (items, args) => pick(items, args, false) }],
+  srandmember: [
+    -2,
+    "Returns random members.",
+    { run: (items, args) => pickRandom(items, args, false) },
+  ],
   sscan: [
     -3,
     "Iterates over the members of a set with a cursor.",

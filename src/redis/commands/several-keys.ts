@@ -5,24 +5,32 @@ import { type Args, bigintOf, CommandError, syntaxError } from "../types/args.js
 export type CountedKeys = { readonly keys: Args; readonly rest: Args };
 
 /** The errors for a key count that is too low, exceeds the arguments, or is not a number. */
-type Failures = { readonly few: string; readonly many: string; readonly noNumber?: string };
+type CountErrors = {
+  readonly tooFew: string;
+  readonly tooMany: string;
+  readonly notNumeric?: string;
+};
 
-const few = "ERR numkeys should be greater than 0";
-const defaults: Failures = { few, many: syntaxError, noNumber: few };
+const tooFew = "ERR numkeys should be greater than 0";
+const defaults: CountErrors = { tooFew, tooMany: syntaxError, notNumeric: tooFew };
 
 /**
  * Returns the keys that follow a key count, and the remaining arguments.
  * @throws {CommandError} when the count is invalid
  */
-export function keysAfterCount(args: Args, at: number, failures: Failures = defaults): CountedKeys {
-  const count = Number(bigintOf(args[at], failures.noNumber));
-  if (count < 1) throw new CommandError(failures.few);
-  if (count > args.length - at - 1) throw new CommandError(failures.many);
+export function keysAfterCount(
+  args: Args,
+  at: number,
+  errors: CountErrors = defaults,
+): CountedKeys {
+  const count = Number(bigintOf(args[at], errors.notNumeric));
+  if (count < 1) throw new CommandError(errors.tooFew);
+  if (count > args.length - at - 1) throw new CommandError(errors.tooMany);
   return { keys: args.slice(at + 1, at + 1 + count), rest: args.slice(at + 1 + count) };
 }
 
 /** Parses a command's trailing limit option; 0 means no limit. */
-export function countLimit(rest: Args, option: string): number {
+export function parseLimit(rest: Args, option: string): number {
   const [, given] = rest;
   if (rest.length === 0) return 0;
   if (rest.length !== 2 || option !== "LIMIT") throw new CommandError(syntaxError);

@@ -4,12 +4,12 @@
 import { emptyBytes } from "../../base/bytes.js";
 import type { Reply } from "../../resp/reply.js";
 import { type Args, CommandError, syntaxError, textOf, upper } from "../types/args.js";
-import type { Scored, Scores } from "../types/collection-access.js";
+import type { ScoredMember, Scores } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
 import { type ItemCommand, itemCommands } from "./command.js";
-import { countLimit, keysAfterCount } from "./several-keys.js";
+import { keysAfterCount, parseLimit } from "./several-keys.js";
 import { entriesReply } from "./sorted-sets.js";
 
 const none = emptyBytes;
@@ -27,7 +27,7 @@ const aggregates: Readonly<Record<string, Aggregate>> = {
 };
 
 /** The operations on a set or sorted set that these commands need. */
-type Input = Pick<Scores, "size" | "get"> & { readonly all: () => Iterable<Scored> };
+type Input = Pick<Scores, "size" | "get"> & { readonly all: () => Iterable<ScoredMember> };
 
 function inputOf(items: Items, key: Uint8Array): Input {
   if (items.kind(key) !== "set") {
@@ -44,8 +44,8 @@ function inputOf(items: Items, key: Uint8Array): Input {
 
 type CombineOptions = {
   readonly weights: readonly number[];
-  readonly join: Aggregate;
-  readonly isScored: boolean;
+  readonly aggregate: Aggregate;
+  readonly withScores: boolean;
 };
 
 /** @throws {CommandError} when the options are malformed */
@@ -55,8 +55,8 @@ function optionsOf(
   { count, isStored }: { count: number; isStored: boolean },
 ): CombineOptions {
   let weights: readonly number[] = [];
-  let join: Aggregate = sum;
-  let isScored = false;
+  let aggregate: Aggregate = sum;
+  let withScores = false;
   for (let at = 0; at < rest.length; at++) {
     const option = upper(rest[at]);
     const chosen = aggregates[upper(rest[at + 1])];
@@ -65,25 +65,25 @@ function optionsOf(
       weights = given.map((one) => scoreOf(one, "ERR weight value is not a float"));
       at += count;
     } else if (option === "AGGREGATE" && kind !== "diff" && chosen !== undefined) {
-      join = chosen;
+      aggregate = chosen;
       at++;
-    } else if (option === "WITHSCORES" && !isStored) isScored = true;
+    } else if (option === "WITHSCORES" && !isStored) withScores = true;
     else throw new CommandError(syntaxError);
   }
-  return { weights, join, isScored };
+  return { weights, aggregate, withScores };
 }
 
 /** Only a union reads all inputs. The other operations look members up in the larger inputs. */
 function combine(
   inputs: readonly Input[],
   kind: Kind,
-  { weights, join }: CombineOptions,
+  { weights, aggregate }: CombineOptions,
 ): SmallScores {
   const result = new SmallScores();
   const add = (member: string, score: number, at: number): void => {
     const weighted = zeroIfNaN(score * (weights[at] ?? 1));
     const current = result.get(member);
-    result.set(member, current === undefined ? weighted : join(current, weighted));
+    result.set(member, current === undefined ? weighted : aggregate(current, weighted));
   };
   if (kind === "union") {
     for (const [at, input] of inputs.entries()) {
@@ -96,8 +96,8 @@ function combine(
     }
   } else {
     const min = inputs.reduce((a, b) => (b.size < a.size ? b : a));
-    for (const [member, own] of min.all()) {
-      const scores = inputs.map((input) => (input === min ? own : input.get(member)));
+    for (const [member, minScore] of min.all()) {
+      const scores = inputs.map((input) => (input === min ? minScore : input.get(member)));
       if (scores.includes(undefined)) continue;
       for (const [at, score = 0] of scores.entries()) add(member, score, at);
     }
@@ -108,8 +108,8 @@ function combine(
 /** @param at the index of the number of keys */
 function inputsOf(items: Items, args: Args, at: number) {
   const name = textOf(args[0] ?? none).toLowerCase();
-  const few = `ERR at least 1 input key is needed for '${name}' command`;
-  const { keys, rest } = keysAfterCount(args, at, { few, many: syntaxError });
+  const tooFew = `ERR at least 1 input key is needed for '${name}' command`;
+  const { keys, rest } = keysAfterCount(args, at, { tooFew, tooMany: syntaxError });
   return { inputs: keys.map((key) => inputOf(items, key)), rest };
 }
 
@@ -118,7 +118,7 @@ function replyHandler(kind: Kind): ItemCommand["run"] {
     const { inputs, rest } = inputsOf(items, args, 1);
     const options = optionsOf(rest, kind, { count: inputs.length, isStored: false });
     const result = combine(inputs, kind, options);
-    return entriesReply([...result.from(0, result.size)], options.isScored);
+    return entriesReply([...result.from(0, result.size)], options.withScores);
   };
 }
 
@@ -136,29 +136,41 @@ function storeHandler(kind: Kind): ItemCommand["run"] {
 
 function count(items: Items, args: Args): Reply {
   const { inputs, rest } = inputsOf(items, args, 1);
-  const limit = countLimit(rest, upper(rest[0]));
+  const limit = parseLimit(rest, upper(rest[0]));
   const options = optionsOf([], "inter", { count: 0, isStored: false });
   const { size } = combine(inputs, "inter", options);
   return limit === 0 ? size : Math.min(size, limit);
 }
 
-const read = { keys: { count: 1 } } as const;
-const written = { writes: true, keys: { count: 2, store: 1 } } as const;
+const readsKeys = { keys: { count: 1 } } as const;
+const storesResult = { writes: true, keys: { count: 2, store: 1 } } as const;
 
 export const sortedSetAlgebraCommands = itemCommands("sorted-set", {
-  zinter: [-3, "Returns the intersection of sorted sets.", { ...read, run: replyHandler("inter") }],
+  zinter: [
+    -3,
+    "Returns the intersection of sorted sets.",
+    { ...readsKeys, run: replyHandler("inter") },
+  ],
   zinterstore: [
     -4,
     "Stores the intersection of sorted sets.",
-    { ...written, run: storeHandler("inter") },
+    { ...storesResult, run: storeHandler("inter") },
   ],
-  zintercard: [-3, "Counts the intersection of sorted sets.", { ...read, run: count }],
-  zunion: [-3, "Returns the union of sorted sets.", { ...read, run: replyHandler("union") }],
-  zunionstore: [-4, "Stores the union of sorted sets.", { ...written, run: storeHandler("union") }],
-  zdiff: [-3, "Returns the difference of sorted sets.", { ...read, run: replyHandler("diff") }],
+  zintercard: [-3, "Counts the intersection of sorted sets.", { ...readsKeys, run: count }],
+  zunion: [-3, "Returns the union of sorted sets.", { ...readsKeys, run: replyHandler("union") }],
+  zunionstore: [
+    -4,
+    "Stores the union of sorted sets.",
+    { ...storesResult, run: storeHandler("union") },
+  ],
+  zdiff: [
+    -3,
+    "Returns the difference of sorted sets.",
+    { ...readsKeys, run: replyHandler("diff") },
+  ],
   zdiffstore: [
     -4,
     "Stores the difference of sorted sets.",
-    { ...written, run: storeHandler("diff") },
+    { ...storesResult, run: storeHandler("diff") },
   ],
 });

@@ -14,12 +14,12 @@ import {
   textOf,
   upper,
 } from "../types/args.js";
-import type { Range, Scored, Scores } from "../types/collection-access.js";
+import type { Range, ScoredMember, Scores } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";
 import { sample } from "../types/random-elements.js";
 import { membersOf, type RangeOptions, rangeResolver, scoreOf } from "../types/score-range.js";
 import { SmallScores } from "../types/small-collections.js";
-import { type ItemCommand, itemCommands, removal } from "./command.js";
+import { type ItemCommand, itemCommands, removalCommand } from "./command.js";
 import { scanItem } from "./item-scan.js";
 import { keysAfterCount } from "./several-keys.js";
 
@@ -31,7 +31,7 @@ function double(value: number): Reply {
 }
 
 /** Members, with their scores if requested. */
-export function entriesReply(members: readonly Scored[], withScores: boolean): Reply {
+export function entriesReply(members: readonly ScoredMember[], withScores: boolean): Reply {
   if (!withScores) return members.map((one) => bytesOf(one[0]));
   const entries = members.map((one) => [bytesOf(one[0]), double(one[1])] as const);
   return { kind: "pairs", entries };
@@ -44,11 +44,11 @@ const onlyIncrement: AddOptions = new Set(["INCR"]);
 
 /** @throws {CommandError} when the options conflict */
 function checkAddOptions(options: AddOptions, pairs: number): void {
-  const [isNew, isComparing] = [options.has("NX"), options.has("GT") || options.has("LT")];
-  if (isNew && options.has("XX")) {
+  const [isNx, isComparing] = [options.has("NX"), options.has("GT") || options.has("LT")];
+  if (isNx && options.has("XX")) {
     throw new CommandError("ERR XX and NX options at the same time are not compatible");
   }
-  if ((isNew && isComparing) || (options.has("GT") && options.has("LT"))) {
+  if ((isNx && isComparing) || (options.has("GT") && options.has("LT"))) {
     throw new CommandError("ERR GT, LT, and/or NX options at the same time are not compatible");
   }
   if (options.has("INCR") && pairs > 1) {
@@ -135,10 +135,10 @@ function membersInRange(
   key: Uint8Array,
   find: ReturnType<typeof rangeResolver>,
   isReverse: boolean,
-): Scored[] {
+): ScoredMember[] {
   const scores = items.scores(key);
   const { index, count } = find(scores);
-  return membersOf(scores, items.returned(index, count, isReverse), isReverse);
+  return membersOf(scores, items.replyRange(index, count, isReverse), isReverse);
 }
 
 /** Creates a legacy range command, such as ZRANGEBYSCORE, with a fixed range type and direction. */
@@ -202,7 +202,7 @@ function popMembers(
   items: Items,
   key: Uint8Array,
   options: { isMax: boolean; max: number },
-): Scored[] {
+): ScoredMember[] {
   const scores = items.scores(key);
   const popCount = Math.min(options.max, scores.size);
   items.work.spend(popCount, "use a smaller count");
@@ -229,12 +229,12 @@ function rank(isReverse: boolean): ItemCommand["run"] {
 
 function pop(isMax: boolean): ItemCommand["run"] {
   return (items, args) => {
-    const [, key = none, wanted] = args;
+    const [, key = none, countArg] = args;
     if (args.length > 3) throw new CommandError(syntaxError);
-    const max = wanted === undefined ? 1 : Number(bigintOf(wanted, notPositive));
+    const max = countArg === undefined ? 1 : Number(bigintOf(countArg, notPositive));
     if (max < 0) throw new CommandError(notPositive);
     const entries = popMembers(items, key, { isMax, max });
-    if (wanted !== undefined) return entriesReply(entries, true);
+    if (countArg !== undefined) return entriesReply(entries, true);
     return entries.flatMap(([member, score]) => [bytesOf(member), double(score)]);
   };
 }
@@ -259,14 +259,14 @@ function popFirst(items: Items, args: Args): Reply {
 }
 
 function random(items: Items, args: Args): Reply {
-  const [, key = none, wanted, option] = args;
+  const [, key = none, countArg, option] = args;
   if (args.length > 4 || (option !== undefined && upper(option) !== "WITHSCORES")) {
     throw new CommandError(syntaxError);
   }
-  const max = wanted === undefined ? 1 : integerOf(wanted);
+  const max = countArg === undefined ? 1 : integerOf(countArg);
   const scores = items.scores(key);
   const chosen = sample(scores, max, items);
-  if (wanted !== undefined) return entriesReply(chosen, option !== undefined);
+  if (countArg !== undefined) return entriesReply(chosen, option !== undefined);
   return chosen[0] === undefined ? null : bytesOf(chosen[0][0]);
 }
 
@@ -293,7 +293,7 @@ export const sortedSetCommands = itemCommands("sorted-set", {
   zrem: [
     -3,
     "Removes members.",
-    removal((items, [, key = none, ...members]) => {
+    removalCommand((items, [, key = none, ...members]) => {
       const scores = items.scores(key);
       const removedCount = members.filter((one) => scores.delete(textOf(one))).length;
       if (removedCount > 0) items.putScores(key, scores);

@@ -21,7 +21,7 @@ const none = emptyBytes;
 
 type SortOptions = {
   isReverse: boolean;
-  isText: boolean;
+  isAlpha: boolean;
   limit: readonly [offset: number, count: number] | undefined;
   by: string | undefined;
   readonly get: string[];
@@ -32,7 +32,7 @@ type SortOptions = {
 function optionsOf(args: Args, mayStore: boolean): SortOptions {
   const options: SortOptions = {
     isReverse: false,
-    isText: false,
+    isAlpha: false,
     limit: undefined,
     by: undefined,
     get: [],
@@ -42,7 +42,7 @@ function optionsOf(args: Args, mayStore: boolean): SortOptions {
     const option = upper(args[at]);
     const next = args[at + 1];
     if (option === "ASC" || option === "DESC") options.isReverse = option === "DESC";
-    else if (option === "ALPHA") options.isText = true;
+    else if (option === "ALPHA") options.isAlpha = true;
     else if (option === "LIMIT" && at + 2 < args.length) {
       options.limit = [integerOf(args[++at]), integerOf(args[++at])];
     } else if (next === undefined) throw new CommandError(syntaxError);
@@ -77,8 +77,8 @@ function lookUp(
   if (pattern === "#") return elements.map(bytesOf);
   items.work.charge(elements.length);
   const references = elements.map((one) => referenceOf(pattern, one));
-  if (items.takesHints)
-    items.expect(references.flatMap((one) => (one === undefined ? [] : [one.key])));
+  if (items.canPrefetch)
+    items.prefetch(references.flatMap((one) => (one === undefined ? [] : [one.key])));
   return references.map((one) => {
     if (one === undefined) return undefined;
     const { key, field } = one;
@@ -107,9 +107,13 @@ function compare<T>(a: T, b: T): number {
   return a < b ? -1 : 1;
 }
 
-function sorted(items: Items, elements: readonly string[], { by, isText }: SortOptions): string[] {
+function sortElements(
+  items: Items,
+  elements: readonly string[],
+  { by, isAlpha }: SortOptions,
+): string[] {
   const weights = lookUp(items, by ?? "#", elements).map((weight) => {
-    if (isText) return weight === undefined ? "" : textOf(weight);
+    if (isAlpha) return weight === undefined ? "" : textOf(weight);
     const failure = "ERR One or more scores can't be converted into double";
     return weight === undefined || weight.length === 0 ? 0 : scoreOf(weight, failure);
   });
@@ -131,13 +135,13 @@ const sort =
       items.kind(key) === "set"
     ) {
       options.by = undefined;
-      options.isText = true;
+      options.isAlpha = true;
     }
     const { by, isReverse, limit, get, store } = options;
     let elements = elementsOf(items, key);
-    const isOrdered = by !== undefined && !by.includes("*");
-    if (!isOrdered) elements = sorted(items, elements, options);
-    if (isReverse && (!isOrdered || items.kind(key) !== "set")) elements.reverse();
+    const skipsSort = by !== undefined && !by.includes("*");
+    if (!skipsSort) elements = sortElements(items, elements, options);
+    if (isReverse && (!skipsSort || items.kind(key) !== "set")) elements.reverse();
     if (limit !== undefined) {
       const from = Math.max(0, limit[0]);
       elements = elements.slice(from, limit[1] < 0 ? undefined : from + limit[1]);

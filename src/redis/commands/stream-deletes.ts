@@ -7,8 +7,8 @@ import type { Items } from "../types/items.js";
 import { Groups } from "../types/streams/groups.js";
 import { openStream, storeStream } from "../types/streams/replies.js";
 import type { Stream } from "../types/streams/stream.js";
-import { parsedId, type StreamId } from "../types/streams/stream-id.js";
-import { itemCommands, removal } from "./command.js";
+import { parseId, type StreamId } from "../types/streams/stream-id.js";
+import { itemCommands, removalCommand } from "./command.js";
 
 const none = emptyBytes;
 const outcomes = { absent: -1, deleted: 1, referenced: 2 } as const;
@@ -23,9 +23,9 @@ function optionsOf(args: Args, from: number): { readonly policy: string; readonl
     const option = upper(args[at]);
     if (policy === undefined && policies.includes(option)) policy = option;
     else if (option === "IDS" && at + 1 < args.length) {
-      const noCount = "ERR Number of IDs must be a positive integer";
-      const count = Number(bigintOf(args[++at], noCount));
-      if (count < 1) throw new CommandError(noCount);
+      const countError = "ERR Number of IDs must be a positive integer";
+      const count = Number(bigintOf(args[++at], countError));
+      if (count < 1) throw new CommandError(countError);
       if (count >= args.length - at) {
         throw new CommandError("ERR The `numids` parameter must match the number of arguments");
       }
@@ -79,7 +79,7 @@ function remove(items: Items, args: Args, group?: string): Reply {
   }
   const { length } = stream;
   const replies = ids
-    .map((arg) => parsedId(arg))
+    .map((arg) => parseId(arg))
     .map((id) => {
       if (group === undefined) return deletion.delete(id);
       if (!deletion.groups.removePending(group, id)) return outcomes.absent;
@@ -87,7 +87,7 @@ function remove(items: Items, args: Args, group?: string): Reply {
       return Math.max(deletion.delete(id), outcomes.deleted);
     });
   if (deletion.isChanged) storeStream(items, key, stream);
-  if (stream.length < length) items.announce(key, "xdel");
+  if (stream.length < length) items.notify(key, "xdel");
   return replies;
 }
 
@@ -95,11 +95,11 @@ export const streamDeleteCommands = itemCommands("stream", {
   xdelex: [
     -5,
     "Removes entries, optionally only those that all groups have acknowledged.",
-    removal((items, args) => remove(items, args)),
+    removalCommand((items, args) => remove(items, args)),
   ],
   xackdel: [
     -6,
     "Acknowledges entries for a consumer group, and removes them.",
-    removal((items, args) => remove(items, args, textOf(args[2] ?? none))),
+    removalCommand((items, args) => remove(items, args, textOf(args[2] ?? none))),
   ],
 });

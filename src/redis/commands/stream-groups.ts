@@ -14,13 +14,13 @@ import {
 import type { Items } from "../types/items.js";
 import { type Consumer, type Group, Groups, type Pending } from "../types/streams/groups.js";
 import { entryReply, newStream, openStream, storeStream } from "../types/streams/replies.js";
-import { type Stream, treeOf } from "../types/streams/stream.js";
+import { type Stream, treeIndex } from "../types/streams/stream.js";
 import {
-  boundOf,
   highestId,
   idText,
   lowestId,
-  parsedId,
+  parseBound,
+  parseId,
   type StreamId,
 } from "../types/streams/stream-id.js";
 import { itemCommands } from "./command.js";
@@ -44,7 +44,7 @@ function acknowledge(items: Items, [, key = none, group = none, ...args]: Args):
   const stream = openStream(items, key);
   const groups = stream && new Groups(stream);
   if (stream === undefined || groups?.get(textOf(group)) === undefined) return 0;
-  const ids = args.map((arg) => parsedId(arg));
+  const ids = args.map((arg) => parseId(arg));
   const acked = ids.filter((id) => groups.removePending(textOf(group), id)).length;
   if (acked > 0) storeStream(items, key, stream);
   return acked;
@@ -66,7 +66,7 @@ function pending(items: Items, args: Args): Reply {
   const count = isSummary ? 0 : Math.max(0, integerOf(given));
   const [from, to] = isSummary
     ? [lowestId, highestId]
-    : [boundOf(first, true), boundOf(last, false)];
+    : [parseBound(first, true), parseBound(last, false)];
   const { groups, group } = openGroup(items, key, textOf(name));
   if (isSummary) return summary(groups, group);
   const replies: Reply[] = [];
@@ -104,7 +104,7 @@ type Claim = {
   readonly minIdle: number;
   readonly deliveredAt: number;
   /** If undefined, the delivery count is incremented, unless only ids are requested. */
-  readonly times: number | undefined;
+  readonly retryCount: number | undefined;
   readonly isForced: boolean;
   readonly isIdOnly: boolean;
 };
@@ -128,7 +128,7 @@ function claimOne(
   if (current !== undefined && idleOf(current, items) < claim.minIdle) return undefined;
   const { consumer: name, deliveredAt, isIdOnly } = claim;
   groups.removePending(group.name, id);
-  const deliveryCount = claim.times ?? (current?.deliveryCount ?? 0) + (isIdOnly ? 0 : 1);
+  const deliveryCount = claim.retryCount ?? (current?.deliveryCount ?? 0) + (isIdOnly ? 0 : 1);
   groups.putPending(group.name, { id, consumer: name, deliveredAt, deliveryCount });
   const existing = groups.consumer(group.name, name);
   const own: Consumer = { name, seenAt: items.wall, activeAt: items.wall, pending: 1 };
@@ -148,8 +148,8 @@ function claim(items: Items, args: Args): Reply {
   let at = 5;
   const ids: StreamId[] = [];
   for (; at < args.length && /^\d/.test(textOf(args[at] ?? none)); at++)
-    ids.push(parsedId(args[at]));
-  let [deliveredAt, times] = [items.wall, undefined as number | undefined];
+    ids.push(parseId(args[at]));
+  let [deliveredAt, retryCount] = [items.wall, undefined as number | undefined];
   let [isForced, isIdOnly, lastId] = [false, false, lowestId];
   for (; at < args.length; at++) {
     const option = upper(args[at]);
@@ -160,18 +160,25 @@ function claim(items: Items, args: Args): Reply {
     else {
       if (option === "IDLE") deliveredAt = items.wall - integerOf(given);
       else if (option === "TIME") deliveredAt = integerOf(given);
-      else if (option === "RETRYCOUNT") times = integerOf(given);
-      else if (option === "LASTID") lastId = parsedId(given);
+      else if (option === "RETRYCOUNT") retryCount = integerOf(given);
+      else if (option === "LASTID") lastId = parseId(given);
       else throw unknownOption(args[at]);
       at++;
     }
   }
   // Redis ignores a negative count.
-  if (times !== undefined && times < 0) times = undefined;
+  if (retryCount !== undefined && retryCount < 0) retryCount = undefined;
   if (deliveredAt < 0 || deliveredAt > items.wall) deliveredAt = items.wall;
   const { group, groups } = opened;
   if (lastId > group.lastId) groups.put({ ...group, lastId });
-  const request = { consumer: textOf(consumer), minIdle, deliveredAt, times, isForced, isIdOnly };
+  const request = {
+    consumer: textOf(consumer),
+    minIdle,
+    deliveredAt,
+    retryCount,
+    isForced,
+    isIdOnly,
+  };
   const claimed = ids.map((id) => claimOne(items, opened, id, request));
   storeStream(items, key, opened.stream);
   return claimed.filter((reply) => reply !== undefined);
@@ -189,7 +196,7 @@ const visitsMax = 1000;
 function autoClaim(items: Items, args: Args): Reply {
   const [, key = none, name = none, consumer = none, idle, first] = args;
   const minIdle = minIdleOf(idle, "XAUTOCLAIM");
-  const from = boundOf(first, true);
+  const from = parseBound(first, true);
   let [count, isIdOnly] = [100, false];
   for (let at = 6; at < args.length; at++) {
     const option = upper(args[at]);
@@ -201,7 +208,7 @@ function autoClaim(items: Items, args: Args): Reply {
   }
   const opened = openGroup(items, key, textOf(name));
   const { groups, group, stream } = opened;
-  const options = { times: undefined, isForced: false, isIdOnly };
+  const options = { retryCount: undefined, isForced: false, isIdOnly };
   const request = { consumer: textOf(consumer), minIdle, deliveredAt: items.wall, ...options };
   const [claimed, deletedIds]: [Reply[], Reply[]] = [[], []];
   let [visits, next] = [Math.min(count * visitsPerClaim, visitsMax), lowestId];
@@ -228,7 +235,7 @@ const noKeyError =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use " +
   "the MKSTREAM option to create an empty stream automatically.";
 
-function readOption(args: Args, at: number): number | undefined {
+function parseEntriesRead(args: Args, at: number): number | undefined {
   const count = Number(bigintOf(args[at]));
   if (count < -1) throw new CommandError("ERR value for ENTRIESREAD must be positive or -1");
   return count < 0 ? undefined : count;
@@ -236,12 +243,13 @@ function readOption(args: Args, at: number): number | undefined {
 
 function changeGroup(items: Items, args: Args): Reply {
   const [, action, key = none, groupName = none, given = none] = args;
-  const [what, name] = [upper(action), textOf(groupName)];
+  const [subcommand, name] = [upper(action), textOf(groupName)];
   let [mkStream, entriesRead] = [false, undefined as number | undefined];
-  for (let at = 5; at < args.length && (what === "CREATE" || what === "SETID"); at++) {
+  for (let at = 5; at < args.length && (subcommand === "CREATE" || subcommand === "SETID"); at++) {
     const option = upper(args[at]);
-    if (option === "MKSTREAM" && what === "CREATE") mkStream = true;
-    else if (option === "ENTRIESREAD" && at + 1 < args.length) entriesRead = readOption(args, ++at);
+    if (option === "MKSTREAM" && subcommand === "CREATE") mkStream = true;
+    else if (option === "ENTRIESREAD" && at + 1 < args.length)
+      entriesRead = parseEntriesRead(args, ++at);
     else throw new CommandError(syntaxError);
   }
   const current = openStream(items, key);
@@ -249,19 +257,19 @@ function changeGroup(items: Items, args: Args): Reply {
   const stream = current ?? newStream(items);
   const groups = new Groups(stream);
   const group = groups.get(name);
-  if (group === undefined && what !== "CREATE" && what !== "DESTROY") {
+  if (group === undefined && subcommand !== "CREATE" && subcommand !== "DESTROY") {
     throw new CommandError(
       `NOGROUP No such consumer group '${name}' for key name '${textOf(key)}'`,
     );
   }
-  const facts = stream.trees.at(treeOf.metadata);
-  const rows = facts.size;
+  const metadata = stream.trees.at(treeIndex.metadata);
+  const rows = metadata.size;
   const reply = runSubcommand(
     { stream, groups, name, group },
-    { what, given, entriesRead, wall: items.wall },
+    { subcommand, given, entriesRead, wall: items.wall },
   );
   // Except for SETID, a subcommand that has any effect adds or removes a row.
-  if (what === "SETID" || facts.size !== rows) storeStream(items, key, stream);
+  if (subcommand === "SETID" || metadata.size !== rows) storeStream(items, key, stream);
   return reply;
 }
 
@@ -276,24 +284,24 @@ function runSubcommand(
     readonly group: Group | undefined;
   },
   {
-    what,
+    subcommand,
     given,
     entriesRead,
     wall,
   }: {
-    readonly what: string;
+    readonly subcommand: string;
     readonly given: Uint8Array;
     readonly entriesRead: number | undefined;
     readonly wall: number;
   },
 ): Reply {
   const consumer = textOf(given);
-  switch (what) {
+  switch (subcommand) {
     case "CREATE":
     case "SETID": {
       const lastId =
-        consumer === "$" ? stream.lastId : consumer === "-" ? lowestId : parsedId(given);
-      if (what === "CREATE" && group !== undefined) {
+        consumer === "$" ? stream.lastId : consumer === "-" ? lowestId : parseId(given);
+      if (subcommand === "CREATE" && group !== undefined) {
         throw new CommandError("BUSYGROUP Consumer Group name already exists");
       }
       groups.put({
@@ -316,14 +324,14 @@ function runSubcommand(
   }
 }
 
-const groupParts = { create: -5, setid: -5, destroy: 4, createconsumer: 5, delconsumer: 5 };
-const second = { keys: { first: 2, last: 2, step: 1 } } as const;
+const groupSubcommands = { create: -5, setid: -5, destroy: 4, createconsumer: 5, delconsumer: 5 };
+const afterSubcommand = { keys: { first: 2, last: 2, step: 1 } } as const;
 
 export const streamGroupCommands = itemCommands("stream", {
   xgroup: [
     -2,
     "Manages consumer groups and their consumers.",
-    { ...second, writes: true, parts: groupParts, run: changeGroup },
+    { ...afterSubcommand, writes: true, parts: groupSubcommands, run: changeGroup },
   ],
   xack: [-4, "Acknowledges entries for a consumer group.", { writes: true, run: acknowledge }],
   xpending: [-3, "Returns the pending entries of a consumer group.", { run: pending }],

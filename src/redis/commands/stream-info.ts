@@ -16,7 +16,7 @@ const nodeEntries = 100;
 /** The default COUNT of the FULL form. */
 const fullCount = 10;
 
-function latin(name: string): Uint8Array {
+function latin1(name: string): Uint8Array {
   return Buffer.from(name, "latin1");
 }
 
@@ -35,7 +35,7 @@ function lagOf(stream: Stream, { lastId, entriesRead }: Group): number | null {
   return read === undefined ? null : stream.entriesAdded - read;
 }
 
-function endsOf(stream: Stream): { first: Reply; last: Reply } {
+function edgeEntries(stream: Stream): { first: Reply; last: Reply } {
   const [first] = [...stream.range(lowestId, highestId, 1)];
   const [last] = [...stream.range(lowestId, highestId, 1, true)];
   return { first: first ? entryReply(first) : null, last: last ? entryReply(last) : null };
@@ -56,7 +56,7 @@ function summaryFields(stream: Stream): Record<string, Reply> {
 
 function groupFields(stream: Stream, groups: Groups, group: Group): Record<string, Reply> {
   return {
-    name: latin(group.name),
+    name: latin1(group.name),
     consumers: groups.consumers(group.name).length,
     pending: groups.pendingCount(group.name),
     "last-delivered-id": idText(group.lastId),
@@ -65,10 +65,10 @@ function groupFields(stream: Stream, groups: Groups, group: Group): Record<strin
   };
 }
 
-function full(stream: Stream, count: number): Reply {
+function fullInfo(stream: Stream, count: number): Reply {
   const max = count || Number.POSITIVE_INFINITY;
   const groups = new Groups(stream);
-  const shown = groups.all().map((group) => {
+  const groupReplies = groups.all().map((group) => {
     const pending = [...groups.pendingFrom(group.name, lowestId)];
     const consumers = groups.consumers(group.name).map((one) => {
       const own = pending.filter(({ consumer }) => consumer === one.name);
@@ -76,13 +76,13 @@ function full(stream: Stream, count: number): Reply {
       const rows = own
         .slice(0, max)
         .map((row) => [idText(row.id), row.deliveredAt, row.deliveryCount]);
-      return mapOf({ name: latin(one.name), ...times, "pel-count": own.length, pending: rows });
+      return mapOf({ name: latin1(one.name), ...times, "pel-count": own.length, pending: rows });
     });
     const rows = pending
       .slice(0, max)
       .map(({ id, consumer, deliveredAt, deliveryCount }) => [
         idText(id),
-        latin(consumer),
+        latin1(consumer),
         deliveredAt,
         deliveryCount,
       ]);
@@ -90,7 +90,7 @@ function full(stream: Stream, count: number): Reply {
     return mapOf({ ...fields, "pel-count": pelCount ?? 0, pending: rows, consumers });
   });
   const entries = entryReplies(stream.range(lowestId, highestId, max));
-  return mapOf({ ...summaryFields(stream), entries, groups: shown });
+  return mapOf({ ...summaryFields(stream), entries, groups: groupReplies });
 }
 
 function info(items: Items, args: Args): Reply {
@@ -101,7 +101,7 @@ function info(items: Items, args: Args): Reply {
   switch (upper(action)) {
     case "STREAM": {
       if (args.length === 3) {
-        const { first, last } = endsOf(stream);
+        const { first, last } = edgeEntries(stream);
         const counts = { ...summaryFields(stream), groups: groups.all().length };
         return mapOf({ ...counts, "first-entry": first, "last-entry": last });
       }
@@ -109,7 +109,7 @@ function info(items: Items, args: Args): Reply {
       if (upper(given) !== "FULL" || (args.length !== 4 && !isCounted)) {
         throw new CommandError(syntaxError);
       }
-      return full(stream, isCounted ? Math.max(0, integerOf(args[5])) : fullCount);
+      return fullInfo(stream, isCounted ? Math.max(0, integerOf(args[5])) : fullCount);
     }
     case "GROUPS":
       return groups.all().map((group) => mapOf(groupFields(stream, groups, group)));
@@ -123,7 +123,7 @@ function info(items: Items, args: Args): Reply {
       return groups.consumers(name).map(({ name: own, pending, seenAt, activeAt }) => {
         const idle = Math.max(0, items.wall - seenAt);
         const inactive = activeAt < 0 ? -1 : Math.max(0, items.wall - activeAt);
-        return mapOf({ name: latin(own), pending, idle, inactive });
+        return mapOf({ name: latin1(own), pending, idle, inactive });
       });
     }
   }

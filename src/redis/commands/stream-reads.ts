@@ -16,13 +16,7 @@ import type { Items } from "../types/items.js";
 import { type Group, Groups, type Pending } from "../types/streams/groups.js";
 import { entryReplies, entryReply, openStream, storeStream } from "../types/streams/replies.js";
 import type { Stream, StreamEntry } from "../types/streams/stream.js";
-import {
-  highestId,
-  idText,
-  lowestId,
-  parsedId,
-  type StreamId,
-} from "../types/streams/stream-id.js";
+import { highestId, idText, lowestId, parseId, type StreamId } from "../types/streams/stream-id.js";
 import { itemCommands } from "./command.js";
 
 const none = emptyBytes;
@@ -70,7 +64,7 @@ function readOptionsOf(args: Args): ReadOptions {
       isNoAck = true;
       continue;
     } else if (option === "STREAMS" && left > 0) {
-      if (left % 2 === 1) throw unbalanced(name, isGroupRead);
+      if (left % 2 === 1) throw unbalancedError(name, isGroupRead);
       if (isGroupRead && group === undefined) {
         throw new CommandError("ERR Missing GROUP option for XREADGROUP");
       }
@@ -83,14 +77,17 @@ function readOptionsOf(args: Args): ReadOptions {
   throw new CommandError(syntaxError);
 }
 
-function unbalanced(name: string, isGroupRead: boolean): CommandError {
+function unbalancedError(name: string, isGroupRead: boolean): CommandError {
   const choices = isGroupRead ? "an ID or '>'" : "an ID, '+', or '$'";
   const each = `for each stream key ${choices} must be specified.`;
   return new CommandError(`ERR Unbalanced '${name}' list of streams: ${each}`);
 }
 
 /** A lagging reader gets at most one atomic operation's worth of entries per call. */
-function countFor({ work }: Stream, { count, keys }: Pick<ReadOptions, "count" | "keys">): number {
+function entryLimit(
+  { work }: Stream,
+  { count, keys }: Pick<ReadOptions, "count" | "keys">,
+): number {
   return Math.min(count || defaultCount, Math.max(1, Math.floor(work.max / keys.length)));
 }
 
@@ -100,10 +97,10 @@ function entriesWithinLimit(
   { keys }: Pick<ReadOptions, "keys">,
 ): StreamEntry[] {
   const chosen: StreamEntry[] = [];
-  let room = replyBytes / keys.length;
+  let bytesLeft = replyBytes / keys.length;
   for (const entry of entries) {
-    for (const { length } of entry.fields) room -= length;
-    if (room < 0 && chosen.length > 0) break;
+    for (const { length } of entry.fields) bytesLeft -= length;
+    if (bytesLeft < 0 && chosen.length > 0) break;
     chosen.push(entry);
   }
   return chosen;
@@ -118,7 +115,7 @@ function read(items: Items, args: Args): Reply {
       const text = "The > ID can be specified only when calling XREADGROUP";
       throw new CommandError(`ERR ${text} using the GROUP <group> <consumer> option.`);
     }
-    return given === "$" ? highestId : given === "+" ? "last" : parsedId(arg);
+    return given === "$" ? highestId : given === "+" ? "last" : parseId(arg);
   });
   for (const [at, key] of keys.entries()) {
     // After blocking, a value of another type is not an error.
@@ -130,7 +127,7 @@ function read(items: Items, args: Args): Reply {
       start === "last"
         ? stream.range(lowestId, highestId, 1, true)
         : entriesWithinLimit(
-            stream.range(start + 1n, highestId, countFor(stream, { count, keys })),
+            stream.range(start + 1n, highestId, entryLimit(stream, { count, keys })),
             { keys },
           ),
     );
@@ -154,7 +151,7 @@ type Reader = {
 /** The entries that no consumer of the group has read. */
 function readNew({ stream, groups, group, options, wall }: Reader): Reply[] {
   const { consumer: name, isNoAck } = options;
-  const unread = stream.range(group.lastId + 1n, highestId, countFor(stream, options));
+  const unread = stream.range(group.lastId + 1n, highestId, entryLimit(stream, options));
   const entries = entriesWithinLimit(unread, options);
   if (entries.length === 0) return [];
   const { firstId } = stream;
@@ -179,7 +176,7 @@ function readNew({ stream, groups, group, options, wall }: Reader): Reply[] {
 
 /** Reads the consumer's pending entries. */
 function readPending({ groups, group, options, wall, stream }: Reader, from: StreamId): Reply[] {
-  const [name, count] = [options.consumer, countFor(stream, options)];
+  const [name, count] = [options.consumer, entryLimit(stream, options)];
   const { activeAt = -1, pending = 0 } = groups.consumer(group.name, name) ?? {};
   const own: Pending[] = [];
   // The group's list also has the entries of all other consumers.
@@ -187,11 +184,11 @@ function readPending({ groups, group, options, wall, stream }: Reader, from: Str
     if (one.consumer === name && own.push(one) === Math.min(count, pending)) break;
   }
   const replies: Reply[] = [];
-  let room = replyBytes / options.keys.length;
+  let bytesLeft = replyBytes / options.keys.length;
   for (const one of own) {
     const entry: StreamEntry | undefined = stream.entry(one.id);
-    for (const { length } of entry?.fields ?? []) room -= length;
-    if (room < 0 && replies.length > 0) break;
+    for (const { length } of entry?.fields ?? []) bytesLeft -= length;
+    if (bytesLeft < 0 && replies.length > 0) break;
     if (entry === undefined) replies.push([idText(one.id), { kind: "no-list" }]);
     else {
       replies.push(entryReply(entry));
@@ -220,7 +217,7 @@ function readAsGroup(items: Items, args: Args): Reply {
     }
     if (text === "+")
       throw new CommandError("ERR The + ID is meaningless in the context of XREADGROUP");
-    return text === ">" ? undefined : parsedId(arg);
+    return text === ">" ? undefined : parseId(arg);
   });
   const readers = options.keys.map((key): Reader => {
     const stream = openStream(items, key);
@@ -245,22 +242,22 @@ function readAsGroup(items: Items, args: Args): Reply {
   return { kind: "no-list" };
 }
 
-const waits = {
+const blocking = {
   keys: { half: "STREAMS" },
   waitMs: (args: Args) => readOptionsOf(args).blockMs,
 } as const;
 
 export const streamReadCommands = itemCommands("stream", {
-  xread: [-4, "Returns the entries after an ID from streams.", { ...waits, run: read }],
+  xread: [-4, "Returns the entries after an ID from streams.", { ...blocking, run: read }],
   xreadgroup: [
     -7,
     "Returns new or pending entries for a consumer of a group.",
-    { ...waits, writes: true, run: readAsGroup },
+    { ...blocking, writes: true, run: readAsGroup },
   ],
 });
 
 /** For each stream read from `$`, maps the key's argument index to that of the `$`. */
-export function lastIdsIn(args: Args): ReadonlyMap<number, number> {
+export function lastIdIndexes(args: Args): ReadonlyMap<number, number> {
   const head = args.findIndex((arg) => upper(arg) === "STREAMS") + 1;
   const count = (args.length - head) / 2;
   const pairs = Array.from({ length: count }, (_, at) => [head + at, head + count + at] as const);

@@ -15,15 +15,15 @@ import type { Items } from "../types/items.js";
 import { entryReplies, newStream, openStream, storeStream } from "../types/streams/replies.js";
 import type { Stream, Trim } from "../types/streams/stream.js";
 import {
-  boundOf,
-  countOf,
   highestId,
   idText,
   lowestId,
-  newIdOf,
-  parsedId,
+  parseBound,
+  parseCount,
+  parseId,
+  parseNewId,
 } from "../types/streams/stream-id.js";
-import { itemCommands, removal } from "./command.js";
+import { itemCommands, removalCommand } from "./command.js";
 
 const none = emptyBytes;
 /** The default limit on entries removed by an approximate trim. */
@@ -37,14 +37,14 @@ function trimOptions(args: Args, at: number): TrimOptions & { readonly next: num
   let limit = -1;
   let isApproximate = false;
   let mustExist = false;
-  let keeps: Trim["keeps"] | undefined;
+  let threshold: Trim["threshold"] | undefined;
   for (; next < args.length; next++) {
     const option = upper(args[next]);
     if (option === "NOMKSTREAM") mustExist = true;
     else if (option === "LIMIT" && args[next + 1] !== undefined) {
-      limit = countOf(args[++next], "LIMIT");
+      limit = parseCount(args[++next], "LIMIT");
     } else if ((option === "MAXLEN" || option === "MINID") && args[next + 1] !== undefined) {
-      if (keeps !== undefined && "length" in keeps !== (option === "MAXLEN")) {
+      if (threshold !== undefined && "length" in threshold !== (option === "MAXLEN")) {
         const text = "MAXLEN and MINID options at the same time are not compatible";
         throw new CommandError(`ERR syntax error, ${text}`);
       }
@@ -52,21 +52,21 @@ function trimOptions(args: Args, at: number): TrimOptions & { readonly next: num
       isApproximate = sign === "~";
       if (isApproximate || sign === "=") next++;
       const given = args[++next];
-      keeps =
-        option === "MAXLEN" ? { length: countOf(given, "MAXLEN") } : { from: parsedId(given) };
+      threshold =
+        option === "MAXLEN" ? { length: parseCount(given, "MAXLEN") } : { from: parseId(given) };
     } else break;
   }
   if (limit >= 0 && !isApproximate) {
     throw new CommandError("ERR syntax error, LIMIT cannot be used without the special ~ option");
   }
   const max = limit >= 0 ? limit : isApproximate ? approximateTrimMax : 0;
-  return { trim: keeps && { keeps, isApproximate, limit: max }, mustExist, next };
+  return { trim: threshold && { threshold, isApproximate, limit: max }, mustExist, next };
 }
 
 function add(items: Items, args: Args): Reply {
   const [, key = none] = args;
   const { trim, mustExist, next } = trimOptions(args, 2);
-  const id = newIdOf(args[next]);
+  const id = parseNewId(args[next]);
   const fields = args.slice(next + 1);
   if (fields.length === 0 || fields.length % 2 === 1) throw new CommandError(wrongArity("xadd"));
   if (id.kind === "given" && id.id === lowestId) {
@@ -97,7 +97,7 @@ function range(isReverse: boolean) {
   return (items: Items, args: Args): Reply => {
     const [, key = none, first, second, option, given] = args;
     const [from, to] = isReverse ? [second, first] : [first, second];
-    const [start, end] = [boundOf(from, true), boundOf(to, false)];
+    const [start, end] = [parseBound(from, true), parseBound(to, false)];
     let count = Number.POSITIVE_INFINITY;
     if (args.length > 4) {
       if (args.length !== 6 || upper(option) !== "COUNT") throw new CommandError(syntaxError);
@@ -107,7 +107,7 @@ function range(isReverse: boolean) {
     if (stream === undefined) return [];
     if (count === 0) return { kind: "no-list" };
     const all = stream.rangeOf(start, end, count, isReverse);
-    const part = items.returned(all.index, all.count, isReverse);
+    const part = items.replyRange(all.index, all.count, isReverse);
     return entryReplies(stream.entriesAt(part, isReverse));
   };
 }
@@ -115,7 +115,7 @@ function range(isReverse: boolean) {
 function remove(items: Items, [, key = none, ...args]: Args): Reply {
   const stream = openStream(items, key);
   if (stream === undefined) return 0;
-  const ids = args.map((arg) => parsedId(arg));
+  const ids = args.map((arg) => parseId(arg));
   const removed = ids.filter((id) => stream.delete(id)).length;
   if (removed > 0) storeStream(items, key, stream);
   return removed;
@@ -123,25 +123,26 @@ function remove(items: Items, [, key = none, ...args]: Args): Reply {
 
 function setId(items: Items, args: Args): Reply {
   const [, key = none, given] = args;
-  const id = parsedId(given);
+  const id = parseId(given);
   let [added, deleted] = [-1, lowestId];
   for (let at = 3; at < args.length; at += 2) {
     const option = upper(args[at]);
     if (args[at + 1] === undefined) throw new CommandError(syntaxError);
     if (option === "ENTRIESADDED") added = Number(bigintOf(args[at + 1]));
-    else if (option === "MAXDELETEDID") deleted = parsedId(args[at + 1]);
+    else if (option === "MAXDELETEDID") deleted = parseId(args[at + 1]);
     else throw new CommandError(syntaxError);
     if (option === "ENTRIESADDED" && added < 0) {
       throw new CommandError("ERR entries_added must be positive");
     }
   }
-  const smaller = (than: string) => new CommandError(`ERR The ID specified in XSETID is ${than}`);
-  if (id < deleted) throw smaller("smaller than the provided max_deleted_entry_id");
+  const idError = (reason: string) =>
+    new CommandError(`ERR The ID specified in XSETID is ${reason}`);
+  if (id < deleted) throw idError("smaller than the provided max_deleted_entry_id");
   const stream = openStream(items, key);
   if (stream === undefined) throw new CommandError("ERR no such key");
-  if (id < stream.maxDeletedId) throw smaller("smaller than current max_deleted_entry_id");
-  if (stream.length > 0 && id < lastEntryOf(stream)) {
-    throw smaller("smaller than the target stream top item");
+  if (id < stream.maxDeletedId) throw idError("smaller than current max_deleted_entry_id");
+  if (stream.length > 0 && id < lastEntryId(stream)) {
+    throw idError("smaller than the target stream top item");
   }
   if (added >= 0 && added < stream.length) {
     const text = "entries_added specified in XSETID is smaller than the target stream length";
@@ -154,7 +155,7 @@ function setId(items: Items, args: Args): Reply {
   return ok;
 }
 
-function lastEntryOf(stream: Stream): bigint {
+function lastEntryId(stream: Stream): bigint {
   for (const { id } of stream.range(lowestId, highestId, 1, true)) return id;
   return lowestId;
 }
@@ -174,7 +175,7 @@ export const streamCommands = itemCommands("stream", {
     "Returns a range of entries by ID, newest first.",
     { isLong: true, run: range(true) },
   ],
-  xdel: [-3, "Removes entries.", removal(remove)],
+  xdel: [-3, "Removes entries.", removalCommand(remove)],
   xtrim: [-4, "Removes the oldest entries.", { ...writes, run: trimTo }],
   xsetid: [-3, "Sets the last ID of a stream.", { ...writes, run: setId }],
 });

@@ -6,11 +6,11 @@ import {
   type Args,
   bigintOf,
   CommandError,
-  type GivenTime,
   integerOf,
-  lifetimeOf,
+  parseTtlMs,
   requireLength,
   syntaxError,
+  type TimeFormat,
   textOf,
   unsupported,
   upper,
@@ -21,7 +21,7 @@ import { boundedTtl, type Items, type Ttl } from "../types/items.js";
 import { everyKey, type ItemCommand, itemCommands } from "./command.js";
 
 const none = emptyBytes;
-const infinite = "ERR increment would produce NaN or Infinity";
+const infinityError = "ERR increment would produce NaN or Infinity";
 const pairs = { first: 1, last: -1, step: 2 } as const;
 
 /** IFEQ or IFNE, with its argument. */
@@ -36,24 +36,24 @@ export type SetOptions = {
   readonly tags: readonly string[];
 };
 
-type Unit = Pick<GivenTime, "unitMs" | "isDate">;
-const seconds: Unit = { unitMs: 1000, isDate: false };
-const milliseconds: Unit = { unitMs: 1, isDate: false };
+type Unit = Pick<TimeFormat, "unitMs" | "isAbsolute">;
+const seconds: Unit = { unitMs: 1000, isAbsolute: false };
+const milliseconds: Unit = { unitMs: 1, isAbsolute: false };
 const units: Readonly<Record<string, Unit>> = {
   EX: seconds,
   PX: milliseconds,
-  EXAT: { unitMs: 1000, isDate: true },
-  PXAT: { unitMs: 1, isDate: true },
+  EXAT: { unitMs: 1000, isAbsolute: true },
+  PXAT: { unitMs: 1, isAbsolute: true },
 };
 
 /** Milliseconds from now. @throws {CommandError} when the time is invalid */
-function lifetime(
+function parseTtl(
   arg: Uint8Array | undefined,
-  { unitMs, isDate }: Unit,
+  { unitMs, isAbsolute }: Unit,
   command: string,
   wall: number,
 ): number {
-  const ms = lifetimeOf(arg, { unitMs, isDate, command, wall });
+  const ms = parseTtlMs(arg, { unitMs, isAbsolute, command, wall });
   if (integerOf(arg) > 0) return ms;
   throw new CommandError(`ERR invalid expire time in '${command}' command`);
 }
@@ -61,7 +61,7 @@ function lifetime(
 /**
  * Parses the condition at an index; undefined if there is none or it conflicts with an earlier one.
  */
-function conditionAt(
+function parseCondition(
   args: Args,
   at: number,
   earlier: SetOptions["condition"],
@@ -71,9 +71,9 @@ function conditionAt(
     return (earlier ?? option) === option ? option : undefined;
   if ((option !== "IFEQ" && option !== "IFNE") || value === undefined) return undefined;
   const isEqual = option === "IFEQ";
-  const fits =
+  const isCompatible =
     earlier === undefined || (typeof earlier === "object" && earlier.isEqual === isEqual);
-  return fits ? { isEqual, value } : undefined;
+  return isCompatible ? { isEqual, value } : undefined;
 }
 
 /**
@@ -105,7 +105,7 @@ export function setOptions(args: Args, wall: number, from = 3, name = "set"): Se
     const option = upper(args[at]);
     const hasNext = at + 1 < args.length;
     const unit = units[option];
-    const given = unit === undefined ? conditionAt(args, at, condition) : undefined;
+    const given = unit === undefined ? parseCondition(args, at, condition) : undefined;
     if (given !== undefined) {
       condition = given;
       if (typeof given === "object") at++;
@@ -119,7 +119,7 @@ export function setOptions(args: Args, wall: number, from = 3, name = "set"): Se
     } else throw new CommandError(syntaxError);
   }
   // An invalid option is reported before an invalid time.
-  const ttl = time && lifetime(time.arg, time.unit, name, wall);
+  const ttl = time && parseTtl(time.arg, time.unit, name, wall);
   return { condition, returnsOld, ttl: ttl ?? (keepsTtl ? "keep" : "default"), tags };
 }
 
@@ -171,7 +171,7 @@ function delex(items: Items, args: Args): Reply {
   if (/^IFD(?:EQ|NE)$/.test(upper(args[2]))) {
     throw unsupported("ERR digests are not supported by Holdfast: use IFEQ or IFNE");
   }
-  const condition = conditionAt(args, 2, undefined);
+  const condition = parseCondition(args, 2, undefined);
   if (typeof condition !== "object") {
     throw new CommandError("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
   }
@@ -180,7 +180,7 @@ function delex(items: Items, args: Args): Reply {
 
 function setWithTtl(unit: Unit, command: string) {
   return (items: Items, [, key = none, time, value = none]: Args): Reply => {
-    const ms = lifetime(time, unit, command, items.wall);
+    const ms = parseTtl(time, unit, command, items.wall);
     items.put(key, value, boundedTtl(ms));
     return ok;
   };
@@ -212,7 +212,7 @@ function getex(items: Items, args: Args): Reply {
   if (value === undefined) return null;
   if (persists) items.expireIn(key, "none");
   if (time !== undefined) {
-    items.expireIn(key, lifetime(time.arg, time.unit, "getex", items.wall));
+    items.expireIn(key, parseTtl(time.arg, time.unit, "getex", items.wall));
   }
   return value;
 }
@@ -394,10 +394,10 @@ export const stringCommands = itemCommands("string", {
     {
       writes: true,
       run: (items, [, key = none, by]) => {
-        const noFloat = "ERR value is not a valid float";
+        const floatError = "ERR value is not a valid float";
         const current = items.text(key);
-        const old = current === undefined ? 0n : decimalOf(current, noFloat);
-        const sum = sumText(old, decimalOf(by, noFloat), infinite);
+        const old = current === undefined ? 0n : decimalOf(current, floatError);
+        const sum = sumText(old, decimalOf(by, floatError), infinityError);
         const text = utf8(sum);
         items.put(key, text, "keep");
         return text;

@@ -4,7 +4,7 @@
 /**
  * The commands that Redis runs at `maxmemory`, and the list moves, with which queues claim a job.
  */
-export const runsWhenFull: ReadonlySet<string> = new Set([
+export const allowedWhenFull: ReadonlySet<string> = new Set([
   ...["del", "unlink", "getdel", "getex", "rename", "renamenx"],
   ...["expire", "pexpire", "expireat", "pexpireat", "persist"],
   ...["hdel", "hgetdel", "hgetex", "hpersist", "hexpire", "hpexpire", "hexpireat", "hpexpireat"],

@@ -9,9 +9,9 @@ function numberAt(state: LuaState, index: number): number {
   return failLua(state, `bad argument #${index}: number expected`);
 }
 
-type Run = (state: LuaState) => number;
+type LuaFunction = (state: LuaState) => number;
 
-function unary(operation: (value: number) => number): Run {
+function unary(operation: (value: number) => number): LuaFunction {
   return (state) => {
     lua.lua_pushnumber(state, operation(numberAt(state, 1)) | 0);
     return 1;
@@ -19,14 +19,14 @@ function unary(operation: (value: number) => number): Run {
 }
 
 /** @param operation takes the second argument as a number of bits from 0 to 31 */
-function shift(operation: (value: number, by: number) => number): Run {
+function shift(operation: (value: number, by: number) => number): LuaFunction {
   return (state) => {
     lua.lua_pushnumber(state, operation(numberAt(state, 1), numberAt(state, 2) & 31) | 0);
     return 1;
   };
 }
 
-function variadic(operation: (a: number, b: number) => number): Run {
+function variadic(operation: (a: number, b: number) => number): LuaFunction {
   return (state) => {
     let value = numberAt(state, 1);
     for (let at = lua.lua_gettop(state); at > 1; at--)
@@ -36,16 +36,16 @@ function variadic(operation: (a: number, b: number) => number): Run {
   };
 }
 
-function swapped(value: number): number {
+function swapBytes(value: number): number {
   const view = new DataView(new ArrayBuffer(4));
   view.setInt32(0, value, true);
   return view.getInt32(0);
 }
 
-export const bitFunctions: Readonly<Record<string, Run>> = {
+export const bitFunctions: Readonly<Record<string, LuaFunction>> = {
   tobit: unary((value) => value),
   bnot: unary((value) => ~value),
-  bswap: unary(swapped),
+  bswap: unary(swapBytes),
   band: variadic((a, b) => a & b),
   bor: variadic((a, b) => a | b),
   bxor: variadic((a, b) => a ^ b),

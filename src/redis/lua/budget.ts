@@ -23,7 +23,7 @@ const backgroundBytesMax = 256 * 1024 * 1024;
  */
 const defaults = { instructions: 250_000, ms: 500 };
 /** The limits at which a script leaves a batch or moves to the background thread. */
-const attempts = {
+const attemptLimits = {
   batch: { instructions: 2000, ms: 5 },
   slice: { instructions: 100_000, ms: 50 },
 };
@@ -41,11 +41,11 @@ export class ScriptBudget {
   #instructions = 0;
   #bytes = 0;
   #nextCheck: number;
-  #threadMsAtFirst: number | undefined;
+  #cpuMsAtStart: number | undefined;
   /** Never cleared once set, since a script may catch errors. */
   exceeded: ScriptLimitError | undefined;
   /** Whether earlier scripts have used up the limit, so that this one might succeed by itself. */
-  isShared = false;
+  isSharedLimitHit = false;
   /** The fraction of one script's instruction or byte limit that earlier scripts have used. */
   #usedEarlier = 0;
   #earlierMs = 0;
@@ -53,14 +53,14 @@ export class ScriptBudget {
   readonly #startedAt: number;
 
   /** @param longMs the time limit for long-running scripts; 0 if they are not allowed */
-  constructor(clock: ScriptClock, longMs: number | keyof typeof attempts = 0) {
+  constructor(clock: ScriptClock, longMs: number | keyof typeof attemptLimits = 0) {
     this.#clock = clock;
     this.#startedAt = clock.now();
     this.#nextCheck = this.#startedAt + pollMs;
     this.#bytesMax = longMs === backgroundScriptMs ? backgroundBytesMax : defaultBytesMax;
     if (typeof longMs === "string") {
-      this.#msMax = attempts[longMs].ms;
-      this.#instructionsMax = attempts[longMs].instructions;
+      this.#msMax = attemptLimits[longMs].ms;
+      this.#instructionsMax = attemptLimits[longMs].instructions;
       return;
     }
     this.#msMax = Math.max(defaults.ms, longMs);
@@ -84,7 +84,7 @@ export class ScriptBudget {
     this.#bytes = 0;
     this.#earlierMs = this.#clock.now() - this.#startedAt;
     if (this.#usedEarlier <= 1) return;
-    this.isShared = true;
+    this.isSharedLimitHit = true;
     this.#exceed("exceeded the limits shared by the scripts of a transaction");
   }
 
@@ -116,9 +116,9 @@ export class ScriptBudget {
     if (now < this.#nextCheck) return;
     this.#nextCheck = now + pollMs;
     const used = this.#clock.cpuMs();
-    this.#threadMsAtFirst ??= used;
-    if (used - this.#threadMsAtFirst + pollMs <= this.#msMax) return;
-    this.isShared = this.#earlierMs > this.#msMax / 10;
+    this.#cpuMsAtStart ??= used;
+    if (used - this.#cpuMsAtStart + pollMs <= this.#msMax) return;
+    this.isSharedLimitHit = this.#earlierMs > this.#msMax / 10;
     this.#exceed(`exceeded the time limit of ${this.#msMax} ms`);
   }
 

@@ -7,7 +7,7 @@ type Lexer = {
   /** The token so far; a quoted string begins with its quote. */
   readonly buff: { readonly buffer: Uint8Array; readonly n: number };
 };
-type Lexing = {
+type LexerModule = {
   luaX_setinput(state: object, lexer: Lexer, input: Input, name: object, first: number): void;
 };
 type Metamethods = {
@@ -22,7 +22,7 @@ const endOfInput = -1;
 const knownEscapes = new Set([endOfInput, ...codesOf("abfnrtv0123456789\n\r")]);
 
 export function useLua51Dialect(require: NodeJS.Require): void {
-  const lexing = require("fengari/src/llex.js") as Lexing;
+  const lexing = require("fengari/src/llex.js") as LexerModule;
   const { luaX_setinput: setInput } = lexing;
   lexing.luaX_setinput = (state, lexer, input, name, first) =>
     setInput(state, lexer, withLiteralEscapes(lexer, input), name, first);

@@ -20,7 +20,7 @@ type Api = {
   lua_pushnumber(state: State, value: number): void;
   lua_type(state: State, index: number): number;
 };
-type Tables = { luaH_next(state: State, table: object, keyAt: number): boolean };
+type Tables = { luaH_next(state: State, table: object, keyIndex: number): boolean };
 type Arguments = {
   luaL_checknumber(state: State, index: number): number;
   luaL_checkinteger(state: State, index: number): number;
@@ -58,9 +58,9 @@ export function useDoublesOnly(require: NodeJS.Require): void {
   // Tables store integral keys as integers.
   const tables = require("fengari/src/ltable.js") as Tables;
   const { luaH_next: next } = tables;
-  tables.luaH_next = (state, table, keyAt) => {
-    const hasNext = next(state, table, keyAt);
-    const key = state.stack[keyAt];
+  tables.luaH_next = (state, table, keyIndex) => {
+    const hasNext = next(state, table, keyIndex);
+    const key = state.stack[keyIndex];
     if (hasNext && key?.ttisinteger()) key.setfltvalue(key.value);
     return hasNext;
   };

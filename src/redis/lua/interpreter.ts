@@ -109,18 +109,18 @@ const instructionsPerFraction = 20;
 let budget: ScriptBudget | undefined;
 
 /** Charges for a string that is created or copied. */
-export function spend(bytes: number): void {
+export function chargeString(bytes: number): void {
   budget?.spendBytes(bytes);
-  spendText(bytes);
+  chargeText(bytes);
 }
 
 /** Charges for text that a library function processes. */
-export function spendText(bytes: number): void {
-  if (bytes >= bytesPerInstruction) spendInstructions(Math.floor(bytes / bytesPerInstruction));
+export function chargeText(bytes: number): void {
+  if (bytes >= bytesPerInstruction) chargeInstructions(Math.floor(bytes / bytesPerInstruction));
 }
 
 /** Charges a library function's internal work as this many instructions. */
-export function spendInstructions(instructions: number): void {
+export function chargeInstructions(instructions: number): void {
   budget?.spendInstructions(instructions);
 }
 
@@ -135,7 +135,7 @@ export function numberText(value: number, precision = 14): string {
   const isShort = Number.isInteger(value) && Math.abs(value) < 10 ** precision;
   if (isShort && !Object.is(value, -0)) return String(value);
   // Exact formatting takes a few microseconds.
-  spendInstructions(instructionsPerFraction);
+  chargeInstructions(instructionsPerFraction);
   return formatNumber(value, { kind: "g", flags: "", precision }, 0);
 }
 
@@ -152,7 +152,7 @@ function load(): { readonly lua: Lua; readonly lauxlib: Auxiliary; readonly lual
   const { luaS_bless: bless } = strings;
   // Some callers use `new`, which arrow functions do not allow.
   strings.luaS_bless = function bounded(state, text) {
-    spend(text.length);
+    chargeString(text.length);
     return bless(state, text);
   };
   strings.luaS_new = function copied(state, text) {
@@ -188,22 +188,22 @@ function meterTableLibrary(require: NodeJS.Require): void {
   const elements = require("fengari/src/lapi.js") as Elements;
   const { lua_geti: read, lua_seti: write } = elements;
   elements.lua_geti = (state, index, at) => {
-    spendInstructions(1 / elementsPerInstruction);
+    chargeInstructions(1 / elementsPerInstruction);
     return read(state, index, at);
   };
   elements.lua_seti = (state, index, at) => {
-    spendInstructions(1 / elementsPerInstruction);
+    chargeInstructions(1 / elementsPerInstruction);
     write(state, index, at);
   };
   // It also concatenates them before the result is charged as a string.
   const buffers = require("fengari/src/lauxlib.js") as BufferApi;
   const { luaL_addlstring: addText, luaL_addvalue: addValue } = buffers;
   buffers.luaL_addlstring = (buffer, text, length) => {
-    spendText(length);
+    chargeText(length);
     addText(buffer, text, length);
   };
   buffers.luaL_addvalue = (buffer) => {
-    spendText(elements.lua_rawlen(buffer.L, -1));
+    chargeText(elements.lua_rawlen(buffer.L, -1));
     addValue(buffer);
   };
 }
@@ -223,22 +223,22 @@ export function setSealed(state: LuaState, index: number, isSealed: boolean): vo
  * Runs Lua code under a resource budget.
  * @throws {ScriptLimitError} when the script exceeds its budget
  */
-export function runWithBudget<T>(state: LuaState, given: ScriptBudget, run: () => T): T {
+export function runWithBudget<T>(state: LuaState, scriptBudget: ScriptBudget, run: () => T): T {
   const count = (): void => {
     try {
-      given.spendInstructions(instructionBatch);
-      given.checkTime();
+      scriptBudget.spendInstructions(instructionBatch);
+      scriptBudget.checkTime();
     } catch (error) {
       // A script may catch errors, so make every further instruction fail.
       lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, 1);
       throw error;
     }
   };
-  budget = given;
+  budget = scriptBudget;
   lua.lua_sethook(state, count, lua.LUA_MASKCOUNT, instructionBatch);
   try {
     const result = run();
-    if (given.exceeded !== undefined) throw given.exceeded;
+    if (scriptBudget.exceeded !== undefined) throw scriptBudget.exceeded;
     return result;
   } finally {
     lua.lua_sethook(state, null, 0, 0);
@@ -253,7 +253,7 @@ const instructionsPerValue = 4;
  * would make a library function loop forever.
  */
 export function reserveStack(state: LuaState): void {
-  spendInstructions(instructionsPerValue);
+  chargeInstructions(instructionsPerValue);
   if (!lua.lua_checkstack(state, 16)) failLua(state, "reached lua stack limit");
 }
 

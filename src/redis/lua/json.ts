@@ -4,13 +4,13 @@
 import { Writer } from "../../base/binary.js";
 import { emptyBytes, utf8 } from "../../base/bytes.js";
 import {
+  chargeInstructions,
+  chargeText,
   failAtLine,
   type LuaState,
   lua,
   numberText,
   reserveStack,
-  spendInstructions,
-  spendText,
   typeName,
 } from "./interpreter.js";
 
@@ -87,7 +87,7 @@ const escapes: readonly (Uint8Array | undefined)[] = Array.from({ length: 256 },
 
 function writeText(writer: Writer, text: Uint8Array): void {
   // Examining each byte costs more than copying it.
-  spendText(4 * text.length);
+  chargeText(4 * text.length);
   writer.u8(0x22);
   for (let from = 0, at = 0; at <= text.length; at++) {
     const escaped = at === text.length ? emptyBytes : escapes[text[at] ?? 0];
@@ -103,7 +103,7 @@ function listLength(state: LuaState, index: number, { sparse }: Settings): numbe
   let [count, last] = [0, 0];
   lua.lua_pushnil(state);
   while (lua.lua_next(state, index) !== 0) {
-    spendInstructions(1);
+    chargeInstructions(1);
     lua.lua_pop(state, 1);
     const key = lua.lua_type(state, -1) === lua.LUA_TNUMBER ? lua.lua_tonumber(state, -1) : 0;
     if (!Number.isInteger(key) || key < 1) {

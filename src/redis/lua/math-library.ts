@@ -3,9 +3,12 @@
 
 import { type LuaState, lauxlib, lua } from "./interpreter.js";
 
-type Run = (state: LuaState) => number;
+type LuaFunction = (state: LuaState) => number;
 
-function ofNumbers(count: 1 | 2, compute: (first: number, second: number) => number): Run {
+function numericFunction(
+  count: 1 | 2,
+  compute: (first: number, second: number) => number,
+): LuaFunction {
   return (state) => {
     const first = lauxlib.luaL_checknumber(state, 1);
     lua.lua_pushnumber(state, compute(first, count === 2 ? lauxlib.luaL_checknumber(state, 2) : 0));
@@ -13,12 +16,12 @@ function ofNumbers(count: 1 | 2, compute: (first: number, second: number) => num
   };
 }
 
-function extreme(isBeyond: (one: number, other: number) => boolean): Run {
+function extremum(isBetter: (one: number, other: number) => boolean): LuaFunction {
   return (state) => {
     let best = lauxlib.luaL_checknumber(state, 1);
     for (let at = 2; at <= lua.lua_gettop(state); at++) {
       const one = lauxlib.luaL_checknumber(state, at);
-      if (isBeyond(one, best)) best = one;
+      if (isBetter(one, best)) best = one;
     }
     lua.lua_pushnumber(state, best);
     return 1;
@@ -31,7 +34,7 @@ function timesPowerOfTwo(value: number, exponent: number): number {
   return value * 2 ** half * 2 ** (Math.trunc(exponent) - half);
 }
 
-const frexp: Run = (state) => {
+const frexp: LuaFunction = (state) => {
   const value = lauxlib.luaL_checknumber(state, 1);
   const hasParts = value !== 0 && Number.isFinite(value);
   let exponent = hasParts ? Math.floor(Math.log2(Math.abs(value))) : 0;
@@ -42,22 +45,22 @@ const frexp: Run = (state) => {
   return 2;
 };
 
-const remainder = ofNumbers(2, (one, other) => one % other);
+const remainder = numericFunction(2, (one, other) => one % other);
 
 /** Functions of the `math` library, by name. */
-export const mathFunctions: Readonly<Record<string, Run>> = {
-  atan2: ofNumbers(2, Math.atan2),
-  ceil: ofNumbers(1, Math.ceil),
-  cosh: ofNumbers(1, Math.cosh),
-  floor: ofNumbers(1, Math.floor),
+export const mathFunctions: Readonly<Record<string, LuaFunction>> = {
+  atan2: numericFunction(2, Math.atan2),
+  ceil: numericFunction(1, Math.ceil),
+  cosh: numericFunction(1, Math.cosh),
+  floor: numericFunction(1, Math.floor),
   fmod: remainder,
   frexp,
-  ldexp: ofNumbers(2, timesPowerOfTwo),
-  log10: ofNumbers(1, Math.log10),
-  max: extreme((one, other) => one > other),
-  min: extreme((one, other) => one < other),
+  ldexp: numericFunction(2, timesPowerOfTwo),
+  log10: numericFunction(1, Math.log10),
+  max: extremum((one, other) => one > other),
+  min: extremum((one, other) => one < other),
   mod: remainder,
-  pow: ofNumbers(2, Math.pow),
-  sinh: ofNumbers(1, Math.sinh),
-  tanh: ofNumbers(1, Math.tanh),
+  pow: numericFunction(2, Math.pow),
+  sinh: numericFunction(1, Math.sinh),
+  tanh: numericFunction(1, Math.tanh),
 };

@@ -2,7 +2,7 @@
 
 import { DecodeError, Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
-import { failLua, type LuaState, lua, reserveStack, spendText } from "./interpreter.js";
+import { chargeText, failLua, type LuaState, lua, reserveStack } from "./interpreter.js";
 
 /** The maximum table nesting. Deeper tables are encoded as nil. */
 const depthMax = 16;
@@ -86,7 +86,7 @@ function write(state: LuaState, index: number, writer: Writer, depth: number): v
       return;
     case lua.LUA_TSTRING: {
       const text = lua.lua_tostring(state, index) ?? emptyBytes;
-      spendText(text.length);
+      chargeText(text.length);
       writeHeader(writer, text.length, headers.text);
       writer.raw(text);
       return;
@@ -146,33 +146,34 @@ class Unpacker {
   push(state: LuaState, depth = 0): void {
     if (depth > 128) throw new DecodeError("nesting too deep");
     reserveStack(state);
-    const first = this.#number(1);
+    const first = this.#readNumber(1);
     if (first < 0x80) lua.lua_pushnumber(state, first);
     else if (first >= 0xe0) lua.lua_pushnumber(state, first - 0x100);
-    else if (first < 0x90) this.#map(state, first & 15, depth);
-    else if (first < 0xa0) this.#list(state, first & 15, depth);
-    else if (first < 0xc0) this.#text(state, first & 31);
-    else this.#long(state, first, depth);
+    else if (first < 0x90) this.#pushMap(state, first & 15, depth);
+    else if (first < 0xa0) this.#pushList(state, first & 15, depth);
+    else if (first < 0xc0) this.#pushString(state, first & 31);
+    else this.#pushTagged(state, first, depth);
   }
 
-  #long(state: LuaState, first: number, depth: number): void {
+  #pushTagged(state: LuaState, first: number, depth: number): void {
     if (first === 0xc0) lua.lua_pushnil(state);
     else if (first === 0xc2 || first === 0xc3) lua.lua_pushboolean(state, first === 0xc3);
-    else if (first >= 0xc4 && first <= 0xc6) this.#text(state, this.#number(2 ** (first - 0xc4)));
+    else if (first >= 0xc4 && first <= 0xc6)
+      this.#pushString(state, this.#readNumber(2 ** (first - 0xc4)));
     else if (first === 0xca) lua.lua_pushnumber(state, this.#view.getFloat32(this.#take(4)));
     else if (first === 0xcb) lua.lua_pushnumber(state, this.#view.getFloat64(this.#take(8)));
     else if (first >= 0xcc && first <= 0xcf) {
-      lua.lua_pushnumber(state, this.#number(2 ** (first - 0xcc)));
+      lua.lua_pushnumber(state, this.#readNumber(2 ** (first - 0xcc)));
     } else if (first >= 0xd0 && first <= 0xd3) {
       const bytes = 2 ** (first - 0xd0);
       const value = BigInt.asIntN(bytes * 8, this.#readInteger(bytes));
       lua.lua_pushnumber(state, Number(value));
     } else if (first >= 0xd9 && first <= 0xdb) {
-      this.#text(state, this.#number(2 ** (first - 0xd9)));
+      this.#pushString(state, this.#readNumber(2 ** (first - 0xd9)));
     } else if (first === 0xdc || first === 0xdd) {
-      this.#list(state, this.#number(first === 0xdc ? 2 : 4), depth);
+      this.#pushList(state, this.#readNumber(first === 0xdc ? 2 : 4), depth);
     } else if (first === 0xde || first === 0xdf) {
-      this.#map(state, this.#number(first === 0xde ? 2 : 4), depth);
+      this.#pushMap(state, this.#readNumber(first === 0xde ? 2 : 4), depth);
     } else throw new DecodeError(`invalid MessagePack type byte ${first}`);
   }
 
@@ -192,16 +193,16 @@ class Unpacker {
     return value;
   }
 
-  #number(bytes: number): number {
+  #readNumber(bytes: number): number {
     return bytes === 1 ? (this.#bytes[this.#take(1)] ?? 0) : Number(this.#readInteger(bytes));
   }
 
-  #text(state: LuaState, length: number): void {
+  #pushString(state: LuaState, length: number): void {
     const from = this.#take(length);
     lua.lua_pushstring(state, this.#bytes.subarray(from, from + length));
   }
 
-  #list(state: LuaState, length: number, depth: number): void {
+  #pushList(state: LuaState, length: number, depth: number): void {
     lua.lua_newtable(state);
     for (let at = 1; at <= length; at++) {
       this.push(state, depth + 1);
@@ -209,7 +210,7 @@ class Unpacker {
     }
   }
 
-  #map(state: LuaState, length: number, depth: number): void {
+  #pushMap(state: LuaState, length: number, depth: number): void {
     lua.lua_newtable(state);
     for (let left = length; left > 0; left--) {
       this.push(state, depth + 1);

@@ -49,29 +49,29 @@ function integerParts(value: number, { kind, flags, precision = 1 }: Conversion)
 function floatParts(value: number, conversion: Conversion): [string, string] {
   const { flags, precision = defaultPrecision } = conversion;
   const sign = signOf(value < 0 || Object.is(value, -0), flags);
-  const size = Math.abs(value);
-  if (!Number.isFinite(size)) return [sign, Number.isNaN(size) ? "nan" : "inf"];
+  const magnitude = Math.abs(value);
+  if (!Number.isFinite(magnitude)) return [sign, Number.isNaN(magnitude) ? "nan" : "inf"];
   const kind = conversion.kind.toLowerCase();
-  if (kind === "f") return [sign, fixed(size, precision)];
-  if (kind === "e") return [sign, scientific(size, precision).join("")];
+  if (kind === "f") return [sign, fixed(magnitude, precision)];
+  if (kind === "e") return [sign, scientific(magnitude, precision).join("")];
   const digits = Math.max(1, precision);
-  const [mantissa, suffix] = scientific(size, digits - 1);
+  const [mantissa, suffix] = scientific(magnitude, digits - 1);
   const exponent = Number(suffix.slice(1));
   const isPlain = exponent >= -4 && exponent < digits;
-  const text = isPlain ? fixed(size, digits - 1 - exponent) : mantissa;
+  const text = isPlain ? fixed(magnitude, digits - 1 - exponent) : mantissa;
   const isTrimmed = text.includes(".") && !flags.includes("#");
   return [sign, (isTrimmed ? text.replace(/\.?0+$/, "") : text) + (isPlain ? "" : suffix)];
 }
 
-function fixed(size: number, decimals: number): string {
-  return withPoint(scaled(size, decimals).toString(), decimals);
+function fixed(magnitude: number, decimals: number): string {
+  return withPoint(scaled(magnitude, decimals).toString(), decimals);
 }
 
 /** Returns the mantissa and the exponent suffix, such as "e+05". */
-function scientific(size: number, decimals: number): [string, string] {
+function scientific(magnitude: number, decimals: number): [string, string] {
   // This many digits are never rounded up to the next power of ten.
-  let exponent = Number(size.toExponential(20).split("e")[1]);
-  let digits = scaled(size, decimals - exponent).toString();
+  let exponent = Number(magnitude.toExponential(20).split("e")[1]);
+  let digits = scaled(magnitude, decimals - exponent).toString();
   if (digits.length > decimals + 1) [digits, exponent] = [digits.slice(0, -1), exponent + 1];
   const power = String(Math.abs(exponent)).padStart(2, "0");
   return [withPoint(digits, decimals), `e${exponent < 0 ? "-" : "+"}${power}`];
@@ -84,15 +84,15 @@ function withPoint(digits: string, decimals: number): string {
 }
 
 /** Rounds `size · 10^power` to the nearest integer, with ties to even. */
-function scaled(size: number, power: number): bigint {
-  const bits = new BigUint64Array(new Float64Array([size]).buffer)[0] ?? 0n;
+function scaled(magnitude: number, power: number): bigint {
+  const bits = new BigUint64Array(new Float64Array([magnitude]).buffer)[0] ?? 0n;
   const [biased, fraction] = [Number(bits >> 52n), BigInt.asUintN(52, bits)];
-  const twos = Math.max(1, biased) - 1075;
-  const part = (base: bigint, exponent: number): bigint => base ** BigInt(Math.max(0, exponent));
+  const binaryExponent = Math.max(1, biased) - 1075;
+  const powerOf = (base: bigint, exponent: number): bigint => base ** BigInt(Math.max(0, exponent));
   const mantissa = biased === 0 ? fraction : fraction | (1n << 52n);
-  const numerator = mantissa * part(2n, twos) * part(10n, power);
-  const denominator = part(2n, -twos) * part(10n, -power);
+  const numerator = mantissa * powerOf(2n, binaryExponent) * powerOf(10n, power);
+  const denominator = powerOf(2n, -binaryExponent) * powerOf(10n, -power);
   const [integer, twiceRest] = [numerator / denominator, 2n * (numerator % denominator)];
-  const isUp = twiceRest > denominator || (twiceRest === denominator && integer % 2n === 1n);
-  return isUp ? integer + 1n : integer;
+  const roundsUp = twiceRest > denominator || (twiceRest === denominator && integer % 2n === 1n);
+  return roundsUp ? integer + 1n : integer;
 }

@@ -10,7 +10,7 @@ export class PatternError extends Error {
 /** A captured range of the text. `end` is undefined for a position capture. */
 export type Capture = { readonly start: number; readonly end: number | undefined };
 
-type Open = { start: number; end: number | undefined; isOpen: boolean };
+type CaptureState = { start: number; end: number | undefined; isOpen: boolean };
 
 const capturesMax = 32;
 /** How deep captures and repetitions may be nested in each other. */
@@ -62,11 +62,11 @@ function isOfClass(byte: number, letter: number): boolean {
 }
 
 /** Matches one pattern against one string. */
-export class PatternSearch {
+export class PatternMatcher {
   readonly #text: Uint8Array;
   readonly #pattern: Uint8Array;
   readonly #step: () => void;
-  #captures: Open[] = [];
+  #captures: CaptureState[] = [];
   #depth = 0;
 
   /** @param step called for each step; it may throw to end the search */
@@ -82,7 +82,7 @@ export class PatternSearch {
    * @returns the end of the match, or undefined if there is no match here
    * @throws {PatternError} when the pattern is invalid
    */
-  at(offset: number, from = 0): number | undefined {
+  matchAt(offset: number, from = 0): number | undefined {
     this.#captures = [];
     this.#depth = 0;
     return this.#match(offset, from);
@@ -103,14 +103,14 @@ export class PatternSearch {
   #match(start: number, from: number): number | undefined {
     if (++this.#depth > depthMax) throw new PatternError("pattern too complex");
     try {
-      return this.#sequence(start, from);
+      return this.#matchSequence(start, from);
     } finally {
       this.#depth--;
     }
   }
 
   /** Matches along the pattern for as long as no backtracking is needed. */
-  #sequence(start: number, from: number): number | undefined {
+  #matchSequence(start: number, from: number): number | undefined {
     const [text, pattern] = [this.#text, this.#pattern];
     let [offset, at] = [start, from];
     while (at < pattern.length) {
@@ -123,7 +123,7 @@ export class PatternSearch {
         return offset === text.length ? offset : undefined;
       }
       if (char === percent && (next === code("b") || next === code("f") || isDigit(next))) {
-        const end = this.#special(offset, at, next);
+        const end = this.#matchEscape(offset, at, next);
         if (end === undefined) return undefined;
         offset = end;
         at = next === code("f") ? this.#endOfItem(at + 2) : at + (next === code("b") ? 4 : 2);
@@ -132,7 +132,7 @@ export class PatternSearch {
       const end = this.#endOfItem(at);
       const quantifier = pattern[end];
       if (quantifier === star || quantifier === plus) {
-        return this.#greedyMatch(offset, { at, end, least: quantifier === plus ? 1 : 0 });
+        return this.#greedyMatch(offset, { at, end, min: quantifier === plus ? 1 : 0 });
       }
       if (quantifier === minus) return this.#lazyMatch(offset, at, end);
       const isMatch = this.#matchesItem(offset, at, end);
@@ -196,11 +196,11 @@ export class PatternSearch {
 
   #greedyMatch(
     offset: number,
-    { at, end, least }: { readonly at: number; readonly end: number; readonly least: number },
+    { at, end, min }: { readonly at: number; readonly end: number; readonly min: number },
   ): number | undefined {
     let count = 0;
     for (; this.#matchesItem(offset + count, at, end); count++) this.#step();
-    for (; count >= least; count--) {
+    for (; count >= min; count--) {
       const matchEnd = this.#match(offset + count, end + 1);
       if (matchEnd !== undefined) return matchEnd;
     }
@@ -234,13 +234,13 @@ export class PatternSearch {
   }
 
   /** Balanced brackets (%b), frontiers (%f) and back references (%1). */
-  #special(offset: number, at: number, kind: number): number | undefined {
-    if (kind === code("b")) return this.#balanced(offset, at + 2);
+  #matchEscape(offset: number, at: number, kind: number): number | undefined {
+    if (kind === code("b")) return this.#matchBalanced(offset, at + 2);
     if (kind === code("f")) return this.#isFrontier(offset, at + 2) ? offset : undefined;
     return this.#backReference(offset, kind - code("1"));
   }
 
-  #balanced(offset: number, at: number): number | undefined {
+  #matchBalanced(offset: number, at: number): number | undefined {
     const [first, last] = [this.#pattern[at], this.#pattern[at + 1]];
     if (first === undefined || last === undefined) {
       throw new PatternError("unbalanced pattern");

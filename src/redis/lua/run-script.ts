@@ -10,6 +10,8 @@ import { redisVersion } from "../types/version.js";
 import { bitFunctions } from "./bit-library.js";
 import { type ScriptBudget, ScriptLimitError } from "./budget.js";
 import {
+  chargeInstructions,
+  chargeString,
   failLua,
   type LuaState,
   lauxlib,
@@ -18,8 +20,6 @@ import {
   pushCpuSeconds,
   runWithBudget,
   setSealed,
-  spend,
-  spendInstructions,
 } from "./interpreter.js";
 import { jsonFunctions, jsonNull, resetJson } from "./json.js";
 import { mathFunctions } from "./math-library.js";
@@ -51,9 +51,9 @@ export type ScriptEnvironment = {
 };
 
 /** The context of the `redis` library while a script runs. */
-type Run = ScriptMode & Pick<ScriptEnvironment, "call" | "permits">;
-const noRun: Run = { version: 2, call: () => null, permits: () => 0 };
-let run = noRun;
+type RunContext = ScriptMode & Pick<ScriptEnvironment, "call" | "permits">;
+const idleContext: RunContext = { version: 2, call: () => null, permits: () => 0 };
+let run = idleContext;
 
 /** The limits of the compiled script cache: entries, and total source bytes. */
 const compiledMax = 256;
@@ -89,7 +89,7 @@ class Interpreter {
       return 0;
     });
     lua.lua_pushjsfunction(state, () => {
-      spendInstructions(instructionsPerError);
+      chargeInstructions(instructionsPerError);
       return 0;
     });
     lua.lua_call(state, 3, 1);
@@ -156,11 +156,11 @@ export function runScript(script: Script, environment: ScriptEnvironment): Reply
   let fatal: unknown;
   let hasUnwound = false;
   const guarded =
-    (serve: Run["call"]) =>
+    (handler: RunContext["call"]) =>
     (args: Args): Reply => {
       if (fatal !== undefined) return errorReply("ERR the script failed");
       try {
-        return serve(args);
+        return handler(args);
       } catch (error) {
         fatal = error;
         return errorReply("ERR the script failed");
@@ -176,9 +176,9 @@ export function runScript(script: Script, environment: ScriptEnvironment): Reply
       pushTable(state, script.args);
       lua.lua_call(state, 2, 1);
       lua.lua_setupvalue(state, -2, 1);
-      const isDone = lua.lua_pcall(state, 0, 1, 0) === lua.LUA_OK;
-      hasUnwound = !isDone;
-      return isDone ? replyAt(state, -1, run) : failureAt(state, script.sha);
+      const isOk = lua.lua_pcall(state, 0, 1, 0) === lua.LUA_OK;
+      hasUnwound = !isOk;
+      return isOk ? replyAt(state, -1, run) : failureAt(state, script.sha);
     });
     hasUnwound = true;
     if (fatal !== undefined) throw fatal;
@@ -191,7 +191,7 @@ export function runScript(script: Script, environment: ScriptEnvironment): Reply
     if (!(error instanceof ScriptLimitError)) throw error;
     throw new CommandError(`ERR ${error.message}, and has had no effect`);
   } finally {
-    run = noRun;
+    run = idleContext;
     if (interpreter !== undefined) lua.lua_settop(state, 2);
     clearStaleSlots(state);
   }
@@ -253,11 +253,11 @@ const constants = {
 
 function pushRedis(state: LuaState): void {
   const command = (raises: boolean) => (at: LuaState) => {
-    const reply = replyOf(at, run.call);
+    const reply = dispatchCall(at, run.call);
     pushReply(at, reply, run);
     return raises && isError(reply) ? lua.lua_error(at) : 1;
   };
-  const tagged = (name: "ok" | "err") => (at: LuaState) => {
+  const replyBuilder = (name: "ok" | "err") => (at: LuaState) => {
     if (lua.lua_gettop(at) !== 1 || lua.lua_type(at, 1) !== lua.LUA_TSTRING) {
       return failLua(at, "wrong number or type of arguments");
     }
@@ -272,8 +272,8 @@ function pushRedis(state: LuaState): void {
     call: command(true),
     pcall: command(false),
     acl_check_cmd: checkCommand,
-    status_reply: tagged("ok"),
-    error_reply: tagged("err"),
+    status_reply: replyBuilder("ok"),
+    error_reply: replyBuilder("err"),
     log: (at) => {
       if (lua.lua_gettop(at) > 1) return 0;
       return failLua(at, "redis.log() requires two arguments or more.");
@@ -310,7 +310,7 @@ function pushRedis(state: LuaState): void {
 }
 
 function checkCommand(state: LuaState): number {
-  const reply = replyOf(state, run.permits);
+  const reply = dispatchCall(state, run.permits);
   if (isError(reply)) {
     pushReply(state, reply, run);
     return lua.lua_error(state);
@@ -319,13 +319,13 @@ function checkCommand(state: LuaState): number {
   return 1;
 }
 
-/** Passes the arguments of a library call to `serve`, if they form a command. */
-function replyOf(state: LuaState, serve: Run["call"]): Reply {
+/** Passes the arguments of a library call to `handler`, if they form a command. */
+function dispatchCall(state: LuaState, handler: RunContext["call"]): Reply {
   const args = argumentsOf(state);
   if (args === undefined) {
     return errorReply("ERR Lua redis lib command arguments must be strings or integers");
   }
-  if (args.length > 0) return serve(args);
+  if (args.length > 0) return handler(args);
   return errorReply("ERR Please specify at least one argument for this redis lib call");
 }
 
@@ -338,7 +338,7 @@ function argumentsOf(state: LuaState): Uint8Array[] | undefined {
     else if (type === lua.LUA_TSTRING) {
       const arg = lua.lua_tostring(state, at) ?? new Uint8Array(0);
       // Short arguments cost less than the call itself.
-      if (arg.length > 1024) spend(arg.length);
+      if (arg.length > 1024) chargeString(arg.length);
       args.push(arg);
     } else return undefined;
   }

@@ -3,12 +3,12 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { bytesOf, textOf } from "../types/args.js";
 import {
+  chargeInstructions,
+  chargeText,
   failAtLine,
   type LuaState,
   lauxlib,
   lua,
-  spendInstructions,
-  spendText,
 } from "./interpreter.js";
 import { type Conversion, formatNumber, isNumberKind } from "./number-format.js";
 
@@ -18,22 +18,27 @@ const escapes: Readonly<Record<string, string>> = { "\r": "\\r", "\0": "\\000" }
 
 export function format(state: LuaState): number {
   const pattern = lauxlib.luaL_checklstring(state, 1);
-  spendText(pattern.length);
+  chargeText(pattern.length);
   let index = 1;
   const text = textOf(pattern).replace(
     /%([-+ #0]{0,5})(\d{0,2})(?:\.(\d{0,2}))?(.?)/gs,
     (all, flags: string, width: string, digits: string | undefined, kind: string) => {
-      spendInstructions(instructionsPerConversion);
+      chargeInstructions(instructionsPerConversion);
       if (all === "%%") return "%";
       const precision = digits === undefined ? undefined : Number(digits);
-      return converted(state, ++index, { kind, flags, precision }, Number(width));
+      return formatArgument(state, ++index, { kind, flags, precision }, Number(width));
     },
   );
   lua.lua_pushstring(state, bytesOf(text));
   return 1;
 }
 
-function converted(state: LuaState, index: number, conversion: Conversion, width: number): string {
+function formatArgument(
+  state: LuaState,
+  index: number,
+  conversion: Conversion,
+  width: number,
+): string {
   const { kind, flags, precision } = conversion;
   if (isNumberKind(kind)) {
     return formatNumber(lauxlib.luaL_checknumber(state, index), conversion, width);
@@ -52,7 +57,7 @@ function textArgument(state: LuaState, index: number): string {
   const bytes = lauxlib.luaL_tolstring(state, index) ?? emptyBytes;
   lua.lua_pop(state, 1);
   // Charge for the copy now, since it is made before the result is charged.
-  spendText(bytes.length);
+  chargeText(bytes.length);
   return textOf(bytes);
 }
 

@@ -3,18 +3,18 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import {
+  chargeInstructions,
+  chargeText,
   failAtLine,
   type LuaState,
   lua,
   reserveStack,
-  spendInstructions,
-  spendText,
   typeName,
 } from "./interpreter.js";
-import { type Capture, PatternError, PatternSearch } from "./patterns.js";
+import { type Capture, PatternError, PatternMatcher } from "./patterns.js";
 
-type Run = (state: LuaState) => number;
-type Match = { readonly start: number; readonly end: number; readonly search: PatternSearch };
+type LuaFunction = (state: LuaState) => number;
+type Match = { readonly start: number; readonly end: number; readonly search: PatternMatcher };
 
 const caret = "^".charCodeAt(0);
 const percent = "%".charCodeAt(0);
@@ -35,10 +35,10 @@ function textArgument(state: LuaState, index: number, name: string): Uint8Array 
 }
 
 /** Counts the steps of searches, in batches. */
-function counter(): () => void {
+function stepCounter(): () => void {
   let steps = 0;
   return () => {
-    if (++steps % (64 * stepsPerInstruction) === 0) spendInstructions(64);
+    if (++steps % (64 * stepsPerInstruction) === 0) chargeInstructions(64);
   };
 }
 
@@ -55,9 +55,9 @@ function withPatternErrors<T>(state: LuaState, run: () => T): T {
 /** Finds the first match at or after `from`. A `^` anchors it at `from`. */
 function search(text: Uint8Array, pattern: Uint8Array, from: number): Match | undefined {
   const isAnchored = pattern[0] === caret;
-  const one = new PatternSearch(text, pattern, counter());
+  const one = new PatternMatcher(text, pattern, stepCounter());
   for (let start = from; start <= text.length; start++) {
-    const end = one.at(start, isAnchored ? 1 : 0);
+    const end = one.matchAt(start, isAnchored ? 1 : 0);
     if (end !== undefined) return { start, end, search: one };
     if (isAnchored) return undefined;
   }
@@ -86,13 +86,13 @@ function isPlain(pattern: Uint8Array): boolean {
   return !pattern.some((byte) => specialCharacters.has(byte));
 }
 
-const find: Run = (state) => {
+const find: LuaFunction = (state) => {
   const text = textArgument(state, 1, "find");
   const pattern = textArgument(state, 2, "find");
   const from = startOf(state, text);
   if (lua.lua_toboolean(state, 4) || isPlain(pattern)) {
     const start = Buffer.from(text.buffer, text.byteOffset, text.length).indexOf(pattern, from);
-    spendText((start < 0 ? text.length : start) - from);
+    chargeText((start < 0 ? text.length : start) - from);
     if (start < 0) lua.lua_pushnil(state);
     else {
       lua.lua_pushnumber(state, start + 1);
@@ -113,7 +113,7 @@ const find: Run = (state) => {
   });
 };
 
-const match: Run = (state) => {
+const match: LuaFunction = (state) => {
   const text = textArgument(state, 1, "match");
   const pattern = textArgument(state, 2, "match");
   return withPatternErrors(state, () => {
@@ -126,15 +126,15 @@ const match: Run = (state) => {
   });
 };
 
-const gmatch: Run = (state) => {
+const gmatch: LuaFunction = (state) => {
   const text = textArgument(state, 1, "gmatch").slice();
   const pattern = textArgument(state, 2, "gmatch").slice();
   let from = 0;
   lua.lua_pushjsfunction(state, (at) =>
     withPatternErrors(at, () => {
-      const one = new PatternSearch(text, pattern, counter());
+      const one = new PatternMatcher(text, pattern, stepCounter());
       for (let start = from; start <= text.length; start++) {
-        const end = one.at(start);
+        const end = one.matchAt(start);
         if (end === undefined) continue;
         from = end === start ? end + 1 : end;
         return pushCaptures(at, text, one.capturesOrWhole(start, end));
@@ -188,19 +188,19 @@ function lookUpReplacement(
     lua.lua_call(state, pushCaptures(state, text, captures), 1);
   }
   const type = lua.lua_type(state, -1);
-  const isRetained =
+  const keepsMatch =
     type === lua.LUA_TNIL || !(type !== lua.LUA_TBOOLEAN || lua.lua_toboolean(state, -1));
-  if (!isRetained && type !== lua.LUA_TSTRING && type !== lua.LUA_TNUMBER) {
+  if (!keepsMatch && type !== lua.LUA_TSTRING && type !== lua.LUA_TNUMBER) {
     return failAtLine(state, `invalid replacement value (a ${typeName(state, type)})`);
   }
-  const value = isRetained
+  const value = keepsMatch
     ? text.subarray(fullMatch.start, fullMatch.end)
     : (lua.lua_tostring(state, -1) ?? emptyBytes).slice();
   lua.lua_pop(state, 1);
   return [value];
 }
 
-const gsub: Run = (state) => {
+const gsub: LuaFunction = (state) => {
   const text = textArgument(state, 1, "gsub");
   const pattern = textArgument(state, 2, "gsub");
   const type = lua.lua_type(state, 3);
@@ -212,27 +212,27 @@ const gsub: Run = (state) => {
   const max = lua.lua_type(state, 4) > 0 ? lua.lua_tonumber(state, 4) : Number.POSITIVE_INFINITY;
   const isAnchored = pattern[0] === caret;
   return withPatternErrors(state, () => {
-    const one = new PatternSearch(text, pattern, counter());
+    const one = new PatternMatcher(text, pattern, stepCounter());
     const pieces: Uint8Array[] = [];
-    let [count, offset, retained] = [0, 0, 0];
+    let [count, offset, copiedTo] = [0, 0, 0];
     while (count < max && offset <= text.length) {
-      const end = one.at(offset, isAnchored ? 1 : 0);
+      const end = one.matchAt(offset, isAnchored ? 1 : 0);
       if (end !== undefined) {
         count++;
         const fullMatch = { start: offset, end };
         const captured = [fullMatch, one.capturesOrWhole(offset, end)] as const;
-        pieces.push(text.subarray(retained, offset));
+        pieces.push(text.subarray(copiedTo, offset));
         pieces.push(
           ...(isText
             ? expandReplacement(state, text, replacement, captured)
             : lookUpReplacement(state, text, captured)),
         );
-        retained = end;
+        copiedTo = end;
       }
       offset = end !== undefined && end > offset ? end : offset + 1;
       if (isAnchored) break;
     }
-    pieces.push(text.subarray(retained));
+    pieces.push(text.subarray(copiedTo));
     lua.lua_pushstring(state, Buffer.concat(pieces));
     lua.lua_pushnumber(state, count);
     return 2;
@@ -240,4 +240,4 @@ const gsub: Run = (state) => {
 };
 
 /** Search functions of the `string` library, by name. */
-export const searchFunctions: Readonly<Record<string, Run>> = { find, match, gmatch, gsub };
+export const searchFunctions: Readonly<Record<string, LuaFunction>> = { find, match, gmatch, gsub };

@@ -8,7 +8,7 @@ type Field = {
   readonly kind: "integer" | "float" | "text" | "ended" | "gap";
   readonly size: number;
   readonly isSigned: boolean;
-  readonly isBig: boolean;
+  readonly isBigEndian: boolean;
   /** The number of zero bytes needed to align the field to its size. */
   readonly padding: (at: number) => number;
 };
@@ -23,27 +23,28 @@ function fieldsOf(state: LuaState): Field[] {
   const format = Buffer.from(lua.lua_tostring(state, 1) ?? emptyBytes).toString("latin1");
   if (format.length > formatMax) return failLua(state, "the format is too long");
   const fields: Field[] = [];
-  let isBig = false;
-  let max = 1;
+  let isBigEndian = false;
+  let maxAlign = 1;
   for (const [part, letter = "", digits = ""] of format.matchAll(/([^\d])(\d*)/gs)) {
     const count = Number(digits);
     if (letter === " ") continue;
     if (letter === ">" || letter === "<") {
-      isBig = letter === ">";
+      isBigEndian = letter === ">";
       continue;
     }
     if (letter === "!") {
-      max = digits === "" ? 8 : count;
-      if (max === 0 || (max & (max - 1)) !== 0) failLua(state, "alignment is not a power of 2");
+      maxAlign = digits === "" ? 8 : count;
+      if (maxAlign === 0 || (maxAlign & (maxAlign - 1)) !== 0)
+        failLua(state, "alignment is not a power of 2");
       continue;
     }
     const lower = letter.toLowerCase();
     const [integer, float] = [integers[lower], floats[letter]];
     const isSigned = letter === lower && letter !== "t";
-    const own = lower === "i" && digits !== "" ? count : integer;
-    const size = own ?? float ?? (letter === "c" && digits !== "" ? count : 1);
+    const intSize = lower === "i" && digits !== "" ? count : integer;
+    const size = intSize ?? float ?? (letter === "c" && digits !== "" ? count : 1);
     const kind =
-      own !== undefined
+      intSize !== undefined
         ? "integer"
         : float !== undefined
           ? "float"
@@ -52,35 +53,35 @@ function fieldsOf(state: LuaState): Field[] {
     if (kind === "integer" && (size < 1 || size > 8)) {
       return failLua(state, `integral size ${size} is larger than limit of 8`);
     }
-    const unit = kind === "integer" || kind === "float" ? Math.min(size, max) : 1;
+    const unit = kind === "integer" || kind === "float" ? Math.min(size, maxAlign) : 1;
     const padding = (at: number): number => (unit - (at % unit)) % unit;
-    fields.push({ kind, size, isSigned, isBig, padding });
+    fields.push({ kind, size, isSigned, isBigEndian, padding });
   }
   return fields;
 }
 
-function floatBytes(value: number, { size, isBig }: Field): Uint8Array {
+function floatBytes(value: number, { size, isBigEndian }: Field): Uint8Array {
   const view = new DataView(new ArrayBuffer(size));
-  if (size === 4) view.setFloat32(0, value, !isBig);
-  else view.setFloat64(0, value, !isBig);
+  if (size === 4) view.setFloat32(0, value, !isBigEndian);
+  else view.setFloat64(0, value, !isBigEndian);
   return new Uint8Array(view.buffer);
 }
 
-function integerBytes(value: number, { size, isBig }: Field): Uint8Array {
+function integerBytes(value: number, { size, isBigEndian }: Field): Uint8Array {
   if (!Number.isFinite(value)) return new Uint8Array(size);
   let rest = BigInt.asUintN(size * 8, BigInt(Math.trunc(value)));
   const bytes = new Uint8Array(size);
   for (let at = 0; at < size; at++) {
-    bytes[isBig ? size - 1 - at : at] = Number(rest & 0xffn);
+    bytes[isBigEndian ? size - 1 - at : at] = Number(rest & 0xffn);
     rest >>= 8n;
   }
   return bytes;
 }
 
-function integerIn(bytes: Uint8Array, { size, isBig, isSigned }: Field): number {
+function readInteger(bytes: Uint8Array, { size, isBigEndian, isSigned }: Field): number {
   let value = 0n;
   for (let at = 0; at < size; at++) {
-    value = (value << 8n) | BigInt(bytes[isBig ? at : size - 1 - at] ?? 0);
+    value = (value << 8n) | BigInt(bytes[isBigEndian ? at : size - 1 - at] ?? 0);
   }
   return Number(isSigned ? BigInt.asIntN(size * 8, value) : value);
 }
@@ -138,10 +139,10 @@ function unpack(state: LuaState): number {
     }
     const part = bytes.slice(at, at + size);
     at += field.kind === "ended" ? size + 1 : size;
-    if (field.kind === "integer") lua.lua_pushnumber(state, integerIn(part, field));
+    if (field.kind === "integer") lua.lua_pushnumber(state, readInteger(part, field));
     else if (field.kind === "float") {
       const view = new DataView(part.buffer, part.byteOffset, size);
-      const isLittle = !field.isBig;
+      const isLittle = !field.isBigEndian;
       const value = size === 4 ? view.getFloat32(0, isLittle) : view.getFloat64(0, isLittle);
       lua.lua_pushnumber(state, value);
     } else if (field.kind !== "gap") lua.lua_pushstring(state, part);

@@ -37,7 +37,7 @@ type Tables = {
   luaH_setint(table: object, at: number, value: unknown): void;
   luaH_setfrom(state: State, table: object, key: unknown, value: unknown): void;
   luaH_getn(table: Table): number;
-  luaH_next(state: State, table: Table, keyAt: number): boolean;
+  luaH_next(state: State, table: Table, keyIndex: number): boolean;
   invalidateTMcache(table: object): void;
 };
 type Api = {
@@ -65,13 +65,13 @@ class Entries {
   others: Map<unknown, unknown> | undefined = undefined;
 
   get(key: unknown): unknown {
-    return this.isListed(key) ? this.list[key - 1] : this.others?.get(key);
+    return this.isArrayIndex(key) ? this.list[key - 1] : this.others?.get(key);
   }
 
   /** The interpreter sets only keys that are absent. */
   set(key: unknown, entry: unknown): void {
     this.size++;
-    if (this.isListed(key)) this.list[key - 1] = entry;
+    if (this.isArrayIndex(key)) this.list[key - 1] = entry;
     else if (key === this.list.length + 1) this.#append(entry);
     else {
       this.others ??= new Map();
@@ -82,7 +82,7 @@ class Entries {
   /** The interpreter deletes only keys that are present. */
   delete(key: unknown): void {
     this.size--;
-    if (this.isListed(key)) this.list[key - 1] = undefined;
+    if (this.isArrayIndex(key)) this.list[key - 1] = undefined;
     else this.others?.delete(key);
   }
 
@@ -93,7 +93,7 @@ class Entries {
     while (others?.has(list.length + 1)) others.delete(list.push(others.get(list.length + 1)));
   }
 
-  isListed(key: unknown): key is number {
+  isArrayIndex(key: unknown): key is number {
     return typeof key === "number" && (key | 0) === key && key > 0 && key <= this.list.length;
   }
 }
@@ -132,7 +132,7 @@ export class Table {
   /** Whether the table is read-only, even for `rawset`. */
   isSealed = false;
   /** The number of list items in its constructor, including those that were nil. */
-  constructed = 0;
+  initialLength = 0;
 
   constructor(id: number) {
     this.id = id;
@@ -191,35 +191,36 @@ export function tuneInterpreter(require: NodeJS.Require): void {
 function keepConstructedLength(tables: Tables): void {
   const { luaH_setint: setElement, luaH_getn: anyBorder } = tables;
   tables.luaH_setint = (table: Table, at, value) => {
-    if (at > table.constructed) table.constructed = at;
+    if (at > table.initialLength) table.initialLength = at;
     setElement(table, at, value);
   };
   tables.luaH_getn = (table) => {
-    const { strong, constructed } = table;
-    const isBorder = constructed > 0 && strong.get(constructed) && !strong.get(constructed + 1);
-    return isBorder ? constructed : anyBorder(table);
+    const { strong, initialLength } = table;
+    const isBorder =
+      initialLength > 0 && strong.get(initialLength) && !strong.get(initialLength + 1);
+    return isBorder ? initialLength : anyBorder(table);
   };
 }
 
 /** Scripts rely on `pairs` returning a list by index. The interpreter uses insertion order. */
 function traverseListsFirst(tables: Tables, nil: number): void {
   const { luaH_next: nextInserted } = tables;
-  tables.luaH_next = (state, table, keyAt) => {
-    const key = state.stack[keyAt] as Value;
+  tables.luaH_next = (state, table, keyIndex) => {
+    const key = state.stack[keyIndex] as Value;
     const { strong } = table;
-    const from = key.type === nil ? 0 : strong.isListed(key.value) ? key.value : undefined;
+    const from = key.type === nil ? 0 : strong.isArrayIndex(key.value) ? key.value : undefined;
     if (from !== undefined) {
       for (let at = from; at < strong.list.length; at++) {
         const entry = strong.list[at] as { readonly value: Value } | undefined;
         if (entry === undefined) continue;
         key.setfltvalue(at + 1);
-        state.stack[keyAt + 1]?.setfrom(entry.value);
+        state.stack[keyIndex + 1]?.setfrom(entry.value);
         return true;
       }
       if (table.isList) return false;
       key.setnilvalue();
     }
-    while (nextInserted(state, table, keyAt)) if (!strong.isListed(key.value)) return true;
+    while (nextInserted(state, table, keyIndex)) if (!strong.isArrayIndex(key.value)) return true;
     return false;
   };
 }

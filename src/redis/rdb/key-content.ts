@@ -4,14 +4,14 @@
 export type Arg = Uint8Array | string | number;
 
 /** A command without its key: the name, and the arguments after the key. */
-export type Part = readonly [name: string, ...words: Arg[]];
+export type KeyCommand = readonly [name: string, ...words: Arg[]];
 
 export type KeyContent = {
   /** Unix time in milliseconds on this machine's clock; undefined means that it does not expire. */
   readonly expiresAt: number | undefined;
   /** Only strings in a Holdfast export have tags. */
   readonly tags?: readonly string[] | undefined;
-  readonly parts: AsyncIterable<Part> | Iterable<Part>;
+  readonly parts: AsyncIterable<KeyCommand> | Iterable<KeyCommand>;
 };
 
 /** A permanent failure to copy a key. */
@@ -20,16 +20,19 @@ export class NotCopyable extends Error {
 }
 
 /** The argument count and size at which a command or transaction is split. */
-export const partArgsMax = 2000;
-export const partBytesMax = 1024 * 1024;
+export const batchArgsMax = 2000;
+export const batchBytesMax = 1024 * 1024;
 
 /** Batches elements into commands. Each element has one or more arguments. */
-export function* batchedParts(name: string, elements: Iterable<readonly Arg[]>): Iterable<Part> {
+export function* batchCommands(
+  name: string,
+  elements: Iterable<readonly Arg[]>,
+): Iterable<KeyCommand> {
   let args: Arg[] = [];
   let bytes = 0;
   for (const element of elements) {
     const size = sizeOf(element);
-    if (args.length >= partArgsMax || (args.length > 0 && bytes + size > partBytesMax)) {
+    if (args.length >= batchArgsMax || (args.length > 0 && bytes + size > batchBytesMax)) {
       yield [name, ...args];
       args = [];
       bytes = 0;
@@ -52,9 +55,9 @@ export type Field = {
 };
 
 /** Commands that add the fields that have not expired. */
-export function* fieldParts(fields: readonly Field[], now: number): Iterable<Part> {
+export function* fieldCommands(fields: readonly Field[], now: number): Iterable<KeyCommand> {
   const live = fields.filter(({ expiresAt = Number.POSITIVE_INFINITY }) => expiresAt > now);
-  yield* batchedParts(
+  yield* batchCommands(
     "HSET",
     live.map(({ name, value }) => [name, value]),
   );

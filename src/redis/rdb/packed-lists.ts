@@ -7,7 +7,7 @@ const endMark = 0xff;
 
 /** Decodes a listpack, used since Redis 7, and in streams since Redis 5. */
 export function listpack(bytes: Buffer): Buffer[] {
-  return checked("listpack", () => {
+  return decodeChecked("listpack", () => {
     const entries: Buffer[] = [];
     let at = 6;
     while (bytes.readUInt8(at) !== endMark) {
@@ -42,7 +42,7 @@ const ziplistWidths: Readonly<Record<number, number>> = { 192: 2, 208: 4, 224: 8
 
 /** Decodes a ziplist, used before Redis 7. */
 export function ziplist(bytes: Buffer): Buffer[] {
-  return checked("ziplist", () => {
+  return decodeChecked("ziplist", () => {
     const entries: Buffer[] = [];
     let at = 10;
     const text = (head: number, length: number): void => {
@@ -69,7 +69,7 @@ export function ziplist(bytes: Buffer): Buffer[] {
 
 /** Decodes a zipmap, used for small hashes before Redis 2.6. Fields and values alternate. */
 export function zipmap(bytes: Buffer): Buffer[] {
-  return checked("zipmap", () => {
+  return decodeChecked("zipmap", () => {
     const entries: Buffer[] = [];
     for (let at = 1; bytes.readUInt8(at) !== endMark; ) {
       const isLong = bytes.readUInt8(at) === 0xfe;
@@ -86,7 +86,7 @@ export function zipmap(bytes: Buffer): Buffer[] {
 
 /** A small set of integers. */
 export function intset(bytes: Buffer): Buffer[] {
-  return checked("intset", () => {
+  return decodeChecked("intset", () => {
     const [width, count] = [bytes.readUInt32LE(0), bytes.readUInt32LE(4)];
     const isValid = [2, 4, 8].includes(width) && 8 + width * count === bytes.length;
     if (!isValid) throw new RangeError("wrong size");
@@ -94,11 +94,11 @@ export function intset(bytes: Buffer): Buffer[] {
   });
 }
 
-function checked(form: string, read: () => Buffer[]): Buffer[] {
+function decodeChecked(encoding: string, read: () => Buffer[]): Buffer[] {
   try {
     return read();
   } catch (error) {
-    if (error instanceof RangeError) throw new DamagedFile(`malformed ${form}`);
+    if (error instanceof RangeError) throw new DamagedFile(`malformed ${encoding}`);
     throw error;
   }
 }

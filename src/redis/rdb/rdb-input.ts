@@ -88,7 +88,7 @@ export class RdbInput {
     }
     if (first !== 0xc3) return this.bytes(Number(this.#lengthAfter(first)));
     const [packed, size] = [this.length(), this.length()];
-    if (size > Math.min(this.#expandedBytesMax, packed * expansionMax)) throw damagedCompression();
+    if (size > Math.min(this.#expandedBytesMax, packed * expansionMax)) throw compressionError();
     return decompressLzf(this.bytes(packed), size);
   }
 
@@ -132,25 +132,24 @@ function decompressLzf(packed: Buffer, size: number): Buffer {
     const control = packed[at++] ?? 0;
     if (control < 32) {
       const count = control + 1;
-      if (at + count > packed.length || filled + count > size) throw damagedCompression();
+      if (at + count > packed.length || filled + count > size) throw compressionError();
       filled += packed.copy(bytes, filled, at, at + count);
       at += count;
       continue;
     }
     const count = 2 + (control >> 5) + (control >> 5 === 7 ? (packed[at++] ?? 0) : 0);
     const distance = 1 + (((control & 0x1f) << 8) | (packed[at++] ?? 0));
-    if (at > packed.length || distance > filled || filled + count > size)
-      throw damagedCompression();
+    if (at > packed.length || distance > filled || filled + count > size) throw compressionError();
     // The source may overlap what is being written.
     for (const end = filled + count; filled < end; filled++) {
       bytes[filled] = bytes[filled - distance] ?? 0;
     }
   }
-  if (filled !== size) throw damagedCompression();
+  if (filled !== size) throw compressionError();
   return bytes;
 }
 
-function damagedCompression(): DamagedFile {
+function compressionError(): DamagedFile {
   return new DamagedFile("malformed compressed string");
 }
 

@@ -10,7 +10,7 @@ export const opcodes = {
 } as const;
 
 /** Their values are JSON: an {@link ExportedNamespace}, and the tags of the next key. */
-export const ownFields = { namespace: "holdfast-namespace", tags: "holdfast-tags" } as const;
+export const auxFields = { namespace: "holdfast-namespace", tags: "holdfast-tags" } as const;
 
 export type ExportedNamespace = {
   readonly name: string;

@@ -1,16 +1,16 @@
 // Decodes a stream in an RDB file, with its consumer groups, consumers and pending entries.
 
-import type { Part } from "./key-content.js";
+import type { KeyCommand } from "./key-content.js";
 import { listpack } from "./packed-lists.js";
 import { DamagedFile, type RdbInput } from "./rdb-input.js";
 import { type ConsumerGroup, type PendingEntry, StreamContent } from "./stream-content.js";
 
-const isDeleted = 1;
-const hasFirstFields = 2;
+const deletedFlag = 1;
+const sameFieldsFlag = 2;
 const unknownCount = 2n ** 64n - 1n;
 
 /** @param version 1 since Redis 5, 2 since 7.0, 3 since 7.2, 4 since 8.6, 5 since 8.8 */
-export function* readStream(input: RdbInput, version: number): Iterable<Part> {
+export function* readStream(input: RdbInput, version: number): Iterable<KeyCommand> {
   // The groups follow the entries but are needed first, so the entries are read twice.
   const start = input.offset;
   for (let strings = 2 * input.length(); strings > 0; strings--) input.string();
@@ -40,20 +40,20 @@ function* readNode(
   stream: StreamContent,
   nodeId: Buffer,
   elements: readonly Buffer[],
-): Iterable<Part> {
+): Iterable<KeyCommand> {
   let at = 0;
   const take = (count: number): Buffer[] => {
-    if (at + count > elements.length) throw malformed();
+    if (at + count > elements.length) throw streamError();
     at += count;
     return elements.slice(at - count, at);
   };
   const integer = (): bigint => {
     const text = String(take(1)[0]);
-    if (!/^-?\d+$/.test(text)) throw malformed();
+    if (!/^-?\d+$/.test(text)) throw streamError();
     return BigInt(text);
   };
   const count = (): number => Math.abs(Number(integer()));
-  if (nodeId.length !== 16) throw malformed();
+  if (nodeId.length !== 16) throw streamError();
   take(2);
   const fields = take(count());
   take(1);
@@ -62,9 +62,9 @@ function* readNode(
     const time = BigInt.asUintN(64, nodeId.readBigUInt64BE(0) + integer());
     const number = BigInt.asUintN(64, nodeId.readBigUInt64BE(8) + integer());
     const content =
-      flags & hasFirstFields ? fields.flatMap((field) => [field, ...take(1)]) : take(2 * count());
+      flags & sameFieldsFlag ? fields.flatMap((field) => [field, ...take(1)]) : take(2 * count());
     take(1);
-    if ((flags & isDeleted) === 0) yield* stream.entry(`${time}-${number}`, content);
+    if ((flags & deletedFlag) === 0) yield* stream.entry(`${time}-${number}`, content);
   }
 }
 
@@ -89,7 +89,7 @@ function readConsumers(
     for (let count = input.length(); count > 0; count--) {
       const id = rawId();
       const entry = delivered.get(id);
-      if (entry === undefined) throw malformed();
+      if (entry === undefined) throw streamError();
       pending.push({ consumer, id, ...entry, idleMs: input.wall() - entry.deliveredAt });
     }
   }
@@ -122,6 +122,6 @@ function skipProducers(input: RdbInput): void {
   input.length();
 }
 
-function malformed(): DamagedFile {
+function streamError(): DamagedFile {
   return new DamagedFile("malformed stream");
 }

@@ -3,11 +3,11 @@
 
 import {
   type Arg,
-  batchedParts,
+  batchCommands,
   type Field,
-  fieldParts,
+  fieldCommands,
+  type KeyCommand,
   NotCopyable,
-  type Part,
 } from "./key-content.js";
 import { intset, listpack, ziplist, zipmap } from "./packed-lists.js";
 import { DamagedFile, memorySource, RdbInput } from "./rdb-input.js";
@@ -17,39 +17,43 @@ import { readStream } from "./rdb-stream.js";
 export type Vendor = "Redis" | "Valkey";
 
 /** @throws {NotCopyable} after it has read the whole value */
-type ValueReader = (input: RdbInput) => Iterable<Part>;
+type ValueReader = (input: RdbInput) => Iterable<KeyCommand>;
 
 const fieldBatchSize = 500;
 
-function* counted<T>(input: RdbInput, read: () => T): Iterable<T> {
+function* readCounted<T>(input: RdbInput, read: () => T): Iterable<T> {
   for (let left = input.length(); left > 0; left--) yield read();
 }
 
-function* grouped(args: readonly Buffer[], size: number): Iterable<Buffer[]> {
+function* inGroupsOf(args: readonly Buffer[], size: number): Iterable<Buffer[]> {
   if (args.length % size !== 0) throw new DamagedFile("incomplete packed collection");
   for (let at = 0; at < args.length; at += size) yield args.slice(at, at + size);
 }
 
 /** Reads a collection packed into one string, with `size` entries per element. */
-function packed(name: string, unpack: (bytes: Buffer) => Buffer[], size: number): ValueReader {
+function packedReader(
+  name: string,
+  unpack: (bytes: Buffer) => Buffer[],
+  size: number,
+): ValueReader {
   return function* (input) {
-    const elements = [...grouped(unpack(input.string()), size)];
+    const elements = [...inGroupsOf(unpack(input.string()), size)];
     // The file has each score after its member.
-    yield* batchedParts(name, name === "ZADD" ? elements.map((pair) => pair.reverse()) : elements);
+    yield* batchCommands(name, name === "ZADD" ? elements.map((pair) => pair.reverse()) : elements);
   };
 }
 
-function strings(name: string, size: number): ValueReader {
+function stringsReader(name: string, size: number): ValueReader {
   return function* (input) {
     const element = () => Array.from({ length: size }, () => input.string());
-    yield* batchedParts(name, counted(input, element));
+    yield* batchCommands(name, readCounted(input, element));
   };
 }
 
-function scored(score: (input: RdbInput) => Arg): ValueReader {
+function zsetReader(score: (input: RdbInput) => Arg): ValueReader {
   return function* (input) {
     const element = () => [input.string(), score(input)].reverse();
-    yield* batchedParts("ZADD", counted(input, element));
+    yield* batchCommands("ZADD", readCounted(input, element));
   };
 }
 
@@ -64,9 +68,9 @@ function textScore(input: RdbInput): Arg {
 
 function quicklist(node: (input: RdbInput) => Buffer[]): ValueReader {
   function* elements(input: RdbInput): Iterable<Buffer[]> {
-    for (const args of counted(input, () => node(input))) yield* grouped(args, 1);
+    for (const args of readCounted(input, () => node(input))) yield* inGroupsOf(args, 1);
   }
-  return (input) => batchedParts("RPUSH", elements(input));
+  return (input) => batchCommands("RPUSH", elements(input));
 }
 
 /** A large element has a node of its own. */
@@ -75,18 +79,18 @@ function listNode(input: RdbInput): Buffer[] {
   return isPlain ? [input.string()] : listpack(input.string());
 }
 
-function* expiring({ wall }: RdbInput, fields: Iterable<Field>): Iterable<Part> {
+function* expiringHash({ wall }: RdbInput, fields: Iterable<Field>): Iterable<KeyCommand> {
   const batch: Field[] = [];
   for (const field of fields) {
-    if (batch.push(field) === fieldBatchSize) yield* fieldParts(batch.splice(0), wall());
+    if (batch.push(field) === fieldBatchSize) yield* fieldCommands(batch.splice(0), wall());
   }
-  yield* fieldParts(batch, wall());
+  yield* fieldCommands(batch, wall());
 }
 
 /** Release candidates of Redis 7.4 wrote absolute times, without the earliest one in front. */
 function* redisFields(input: RdbInput, hasEarliest: boolean): Iterable<Field> {
   const earliest = hasEarliest ? input.time() : 1;
-  yield* counted(input, () => {
+  yield* readCounted(input, () => {
     const delta = input.length();
     const expiresAt = delta === 0 ? undefined : earliest + delta - 1;
     return { expiresAt, name: input.string(), value: input.string() };
@@ -95,13 +99,13 @@ function* redisFields(input: RdbInput, hasEarliest: boolean): Iterable<Field> {
 
 function* redisPackedFields(input: RdbInput, hasEarliest: boolean): Iterable<Field> {
   if (hasEarliest) input.time();
-  for (const [name = "", value = "", time] of grouped(listpack(input.string()), 3)) {
+  for (const [name = "", value = "", time] of inGroupsOf(listpack(input.string()), 3)) {
     yield { name, value, expiresAt: Number(String(time)) || undefined };
   }
 }
 
 function valkeyFields(input: RdbInput): Iterable<Field> {
-  return counted(input, () => {
+  return readCounted(input, () => {
     const [name, value, time] = [input.string(), input.string(), input.time()];
     return { name, value, expiresAt: time < 0 ? undefined : time };
   });
@@ -118,7 +122,7 @@ export function skipModuleData(input: RdbInput): void {
 }
 
 // biome-ignore lint/correctness/useYield: like every reader, it must read lazily
-function* moduleValue(input: RdbInput): Iterable<Part> {
+function* moduleValue(input: RdbInput): Iterable<KeyCommand> {
   // A module id has nine 6-bit characters and a 10-bit version.
   const id = Buffer.alloc(8);
   id.writeBigUInt64BE(input.bigLength());
@@ -130,37 +134,37 @@ const common: Readonly<Record<number, ValueReader>> = {
   *0(input) {
     yield ["SET", input.string()];
   },
-  1: strings("RPUSH", 1),
-  2: strings("SADD", 1),
-  3: scored(textScore),
-  4: strings("HSET", 2),
-  5: scored(binaryScore),
+  1: stringsReader("RPUSH", 1),
+  2: stringsReader("SADD", 1),
+  3: zsetReader(textScore),
+  4: stringsReader("HSET", 2),
+  5: zsetReader(binaryScore),
   7: moduleValue,
-  9: packed("HSET", zipmap, 2),
-  10: packed("RPUSH", ziplist, 1),
-  11: packed("SADD", intset, 1),
-  12: packed("ZADD", ziplist, 2),
-  13: packed("HSET", ziplist, 2),
+  9: packedReader("HSET", zipmap, 2),
+  10: packedReader("RPUSH", ziplist, 1),
+  11: packedReader("SADD", intset, 1),
+  12: packedReader("ZADD", ziplist, 2),
+  13: packedReader("HSET", ziplist, 2),
   14: quicklist((input) => ziplist(input.string())),
   15: (input) => readStream(input, 1),
-  16: packed("HSET", listpack, 2),
-  17: packed("ZADD", listpack, 2),
+  16: packedReader("HSET", listpack, 2),
+  17: packedReader("ZADD", listpack, 2),
   18: quicklist(listNode),
   19: (input) => readStream(input, 2),
-  20: packed("SADD", listpack, 1),
+  20: packedReader("SADD", listpack, 1),
   21: (input) => readStream(input, 3),
 };
 
 const vendorTypes: Readonly<Record<Vendor, typeof common>> = {
   Redis: {
-    22: (input) => expiring(input, redisFields(input, false)),
-    23: (input) => expiring(input, redisPackedFields(input, false)),
-    24: (input) => expiring(input, redisFields(input, true)),
-    25: (input) => expiring(input, redisPackedFields(input, true)),
+    22: (input) => expiringHash(input, redisFields(input, false)),
+    23: (input) => expiringHash(input, redisPackedFields(input, false)),
+    24: (input) => expiringHash(input, redisFields(input, true)),
+    25: (input) => expiringHash(input, redisPackedFields(input, true)),
     26: (input) => readStream(input, 4),
     27: (input) => readStream(input, 5),
   },
-  Valkey: { 22: (input) => expiring(input, valkeyFields(input)) },
+  Valkey: { 22: (input) => expiringHash(input, valkeyFields(input)) },
 };
 
 /** Returns undefined for an unknown type, whose value cannot be skipped either. */
@@ -177,10 +181,10 @@ const fieldExpiryTypes = [22, 23, 24, 25];
  * Decodes the reply of DUMP. Undefined means the key must be read with commands: its encoding is
  * unknown, or contains expiry times that are only valid on the server's clock.
  */
-export function dumpParts(
+export function decodeDump(
   { buffer, byteOffset, length }: Uint8Array,
   wall: () => number,
-): Iterable<Part> | undefined {
+): Iterable<KeyCommand> | undefined {
   if (length <= dumpFooterBytes) return undefined;
   const payload = Buffer.from(buffer, byteOffset, length);
   const version = payload.readUInt16LE(length - dumpFooterBytes);

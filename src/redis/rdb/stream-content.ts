@@ -1,7 +1,7 @@
 // Builds the commands that recreate a stream. XCLAIM only accepts entries that exist, so a pending
 // entry that was trimmed or deleted is added as a placeholder, claimed, and removed again.
 
-import { type Arg, batchedParts, type Part } from "./key-content.js";
+import { type Arg, batchCommands, type KeyCommand } from "./key-content.js";
 
 /** An entry that was delivered to a consumer and is not acknowledged. */
 export type PendingEntry = {
@@ -29,7 +29,7 @@ export type StreamState = {
 const placeholder = ["none", ""];
 
 /** Whether a command adds a placeholder. The fields of real entries are bytes, not strings. */
-export function isPlaceholder(part: Part): boolean {
+export function isPlaceholder(part: KeyCommand): boolean {
   return part[0] === "XADD" && part.at(-2) === placeholder[0];
 }
 
@@ -37,7 +37,7 @@ export function isPlaceholder(part: Part): boolean {
 export class StreamContent {
   readonly #groups: readonly ConsumerGroup[];
   /** The pending IDs not yet reached, highest first. */
-  readonly #ahead: { readonly id: string; readonly rank: bigint }[];
+  readonly #pendingIds: { readonly id: string; readonly rank: bigint }[];
   /** Placeholders before the first entry are trimmed, since XDEL would change the groups' lag. */
   #trimmed = 0;
   readonly #deleted: [id: string][] = [];
@@ -46,20 +46,20 @@ export class StreamContent {
   constructor(groups: readonly ConsumerGroup[]) {
     this.#groups = groups;
     const ids = new Set(groups.flatMap(({ pending }) => pending.map(({ id }) => id)));
-    this.#ahead = Array.from(ids, (id) => ({ id, rank: rankOf(id) }));
-    this.#ahead.sort((one, other) => (one.rank < other.rank ? 1 : -1));
+    this.#pendingIds = Array.from(ids, (id) => ({ id, rank: rankOf(id) }));
+    this.#pendingIds.sort((one, other) => (one.rank < other.rank ? 1 : -1));
   }
 
-  *entry(id: string, fields: readonly Arg[]): Iterable<Part> {
-    if (this.#ahead.length > 0) yield* this.#placeholdersBefore(rankOf(id));
+  *entry(id: string, fields: readonly Arg[]): Iterable<KeyCommand> {
+    if (this.#pendingIds.length > 0) yield* this.#placeholdersBefore(rankOf(id));
     this.#length++;
     yield ["XADD", id, ...fields];
   }
 
-  *end({ lastId, counts }: StreamState): Iterable<Part> {
+  *end({ lastId, counts }: StreamState): Iterable<KeyCommand> {
     yield* this.#placeholdersBefore(1n << 128n);
     const placeholders = this.#trimmed + this.#deleted.length;
-    const setId = (length: number): Part => {
+    const setId = (length: number): KeyCommand => {
       if (counts === undefined) return ["XSETID", lastId];
       const added = Math.max(counts.added, length);
       return ["XSETID", lastId, "ENTRIESADDED", added, "MAXDELETEDID", counts.deletedId];
@@ -67,15 +67,19 @@ export class StreamContent {
     if (this.#length + placeholders === 0) yield ["XADD", "MAXLEN", 0, "0-1", ...placeholder];
     // Newer servers limit a group's read count to the stream's count, so that is set first.
     yield setId(this.#length + placeholders);
-    for (const group of this.#groups) yield* groupParts(group);
-    yield* batchedParts("XDEL", this.#deleted);
+    for (const group of this.#groups) yield* groupCommands(group);
+    yield* batchCommands("XDEL", this.#deleted);
     if (this.#trimmed > 0) yield ["XTRIM", "MAXLEN", this.#length];
     if (placeholders > 0) yield setId(this.#length);
   }
 
-  *#placeholdersBefore(rank: bigint): Iterable<Part> {
-    for (let next = this.#ahead.at(-1); next && next.rank <= rank; next = this.#ahead.at(-1)) {
-      this.#ahead.pop();
+  *#placeholdersBefore(rank: bigint): Iterable<KeyCommand> {
+    for (
+      let next = this.#pendingIds.at(-1);
+      next && next.rank <= rank;
+      next = this.#pendingIds.at(-1)
+    ) {
+      this.#pendingIds.pop();
       if (next.rank === rank) return;
       if (this.#length === 0) this.#trimmed++;
       else this.#deleted.push([next.id]);
@@ -84,13 +88,13 @@ export class StreamContent {
   }
 }
 
-function* groupParts({
+function* groupCommands({
   name,
   deliveredId,
   read,
   consumers,
   pending,
-}: ConsumerGroup): Iterable<Part> {
+}: ConsumerGroup): Iterable<KeyCommand> {
   yield ["XGROUP CREATE", name, deliveredId, ...(read === undefined ? [] : ["ENTRIESREAD", read])];
   for (const consumer of consumers) yield ["XGROUP CREATECONSUMER", name, consumer];
   for (const { id, consumer, idleMs, deliveries } of pending) {

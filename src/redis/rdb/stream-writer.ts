@@ -21,7 +21,7 @@ export type StoredValue = {
 
 /** Redis' default for `stream-node-max-entries`. */
 const nodeEntriesMax = 100;
-const hasFirstFields = 2;
+const sameFieldsFlag = 2;
 const unknownCount = 2n ** 64n - 1n;
 
 export function writeStream(output: RdbOutput, { key, items, batchSize }: StoredValue): void {
@@ -57,12 +57,13 @@ function writeNode(output: RdbOutput, entries: readonly StreamEntry[]): void {
   const names = first.fields.filter((_, at) => at % 2 === 0);
   const pack = new Listpack().integers(entries.length, 0, names.length).strings(names).integers(0);
   for (const { id, fields } of entries) {
-    const isAlike =
+    const hasSameFields =
       fields.length === first.fields.length &&
       names.every((name, at) => bytesEqual(name, fields[2 * at] ?? name));
-    pack.integers(isAlike ? hasFirstFields : 0, msOf(id) - msOf(first.id), id - first.id);
+    pack.integers(hasSameFields ? sameFieldsFlag : 0, msOf(id) - msOf(first.id), id - first.id);
     // The last number lets a reader step back over the entry.
-    if (isAlike) pack.strings(fields.filter((_, at) => at % 2 === 1)).integers(names.length + 3);
+    if (hasSameFields)
+      pack.strings(fields.filter((_, at) => at % 2 === 1)).integers(names.length + 3);
     else
       pack
         .integers(fields.length / 2)

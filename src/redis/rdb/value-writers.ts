@@ -13,7 +13,7 @@ import { type StoredValue, writeStream } from "./stream-writer.js";
 export type ValueWriter = {
   readonly type: number;
   /** Whether the type is vendor-specific, and so absent from RDB 11. */
-  readonly isDialect?: boolean;
+  readonly isVendorSpecific?: boolean;
   write(output: RdbOutput): void;
 };
 
@@ -25,21 +25,21 @@ export function valueWriterOf(
   const { key } = value;
   switch (kind) {
     case "list":
-      return counted(
+      return collectionWriter(
         1,
         value,
         (items) => items.list(key),
         (output, one) => output.string(one),
       );
     case "set":
-      return counted(
+      return collectionWriter(
         2,
         value,
         (items) => items.members(key),
         (output, member) => output.string(bytesOf(member)),
       );
     case "zset":
-      return counted(
+      return collectionWriter(
         5,
         value,
         (items) => items.scores(key),
@@ -56,32 +56,34 @@ function hashWriter(value: StoredValue, vendor: Vendor): ValueWriter {
   const open = (items: Items) => items.hash(value.key);
   const hash = open(value.items());
   if (!(hash instanceof ExpiringHash) || hash.nextDeadline === undefined) {
-    return counted(4, value, open, (output, [name, text]) => output.string(name).string(text));
+    return collectionWriter(4, value, open, (output, [name, text]) =>
+      output.string(name).string(text),
+    );
   }
   const expiryOf = (name: Uint8Array): number | undefined => hash.deadlineOf(textOf(name))?.wall;
   if (vendor === "Valkey") {
-    const fields = counted(22, value, open, (output, [name, text]) => {
+    const fields = collectionWriter(22, value, open, (output, [name, text]) => {
       output
         .string(name)
         .string(text)
         .time(expiryOf(name) ?? -1);
     });
-    return { ...fields, isDialect: true };
+    return { ...fields, isVendorSpecific: true };
   }
   let earliest = Number.POSITIVE_INFINITY;
   for (const [name] of elementsOf(value, open))
     earliest = Math.min(earliest, expiryOf(name) ?? earliest);
-  const { type, write } = counted(24, value, open, (output, [name, text]) => {
+  const { type, write } = collectionWriter(24, value, open, (output, [name, text]) => {
     const at = expiryOf(name);
     output
       .length(at === undefined ? 0 : Math.round(at - earliest) + 1)
       .string(name)
       .string(text);
   });
-  return { type, isDialect: true, write: (output) => write(output.time(earliest)) };
+  return { type, isVendorSpecific: true, write: (output) => write(output.time(earliest)) };
 }
 
-function counted<E>(
+function collectionWriter<E>(
   type: number,
   value: StoredValue,
   open: (items: Items) => Elements<E>,

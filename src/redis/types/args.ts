@@ -85,7 +85,7 @@ export function upper(arg: Uint8Array | undefined): string {
 
 const integerMax = 2n ** 63n - 1n;
 
-const noInteger = "ERR value is not an integer or out of range";
+const notIntegerError = "ERR value is not an integer or out of range";
 
 /** Parses a canonical integer of up to 15 digits, which a double holds exactly. */
 export function shortInteger(arg: Uint8Array | undefined): number | undefined {
@@ -102,7 +102,7 @@ export function shortInteger(arg: Uint8Array | undefined): number | undefined {
 }
 
 /** @throws {CommandError} with `failure` when the argument is not a 64-bit integer */
-export function bigintOf(arg: Uint8Array | undefined, failure: string = noInteger): bigint {
+export function bigintOf(arg: Uint8Array | undefined, failure: string = notIntegerError): bigint {
   const short = shortInteger(arg);
   if (short !== undefined) return BigInt(short);
   const text = arg === undefined || arg.length > 20 ? "" : textOf(arg);
@@ -112,9 +112,9 @@ export function bigintOf(arg: Uint8Array | undefined, failure: string = noIntege
 }
 
 /** The form of a client's time argument: its unit, and whether it is absolute. */
-export type GivenTime = {
+export type TimeFormat = {
   readonly unitMs: 1 | 1000;
-  readonly isDate: boolean;
+  readonly isAbsolute: boolean;
   /** The command name for error messages. */
   readonly command: string;
   /** Unix time in milliseconds. */
@@ -125,16 +125,16 @@ export type GivenTime = {
  * Milliseconds from now; negative if in the past.
  * @throws {CommandError} when the time is not a number or overflows 64 bits
  */
-export function lifetimeOf(arg: Uint8Array | undefined, given: GivenTime): number {
-  const { unitMs, isDate, command, wall } = given;
+export function parseTtlMs(arg: Uint8Array | undefined, format: TimeFormat): number {
+  const { unitMs, isAbsolute, command, wall } = format;
   const short = shortInteger(arg);
-  if (short !== undefined) return short * unitMs - (isDate ? wall : 0);
+  if (short !== undefined) return short * unitMs - (isAbsolute ? wall : 0);
   const ms = bigintOf(arg) * BigInt(unitMs);
-  const from = isDate ? 0n : BigInt(wall);
+  const from = isAbsolute ? 0n : BigInt(wall);
   if (ms < -integerMax - 1n || ms > integerMax - from) {
     throw new CommandError(`ERR invalid expire time in '${command}' command`);
   }
-  return Number(ms) - (isDate ? wall : 0);
+  return Number(ms) - (isAbsolute ? wall : 0);
 }
 
 /** Parses an integer as a number. Large values are rounded. */

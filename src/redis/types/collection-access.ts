@@ -7,12 +7,12 @@
 // empty. Names are strings with one character per byte (`textOf`).
 
 /** A member of a sorted set. */
-export type Scored = readonly [member: string, score: number];
+export type ScoredMember = readonly [member: string, score: number];
 
 /** A field of a hash. */
 export type Field = readonly [name: Uint8Array, value: Uint8Array];
 
-export type End = "LEFT" | "RIGHT";
+export type ListEnd = "LEFT" | "RIGHT";
 
 /** A range given by its first index and length. */
 export type Range = { readonly index: number; readonly count: number };
@@ -31,7 +31,7 @@ export function lengthOf({ size, length = size }: Elements<unknown>): number {
 }
 
 /** One page of a scan: its elements and the next cursor. */
-export type ScanPart = {
+export type ScanPage = {
   readonly index: number;
   readonly count: number;
   /** The next cursor; 0 ends the scan. */
@@ -39,49 +39,49 @@ export type ScanPart = {
 };
 
 /** Elements that can be found by their names. */
-export interface Named<E> extends Elements<E> {
+export interface NamedElements<E> extends Elements<E> {
   has(name: string): boolean;
   delete(name: string): boolean;
   /**
    * About `count` elements starting at a cursor, which is 0 or from an earlier page. Every element
    * that exists throughout is returned at least once.
    */
-  part(cursor: number, count: number): ScanPart;
+  scan(cursor: number, count: number): ScanPage;
 }
 
 export interface List extends Elements<Uint8Array> {
   at(index: number): Uint8Array | undefined;
   /** Adds elements at an end, one at a time. */
-  push(end: End, added: readonly Uint8Array[]): void;
+  push(end: ListEnd, added: readonly Uint8Array[]): void;
   /** Removes up to `count` elements from an end and returns them, the outermost first. */
-  take(end: End, count: number): Uint8Array[];
+  take(end: ListEnd, count: number): Uint8Array[];
   set(index: number, value: Uint8Array): void;
   /** Adds an element before an index. */
   insert(index: number, value: Uint8Array): void;
   remove(index: number, count: number): void;
 }
 
-export interface Hash extends Named<Field> {
+export interface Hash extends NamedElements<Field> {
   get(field: string): Uint8Array | undefined;
   set(field: string, value: Uint8Array): unknown;
   /** Sets a field, preserving its TTL. */
   update(field: string, value: Uint8Array): void;
 }
 
-export interface Members extends Named<string> {
+export interface Members extends NamedElements<string> {
   add(member: string): unknown;
 }
 
 /** A sorted set, ordered by score and then by name. */
-export interface Scores extends Named<Scored> {
+export interface Scores extends NamedElements<ScoredMember> {
   get(member: string): number | undefined;
   set(member: string, score: number): unknown;
   /** The index of an existing member. */
   rankOf(member: string): number;
   /** Counts the members with a lower score, or with `isInclusive` a lower or equal score. */
-  below(score: number, isInclusive: boolean): number;
+  countBelow(score: number, isInclusive: boolean): number;
   /** Ranks by name, for sets whose members all have the same score. */
-  belowName(name: string, isInclusive: boolean): number;
+  countBelowName(name: string, isInclusive: boolean): number;
   /** Removes this many members starting at an index. */
   remove(index: number, count: number): void;
 }

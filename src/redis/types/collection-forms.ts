@@ -15,7 +15,7 @@ import { PackedList } from "./packed-list.js";
 import type { Entry } from "./paged/entry-tree.js";
 import { ExpiringHash } from "./paged/expiring-hash.js";
 import { PagedHash, PagedList, PagedMembers, PagedScores } from "./paged/paged-collections.js";
-import { bytesOfScore, scoreOrder } from "./paged/score-bytes.js";
+import { encodeScore, scoreKey } from "./paged/score-bytes.js";
 import type { Trees } from "./paged/trees.js";
 import { SmallHash, SmallList, SmallMembers, SmallScores } from "./small-collections.js";
 
@@ -85,9 +85,9 @@ export const scoresForm: CollectionForm<Scores, SmallScores> = {
   encode: encodeScores,
   open: (trees) => new PagedScores(trees),
   fill(trees, scores) {
-    trees.at(0).fill(entriesOf(scores.keys(), (name) => bytesOfScore(scores.get(name) ?? 0)));
+    trees.at(0).fill(entriesOf(scores.keys(), (name) => encodeScore(scores.get(name) ?? 0)));
     const inOrder = Array.from(scores.from(0, scores.size), ([member, score]) => {
-      return { key: scoreOrder(score, member), value: emptyBytes };
+      return { key: scoreKey(score, member), value: emptyBytes };
     });
     trees.at(1).fill(inOrder);
   },

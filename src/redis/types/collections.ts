@@ -27,32 +27,32 @@ const kinds: readonly (ValueKind | undefined)[] = [
   "stream",
 ];
 /** Added to the kind's code if the collection is in pages. */
-const paged = 0x10;
+const pagedFlag = 0x10;
 /** Added as well if `keyExpiresAt` follows. */
-const expiring = 0x20;
+const expiringFlag = 0x20;
 
 /** The kind of the value at `bytes[start, end)`. Its first bytes are enough. */
 export function kindOf(bytes: Uint8Array, start = 0, end: number = bytes.length): ValueKind {
   if (end - start < headBytes || bytes[start] !== magic[0]) return "string";
   for (let i = 1; i < magic.length; i++) if (bytes[start + i] !== magic[i]) return "string";
-  return kinds[(bytes[start + magic.length] ?? 0) & ~(paged | expiring)] ?? "string";
+  return kinds[(bytes[start + magic.length] ?? 0) & ~(pagedFlag | expiringFlag)] ?? "string";
 }
 
 /** Whether a collection is in pages. */
 export function isPaged(value: Uint8Array): boolean {
-  return ((value[magic.length] ?? 0) & paged) !== 0;
+  return ((value[magic.length] ?? 0) & pagedFlag) !== 0;
 }
 
 /** Whether an item expires with its last element, regardless of its key's TTL. */
 export function expiresWithElements(value: Uint8Array): boolean {
-  return kindOf(value) === "hash" && ((value[magic.length] ?? 0) & expiring) !== 0;
+  return kindOf(value) === "hash" && ((value[magic.length] ?? 0) & expiringFlag) !== 0;
 }
 
 export function encodePaged(kind: CollectionKind, state: PagedState): Uint8Array {
   const { nextPage, trees, keyExpiresAt } = state;
   const writer = new Writer(64).raw(magic);
-  if (keyExpiresAt === undefined) writer.u8(codes[kind] | paged);
-  else writer.u8(codes[kind] | paged | expiring).f64(keyExpiresAt);
+  if (keyExpiresAt === undefined) writer.u8(codes[kind] | pagedFlag);
+  else writer.u8(codes[kind] | pagedFlag | expiringFlag).f64(keyExpiresAt);
   writer.varint(nextPage);
   for (const { root, height, size } of trees) writer.varint(root).varint(height).varint(size);
   return writer.finishPooled();

@@ -22,7 +22,7 @@ const seed = 0xadc8_3b19;
 
 const magic = utf8("HYLL");
 const headBytes = 16;
-const [encodingAt, countAt, outdatedAt] = [4, 8, 15];
+const [encodingOffset, countOffset, staleOffset] = [4, 8, 15];
 const [dense, sparse] = [0, 1];
 const denseBytes = headBytes + (registerCount * 6) / 8;
 /** Redis' default for `hll-sparse-max-bytes`. */
@@ -41,8 +41,8 @@ export class Sketch {
    * Merges a stored sketch into this one. @throws {CommandError} when the string is not a sketch
    */
   merge(value: Uint8Array): void {
-    checkHead(value);
-    if (value[encodingAt] === sparse) {
+    checkHeader(value);
+    if (value[encodingOffset] === sparse) {
       this.#mergeSparse(value);
       return;
     }
@@ -88,26 +88,26 @@ export class Sketch {
       const rank = this.#registers[index] ?? 0;
       histogram[rank] = (histogram[rank] ?? 0) + 1;
     }
-    const share = (rank: number): number => (histogram[rank] ?? 0) / registerCount;
-    let sum = registerCount * tau(1 - share(rankBits + 1));
+    const fraction = (rank: number): number => (histogram[rank] ?? 0) / registerCount;
+    let sum = registerCount * tau(1 - fraction(rankBits + 1));
     for (let rank = rankBits; rank >= 1; rank--) sum = (sum + (histogram[rank] ?? 0)) / 2;
-    sum += registerCount * sigma(share(0));
+    sum += registerCount * sigma(fraction(0));
     const estimate = registerCount ** 2 / (2 * Math.LN2) / sum;
     return Math.min(Math.round(estimate), Number.MAX_SAFE_INTEGER);
   }
 
   encode(): Uint8Array {
-    const value = (this.#isDense ? undefined : this.#sparse()) ?? this.#dense();
+    const value = (this.#isDense ? undefined : this.#encodeSparse()) ?? this.#encodeDense();
     value.set(magic);
-    value[outdatedAt] = 0x80;
+    value[staleOffset] = 0x80;
     return value;
   }
 
   /** Returns undefined if the registers do not fit the sparse encoding. */
-  #sparse(): Uint8Array | undefined {
+  #encodeSparse(): Uint8Array | undefined {
     const registers = this.#registers;
     const value = new Uint8Array(sparseBytesMax);
-    value[encodingAt] = sparse;
+    value[encodingOffset] = sparse;
     let at = headBytes;
     for (let index = 0; index < registerCount; ) {
       const rank = registers[index] ?? 0;
@@ -115,12 +115,12 @@ export class Sketch {
       const end = rank === 0 ? registerCount : Math.min(index + 4, registerCount);
       let more = 0;
       while (++index < end && registers[index] === rank) more++;
-      for (const code of runOf(rank, more + 1)) value[at++] = code;
+      for (const code of encodeRun(rank, more + 1)) value[at++] = code;
     }
     return value.slice(0, at);
   }
 
-  #dense(): Uint8Array {
+  #encodeDense(): Uint8Array {
     const value = new Uint8Array(denseBytes);
     for (let index = 0, at = headBytes; index < registerCount; ) {
       let bits = 0;
@@ -139,8 +139,8 @@ const editsMax = 16;
  * @throws {CommandError} when the string is not a sketch
  */
 export function withElements(stored: Uint8Array, elements: readonly Uint8Array[]): Uint8Array {
-  checkHead(stored);
-  const edit = stored[encodingAt] === dense ? raiseDense : raiseSparse;
+  checkHeader(stored);
+  const edit = stored[encodingOffset] === dense ? raiseDense : raiseSparse;
   let value = elements.length <= editsMax ? stored : undefined;
   for (const element of elements) value &&= edit(value, registerOf(element));
   if (value !== undefined) return value;
@@ -185,7 +185,11 @@ function raiseSparse(value: Uint8Array, { index, rank }: Register): Uint8Array |
   if (rank <= current) return value;
   const [left, right] = [rankOf(previous), rankOf(value[end])];
   const merges = (before === 0 && left === rank) || (after === 0 && right === rank);
-  const codes = [...runOf(current, before), ...runOf(rank, 1), ...runOf(current, after)];
+  const codes = [
+    ...encodeRun(current, before),
+    ...encodeRun(rank, 1),
+    ...encodeRun(current, after),
+  ];
   const isFull = rank > sparseValueMax || value.length + codes.length > sparseBytesMax;
   if (merges || isFull || (current > 0 && right === current)) return undefined;
   return spliced(value, start, end, codes);
@@ -196,7 +200,7 @@ function rankOf(code = 0): number {
 }
 
 /** The sparse encoding of up to four equal registers, or of any number of empty ones. */
-function runOf(rank: number, length: number): number[] {
+function encodeRun(rank: number, length: number): number[] {
   const more = length - 1;
   if (length === 0) return [];
   if (rank > 0) return [0x80 | ((rank - 1) << 2) | more];
@@ -209,20 +213,20 @@ function spliced(value: Uint8Array, start: number, end: number, codes: number[])
   copyBytes(copy, 0, value, 0, start);
   copy.set(codes, start);
   copyBytes(copy, start + codes.length, value, end);
-  copy.fill(0, countAt, outdatedAt);
-  copy[outdatedAt] = 0x80;
+  copy.fill(0, countOffset, staleOffset);
+  copy[staleOffset] = 0x80;
   return copy;
 }
 
 /** The cardinality that Redis cached in a sketch, if it is still valid. */
 export function storedCount(value: Uint8Array): bigint | undefined {
-  checkHead(value);
-  if ((value[outdatedAt] ?? 0) >= 0x80) return undefined;
-  return new DataView(value.buffer, value.byteOffset).getBigUint64(countAt, true);
+  checkHeader(value);
+  if ((value[staleOffset] ?? 0) >= 0x80) return undefined;
+  return new DataView(value.buffer, value.byteOffset).getBigUint64(countOffset, true);
 }
 
-function checkHead(value: Uint8Array): void {
-  const encoding = value[encodingAt];
+function checkHeader(value: Uint8Array): void {
+  const encoding = value[encodingOffset];
   const fits = encoding === dense ? value.length === denseBytes : encoding === sparse;
   if (fits && value.length >= headBytes && magic.every((byte, at) => value[at] === byte)) return;
   throw new CommandError(invalidSketch);
@@ -241,9 +245,9 @@ function trailingZeros(bits: number): number {
 }
 
 /** The correction for registers that are 0. */
-function sigma(share: number): number {
-  if (share === 1) return Number.POSITIVE_INFINITY;
-  let [sum, power] = [share, share];
+function sigma(fraction: number): number {
+  if (fraction === 1) return Number.POSITIVE_INFINITY;
+  let [sum, power] = [fraction, fraction];
   for (let weight = 1; ; weight *= 2) {
     power *= power;
     if (sum + power * weight === sum) return sum;
@@ -252,9 +256,9 @@ function sigma(share: number): number {
 }
 
 /** The correction for registers that have their greatest value. */
-function tau(share: number): number {
-  if (share === 0 || share === 1) return 0;
-  let [sum, root] = [1 - share, share];
+function tau(fraction: number): number {
+  if (fraction === 0 || fraction === 1) return 0;
+  let [sum, root] = [1 - fraction, fraction];
   for (let weight = 0.5; ; weight /= 2) {
     root = Math.sqrt(root);
     const term = (1 - root) ** 2 * weight;

@@ -36,15 +36,15 @@ import {
 } from "./collections.js";
 import { Packed } from "./packed-collections.js";
 import { ExpiringHash } from "./paged/expiring-hash.js";
-import { firstState, Trees } from "./paged/trees.js";
+import { newPagedState, Trees } from "./paged/trees.js";
 import type { SmallHash } from "./small-collections.js";
-import { InlineTrees, type StreamTrees, streamTrees } from "./streams/trees.js";
-import { Work } from "./work.js";
+import { InlineTrees, type StreamTrees, streamTreeCount } from "./streams/trees.js";
+import { WorkMeter } from "./work.js";
 
 /** Larger collections are paged: decoding this many bytes costs as much as updating a few pages. */
 const inlineBytesMax = 1536;
 /** Below cluster version 4, the largest collection that can be converted to pages. */
-const newBytesMax = limits.stepBytesMax * 0.8;
+const convertBytesMax = limits.stepBytesMax * 0.8;
 /** Reading a smaller value is part of a command's usual cost. */
 const chargedBytesMin = 8192;
 
@@ -52,7 +52,7 @@ const chargedBytesMin = 8192;
 export type Ttl = StepWrite["ttl"];
 
 /** A key that a step has read or changed, for tracking clients. */
-export type SeenKey = {
+export type TrackedKey = {
   readonly key: Uint8Array;
   readonly isRead: boolean;
   /** The version of the item read; 0 if it was absent or the step has since changed it. */
@@ -73,12 +73,12 @@ export type ChangedKey = {
 
 type ItemsOptions = {
   readonly random: Random;
-  /** Whether {@link Items.seen} will be called. */
-  readonly isWatched?: boolean;
-  /** Whether {@link Items.ran} must return the keys that a command has changed. */
-  readonly isAnnounced?: boolean;
+  /** Whether {@link Items.trackedKeys} will be called. */
+  readonly isTracking?: boolean;
+  /** Whether {@link Items.endCommand} must return the keys that a command has changed. */
+  readonly hasEvents?: boolean;
   readonly isOneSlot?: boolean;
-  /** See {@link Work}. */
+  /** See {@link WorkMeter}. */
   readonly elementsMax?: number;
   readonly slice?: number | undefined;
 };
@@ -109,19 +109,19 @@ export class Items {
 
   /** Whether all keys of the database are in one slot. */
   readonly isOneSlot: boolean;
-  readonly work: Work;
+  readonly work: WorkMeter;
   readonly random: Random;
 
   constructor(items: StepItems, wall: number, options: ItemsOptions) {
-    const { isWatched, isAnnounced, isOneSlot = false, elementsMax } = options;
+    const { isTracking, hasEvents, isOneSlot = false, elementsMax } = options;
     this.#items = items;
     this.wall = wall;
     this.random = options.random;
     this.isOneSlot = isOneSlot;
-    this.work = new Work(elementsMax ?? Number.POSITIVE_INFINITY, options.slice);
-    this.#read = isWatched ? new Map() : undefined;
-    this.#changed = isWatched ? new Map() : undefined;
-    this.#changedByCommand = isAnnounced ? new Map() : undefined;
+    this.work = new WorkMeter(elementsMax ?? Number.POSITIVE_INFINITY, options.slice);
+    this.#read = isTracking ? new Map() : undefined;
+    this.#changed = isTracking ? new Map() : undefined;
+    this.#changedByCommand = hasEvents ? new Map() : undefined;
   }
 
   /** Shard time. */
@@ -133,7 +133,7 @@ export class Items {
    * Call this after each command. Returns its changes if notifications are enabled.
    * @param keys the keys that the command read
    */
-  ran(keys: readonly Uint8Array[] | undefined): readonly ChangedKey[] | undefined {
+  endCommand(keys: readonly Uint8Array[] | undefined): readonly ChangedKey[] | undefined {
     if (keys !== undefined)
       for (const key of keys) this.#read?.set(textOf(key), this.#commandNumber);
     this.#commandNumber++;
@@ -144,7 +144,7 @@ export class Items {
   }
 
   /** Adds an event for keyspace notifications to a key that the command has changed. */
-  announce(key: Uint8Array, event: string): void {
+  notify(key: Uint8Array, event: string): void {
     this.#changedByCommand?.get(textOf(key))?.events.push(event);
   }
 
@@ -154,11 +154,11 @@ export class Items {
   }
 
   /** The state of the keys that commands have read or changed. */
-  seen(): SeenKey[] {
+  trackedKeys(): TrackedKey[] {
     const [read, changed] = [this.#read ?? new Map(), this.#changed ?? new Map()];
     return [...new Set([...read.keys(), ...changed.keys()])].map((name) => {
       const key = bytesOf(name);
-      const ms = this.#unchangedFor(key);
+      const ms = this.#msUntilExpiry(key);
       const [readAt, changedAt] = [read.get(name), changed.get(name)];
       return {
         key,
@@ -172,7 +172,7 @@ export class Items {
   }
 
   /** Milliseconds until the item or one of its fields expires. */
-  #unchangedFor(key: Uint8Array): number {
+  #msUntilExpiry(key: Uint8Array): number {
     const hash = this.kind(key) === "hash" ? this.hash(key) : undefined;
     const fieldsAt = hash instanceof ExpiringHash ? hash.nextDeadline : undefined;
     const keyMs = this.ttlOf(key) ?? Number.POSITIVE_INFINITY;
@@ -211,13 +211,13 @@ export class Items {
     return page;
   }
 
-  /** Whether {@link expect} has any effect. */
-  get takesHints(): boolean {
+  /** Whether {@link prefetch} has any effect. */
+  get canPrefetch(): boolean {
     return this.#items.expect !== undefined;
   }
 
-  /** See {@link StepItems.expect}. */
-  expect(keys: readonly Uint8Array[]): void {
+  /** See {@link StepItems.prefetch}. */
+  prefetch(keys: readonly Uint8Array[]): void {
     this.#items.expect?.(keys);
   }
 
@@ -272,7 +272,7 @@ export class Items {
    * is read in parts. In reverse, the last elements come first.
    * @throws {CacheError} when there are too many elements for one step
    */
-  returned(index: number, count: number, isReverse = false): Range {
+  replyRange(index: number, count: number, isReverse = false): Range {
     const { window } = this;
     if (window === undefined) {
       this.work.spend(count, "read it in parts");
@@ -287,7 +287,7 @@ export class Items {
 
   /** The elements to return: all, or the current part of a multi-part reply. */
   all<E>(elements: Elements<E>): Iterable<E> {
-    const { index, count } = this.returned(0, lengthOf(elements));
+    const { index, count } = this.replyRange(0, lengthOf(elements));
     return elements.from(index, count);
   }
 
@@ -304,11 +304,11 @@ export class Items {
     // The caller may change them without storing them.
     this.#stored = undefined;
     if (stored?.value === value && stored.trees.pages === pages) return stored.trees;
-    return new Trees(pages, this.work, decoded(decodePaged, value));
+    return new Trees(pages, this.work, decodeOrThrow(decodePaged, value));
   }
 
   #newTrees(): Trees {
-    return new Trees(this.#items.newPages(), this.work, firstState(this.random));
+    return new Trees(this.#items.newPages(), this.work, newPagedState(this.random));
   }
 
   #open<View extends Elements<unknown>, Inline extends View>(
@@ -319,14 +319,14 @@ export class Items {
     if (value === undefined) return form.empty();
     return isPaged(value)
       ? form.open(this.#treesIn(key, value), this.now)
-      : decoded(form.decode, value);
+      : decodeOrThrow(form.decode, value);
   }
 
   /** Returns a stream's trees, or undefined if the key does not exist. */
   streamTrees(key: Uint8Array): StreamTrees | undefined {
     const value = this.#valueOf(key, "stream");
     if (value === undefined) return undefined;
-    return isPaged(value) ? this.#treesIn(key, value) : decoded(decodeStream, value);
+    return isPaged(value) ? this.#treesIn(key, value) : decodeOrThrow(decodeStream, value);
   }
 
   /** An empty stream is not deleted, since it retains its last id. */
@@ -338,7 +338,7 @@ export class Items {
         return;
       }
       const paged = this.#newTrees();
-      for (let at = 0; at < streamTrees; at++) {
+      for (let at = 0; at < streamTreeCount; at++) {
         const tree = trees.at(at);
         paged.at(at).fill(tree.entries(0, tree.size));
       }
@@ -348,7 +348,7 @@ export class Items {
   }
 
   put(key: Uint8Array, value: Uint8Array, ttl: Ttl, tags: readonly string[] = []): void {
-    this.#record(key);
+    this.#recordChange(key);
     this.#items.set(key, value, { ttl, tags });
   }
 
@@ -365,14 +365,14 @@ export class Items {
    * @param ownExpiry the key's new expiry, in shard time; 0 means never
    */
   #putExpiring(key: Uint8Array, hash: ExpiringHash, ownExpiry?: number): void {
-    hash.removeDue();
+    hash.removeExpired();
     const { trees, lastDeadline } = hash;
     const current = this.#items.get(key);
     const expiresAt = ownExpiry ?? (current === undefined ? 0 : keyExpiryOf(current));
     const didExpire = current !== undefined && expiresWithElements(current.value);
     const keyExpiresAt = lastDeadline === undefined ? undefined : expiresAt;
     const value = encodePaged("hash", { ...trees.state, keyExpiresAt });
-    this.#record(key);
+    this.#recordChange(key);
     this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
     if (lastDeadline === undefined && !didExpire) return;
     const ms = Math.min(this.#msUntil(expiresAt), this.#msUntil(lastDeadline ?? 0));
@@ -397,7 +397,7 @@ export class Items {
       return;
     }
     const value = encodePaged(kind, trees.state);
-    this.#record(key);
+    this.#recordChange(key);
     this.#stored = { value, trees };
     // ⚑ pages-are-written-with-their-item
     this.#items.set(key, value, { ttl: "keep", tags: [], pages: trees.pages });
@@ -422,7 +422,7 @@ export class Items {
       value.length <= inlineBytesMax ||
       (this.#fitsInline(key, value) && form.staysInline?.(value, collection.size) === true) ||
       // A value stored by an older release may be too large to be rewritten in one step.
-      (value.length * form.copies > newBytesMax && !this.#items.hasLargeRecords);
+      (value.length * form.copies > convertBytesMax && !this.#items.hasLargeRecords);
     if (isSmall || !this.#items.hasPages) {
       this.put(key, value, "keep");
       return;
@@ -440,18 +440,18 @@ export class Items {
 
   /** Renames an item, along with its pages. */
   rename(from: Uint8Array, to: Uint8Array): void {
-    const { item, write } = this.#copied(from);
+    const { item, write } = this.#prepareCopy(from);
     if (item === undefined) return;
     const { value } = item;
     const pages = this.#items.pages(from);
     this.remove(from);
-    this.#record(to);
+    this.#recordChange(to);
     this.#items.set(to, value, { ...write, pages });
   }
 
   /** @throws {CacheError} when it is too large to be copied at once */
   copy(from: Uint8Array, to: Uint8Array): void {
-    const { item, write } = this.#copied(from);
+    const { item, write } = this.#prepareCopy(from);
     if (item === undefined) return;
     const kind = kindOf(item.value);
     if (kind === "string" || !isPaged(item.value)) {
@@ -466,11 +466,14 @@ export class Items {
       trees.at(at).fill(old.at(at).entries(0, size));
     }
     const value = encodePaged(kind, { ...decodePaged(item.value), ...trees.state });
-    this.#record(to);
+    this.#recordChange(to);
     this.#items.set(to, value, { ...write, pages: trees.pages });
   }
 
-  #copied(from: Uint8Array): { readonly item: StepItem | undefined; readonly write: StepWrite } {
+  #prepareCopy(from: Uint8Array): {
+    readonly item: StepItem | undefined;
+    readonly write: StepWrite;
+  } {
     const item = this.#items.get(from);
     const ms = this.#msUntil(item?.expiresAt ?? 0);
     // ⚑ tags-follow-value
@@ -485,7 +488,7 @@ export class Items {
 
   /** Removes a key, and invalidates running loads, even if it is absent. */
   invalidate(key: Uint8Array): boolean {
-    this.#record(key);
+    this.#recordChange(key);
     return this.#items.delete(key);
   }
 
@@ -509,12 +512,12 @@ export class Items {
       this.#putExpiring(key, this.expiringHash(key), ms === "none" ? 0 : this.now + boundedTtl(ms));
       return true;
     }
-    this.#record(key);
+    this.#recordChange(key);
     return this.#items.expire(key, ms === "none" ? ms : boundedTtl(ms));
   }
 
   /** Call this before a key is changed. */
-  #record(key: Uint8Array): void {
+  #recordChange(key: Uint8Array): void {
     this.isChanged = true;
     this.#changed?.set(textOf(key), this.#commandNumber);
     if (this.#changedByCommand?.has(textOf(key)) !== false) return;
@@ -549,7 +552,9 @@ function decodedFormOf<Inline>(collection: Elements<unknown>): Inline {
 
 /** The shard time at which a key expires; 0 means never. */
 function keyExpiryOf({ value, expiresAt }: StepItem): number {
-  return expiresWithElements(value) ? (decoded(decodePaged, value).keyExpiresAt ?? 0) : expiresAt;
+  return expiresWithElements(value)
+    ? (decodeOrThrow(decodePaged, value).keyExpiresAt ?? 0)
+    : expiresAt;
 }
 
 /** Clamps a TTL, since Redis allows longer ones than an item supports. */
@@ -557,7 +562,7 @@ export function boundedTtl(ms: number): number {
   return Math.min(limits.ttlMsMax, Math.max(1, Math.round(ms)));
 }
 
-function decoded<T>(decode: (value: Uint8Array) => T, value: Uint8Array): T {
+function decodeOrThrow<T>(decode: (value: Uint8Array) => T, value: Uint8Array): T {
   try {
     return decode(value);
   } catch (error) {

@@ -11,13 +11,13 @@ import type {
   Field,
   Hash,
   Members,
-  Named,
-  ScanPart,
-  Scored,
+  NamedElements,
+  ScanPage,
+  ScoredMember,
   Scores,
 } from "./collection-access.js";
 import { decodeHash, decodeMembers, decodeScores, headBytes } from "./collections.js";
-import { putVarint, read, varintAt, varintBytes } from "./paged/page-text.js";
+import { lastVarint, putVarint, varintAt, varintBytes } from "./paged/page-text.js";
 import type { SmallHash, SmallMembers, SmallScores } from "./small-collections.js";
 
 /** After this many linear searches, decoding is cheaper. */
@@ -37,11 +37,11 @@ export class Packed<Decoded extends Elements<unknown>> {
   bytes: Uint8Array;
   decoded: Decoded | undefined = undefined;
   /** The offsets of the element that was visited last. */
-  protected nameAt = 0;
+  protected nameStart = 0;
   protected nameEnd = 0;
-  protected valueAt = 0;
+  protected valueStart = 0;
   protected end = 0;
-  protected firstAt: number;
+  protected dataStart: number;
   readonly #layout: Layout<Decoded>;
   #count: number;
   #searches = 0;
@@ -51,8 +51,8 @@ export class Packed<Decoded extends Elements<unknown>> {
     this.bytes = bytes;
     this.#layout = layout;
     this.#count = varintAt(bytes, headBytes);
-    this.firstAt = read.next;
-    let at = this.firstAt;
+    this.dataStart = lastVarint.next;
+    let at = this.dataStart;
     let count = 0;
     for (; at < bytes.length; count++) at = this.visit(at);
     if (at !== bytes.length || count !== this.#count) throw new DecodeError("malformed collection");
@@ -68,7 +68,7 @@ export class Packed<Decoded extends Elements<unknown>> {
   }
 
   /** The decoded form, if the next search should use it. */
-  protected forSearch(): Decoded | undefined {
+  protected maybeDecode(): Decoded | undefined {
     return ++this.#searches > searchesMax ? this.decode() : this.decoded;
   }
 
@@ -77,11 +77,11 @@ export class Packed<Decoded extends Elements<unknown>> {
     const { bytes } = this;
     const { hasScore, hasValue } = this.#layout;
     const nameLength = varintAt(bytes, hasScore ? at + scoreBytes : at);
-    this.nameAt = read.next;
-    this.nameEnd = this.nameAt + nameLength;
+    this.nameStart = lastVarint.next;
+    this.nameEnd = this.nameStart + nameLength;
     const valueLength = hasValue ? varintAt(bytes, this.nameEnd) : 0;
-    this.valueAt = hasValue ? read.next : this.nameEnd;
-    this.end = this.valueAt + valueLength;
+    this.valueStart = hasValue ? lastVarint.next : this.nameEnd;
+    this.end = this.valueStart + valueLength;
     return this.end;
   }
 
@@ -89,7 +89,7 @@ export class Packed<Decoded extends Elements<unknown>> {
   protected collect<E>(index: number, count: number, element: () => E): E[] {
     const elements: E[] = [];
     const last = Math.min(index + count, this.#count);
-    for (let i = 0, at = this.firstAt; i < last; i++) {
+    for (let i = 0, at = this.dataStart; i < last; i++) {
       at = this.visit(at);
       if (i >= index) elements.push(element());
     }
@@ -98,10 +98,10 @@ export class Packed<Decoded extends Elements<unknown>> {
 
   /** Replaces a range by `length` bytes that the caller must fill, and returns their offset. */
   protected splice(start: number, end: number, length: number, countChange: number): number {
-    const { bytes, firstAt } = this;
+    const { bytes, dataStart } = this;
     this.#count += countChange;
-    this.firstAt = headBytes + varintBytes(this.#count);
-    const addedAt = start + this.firstAt - firstAt;
+    this.dataStart = headBytes + varintBytes(this.#count);
+    const addedAt = start + this.dataStart - dataStart;
     const next = pooledBytes(addedAt + length + bytes.length - end);
     if (addedAt === start && next.length >= bytes.length) {
       // Copying the entire buffer avoids allocating views.
@@ -109,7 +109,7 @@ export class Packed<Decoded extends Elements<unknown>> {
       if (start + length !== end && end < bytes.length) next.copyWithin(start + length, end);
     } else {
       copyBytes(next, 0, bytes, 0, headBytes);
-      copyBytes(next, this.firstAt, bytes, firstAt, start);
+      copyBytes(next, this.dataStart, bytes, dataStart, start);
       copyBytes(next, addedAt + length, bytes, end);
     }
     putVarint(next, headBytes, this.#count);
@@ -118,33 +118,33 @@ export class Packed<Decoded extends Elements<unknown>> {
   }
 }
 
-class PackedNames<Decoded extends Named<unknown>> extends Packed<Decoded> {
+class PackedNames<Decoded extends NamedElements<unknown>> extends Packed<Decoded> {
   has(name: string): boolean {
-    return this.forSearch()?.has(name) ?? this.find(name) >= 0;
+    return this.maybeDecode()?.has(name) ?? this.find(name) >= 0;
   }
 
   delete(name: string): boolean {
-    const decoded = this.forSearch();
+    const decoded = this.maybeDecode();
     if (decoded !== undefined) return decoded.delete(name);
     const at = this.find(name);
     if (at >= 0) this.splice(at, this.end, 0, -1);
     return at >= 0;
   }
 
-  part(): ScanPart {
+  scan(): ScanPage {
     return { index: 0, count: this.size, next: 0 };
   }
 
   /** Visits the element with this name and returns its offset; −1 means that there is none. */
   protected find(name: string): number {
     const { bytes } = this;
-    for (let at = this.firstAt; at < bytes.length; at = this.end) {
+    for (let at = this.dataStart; at < bytes.length; at = this.end) {
       this.visit(at);
-      const { nameAt } = this;
-      if (this.nameEnd - nameAt !== name.length) continue;
+      const { nameStart } = this;
+      if (this.nameEnd - nameStart !== name.length) continue;
       // Names tend to differ at the end.
       let i = name.length - 1;
-      while (i >= 0 && bytes[nameAt + i] === name.charCodeAt(i)) i--;
+      while (i >= 0 && bytes[nameStart + i] === name.charCodeAt(i)) i--;
       if (i < 0) return at;
     }
     return -1;
@@ -174,13 +174,13 @@ export class PackedHash extends PackedNames<SmallHash> implements Hash {
   }
 
   get(field: string): Uint8Array | undefined {
-    const decoded = this.forSearch();
+    const decoded = this.maybeDecode();
     if (decoded !== undefined) return decoded.get(field);
-    return this.find(field) < 0 ? undefined : this.bytes.subarray(this.valueAt, this.end);
+    return this.find(field) < 0 ? undefined : this.bytes.subarray(this.valueStart, this.end);
   }
 
   set(field: string, value: Uint8Array): void {
-    const decoded = this.forSearch();
+    const decoded = this.maybeDecode();
     if (decoded !== undefined) decoded.set(field, value);
     else {
       this.put(field, 0, varintBytes(value.length) + value.length);
@@ -200,8 +200,8 @@ export class PackedHash extends PackedNames<SmallHash> implements Hash {
       index,
       count,
       (): Field => [
-        new Uint8Array(buffer, byteOffset + this.nameAt, this.nameEnd - this.nameAt),
-        new Uint8Array(buffer, byteOffset + this.valueAt, this.end - this.valueAt),
+        new Uint8Array(buffer, byteOffset + this.nameStart, this.nameEnd - this.nameStart),
+        new Uint8Array(buffer, byteOffset + this.valueStart, this.end - this.valueStart),
       ],
     );
   }
@@ -209,9 +209,9 @@ export class PackedHash extends PackedNames<SmallHash> implements Hash {
   /** The length of the longest field or value in {@link bytes}. */
   longestString(): number {
     let longest = 0;
-    for (let at = this.firstAt; at < this.bytes.length; ) {
+    for (let at = this.dataStart; at < this.bytes.length; ) {
       at = this.visit(at);
-      longest = Math.max(longest, this.nameEnd - this.nameAt, at - this.valueAt);
+      longest = Math.max(longest, this.nameEnd - this.nameStart, at - this.valueStart);
     }
     return longest;
   }
@@ -225,13 +225,13 @@ export class PackedMembers extends PackedNames<SmallMembers> implements Members 
   }
 
   add(member: string): void {
-    const decoded = this.forSearch();
+    const decoded = this.maybeDecode();
     if (decoded !== undefined) decoded.add(member);
     else this.put(member, 0, 0);
   }
 
   from(index: number, count: number): Iterable<string> {
-    const name = (): string => byteTextIn(this.bytes, this.nameAt, this.nameEnd);
+    const name = (): string => byteTextIn(this.bytes, this.nameStart, this.nameEnd);
     return this.decoded?.from(index, count) ?? this.collect(index, count, name);
   }
 }
@@ -245,14 +245,14 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
   }
 
   get(member: string): number | undefined {
-    const decoded = this.forSearch();
+    const decoded = this.maybeDecode();
     if (decoded !== undefined) return decoded.get(member);
     const at = this.find(member);
     return at < 0 ? undefined : this.#scoreAt(at);
   }
 
   set(member: string, value: number): void {
-    const decoded = this.forSearch();
+    const decoded = this.maybeDecode();
     if (decoded !== undefined) decoded.set(member, value);
     else {
       const at = this.put(member, scoreBytes, 0);
@@ -261,48 +261,48 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
     }
   }
 
-  below(bound: number, isInclusive: boolean): number {
-    const decoded = this.forSearch();
-    if (decoded !== undefined) return decoded.below(bound, isInclusive);
+  countBelow(bound: number, isInclusive: boolean): number {
+    const decoded = this.maybeDecode();
+    if (decoded !== undefined) return decoded.countBelow(bound, isInclusive);
     let count = 0;
-    for (let at = this.firstAt; at < this.bytes.length; at = this.visit(at)) {
+    for (let at = this.dataStart; at < this.bytes.length; at = this.visit(at)) {
       const one = this.#scoreAt(at);
       if (one < bound || (isInclusive && one === bound)) count++;
     }
     return count;
   }
 
-  from(index: number, count: number): Iterable<Scored> {
-    const decoded = this.forSearch();
+  from(index: number, count: number): Iterable<ScoredMember> {
+    const decoded = this.maybeDecode();
     if (decoded !== undefined) return decoded.from(index, count);
-    return this.#ranked(index, count).map((at) => [this.#nameAt(at), this.#scoreAt(at)]);
+    return this.#offsetsByRank(index, count).map((at) => [this.#nameAt(at), this.#scoreAt(at)]);
   }
 
   rankOf(member: string): number {
     return this.decode().rankOf(member);
   }
 
-  belowName(name: string, isInclusive: boolean): number {
-    return this.decode().belowName(name, isInclusive);
+  countBelowName(name: string, isInclusive: boolean): number {
+    return this.decode().countBelowName(name, isInclusive);
   }
 
   remove(index: number, count: number): void {
-    const decoded = count > searchesMax ? this.decode() : this.forSearch();
+    const decoded = count > searchesMax ? this.decode() : this.maybeDecode();
     if (decoded !== undefined) decoded.remove(index, count);
     else for (const [member] of this.from(index, count)) this.delete(member);
   }
 
   /** The offsets of the members with these ranks. */
-  #ranked(index: number, count: number): number[] {
+  #offsetsByRank(index: number, count: number): number[] {
     if (count === 0) return [];
     if (count === 1 && this.size > 0 && (index === 0 || index === this.size - 1)) {
-      return [this.#outermost(index === 0 ? -1 : 1)];
+      return [this.#edgeOffset(index === 0 ? -1 : 1)];
     }
     const all: { at: number; score: number }[] = [];
     // Scores are often timestamps, which are added in order.
     let isSorted = true;
     let previous = Number.NEGATIVE_INFINITY;
-    for (let at = this.firstAt; at < this.bytes.length; at = this.visit(at)) {
+    for (let at = this.dataStart; at < this.bytes.length; at = this.visit(at)) {
       const score = this.#scoreAt(at);
       isSorted &&= score > previous;
       previous = score;
@@ -313,8 +313,8 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
   }
 
   /** The offset of the first (−1) or last (1) member, the common case for queues. */
-  #outermost(sign: number): number {
-    let best = this.firstAt;
+  #edgeOffset(sign: number): number {
+    let best = this.dataStart;
     let bestScore = this.#scoreAt(best);
     for (let at = this.visit(best); at < this.bytes.length; at = this.visit(at)) {
       const score = this.#scoreAt(at);
@@ -328,9 +328,9 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
   #compareNames(first: number, second: number): number {
     const { bytes } = this;
     const end = this.visit(first);
-    let at = this.nameAt;
+    let at = this.nameStart;
     this.visit(second);
-    let other = this.nameAt;
+    let other = this.nameStart;
     for (; at < end && other < this.end; at++, other++) {
       if (bytes[at] !== bytes[other]) return (bytes[at] ?? 0) - (bytes[other] ?? 0);
     }
@@ -339,7 +339,7 @@ export class PackedScores extends PackedNames<SmallScores> implements Scores {
 
   #nameAt(at: number): string {
     this.visit(at);
-    return byteTextIn(this.bytes, this.nameAt, this.nameEnd);
+    return byteTextIn(this.bytes, this.nameStart, this.nameEnd);
   }
 
   #scoreAt(at: number): number {

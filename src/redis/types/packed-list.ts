@@ -2,10 +2,10 @@
 // Hot path: bench:mix.
 
 import { copyBytes } from "../../base/byte-pool.js";
-import type { End, List } from "./collection-access.js";
+import type { List, ListEnd } from "./collection-access.js";
 import { decodeList } from "./collections.js";
 import { Packed } from "./packed-collections.js";
-import { stringsBytes } from "./paged/page-text.js";
+import { encodeStrings } from "./paged/page-text.js";
 import type { SmallList } from "./small-collections.js";
 
 const layout = { hasScore: false, hasValue: false, decode: decodeList };
@@ -16,11 +16,11 @@ export class PackedList extends Packed<SmallList> implements List {
   }
 
   from(index: number, count: number): Uint8Array[] {
-    const decoded = this.forSearch();
+    const decoded = this.maybeDecode();
     if (decoded !== undefined) return decoded.elements.slice(index, index + count);
     const { buffer, byteOffset } = this.bytes;
     const element = (): Uint8Array =>
-      new Uint8Array(buffer, byteOffset + this.nameAt, this.nameEnd - this.nameAt);
+      new Uint8Array(buffer, byteOffset + this.nameStart, this.nameEnd - this.nameStart);
     return this.collect(index, count, element);
   }
 
@@ -28,13 +28,13 @@ export class PackedList extends Packed<SmallList> implements List {
     return index < 0 ? undefined : this.from(index, 1)[0];
   }
 
-  push(end: End, added: readonly Uint8Array[]): void {
+  push(end: ListEnd, added: readonly Uint8Array[]): void {
     if (this.decoded !== undefined) this.decoded.push(end, added);
     else if (end === "LEFT") this.#replace(0, 0, added.toReversed());
     else this.#replace(this.size, 0, added);
   }
 
-  take(end: End, count: number): Uint8Array[] {
+  take(end: ListEnd, count: number): Uint8Array[] {
     const index = end === "LEFT" ? 0 : Math.max(0, this.size - count);
     const taken = this.from(index, count);
     this.remove(index, count);
@@ -52,15 +52,15 @@ export class PackedList extends Packed<SmallList> implements List {
   }
 
   remove(index: number, count: number): void {
-    const decoded = this.forSearch();
+    const decoded = this.maybeDecode();
     const removed = Math.min(count, this.size - index);
     if (decoded !== undefined) decoded.remove(index, count);
     else if (removed > 0) this.#replace(index, removed, []);
   }
 
   #replace(index: number, removed: number, added: readonly Uint8Array[]): void {
-    const start = this.#skip(this.firstAt, index);
-    const bytes = stringsBytes(added);
+    const start = this.#skip(this.dataStart, index);
+    const bytes = encodeStrings(added);
     const at = this.splice(start, this.#skip(start, removed), bytes.length, added.length - removed);
     copyBytes(this.bytes, at, bytes);
   }

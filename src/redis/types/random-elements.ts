@@ -4,7 +4,7 @@
 import type { Random } from "../../base/random.js";
 import { CommandError } from "./args.js";
 import { type Elements, lengthOf } from "./collection-access.js";
-import type { Work } from "./work.js";
+import type { WorkMeter } from "./work.js";
 
 /** Up to this size, reading a collection once costs less than finding several indexes in it. */
 const smallMax = 1000;
@@ -22,7 +22,7 @@ function* shuffled(size: number, random: Random): Generator<number> {
   }
 }
 
-function* repeating(size: number, random: Random): Generator<number> {
+function* randomIndexes(size: number, random: Random): Generator<number> {
   for (;;) yield random.between(0, size - 1);
 }
 
@@ -33,7 +33,7 @@ function* repeating(size: number, random: Random): Generator<number> {
 export function sample<E>(
   elements: Elements<E>,
   count: number,
-  { work, random }: { readonly work: Work; readonly random: Random },
+  { work, random }: { readonly work: WorkMeter; readonly random: Random },
 ): E[] {
   if (count <= countMin) throw new CommandError("ERR value is out of range");
   const hint = "use a smaller count";
@@ -43,7 +43,7 @@ export function sample<E>(
   const length = lengthOf(elements);
   const all = wanted > 1 && length <= smallMax ? [...elements.from(0, length)] : undefined;
   const chosen: E[] = [];
-  for (const index of (count < 0 ? repeating : shuffled)(all?.length ?? length, random)) {
+  for (const index of (count < 0 ? randomIndexes : shuffled)(all?.length ?? length, random)) {
     const [element] = all === undefined ? elements.from(index, 1) : [all[index]];
     if (element === undefined) work.spend(1, hint);
     else if (chosen.push(element) === wanted) break;

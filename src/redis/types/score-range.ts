@@ -1,7 +1,7 @@
 // Parses and resolves sorted set ranges: by rank, by score or lexicographic, in either direction.
 
 import { CommandError, integerOf, shortInteger, textOf } from "./args.js";
-import type { Range, Scored, Scores } from "./collection-access.js";
+import type { Range, ScoredMember, Scores } from "./collection-access.js";
 import { indexRange } from "./collections.js";
 
 /** The range that a client requests. Without `limit`, all of it is returned. */
@@ -63,12 +63,15 @@ function rankBoundsOf(
 ): (scores: Scores) => [number, number] {
   if (by === "score") {
     const [min, max] = [scoreBound(minimum), scoreBound(maximum)];
-    return (scores) => [scores.below(min.value, min.isOpen), scores.below(max.value, !max.isOpen)];
+    return (scores) => [
+      scores.countBelow(min.value, min.isOpen),
+      scores.countBelow(max.value, !max.isOpen),
+    ];
   }
   const [min, max] = [nameBound(minimum), nameBound(maximum)];
   const rankOf = (scores: Scores, bound: ReturnType<typeof nameBound>, isMin: boolean) => {
     if (typeof bound === "string") return bound === "-" ? 0 : scores.size;
-    return scores.belowName(bound.value, bound.isOpen === isMin);
+    return scores.countBelowName(bound.value, bound.isOpen === isMin);
   };
   return (scores) => [rankOf(scores, min, true), rankOf(scores, max, false)];
 }
@@ -104,7 +107,11 @@ export function rangeResolver({
 }
 
 /** The members in a range, in the requested direction. */
-export function membersOf(scores: Scores, { index, count }: Range, isReverse: boolean): Scored[] {
+export function membersOf(
+  scores: Scores,
+  { index, count }: Range,
+  isReverse: boolean,
+): ScoredMember[] {
   const members = [...scores.from(index, count)];
   return isReverse ? members.reverse() : members;
 }

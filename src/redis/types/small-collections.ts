@@ -4,18 +4,18 @@
 import { bytesOf } from "./args.js";
 import type {
   Elements,
-  End,
   Field,
   Hash,
   List,
+  ListEnd,
   Members,
-  ScanPart,
-  Scored,
+  ScanPage,
+  ScoredMember,
   Scores,
 } from "./collection-access.js";
 
 /** All elements are returned at once, regardless of the requested count. */
-function singlePart({ size }: Elements<unknown>): ScanPart {
+function singlePage({ size }: Elements<unknown>): ScanPage {
   return { index: 0, count: size, next: 0 };
 }
 
@@ -37,8 +37,8 @@ export class SmallHash extends Map<string, Uint8Array> implements Hash {
     return Array.from(sliceOf(this, index, count), ([name, value]) => [bytesOf(name), value]);
   }
 
-  part(): ScanPart {
-    return singlePart(this);
+  scan(): ScanPage {
+    return singlePage(this);
   }
 }
 
@@ -48,8 +48,8 @@ export class SmallMembers extends Set<string> implements Members {
     return sliceOf(this, index, count);
   }
 
-  part(): ScanPart {
-    return singlePart(this);
+  scan(): ScanPage {
+    return singlePage(this);
   }
 }
 
@@ -72,12 +72,12 @@ export class SmallList implements List {
     return this.elements[index];
   }
 
-  push(end: End, added: readonly Uint8Array[]): void {
+  push(end: ListEnd, added: readonly Uint8Array[]): void {
     if (end === "LEFT") this.elements = added.toReversed().concat(this.elements);
     else for (const one of added) this.elements.push(one);
   }
 
-  take(end: End, count: number): Uint8Array[] {
+  take(end: ListEnd, count: number): Uint8Array[] {
     if (end === "LEFT") return this.elements.splice(0, count);
     return this.elements.splice(Math.max(0, this.size - count)).reverse();
   }
@@ -96,16 +96,16 @@ export class SmallList implements List {
 }
 
 /** Compares by score, and by name where scores are equal. */
-function compare(one: Scored, other: Scored): number {
+function compare(one: ScoredMember, other: ScoredMember): number {
   if (one[1] === other[1]) return one[0] < other[0] ? -1 : 1;
   return one[1] < other[1] ? -1 : 1;
 }
 
 export class SmallScores extends Map<string, number> implements Scores {
   /** Sorted on demand. */
-  #ordered: Scored[] | undefined;
+  #ordered: ScoredMember[] | undefined;
 
-  constructor(scores: Iterable<Scored> = []) {
+  constructor(scores: Iterable<ScoredMember> = []) {
     super();
     for (const [member, score] of scores) this.set(member, score);
   }
@@ -120,7 +120,7 @@ export class SmallScores extends Map<string, number> implements Scores {
     return super.delete(member);
   }
 
-  from(index: number, count: number): Iterable<Scored> {
+  from(index: number, count: number): Iterable<ScoredMember> {
     return this.#inOrder().slice(index, index + count);
   }
 
@@ -128,28 +128,28 @@ export class SmallScores extends Map<string, number> implements Scores {
     return this.#inOrder().findIndex(([one]) => one === member);
   }
 
-  below(score: number, isInclusive: boolean): number {
-    return this.#before(([, one]) => one < score || (isInclusive && one === score));
+  countBelow(score: number, isInclusive: boolean): number {
+    return this.#countWhile(([, one]) => one < score || (isInclusive && one === score));
   }
 
-  belowName(name: string, isInclusive: boolean): number {
-    return this.#before(([one]) => one < name || (isInclusive && one === name));
+  countBelowName(name: string, isInclusive: boolean): number {
+    return this.#countWhile(([one]) => one < name || (isInclusive && one === name));
   }
 
   remove(index: number, count: number): void {
     for (const [member] of this.#inOrder().slice(index, index + count)) this.delete(member);
   }
 
-  part(): ScanPart {
-    return singlePart(this);
+  scan(): ScanPage {
+    return singlePage(this);
   }
 
-  #before(isBefore: (entry: Scored) => boolean): number {
+  #countWhile(isBefore: (entry: ScoredMember) => boolean): number {
     const end = this.#inOrder().findIndex((one) => !isBefore(one));
     return end < 0 ? this.size : end;
   }
 
-  #inOrder(): readonly Scored[] {
+  #inOrder(): readonly ScoredMember[] {
     this.#ordered ??= [...this].sort(compare);
     return this.#ordered;
   }

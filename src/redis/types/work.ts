@@ -2,7 +2,7 @@
 // moves to the background thread; one that exceeds a limit is rejected.
 
 import { CacheError } from "../../model/cache-error.js";
-import { exceedsSlice } from "../../model/long-steps/signals.js";
+import { sliceExceededError } from "../../model/long-steps/signals.js";
 import { smallerReadHint } from "../../resp/reply-writer.js";
 import { type Elements, lengthOf } from "./collection-access.js";
 
@@ -17,7 +17,7 @@ export const defaultSlice = 4096;
 /** The number of copied bytes that cost as much as one element. */
 const bytesPerElement = 4096;
 
-export class Work {
+export class WorkMeter {
   readonly max: number;
   #spent = 0;
   #bytes = 0;
@@ -35,7 +35,7 @@ export class Work {
   /** Counts work against the slice only. @throws {CacheError} when that is used up */
   charge(elements: number): void {
     this.sliceLeft -= elements;
-    if (this.sliceLeft < 0) throw exceedsSlice();
+    if (this.sliceLeft < 0) throw sliceExceededError();
   }
 
   chargeBytes(bytes: number): void {
@@ -43,7 +43,7 @@ export class Work {
   }
 
   /** Call this when a command has run. */
-  ran(): void {
+  endCommand(): void {
     if (this.#commandWork > freeElements) this.#spent += this.#commandWork;
     this.#commandWork = 0;
   }

@@ -12,10 +12,10 @@ import { type CallPool, callUnary, checkRoundTrip, type UnaryMethod } from "../c
 import { timeoutOf } from "../call-options.js";
 import type { Router } from "../map/router.js";
 import type { AdminOptions } from "./admin-options.js";
-import { asOfOf, type ChangeView, changeViewOf, clusterStatusOf } from "./admin-view.js";
+import { type ChangeView, changeViewOf, clusterStatusOf, freshnessOf } from "./admin-view.js";
 
 /** A responding node, the Raft leader that it knows, and its last applied log index. */
-type Basis = {
+type SubmitTarget = {
   readonly address: string;
   readonly node: string;
   /** Empty if the node knows no leader. */
@@ -25,7 +25,7 @@ type Basis = {
 
 type WithAsOf = { readonly asOf?: cache.v1.AsOf.$Properties | null | undefined };
 
-export type AdminParts = {
+export type AdminDeps = {
   readonly pool: CallPool;
   readonly router: Router;
   readonly backoff: BackoffOptions;
@@ -46,12 +46,12 @@ const changeTryMs = 2000;
 const tryMsMin = 250;
 
 export class AdminCalls {
-  readonly #parts: AdminParts;
+  readonly #deps: AdminDeps;
   /** The address of the last known leader of the control plane. */
   #leader: string | undefined;
 
-  constructor(parts: AdminParts) {
-    this.#parts = parts;
+  constructor(deps: AdminDeps) {
+    this.#deps = deps;
   }
 
   /** Queries the nodes in turn and returns the first successful response. */
@@ -62,7 +62,7 @@ export class AdminCalls {
     hedgeAfterMs = hedgeMs,
   ): Promise<Reply> {
     checkRoundTrip(method, request);
-    const { pool, router, now, settings } = this.#parts;
+    const { pool, router, now, settings } = this.#deps;
     const reply = await queryPeers(
       (address, timeoutMs, signal) =>
         callUnary(method, request, { pool, address, timeoutMs, signal }),
@@ -74,7 +74,7 @@ export class AdminCalls {
         signal: options.signal,
       },
     );
-    const asOf = asOfOf((reply as WithAsOf).asOf);
+    const asOf = freshnessOf((reply as WithAsOf).asOf);
     if (asOf !== undefined) options.onAnswer?.(asOf);
     return reply;
   }
@@ -85,8 +85,8 @@ export class AdminCalls {
     request: Request,
     options: AdminOptions,
   ): Promise<Reply> {
-    return this.repeat({ options, tryMs: changeTryMs }, (address, timeoutMs) => {
-      const target = { pool: this.#parts.pool, address, timeoutMs, signal: options.signal };
+    return this.withRetries({ options, tryMs: changeTryMs }, (address, timeoutMs) => {
+      const target = { pool: this.#deps.pool, address, timeoutMs, signal: options.signal };
       return callUnary(method, request, target);
     });
   }
@@ -107,14 +107,14 @@ export class AdminCalls {
     request: Request,
     options: AdminOptions,
   ): Promise<ChangeView> {
-    const { pool } = this.#parts;
+    const { pool } = this.#deps;
     const requestId = options.requestId ?? randomBytes(16).toString("hex");
     checkRoundTrip(method, { requestId } as never);
-    const { address: first, basisIndex } = await this.#basis(options);
+    const { address: first, basisIndex } = await this.#findTarget(options);
     const identified = { ...request, requestId, basisIndex };
-    const silent = () => this.#unresponsiveAddresses(options);
-    const retry = { options, tryMs: changeTryMs, first, silent };
-    return this.repeat(retry, async (address, timeoutMs) => {
+    const unresponsive = () => this.#unresponsiveAddresses(options);
+    const retry = { options, tryMs: changeTryMs, first, unresponsive };
+    return this.withRetries(retry, async (address, timeoutMs) => {
       const target = { pool, address, timeoutMs, signal: options.signal };
       return changeViewOf(await callUnary(method, identified, target));
     });
@@ -125,20 +125,20 @@ export class AdminCalls {
    * node must have just responded: one that hangs would leave the outcome unknown, even if all
    * others reject the change.
    */
-  async #basis(options: AdminOptions): Promise<Basis> {
-    const { router, settings } = this.#parts;
+  async #findTarget(options: AdminOptions): Promise<SubmitTarget> {
+    const { router, settings } = this.#deps;
     const { addresses } = router;
     const lastLeader = this.#leader;
     const order = lastLeader === undefined ? addresses : [...new Set([lastLeader, ...addresses])];
-    const any = await this.#basisAt(order, checkedTimeout(options, settings), options);
-    this.#leader = any.leader === "" ? undefined : router.addressOf(any.leader);
-    if (this.#leader === undefined || any.node === any.leader) return any;
+    const responder = await this.#queryTarget(order, checkedTimeout(options, settings), options);
+    this.#leader = responder.leader === "" ? undefined : router.addressOf(responder.leader);
+    if (this.#leader === undefined || responder.node === responder.leader) return responder;
     try {
-      return await this.#basisAt([this.#leader], hedgeMs, options);
+      return await this.#queryTarget([this.#leader], hedgeMs, options);
     } catch (error) {
       if (options.signal?.aborted) throw error;
       this.#leader = undefined;
-      return any;
+      return responder;
     }
   }
 
@@ -152,12 +152,12 @@ export class AdminCalls {
     }
   }
 
-  #basisAt(
+  #queryTarget(
     addresses: readonly string[],
     timeoutMs: number,
     { signal }: AdminOptions,
-  ): Promise<Basis> {
-    const { pool, now } = this.#parts;
+  ): Promise<SubmitTarget> {
+    const { pool, now } = this.#deps;
     return queryPeers(
       async (address, timeoutMs, signal) => {
         const target = { pool, address, timeoutMs, signal };
@@ -169,44 +169,47 @@ export class AdminCalls {
   }
 
   /** Tries the nodes in turn until success, a permanent error, or the deadline. */
-  async repeat<Result>(
+  async withRetries<Result>(
     retry: {
       readonly options: AdminOptions;
       readonly tryMs: number;
       /** The node to begin with. Default: any. */
       readonly first?: string;
       /** Finds unresponsive nodes once a retry is needed. They are tried last. */
-      readonly silent?: () => Promise<readonly string[]>;
+      readonly unresponsive?: () => Promise<readonly string[]>;
     },
     attemptAt: (address: string, timeoutMs: number) => Promise<Result>,
   ): Promise<Result> {
-    const { router, now, sleep, settings, backoff } = this.#parts;
+    const { router, now, sleep, settings, backoff } = this.#deps;
     const { options, tryMs } = retry;
     const deadline = now() + checkedTimeout(options, settings);
-    let silent = new Set<string>();
+    let unresponsive = new Set<string>();
     const tried = new Set<string>();
-    let uncertain = false;
+    let maybeApplied = false;
     let rejection: CacheError | undefined;
     for (let attempt = 1; ; attempt++) {
       const isFirst = attempt === 1 && retry.first !== undefined;
-      const address = isFirst ? retry.first : router.any(new Set([...silent, ...tried]), now());
+      const address = isFirst
+        ? retry.first
+        : router.pickAny(new Set([...unresponsive, ...tried]), now());
       try {
         return await attemptAt(address, Math.min(tryMs, deadline - now()));
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
-        if (error.outcome === "indeterminate") uncertain = true;
+        if (error.outcome === "indeterminate") maybeApplied = true;
         const hasResponded = failureOf(error)?.kind === "answered";
         if (hasResponded && error.outcome === "refused") rejection = error;
-        if (!hasResponded) silent.clear();
+        if (!hasResponded) unresponsive.clear();
         const lastStart = deadline - tryMsMin;
         const { attemptsMax } = settings;
         const input = { attempt, attemptsMax, now: now(), deadline: lastStart };
         const shouldRetry = isRetryable(error) && !options.signal?.aborted;
         const delay = shouldRetry ? nextDelay(input, backoff) : undefined;
         if (delay === undefined)
-          throw finalError(shouldRetry ? (rejection ?? error) : error, uncertain);
-        if (attempt === 1 && hasResponded && retry.silent) silent = new Set(await retry.silent());
-        const others = router.addresses.filter((one) => !silent.has(one));
+          throw finalError(shouldRetry ? (rejection ?? error) : error, maybeApplied);
+        if (attempt === 1 && hasResponded && retry.unresponsive)
+          unresponsive = new Set(await retry.unresponsive());
+        const others = router.addresses.filter((one) => !unresponsive.has(one));
         if (tried.size >= others.length - 1) tried.clear();
         if (failureOf(error) !== undefined && others.length > 1) tried.add(address);
         await sleep(delay, options.signal);
@@ -216,7 +219,7 @@ export class AdminCalls {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT if the caller's timeout is not positive */
-export function checkedTimeout(options: AdminOptions, settings: AdminParts["settings"]): number {
+export function checkedTimeout(options: AdminOptions, settings: AdminDeps["settings"]): number {
   return Math.min(timeoutOf(options) ?? settings.timeoutMs, timeoutMsMax);
 }
 
@@ -227,8 +230,8 @@ function isRetryable(error: CacheError): boolean {
 }
 
 /** INDETERMINATE once any attempt may have taken effect; otherwise the last error. */
-function finalError(error: CacheError, uncertain: boolean): CacheError {
-  if (!uncertain || error.outcome === "indeterminate") return error;
+function finalError(error: CacheError, maybeApplied: boolean): CacheError {
+  if (!maybeApplied || error.outcome === "indeterminate") return error;
   const text = `the change may or may not have been applied: ${error.message}`;
   return new CacheError("INDETERMINATE", text, { cause: error, details: error.details });
 }

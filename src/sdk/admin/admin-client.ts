@@ -21,7 +21,7 @@ import {
   type LinkView,
   linkViewOf,
 } from "../receipt.js";
-import { AdminCalls, type AdminParts, checkedTimeout } from "./admin-calls.js";
+import { AdminCalls, type AdminDeps, checkedTimeout } from "./admin-calls.js";
 import type { AdminOptions } from "./admin-options.js";
 import {
   type ChangeView,
@@ -82,7 +82,7 @@ const waitTryMs = 2000;
 
 /** The admin API, available as `client.admin`. Methods reject only with {@link CacheError}. */
 export class AdminClient {
-  readonly #parts: AdminParts;
+  readonly #deps: AdminDeps;
   readonly #calls: AdminCalls;
   /** Manages users, roles (RBAC) and tokens. */
   readonly users: UserAdmin;
@@ -92,9 +92,9 @@ export class AdminClient {
   readonly policy: PolicyAdmin;
 
   /** @internal */
-  constructor(parts: AdminParts) {
-    this.#parts = parts;
-    const calls = new AdminCalls(parts);
+  constructor(deps: AdminDeps) {
+    this.#deps = deps;
+    const calls = new AdminCalls(deps);
     this.#calls = calls;
     this.policy = new PolicyAdmin(calls);
     this.users = new UserAdmin(calls);
@@ -295,7 +295,7 @@ export class AdminClient {
     request: cache.v1.ExportShardRequest.$Properties,
     options: { readonly timeoutMs: number; readonly signal: AbortSignal },
   ): Promise<cache.v1.ExportShardResponse> {
-    return callUnary(admin.exportShard, request, { pool: this.#parts.pool, address, ...options });
+    return callUnary(admin.exportShard, request, { pool: this.#deps.pool, address, ...options });
   }
 
   /** Lists hot keys, which take a large share of their node's capacity, heaviest first. */
@@ -354,14 +354,14 @@ export class AdminClient {
     name: string,
     options: AdminOptions & { readonly wait?: boolean | undefined } = {},
   ): Promise<ChangeView> {
-    const { now, settings } = this.#parts;
+    const { now, settings } = this.#deps;
     const deadline = now() + checkedTimeout(options, settings);
     const change = await this.#calls.change(admin.flushNamespace, { name }, options);
     if (options.wait === false) return change;
     try {
       const timeoutMs = Math.max(1, deadline - now());
       await this.waitEffective(name, change.index, { ...options, timeoutMs });
-      this.#parts.onFlushed?.(name);
+      this.#deps.onFlushed?.(name);
     } catch (error) {
       if (!(error instanceof CacheError) || error.code !== "DEADLINE_EXCEEDED") throw error;
       const text = `timed out waiting for shards to flush namespace ${name}; the flush continues`;
@@ -383,8 +383,8 @@ export class AdminClient {
     checkRoundTrip(admin.waitEffective, { name, version });
     const late = `timed out waiting for shards to apply version ${version} of namespace ${name}`;
     try {
-      await this.#calls.repeat({ options, tryMs: waitTryMs }, async (address, timeoutMs) => {
-        const target = { pool: this.#parts.pool, address, timeoutMs, signal: options.signal };
+      await this.#calls.withRetries({ options, tryMs: waitTryMs }, async (address, timeoutMs) => {
+        const target = { pool: this.#deps.pool, address, timeoutMs, signal: options.signal };
         const reply = await callUnary(admin.waitEffective, { name, version }, target);
         if (reply.effectiveVersion < version) throw new CacheError("CONFLICT", late);
       });
@@ -469,9 +469,9 @@ export class AdminClient {
   ): Promise<InspectionView> {
     const request = { namespace, sample };
     checkRoundTrip(origins.inspect, request);
-    const { pool, settings } = this.#parts;
+    const { pool, settings } = this.#deps;
     const timeoutMs = checkedTimeout({ timeoutMs: inspectionMs, ...options }, settings);
-    return this.#calls.repeat(
+    return this.#calls.withRetries(
       { options: { ...options, timeoutMs }, tryMs: timeoutMs },
       (address, ms) => {
         const target = { pool, address, timeoutMs: ms, signal: options.signal };
@@ -583,7 +583,7 @@ export class AdminClient {
 
   /** Returns the Raft status of the node at this address. */
   async raftStatus(address: string, options: AdminOptions = {}): Promise<RaftView> {
-    const { pool, settings } = this.#parts;
+    const { pool, settings } = this.#deps;
     const timeoutMs = checkedTimeout(options, settings);
     const target = { pool, address, timeoutMs, signal: options.signal };
     return raftViewOf(await callUnary(admin.raftStatus, {}, target));
@@ -597,7 +597,7 @@ export class AdminClient {
     address: string,
     options: AdminOptions = {},
   ): Promise<{ readonly inEffect: readonly string[]; readonly needRestart: readonly string[] }> {
-    const { pool, settings } = this.#parts;
+    const { pool, settings } = this.#deps;
     const timeoutMs = checkedTimeout(options, settings);
     const target = { pool, address, timeoutMs, signal: options.signal };
     const { inEffect, needRestart } = await callUnary(admin.reloadNode, {}, target);

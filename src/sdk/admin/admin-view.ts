@@ -260,7 +260,7 @@ export function nodeViewsOf(nodes: readonly cache.v1.NodeStatus[]): readonly Nod
   return nodes.map(nodeViewOf).sort((a, b) => compareIds(a.id, b.id));
 }
 
-export function asOfOf(asOf: cache.v1.AsOf.$Properties | null | undefined): AsOf | undefined {
+export function freshnessOf(asOf: cache.v1.AsOf.$Properties | null | undefined): AsOf | undefined {
   if (asOf === null || asOf === undefined) return undefined;
   const { node = "", confirmed = false, leaderlessMs = 0 } = asOf;
   return { node: node ?? "", confirmed: confirmed ?? false, leaderlessMs: leaderlessMs ?? 0 };
@@ -316,7 +316,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     silentVoters: reply.silentVoters,
     copies: reply.copies ?? null,
     regions: reply.regions ? regionSettingsOf(reply.regions) : null,
-    asOf: asOfOf(reply.asOf),
+    asOf: freshnessOf(reply.asOf),
     ...versionViewOf(reply.clusterVersion, reply),
   };
 }

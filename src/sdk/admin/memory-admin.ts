@@ -43,8 +43,8 @@ export class MemoryAdmin {
   async report(options: MemoryOptions = {}): Promise<MemoryReport> {
     const { namespace: name = "", prefix = "", timeoutMs = reportMs } = options;
     const request = { name, ...(prefix.length > 0 && { prefix: Buffer.from(prefix) }) };
-    const how = { ...options, timeoutMs };
-    const reply = await this.#calls.query(admin.getMemory, request, how, hedgeMs);
+    const queryOptions = { ...options, timeoutMs };
+    const reply = await this.#calls.query(admin.getMemory, request, queryOptions, hedgeMs);
     return {
       namespaces: (reply.namespaces as cache.v1.NamespaceMemory[]).map(namespaceOf),
       advice: (reply.advice as cache.v1.MemoryAdvice[]).map((one) => {

@@ -2,7 +2,7 @@
 
 import type { cache } from "../../gen/messages.js";
 import { type RegionSettingsView, regionSettingsOf } from "../map/cluster-view.js";
-import { type AsOf, asOfOf } from "./admin-view.js";
+import { type AsOf, freshnessOf } from "./admin-view.js";
 
 /** A region, its nodes and its replicas. */
 export type RegionView = {
@@ -39,5 +39,5 @@ export function regionsOf(reply: cache.v1.ListRegionsResponse): RegionsView {
     copies: region.copies ?? 0,
     followers: region.followers ?? 0,
   }));
-  return { ...regionSettingsOf(reply.settings), regions, asOf: asOfOf(reply.asOf) };
+  return { ...regionSettingsOf(reply.settings), regions, asOf: freshnessOf(reply.asOf) };
 }

@@ -12,7 +12,7 @@ type Uri = experimental.GrpcUri;
 
 /** Resolves a host name and attaches the abort signal to each address. */
 class AbortableResolver implements experimental.Resolver {
-  readonly #names: experimental.Resolver;
+  readonly #dns: experimental.Resolver;
 
   static getDefaultAuthority({ path }: Uri): string {
     return path;
@@ -28,21 +28,21 @@ class AbortableResolver implements experimental.Resolver {
       }));
       return listener({ ok: true, value }, ...more);
     };
-    this.#names = experimental.createResolver({ ...target, scheme: "dns" }, filter, options);
+    this.#dns = experimental.createResolver({ ...target, scheme: "dns" }, filter, options);
   }
 
   updateResolution(): void {
-    this.#names.updateResolution();
+    this.#dns.updateResolution();
   }
 
   destroy(): void {
-    this.#names.destroy();
+    this.#dns.destroy();
   }
 }
 
 experimental.registerResolver(abortableScheme, AbortableResolver);
 
 /** Channel options that attach `signal` to connections of {@link abortableScheme}. */
-export function abortableWith(signal: AbortSignal | undefined): ChannelOptions {
+export function abortOptions(signal: AbortSignal | undefined): ChannelOptions {
   return { [signalOption]: signal };
 }

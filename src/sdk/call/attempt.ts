@@ -10,20 +10,20 @@ export type AttemptOwner = {
   /** When the caller stops waiting, in monotonic milliseconds. */
   readonly deadline: number;
   /** Whether the caller already has its result. */
-  readonly over: boolean;
+  readonly isDone: boolean;
   /** Carries the caller's trace, for the node's log. */
   readonly span?: { readonly trace: TraceContext | undefined } | undefined;
-  answered(attempt: Attempt, result: unknown): void;
+  onResponse(attempt: Attempt, result: unknown): void;
   /** The node refused, or the connection was lost. */
-  failed(attempt: Attempt, error: CacheError): void;
+  onFailure(attempt: Attempt, error: CacheError): void;
   /** The attempt timed out. It stays open, since a response may still arrive. */
-  overdue(attempt: Attempt): void;
+  onOverdue(attempt: Attempt): void;
   /** Whether the shard has moved since routing, in which case a timeout is not a node failure. */
-  isOvertaken(attempt: Attempt): boolean;
+  isRouteStale(attempt: Attempt): boolean;
   /** Whether no response can be expected, although the attempt has not timed out yet. */
   isUnreachable?(attempt: Attempt): boolean;
   /** The deadline passed while the attempt was at this node, or queued for it. */
-  expired(address: string): void;
+  onDeadline(address: string): void;
 };
 
 /** The destination of an attempt; see `Route`. */
@@ -45,11 +45,11 @@ export class Attempt {
   /** The attempt's tag on the stream; −1 before it is written and after it completes. */
   declare tag: number;
   /** Whether the operation was sent before, in another attempt. */
-  declare isRepetition: boolean;
+  declare isRetry: boolean;
   /** Whether the node has accepted the request and is blocking on it. */
   declare isParked: boolean;
   /** Its position among all attempts written to the stream. */
-  declare ticket: number;
+  declare position: number;
   /** The number of attempts queued ahead at the node when this one was written. */
   declare ahead: number;
   /** The caller's remaining time when the attempt was created. */
@@ -70,9 +70,9 @@ export class Attempt {
     this.startedAt = startedAt;
     this.overdueAt = overdueAt;
     this.tag = -1;
-    this.isRepetition = false;
+    this.isRetry = false;
     this.isParked = false;
-    this.ticket = 0;
+    this.position = 0;
     this.ahead = 0;
     this.timeoutMs = owner.deadline - startedAt;
     this.bytes = 0;
@@ -89,7 +89,7 @@ export class Attempt {
   }
 
   /** Restarts its timeout, so that the wait before sending does not count. */
-  begin(now: number): void {
+  restartTimer(now: number): void {
     this.overdueAt += now - this.startedAt;
     this.startedAt = now;
   }

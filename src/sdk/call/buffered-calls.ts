@@ -118,13 +118,13 @@ export class BufferedStream implements FrameStream {
     this.#stream = stream;
     stream.listen({
       frame: (bytes) => this.#listener?.frame(bytes),
-      closed: (closeStatus) => this.#closed(closeStatus),
+      closed: (closeStatus) => this.#handleClose(closeStatus),
     });
     for (const step of this.#queued.splice(0)) step(stream);
   }
 
   fail(closeStatus: CloseStatus): void {
-    this.#closed(closeStatus);
+    this.#handleClose(closeStatus);
   }
 
   listen(listener: FrameListener): void {
@@ -148,7 +148,7 @@ export class BufferedStream implements FrameStream {
     if (this.#stream !== undefined) this.#stream.end();
     else {
       const closeStatus = unsentCloseStatus("the stream was closed");
-      process.nextTick(() => this.#closed(closeStatus));
+      process.nextTick(() => this.#handleClose(closeStatus));
       this.#isClosed = true;
     }
   }
@@ -158,7 +158,7 @@ export class BufferedStream implements FrameStream {
     else if (!this.#isClosed) this.#queued.push(step);
   }
 
-  #closed(closeStatus: CloseStatus): void {
+  #handleClose(closeStatus: CloseStatus): void {
     const listener = this.#listener;
     this.#isClosed = true;
     this.#listener = undefined;

@@ -82,9 +82,9 @@ export function errorOfCloseStatus(closeStatus: CloseStatus, address: string): C
   }
   switch (closeStatus.code) {
     case status.OK:
-      return lostError(address, "closed by the node");
+      return disconnectError(address, "closed by the node");
     case status.UNAVAILABLE:
-      return closeStatus.isUnsent === true || neverSent(text)
+      return closeStatus.isUnsent === true || isNeverSent(text)
         ? callError(
             "NO_PRIMARY",
             "unreachable",
@@ -111,7 +111,7 @@ export function errorOfCloseStatus(closeStatus: CloseStatus, address: string): C
 }
 
 /** The connection was lost after the request was sent. */
-export function lostError(address: string, reason: string): CacheError {
+export function disconnectError(address: string, reason: string): CacheError {
   return callError("INDETERMINATE", "dropped", `connection to ${address} was lost: ${reason}`);
 }
 
@@ -127,7 +127,7 @@ export function outageError(): CacheError {
 }
 
 /** The deadline passed before the request could be sent. */
-export function lateError(address: string): CacheError {
+export function sendTimeoutError(address: string): CacheError {
   return callError(
     "DEADLINE_EXCEEDED",
     "silent",
@@ -153,10 +153,10 @@ export function abortedBeforeStartError(signal: AbortSignal): CacheError {
 /** The response cannot be decoded, or the application's codec failed on the value. */
 export function unreadableError(error: unknown): CacheError {
   if (error instanceof CacheError) return error;
-  const why = error instanceof Error ? error.message : String(error);
+  const reason = error instanceof Error ? error.message : String(error);
   return error instanceof FrameError
-    ? new CacheError("INTERNAL", `cannot decode the response: ${why}`, { cause: error })
-    : new CacheError("INVALID_ARGUMENT", `the codec cannot decode the value: ${why}`, {
+    ? new CacheError("INTERNAL", `cannot decode the response: ${reason}`, { cause: error })
+    : new CacheError("INVALID_ARGUMENT", `the codec cannot decode the value: ${reason}`, {
         cause: error,
       });
 }
@@ -179,7 +179,7 @@ const neverSentTexts = [
   "Channel closed before call started",
 ];
 
-function neverSent(text: string): boolean {
+function isNeverSent(text: string): boolean {
   return neverSentTexts.some((start) => text.startsWith(start));
 }
 

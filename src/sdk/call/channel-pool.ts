@@ -13,7 +13,7 @@ import type { FrameStream } from "../../stream/frame-stream.js";
 import { openCall } from "../../stream/grpc-stream.js";
 import { connectCopying } from "../../stream/read-buffer.js";
 import { directChannelOptions, targetOf } from "../../wire/dialing.js";
-import { abortableScheme, abortableWith } from "./abortable-resolver.js";
+import { abortableScheme, abortOptions } from "./abortable-resolver.js";
 import { NodeHealth } from "./node-health.js";
 import { type BackoffOptions, backoffDelay } from "./retry-policy.js";
 import type { SecureChannels } from "./secure-channel.js";
@@ -54,7 +54,7 @@ export function channelTo(address: string, { proxy, secure, signal }: ChannelSet
     secure?.credentialsFor(address) ?? credentials.createInsecure(),
     {
       ...channelOptions,
-      ...abortableWith(signal),
+      ...abortOptions(signal),
       ...(proxy ? { "grpc.enable_http_proxy": 1 } : {}),
       ...(secure === undefined ? {} : sniOf(address)),
     },
@@ -90,7 +90,7 @@ const firstResponseMsMax = 1000;
 
 const never = Number.POSITIVE_INFINITY;
 
-export type ChannelPoolParts = {
+export type ChannelPoolDeps = {
   /** Records lost connections, and decides how long to avoid a node. */
   readonly health: NodeHealth;
   /** The monotonic clock, in milliseconds. */
@@ -111,7 +111,7 @@ export type ChannelPoolParts = {
   readonly trace?: (() => TraceContext | undefined) | undefined;
 };
 
-const defaultParts = (): ChannelPoolParts => ({
+const defaultParts = (): ChannelPoolDeps => ({
   health: new NodeHealth(),
   now: () => performance.now(),
   isMember: () => true,
@@ -119,7 +119,7 @@ const defaultParts = (): ChannelPoolParts => ({
 });
 
 /** A node's channel and its state. */
-type Link = {
+type Connection = {
   readonly address: string;
   readonly client: Client;
   /** Consecutive connection failures. */
@@ -132,8 +132,8 @@ type Cancellable = { cancel(): void };
 
 /** The channels of one client, by address. */
 export class ChannelPool {
-  readonly #links = new Map<string, Link>();
-  readonly #parts: ChannelPoolParts;
+  readonly #connections = new Map<string, Connection>();
+  readonly #deps: ChannelPoolDeps;
   /** In-flight calls. Closing a channel does not cancel them. */
   readonly #calls = new Set<Cancellable>();
   readonly #abort = new AbortController();
@@ -141,8 +141,8 @@ export class ChannelPool {
   readonly #direct = new Set<string>();
   #closed = false;
 
-  constructor(parts: Partial<ChannelPoolParts> = {}) {
-    this.#parts = { ...defaultParts(), ...parts };
+  constructor(deps: Partial<ChannelPoolDeps> = {}) {
+    this.#deps = { ...defaultParts(), ...deps };
     // Every connection adds a listener.
     setMaxListeners(0, this.#abort.signal);
   }
@@ -153,11 +153,11 @@ export class ChannelPool {
    */
   channel(address: string): Client {
     this.checkOpen();
-    const existing = this.#links.get(address);
+    const existing = this.#connections.get(address);
     if (
       existing !== undefined &&
       !isRotated(existing.client) &&
-      (existing.retryAt === never || this.#parts.now() < existing.retryAt)
+      (existing.retryAt === never || this.#deps.now() < existing.retryAt)
     ) {
       return existing.client;
     }
@@ -182,7 +182,7 @@ export class ChannelPool {
     verify?: DialOptions["verify"],
   ): FrameStream {
     const { path } = cacheServiceDefinition.session;
-    const { socket, health, now } = this.#parts;
+    const { socket, health, now } = this.#deps;
     const call = (): FrameStream => openCall(channel(), path);
     const state = this.channel(address).getChannel().getConnectivityState(false);
     if (socket === undefined || state === connectivityState.TRANSIENT_FAILURE) return call();
@@ -195,10 +195,10 @@ export class ChannelPool {
         connect: connectCopying,
         // A batch of large values has no fixed limit.
         frameBytesMax: never,
-        answerMsMax: this.#direct.has(address) ? undefined : firstResponseMsMax,
+        responseMsMax: this.#direct.has(address) ? undefined : firstResponseMsMax,
         fallBack: () => (this.#closed ? undefined : call()),
         onAccepted: () => this.#direct.add(address),
-        onLost: () => health.unreachable(address, now()),
+        onLost: () => health.recordUnreachable(address, now()),
       });
     } catch {
       return call();
@@ -215,7 +215,7 @@ export class ChannelPool {
   ): Promise<Result> {
     this.checkOpen();
     const abort = new AbortController();
-    const client = this.#parts.make(address, abort.signal);
+    const client = this.#deps.make(address, abort.signal);
     try {
       return await use(client);
     } finally {
@@ -226,9 +226,9 @@ export class ChannelPool {
 
   /** Closes the channel to a node that has left the cluster. Only a new request opens it again. */
   forget(address: string): void {
-    const link = this.#links.get(address);
+    const link = this.#connections.get(address);
     // Removed first, so that closing it does not trigger a reconnect.
-    this.#links.delete(address);
+    this.#connections.delete(address);
     this.#direct.delete(address);
     link?.client.close();
   }
@@ -236,7 +236,7 @@ export class ChannelPool {
   /** The headers for a new unary call. */
   get headers(): Metadata {
     const headers = new Metadata();
-    const trace = this.#parts.trace?.();
+    const trace = this.#deps.trace?.();
     if (trace !== undefined) headers.set("traceparent", traceparentOf(trace));
     return headers;
   }
@@ -250,7 +250,7 @@ export class ChannelPool {
     this.#calls.add(call);
   }
 
-  ended(call: Cancellable): void {
+  untrackCall(call: Cancellable): void {
     this.#calls.delete(call);
   }
 
@@ -258,26 +258,26 @@ export class ChannelPool {
   close(): void {
     this.#closed = true;
     for (const call of this.#calls) call.cancel();
-    const links = [...this.#links.values()];
+    const links = [...this.#connections.values()];
     // Removed first, so that closing them does not trigger reconnects.
-    this.#links.clear();
+    this.#connections.clear();
     for (const { client } of links) client.close();
     this.#abort.abort();
   }
 
-  #open(address: string, before: Link | undefined): Link {
-    const client = this.#parts.make(address, this.#abort.signal);
+  #open(address: string, before: Connection | undefined): Connection {
+    const client = this.#deps.make(address, this.#abort.signal);
     const link = { address, client, failures: before?.failures ?? 0, retryAt: never };
-    this.#links.set(address, link);
+    this.#connections.set(address, link);
     this.#watch(link);
     before?.client.close();
     return link;
   }
 
-  #watch(link: Link): void {
+  #watch(link: Connection): void {
     const channel = link.client.getChannel();
     channel.watchConnectivityState(channel.getConnectivityState(false), never, () => {
-      if (this.#links.get(link.address) !== link) return;
+      if (this.#connections.get(link.address) !== link) return;
       const state = channel.getConnectivityState(false);
       if (state === connectivityState.READY) link.failures = 0;
       else if (state === connectivityState.CONNECTING) this.#limitConnectTime(link);
@@ -286,9 +286,9 @@ export class ChannelPool {
     });
   }
 
-  #limitConnectTime(link: Link): void {
+  #limitConnectTime(link: Connection): void {
     const onTimeout = (): void => {
-      if (this.#links.get(link.address) !== link) return;
+      if (this.#connections.get(link.address) !== link) return;
       const state = link.client.getChannel().getConnectivityState(false);
       if (state === connectivityState.CONNECTING) this.#onDisconnected(link, state);
     };
@@ -296,16 +296,16 @@ export class ChannelPool {
   }
 
   /** Reconnects to a cluster member after the backoff, even if no request needs it. */
-  #onDisconnected(link: Link, state: connectivityState): void {
-    const { health, now, isMember } = this.#parts;
+  #onDisconnected(link: Connection, state: connectivityState): void {
+    const { health, now, isMember } = this.#deps;
     const { address } = link;
     const at = now();
-    health.unreachable(address, at);
+    health.recordUnreachable(address, at);
     if (state !== connectivityState.IDLE) {
       link.retryAt = at + backoffDelay(++link.failures, urgentBackoff);
     }
     const reconnect = (): void => {
-      if (this.#links.get(address) !== link || !isMember(address)) return;
+      if (this.#connections.get(address) !== link || !isMember(address)) return;
       const { client } = link.retryAt === never ? link : this.#open(address, link);
       client.getChannel().getConnectivityState(true);
     };

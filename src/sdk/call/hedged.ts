@@ -28,8 +28,8 @@ export function queryPeers<Reply>(
     const deadline = options.now() + options.timeoutMs;
     const waiting = [...options.addresses];
     // Cancels the other requests after a successful response.
-    const others = new AbortController();
-    const { signal } = others;
+    const cancellation = new AbortController();
+    const { signal } = cancellation;
     const combined = options.signal ? AbortSignal.any([signal, options.signal]) : signal;
     const failures: unknown[] = [];
     let pending = 0;
@@ -39,7 +39,7 @@ export function queryPeers<Reply>(
       isDone = true;
       clearTimeout(timer);
       end();
-      others.abort();
+      cancellation.abort();
     };
     const next = () => {
       clearTimeout(timer);
@@ -55,7 +55,7 @@ export function queryPeers<Reply>(
           failures.push(error);
           if (isFinal(error)) finish(() => reject(error));
           else if (pending > 0 || waiting.length > 0) next();
-          else finish(() => reject(summary(failures, options.addresses)));
+          else finish(() => reject(combinedError(failures, options.addresses)));
         },
       );
     };
@@ -65,7 +65,7 @@ export function queryPeers<Reply>(
 }
 
 /** The last failure, or one error for all if no node can be reached. */
-function summary(failures: readonly unknown[], addresses: readonly string[]): unknown {
+function combinedError(failures: readonly unknown[], addresses: readonly string[]): unknown {
   // A node's error is more informative than a failed connection.
   const nodeError = failures.findLast((failure) => failureOf(failure)?.kind === "answered");
   const last = nodeError ?? failures.at(-1);

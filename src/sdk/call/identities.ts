@@ -30,7 +30,7 @@ export class Identities {
   }
 
   /** The identity of the connected node; undefined if disconnected or not yet queried. */
-  of(address: string): Identity | undefined {
+  get(address: string): Identity | undefined {
     const client = this.#pool.channel(address);
     return isReady(client) ? this.#connected.get(client) : undefined;
   }
@@ -62,7 +62,7 @@ export class Identities {
         {},
         { deadline: Date.now() + identifyMsMax },
         (error, reply) => {
-          this.#pool.ended(call);
+          this.#pool.untrackCall(call);
           this.#inFlight.delete(client);
           if (error !== null) resolve(failureOf(error));
           else {

@@ -2,42 +2,42 @@
 // await their writes.
 
 /** The maximum time that closing waits. */
-const endMsMax = 3000;
+const drainMsMax = 3000;
 
 export class InFlightWrites {
   #count = 0;
   #onDrained: (() => void) | undefined;
-  #ending: Promise<void> | undefined;
+  #draining: Promise<void> | undefined;
 
   /** Tracks a write until it completes, and returns the same promise. */
   add<Result>(write: Promise<Result>): Promise<Result> {
-    this.begun();
-    write.then(this.ended, this.ended);
+    this.onStart();
+    write.then(this.onEnd, this.onEnd);
     return write;
   }
 
   /**
-   * Counts a write until {@link ended} is called for it, which avoids the promise that `add`
+   * Counts a write until {@link onEnd} is called for it, which avoids the promise that `add`
    * allocates.
    */
-  begun(): void {
+  onStart(): void {
     this.#count++;
   }
 
   /** Resolves when all writes complete or the wait times out; undefined if there are none. */
-  end(): Promise<void> | undefined {
+  drain(): Promise<void> | undefined {
     if (this.#count === 0) return undefined;
-    this.#ending ??= new Promise((resolve) => {
-      const timer = setTimeout(resolve, endMsMax);
+    this.#draining ??= new Promise((resolve) => {
+      const timer = setTimeout(resolve, drainMsMax);
       this.#onDrained = () => {
         clearTimeout(timer);
         resolve();
       };
     });
-    return this.#ending;
+    return this.#draining;
   }
 
-  readonly ended = (): void => {
+  readonly onEnd = (): void => {
     if (--this.#count === 0) this.#onDrained?.();
   };
 }

@@ -6,7 +6,7 @@ import { viewOf } from "../../base/byte-ranges.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
-import { slotOf, slotOfCopied } from "../../model/slot.js";
+import { copyAndComputeSlot, slotOf } from "../../model/slot.js";
 import { putUint } from "../../wire/frame-writer.js";
 import { type Encoded, encodedOf } from "../../wire/request-frames.js";
 import { checkedKey, type Key } from "../item-fields.js";
@@ -36,7 +36,7 @@ export function itemBytes(key: Key, value: Uint8Array = emptyBytes): ItemBytes {
   if (typeof key === "string" && key.length > 0 && key.length <= shortMax) {
     const chunk = reserve(key.length + value.length);
     const at = chunk.used;
-    const slot = slotOfCopied(key, chunk.bytes, at + 2);
+    const slot = copyAndComputeSlot(key, chunk.bytes, at + 2);
     if (slot !== undefined) {
       chunk.view.setUint16(at, (keyField << 8) | key.length);
       chunk.used = at + 2 + key.length;

@@ -21,7 +21,7 @@ export class LivenessProbe implements AttemptOwner {
   #requested = false;
   #isSuspect = false;
   readonly deadline = Number.POSITIVE_INFINITY;
-  readonly over = false;
+  readonly isDone = false;
 
   /** @param timeoutMs milliseconds without a response after which the node is suspect */
   constructor(address: string, timeoutMs: number) {
@@ -46,7 +46,7 @@ export class LivenessProbe implements AttemptOwner {
     return new Attempt(this, emptyOperation, route, now, now + this.#timeoutMs);
   }
 
-  answered(): void {
+  onResponse(): void {
     this.#requested = false;
     this.#isSuspect = false;
   }
@@ -55,17 +55,17 @@ export class LivenessProbe implements AttemptOwner {
    * An error response also proves liveness. If the stream broke, all its attempts have failed as
    * well.
    */
-  failed(): void {
-    this.answered();
+  onFailure(): void {
+    this.onResponse();
   }
 
-  overdue(): void {
+  onOverdue(): void {
     this.#isSuspect = true;
   }
 
-  isOvertaken(): boolean {
+  isRouteStale(): boolean {
     return false;
   }
 
-  expired(): void {}
+  onDeadline(): void {}
 }

@@ -8,11 +8,11 @@ import type { NodeStreams } from "./node-streams.js";
 import type { Operation } from "./operation.js";
 import type { Reachability } from "./reachability.js";
 
-export type RouteParts = {
+export type RouteDeps = {
   readonly router: Router;
   readonly streams: Partial<Pick<NodeStreams, "openAt">>;
   readonly reachability: Reachability;
-  readonly detours?: Pick<Detours, "isEmpty" | "to" | "recordDetour" | "failed">;
+  readonly detours?: Pick<Detours, "isEmpty" | "relayFor" | "recordDetour" | "removeRelay">;
 };
 
 /** Routing information from an operation's earlier attempts. */
@@ -28,31 +28,31 @@ export type RouteHistory = {
 export const noHistory: RouteHistory = { tried: [], lastAddress: undefined, wasPartitioned: false };
 
 export function nextRoute(
-  parts: RouteParts,
+  deps: RouteDeps,
   operation: Operation,
   history: RouteHistory,
   at: number,
 ): Route {
-  const { router } = parts;
+  const { router } = deps;
   const { slot } = operation;
-  const near = operation.anyReplica ? replicaRoute(parts, operation, history, at) : undefined;
+  const near = operation.anyReplica ? replicaRoute(deps, operation, history, at) : undefined;
   if (near !== undefined) return near;
-  const address = detourOf(parts, operation, history) ?? entryOf(parts, history);
+  const address = detourOf(deps, operation, history) ?? entryNodeOf(deps, history);
   if (address === undefined) return router.route(slot, history.tried, at);
   return { address, epoch: epoch(0), latestEpoch: router.epochOf(slot), settled: false };
 }
 
 /** The relay node for the primary, unless this operation has already failed there. */
 export function detourOf(
-  parts: RouteParts,
+  deps: RouteDeps,
   { slot }: Operation,
   history: RouteHistory,
 ): string | undefined {
-  const { router, detours } = parts;
+  const { router, detours } = deps;
   if (detours === undefined || detours.isEmpty) return undefined;
-  const address = detours.to(router.primaryAddress(router.shardOf(slot)));
+  const address = detours.relayFor(router.primaryAddress(router.shardOf(slot)));
   if (address === undefined || !wasTried(address, history)) return address;
-  detours.failed(address);
+  detours.removeRelay(address);
   return undefined;
 }
 
@@ -62,7 +62,7 @@ function wasTried(address: string, { lastAddress, tried }: RouteHistory): boolea
 
 /** A replica that may serve the read instead of the primary: the nearest, or a less busy one. */
 function replicaRoute(
-  { router, streams }: RouteParts,
+  { router, streams }: RouteDeps,
   { slot, spreads }: Operation,
   { tried }: RouteHistory,
   at: number,
@@ -70,13 +70,13 @@ function replicaRoute(
   const near = router.nearest(slot, tried, at);
   // Other nodes in this region would have to forward the read to the remote primary.
   if (spreads !== true || (near !== undefined && router.isRemote(slot))) return near;
-  return router.lessBusy(slot, tried, at, (address) => streams.openAt?.(address) ?? 0);
+  return router.pickLessBusy(slot, tried, at, (address) => streams.openAt?.(address) ?? 0);
 }
 
 /** While the region is partitioned, its own nodes are the first to notice the recovery. */
-function entryOf({ reachability }: RouteParts, history: RouteHistory): string | undefined {
+function entryNodeOf({ reachability }: RouteDeps, history: RouteHistory): string | undefined {
   // After a partitioned local node, try another local one: remote nodes may not respond.
-  if (history.wasPartitioned) return reachability.undecided ?? reachability.entry;
+  if (history.wasPartitioned) return reachability.nextLocalNode ?? reachability.entry;
   const address = reachability.entry;
   if (address === undefined || history.lastAddress !== address) return address;
   // The entry node did not respond either. Timeouts at other nodes say nothing about it.

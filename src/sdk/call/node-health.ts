@@ -10,7 +10,7 @@ export type BreakerOptions = {
    * The backoff for a node without a connection: a random time in this range. All its clients lost
    * their connections together, and other nodes can serve them in the meantime.
    */
-  readonly unreachableMs: { readonly least: number; readonly most: number };
+  readonly unreachableMs: { readonly min: number; readonly max: number };
   /** A number in [0, 1). */
   readonly random: () => number;
 };
@@ -18,7 +18,7 @@ export type BreakerOptions = {
 /** With these times, about 200 of 10,000 clients reconnect within 100 ms. */
 const defaultBreaker: BreakerOptions = {
   silentMs: 1000,
-  unreachableMs: { least: 500, most: 10_000 },
+  unreachableMs: { min: 500, max: 10_000 },
   random: Math.random,
 };
 
@@ -26,14 +26,14 @@ const defaultBreaker: BreakerOptions = {
  * If no request has probed a node for this many milliseconds after its backoff, it counts as
  * healthy. Its shards may have moved, so that no request is routed to it.
  */
-const untriedMs = 10_000;
+const halfOpenMs = 10_000;
 const never = Number.NEGATIVE_INFINITY;
 
 type Breaker = {
   openUntil: number;
   /** The deadline of the probe request. */
-  triedUntil: number;
-  answeredAt: number;
+  probeUntil: number;
+  respondedAt: number;
 };
 
 /** The breakers of all nodes, by address. */
@@ -46,7 +46,7 @@ export class NodeHealth {
   readonly #excluded = new Set<string>();
 
   /** When any node last responded. */
-  answeredAt = never;
+  respondedAt = never;
 
   /** Called once for each node that becomes suspect. */
   onSuspect: (address: string) => void = () => {};
@@ -59,23 +59,23 @@ export class NodeHealth {
    * Records that an attempt that began at `startedAt` had no response in time. If the node has
    * responded to anything else since then, it is slow with this request, not unresponsive.
    */
-  silent(address: string, startedAt: number, now: number): void {
+  recordTimeout(address: string, startedAt: number, now: number): void {
     const breaker = this.#breakerOf(address);
-    if (breaker.answeredAt < startedAt) this.#open(address, now, this.#options.silentMs);
+    if (breaker.respondedAt < startedAt) this.#open(address, now, this.#options.silentMs);
   }
 
   /** Records that the connection was lost, or could not be made. */
-  unreachable(address: string, now: number): void {
+  recordUnreachable(address: string, now: number): void {
     if (now < this.suspectUntil(address)) return;
-    const { least, most } = this.#options.unreachableMs;
-    this.#open(address, now, least + (most - least) * this.#options.random());
+    const { min, max } = this.#options.unreachableMs;
+    this.#open(address, now, min + (max - min) * this.#options.random());
   }
 
   /** Records any response, including an error. */
-  answered(address: string, now: number): void {
+  recordResponse(address: string, now: number): void {
     const breaker = this.#breakerOf(address);
-    breaker.answeredAt = now;
-    this.answeredAt = now;
+    breaker.respondedAt = now;
+    this.respondedAt = now;
     breaker.openUntil = never;
   }
 
@@ -102,7 +102,7 @@ export class NodeHealth {
 
   /** Whether other nodes should be tried first. */
   isSuspect(address: string, now: number): boolean {
-    return this.#excluded.has(address) || now < this.suspectUntil(address) + untriedMs;
+    return this.#excluded.has(address) || now < this.suspectUntil(address) + halfOpenMs;
   }
 
   /** Whether a request may go to the node now: the node is healthy, or this request probes it. */
@@ -110,8 +110,8 @@ export class NodeHealth {
     if (!this.isSuspect(address, now)) return true;
     if (this.#excluded.has(address)) return false;
     const breaker = this.#breakerOf(address);
-    if (now < Math.max(breaker.openUntil, breaker.triedUntil)) return false;
-    breaker.triedUntil = now + this.#options.silentMs;
+    if (now < Math.max(breaker.openUntil, breaker.probeUntil)) return false;
+    breaker.probeUntil = now + this.#options.silentMs;
     return true;
   }
 
@@ -124,14 +124,14 @@ export class NodeHealth {
     const breaker = this.#breakerOf(address);
     const wasSuspect = this.isSuspect(address, now);
     breaker.openUntil = now + ms;
-    this.#suspectUntil = Math.max(this.#suspectUntil, breaker.openUntil + untriedMs);
+    this.#suspectUntil = Math.max(this.#suspectUntil, breaker.openUntil + halfOpenMs);
     if (!wasSuspect) this.onSuspect(address);
   }
 
   #breakerOf(address: string): Breaker {
     let breaker = this.#breakers.get(address);
     if (breaker === undefined) {
-      breaker = { openUntil: never, triedUntil: never, answeredAt: never };
+      breaker = { openUntil: never, probeUntil: never, respondedAt: never };
       this.#breakers.set(address, breaker);
     }
     return breaker;

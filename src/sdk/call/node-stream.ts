@@ -14,11 +14,11 @@ import { ResultFrame, resultField } from "../../wire/reply-frames.js";
 import type { AttemptFields } from "../../wire/request-frames.js";
 import type { Attempt } from "./attempt.js";
 import {
+  disconnectError,
   errorOfCloseStatus,
   errorOfMessage,
   failureOf,
-  lateError,
-  lostError,
+  sendTimeoutError,
   unreadableError,
   unsentError,
 } from "./call-failure.js";
@@ -28,7 +28,7 @@ import type { NodeHealth } from "./node-health.js";
 import type { Turn } from "./turn.js";
 import { WaitingCallers } from "./waiting-callers.js";
 
-export type NodeStreamParts = {
+export type NodeStreamDeps = {
   readonly pool: Pick<ChannelPool, "requestStream">;
   readonly health: NodeHealth;
   readonly turn: Turn;
@@ -90,13 +90,13 @@ const progressMs = 400;
  * their shard has moved. It starts low and doubles, since retrying all at once would overload the
  * next node.
  */
-const probesMin = 8;
-const probesMax = 64;
+const retriesMin = 8;
+const retriesMax = 64;
 const never = Number.POSITIVE_INFINITY;
 
 export class NodeStream {
   readonly #address: string;
-  readonly #parts: NodeStreamParts;
+  readonly #deps: NodeStreamDeps;
   readonly #reader = new FrameReader();
   readonly #result = new ResultFrame();
   /** The fields of the attempt being encoded. */
@@ -122,9 +122,9 @@ export class NodeStream {
   /** Indexed by tag. */
   #attempts: (Attempt | undefined)[] = [];
   readonly #freeTags: number[] = [];
-  #open = 0;
+  #inFlight = 0;
   /** The total size of in-flight attempts. */
-  #openBytes = 0;
+  #inFlightBytes = 0;
   /** Operations that exceed the node's current window. */
   readonly #backlog = new RingBuffer<Attempt>();
   #window = initialWindow;
@@ -143,10 +143,10 @@ export class NodeStream {
   #written = 0;
   #sent = 0;
   /** The latest stream position with a response, and the time of the node's last response. */
-  #reached = 0;
+  #readPosition = 0;
   /** The retries left in this sweep, and the allowance per sweep. */
-  #probes = 0;
-  #probeBudget = probesMin;
+  #retriesLeft = 0;
+  #retryBudget = retriesMin;
   /** When the stream last went from idle to busy. */
   #requestedAt = Number.NEGATIVE_INFINITY;
   #respondedAt = Number.NEGATIVE_INFINITY;
@@ -155,19 +155,19 @@ export class NodeStream {
   #node = "";
   readonly #liveness: LivenessProbe;
 
-  constructor(address: string, parts: NodeStreamParts) {
+  constructor(address: string, deps: NodeStreamDeps) {
     this.#address = address;
-    this.#parts = parts;
-    this.#liveness = new LivenessProbe(address, parts.tryTimeoutMs);
+    this.#deps = deps;
+    this.#liveness = new LivenessProbe(address, deps.tryTimeoutMs);
   }
 
-  get idle(): boolean {
-    return this.#open === 0 && this.#backlog.length === 0;
+  get isIdle(): boolean {
+    return this.#inFlight === 0 && this.#backlog.length === 0;
   }
 
   /** The number of operations that are queued or awaiting a response. */
-  get open(): number {
-    return this.#open + this.#backlog.length;
+  get pendingCount(): number {
+    return this.#inFlight + this.#backlog.length;
   }
 
   /** Opens the stream before an operation needs it. */
@@ -189,14 +189,14 @@ export class NodeStream {
   /** Sends an attempt together with the others of this turn. */
   submit(attempt: Attempt): void {
     const isNext = this.#backlog.length === 0 && this.#hasRoom();
-    const isFirst = skipsQueue(attempt) && this.#open < this.#window;
+    const isFirst = skipsQueue(attempt) && this.#inFlight < this.#window;
     if (isNext || isFirst) this.#write(attempt);
     else if (this.#backlog.length < backlogMax) {
       this.#backlog.push(attempt);
       this.#probeIfBlocked();
     } else {
       this.#errors.full ??= backlogFullError();
-      attempt.owner.failed(attempt, this.#errors.full);
+      attempt.owner.onFailure(attempt, this.#errors.full);
     }
   }
 
@@ -206,7 +206,7 @@ export class NodeStream {
    */
   #probeIfBlocked(): void {
     if (!this.#waiting.hasUnaccepted || this.#liveness.isPending) return;
-    this.#write(this.#liveness.createAttempt(this.#parts.turn.now()));
+    this.#write(this.#liveness.createAttempt(this.#deps.turn.now()));
   }
 
   /** Cancels an abandoned attempt, so that the node need not send a full response. */
@@ -219,7 +219,7 @@ export class NodeStream {
 
   /** Reports attempts that are overdue or past their deadline to their owners. */
   sweep(now: number): void {
-    this.#probes = this.#probeBudget;
+    this.#retriesLeft = this.#retryBudget;
     this.#errors = {};
     for (const attempt of this.#attempts)
       if (attempt !== undefined) this.#checkAttempt(attempt, now);
@@ -231,8 +231,8 @@ export class NodeStream {
     if (isBlocked && !this.#liveness.isPending) this.#write(this.#liveness.createAttempt(now));
     this.#sweptBeforeAt = this.#sweptAt;
     this.#sweptAt = now;
-    const isExhausted = this.#probes <= 0;
-    this.#probeBudget = isExhausted ? Math.min(probesMax, 2 * this.#probeBudget) : probesMin;
+    const isExhausted = this.#retriesLeft <= 0;
+    this.#retryBudget = isExhausted ? Math.min(retriesMax, 2 * this.#retryBudget) : retriesMin;
   }
 
   /** Reports the client-side queueing delay, for the node's health report. */
@@ -255,13 +255,13 @@ export class NodeStream {
     const isSilent = Math.min(this.#silentMs(now), now - this.#flushedAt) >= this.#progressMs();
     for (let left = this.#backlog.length; left > 0; left--) {
       const attempt = this.#backlog.shift();
-      if (attempt === undefined || attempt.owner.over) continue;
+      if (attempt === undefined || attempt.owner.isDone) continue;
       const { owner, overdueAt } = attempt;
-      const isStuck = isSilent && now >= overdueAt + this.#openBytes / bytesPerMs;
-      const shouldReroute = isStuck && (owner.isOvertaken(attempt) || this.#probes-- > 0);
+      const isStuck = isSilent && now >= overdueAt + this.#inFlightBytes / bytesPerMs;
+      const shouldReroute = isStuck && (owner.isRouteStale(attempt) || this.#retriesLeft-- > 0);
       if (this.#dropIfStale(attempt, now, isSilent)) continue;
       if (shouldReroute) {
-        owner.failed(
+        owner.onFailure(
           attempt,
           unsentError(this.#address, "the node is not reading queued requests"),
         );
@@ -273,21 +273,21 @@ export class NodeStream {
   #dropIfStale(attempt: Attempt, now: number, isSilent: boolean): boolean {
     const { owner } = attempt;
     if (now >= owner.deadline) {
-      if (this.#isProgressing(now)) this.#shedder.missed(attempt.timeoutMs, now);
-      this.#errors.late ??= lateError(this.#address);
-      owner.failed(attempt, this.#errors.late);
+      if (this.#isProgressing(now)) this.#shedder.recordMiss(attempt.timeoutMs, now);
+      this.#errors.late ??= sendTimeoutError(this.#address);
+      owner.onFailure(attempt, this.#errors.late);
       return true;
     }
     if (isSilent || !this.#shouldShed(attempt, now)) return false;
     this.#hasShed = true;
     this.#errors.shed ??= shedError(this.#address);
-    owner.failed(attempt, this.#errors.shed);
+    owner.onFailure(attempt, this.#errors.shed);
     return true;
   }
 
   /** Never sheds locks, deletes (possibly invalidations), or retries of a possibly open attempt. */
-  #shouldShed({ operation, isRepetition, startedAt, timeoutMs }: Attempt, now: number): boolean {
-    if (isRepetition || operation.kind === "delete" || operation.kind === "lock") return false;
+  #shouldShed({ operation, isRetry, startedAt, timeoutMs }: Attempt, now: number): boolean {
+    if (isRetry || operation.kind === "delete" || operation.kind === "lock") return false;
     return this.#shedder.sheds(now - startedAt, timeoutMs, now);
   }
 
@@ -307,26 +307,27 @@ export class NodeStream {
 
   #checkAttempt(attempt: Attempt, now: number): void {
     const { owner } = attempt;
-    if (owner.over) return;
+    if (owner.isDone) return;
     if (now >= owner.deadline) {
       // Callers with a deadline shorter than one attempt also reveal an unresponsive node.
-      const isSilent = attempt.route.settled && this.#silentMs(now) >= this.#parts.tryTimeoutMs;
-      if (isSilent) this.#parts.health.silent(this.#address, attempt.startedAt, now);
-      if (this.#isQueuedAtNode(attempt, now)) this.#shedder.missed(attempt.timeoutMs, now);
-      owner.expired(this.#address);
+      const isSilent = attempt.route.settled && this.#silentMs(now) >= this.#deps.tryTimeoutMs;
+      if (isSilent) this.#deps.health.recordTimeout(this.#address, attempt.startedAt, now);
+      if (this.#isQueuedAtNode(attempt, now)) this.#shedder.recordMiss(attempt.timeoutMs, now);
+      owner.onDeadline(this.#address);
     } else if (attempt.overdueAt < never && owner.isUnreachable?.(attempt)) {
       attempt.overdueAt = never;
-      owner.overdue(attempt);
+      owner.onOverdue(attempt);
     } else if (now >= attempt.overdueAt) {
       if (this.#isQueuedAtNode(attempt, now)) {
         attempt.overdueAt = now + progressMs;
         return;
       }
-      if (!owner.isOvertaken(attempt) && this.#probes-- <= 0) return;
+      if (!owner.isRouteStale(attempt) && this.#retriesLeft-- <= 0) return;
       attempt.overdueAt = never;
       // A delay is expected if the node forwards the request or waits for a failover.
-      if (attempt.route.settled) this.#parts.health.silent(this.#address, attempt.startedAt, now);
-      owner.overdue(attempt);
+      if (attempt.route.settled)
+        this.#deps.health.recordTimeout(this.#address, attempt.startedAt, now);
+      owner.onOverdue(attempt);
     } else if (attempt.operation.waitMs !== undefined && attempt.overdueAt < never) {
       this.#checkWaiting(attempt, now);
     }
@@ -336,9 +337,9 @@ export class NodeStream {
   #checkWaiting(attempt: Attempt, now: number): void {
     const { owner, startedAt } = attempt;
     const liveness = this.#liveness;
-    if (owner.isOvertaken(attempt) || (liveness.isSuspect && this.#probes-- > 0)) {
+    if (owner.isRouteStale(attempt) || (liveness.isSuspect && this.#retriesLeft-- > 0)) {
       attempt.overdueAt = never;
-      owner.overdue(attempt);
+      owner.onOverdue(attempt);
     } else if (!liveness.isPending && now - Math.max(this.#respondedAt, startedAt) > progressMs) {
       this.#write(liveness.createAttempt(now));
     }
@@ -348,8 +349,8 @@ export class NodeStream {
    * Whether this attempt is merely queued: the node responds, but not yet to anything written
    * later. Retrying elsewhere would only add load to both nodes.
    */
-  #isQueuedAtNode({ ticket }: Attempt, now: number): boolean {
-    return ticket > this.#reached && this.#isProgressing(now);
+  #isQueuedAtNode({ position }: Attempt, now: number): boolean {
+    return position > this.#readPosition && this.#isProgressing(now);
   }
 
   #isProgressing(now: number): boolean {
@@ -358,7 +359,7 @@ export class NodeStream {
 
   /** The timeout without progress, which grows with the bytes in flight. */
   #progressMs(): number {
-    return progressMs + this.#openBytes / bytesPerMs;
+    return progressMs + this.#inFlightBytes / bytesPerMs;
   }
 
   #write(attempt: Attempt): void {
@@ -369,32 +370,32 @@ export class NodeStream {
     // The liveness probe has no deadline, and sends none.
     fields.deadlineMs = Math.max(1, Math.ceil(owner.deadline - attempt.startedAt) | 0);
     fields.epoch = attempt.epoch;
-    fields.ackedUpTo = this.#parts.ackedUpTo();
+    fields.ackedUpTo = this.#deps.ackedUpTo();
     fields.trace = owner.span?.trace;
     const before = this.#frame.length;
     try {
       attempt.operation.write(this.#frame, fields);
     } catch (error) {
       // The caller's arguments cannot be encoded. Remove the partial operation from the frame.
-      this.#frame.cut(before);
+      this.#frame.truncate(before);
       if (tag < this.#attempts.length) this.#freeTags.push(tag);
-      owner.failed(attempt, encodingError(error));
+      owner.onFailure(attempt, encodingError(error));
       return;
     }
     this.#attempts[tag] = attempt;
-    if (this.#open++ === 0) this.#requestedAt = this.#parts.turn.now();
+    if (this.#inFlight++ === 0) this.#requestedAt = this.#deps.turn.now();
     if (attempt.operation.waitMs !== undefined) this.#waiting.add(attempt);
     attempt.tag = tag;
-    attempt.ahead = this.#written - this.#reached;
-    attempt.ticket = ++this.#written;
+    attempt.ahead = this.#written - this.#readPosition;
+    attempt.position = ++this.#written;
     attempt.bytes = this.#frame.length - before;
-    this.#openBytes += attempt.bytes;
-    attempt.overdueAt += this.#openBytes / bytesPerMs;
+    this.#inFlightBytes += attempt.bytes;
+    attempt.overdueAt += this.#inFlightBytes / bytesPerMs;
     this.#frameOperations++;
     const isFull =
       this.#frameOperations >= this.#flushThreshold || this.#frame.length >= frameBytesMax;
     // Serial operations gain nothing from batching. Any that follow in this turn get a new frame.
-    const isSerial = this.#open === 1 && this.#peak > 0 && this.#peak < 2;
+    const isSerial = this.#inFlight === 1 && this.#peak > 0 && this.#peak < 2;
     if (isFull || isSerial) this.#send();
     else this.#sendSoon();
   }
@@ -403,14 +404,14 @@ export class NodeStream {
   #sendSoon(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
-    const { turn } = this.#parts;
+    const { turn } = this.#deps;
     turn.now();
     turn.atEnd(this.#flush);
   }
 
   readonly #flush = (): void => {
     this.#scheduled = false;
-    this.#peak = Math.max(this.#open, this.#peak * peakDecay);
+    this.#peak = Math.max(this.#inFlight, this.#peak * peakDecay);
     this.#flushThreshold = Math.min(
       frameOperationsMax,
       Math.max(frameOperationsMin, this.#peak / 2),
@@ -439,17 +440,17 @@ export class NodeStream {
       if (this.#spare.length < spareFramesMax) this.#spare.push(frame);
       unsent.bytes -= length;
       if (unsent !== this.#unsent) return;
-      this.#flushedAt = this.#parts.turn.now();
+      this.#flushedAt = this.#deps.turn.now();
       if (this.#backlog.length > 0) this.#resume();
     });
   }
 
   /** @throws {CacheError} SHUTTING_DOWN when the client is closed */
   #connect(): FrameStream {
-    const stream = this.#parts.pool.requestStream(this.#address);
+    const stream = this.#deps.pool.requestStream(this.#address);
     this.#stream = stream;
     // The next frame is the first of the stream.
-    if (this.#parts.takesHints) this.#frame.uint(0x10, 1);
+    if (this.#deps.takesHints) this.#frame.uint(0x10, 1);
     this.#unsent = { bytes: 0 };
     // Another node may have taken over the address.
     this.#node = "";
@@ -468,7 +469,7 @@ export class NodeStream {
     const reader = this.#reader;
     reader.open(frame);
     const limit = frame.length;
-    const now = this.#parts.turn.now();
+    const now = this.#deps.turn.now();
     try {
       // The node's name comes after the responses in the frame, so it is read first.
       if (this.#node === "") this.#node = this.#readNodeName(frame);
@@ -479,35 +480,35 @@ export class NodeStream {
           this.#result.read(reader, end);
           this.#settle(now);
           reader.at = end;
-        } else if (key === 0x10) this.#parts.onMapVersion(reader.varint());
+        } else if (key === 0x10) this.#deps.onMapVersion(reader.varint());
         else if (key === 0x18) this.#window = reader.varint();
         else reader.skip(key, limit);
       }
     } catch (error) {
-      this.#end(lostError(this.#address, `cannot decode the response: ${String(error)}`));
+      this.#end(disconnectError(this.#address, `cannot decode the response: ${String(error)}`));
       stream.end();
       return;
     }
-    this.#respondedAt = this.#parts.turn.now();
-    this.#parts.health.answered(this.#address, this.#respondedAt);
+    this.#respondedAt = this.#deps.turn.now();
+    this.#deps.health.recordResponse(this.#address, this.#respondedAt);
     this.#resume();
   }
 
   #isUnreadFull(): boolean {
-    return this.#written - this.#reached >= this.#unreadWindow.size;
+    return this.#written - this.#readPosition >= this.#unreadWindow.size;
   }
 
   #hasRoom(): boolean {
     if (this.#isUnreadFull()) return false;
-    const isPaced = this.#open - this.#waiting.parked >= this.#inFlightLimit;
-    return !isPaced && this.#open < this.#window && this.#unsent.bytes < unsentBytesMax;
+    const isPaced = this.#inFlight - this.#waiting.parked >= this.#inFlightLimit;
+    return !isPaced && this.#inFlight < this.#window && this.#unsent.bytes < unsentBytesMax;
   }
 
   /**
    * How long a response may have waited for this process, judging by late sweeps. If that counted
    * as queueing at the node, a busy client would shrink its windows until the node is idle.
    */
-  #unreadMs({ owner, startedAt }: Attempt, now: number): number {
+  #localDelayMs({ owner, startedAt }: Attempt, now: number): number {
     // If responses are too late anyway, larger windows would only waste the node's time.
     if (now - startedAt < quickMs || now >= owner.deadline) return 0;
     const sinceSweep = now - Math.max(this.#sweptAt, startedAt);
@@ -528,10 +529,10 @@ export class NodeStream {
     while (this.#hasRoom()) {
       const next = this.#backlog.shift();
       if (next === undefined) break;
-      const now = this.#parts.turn.now();
+      const now = this.#deps.turn.now();
       // In a busy process, the last sweep may be long ago.
-      if (next.owner.over || this.#dropIfStale(next, now, false)) continue;
-      next.begin(now);
+      if (next.owner.isDone || this.#dropIfStale(next, now, false)) continue;
+      next.restartTimer(now);
       this.#write(next);
     }
     if (this.#backlog.length > 0) this.#probeIfBlocked();
@@ -561,19 +562,25 @@ export class NodeStream {
     this.#attempts[tag] = undefined;
     attempt.tag = -1;
     this.#freeTags.push(tag);
-    this.#open--;
-    this.#openBytes -= attempt.bytes;
-    this.#waiting.answered(attempt);
-    const unreadMs = this.#unreadMs(attempt, now);
-    this.#adjustLimit(attempt, now - unreadMs);
-    if (attempt.ticket > this.#reached) {
-      const { ticket, ahead, startedAt, timeoutMs } = attempt;
+    this.#inFlight--;
+    this.#inFlightBytes -= attempt.bytes;
+    this.#waiting.onResponse(attempt);
+    const localMs = this.#localDelayMs(attempt, now);
+    this.#adjustLimit(attempt, now - localMs);
+    if (attempt.position > this.#readPosition) {
+      const { position, ahead, startedAt, timeoutMs } = attempt;
       const msMax = Math.max(quickMs, this.#shedder.waitMsMax(timeoutMs, now));
-      this.#unreadWindow.passed(ticket - this.#reached, ahead, now - startedAt, msMax, unreadMs);
-      this.#reached = attempt.ticket;
-      this.#waiting.reached(attempt.ticket);
+      this.#unreadWindow.onCompleted(
+        position - this.#readPosition,
+        ahead,
+        now - startedAt,
+        msMax,
+        localMs,
+      );
+      this.#readPosition = attempt.position;
+      this.#waiting.markAccepted(attempt.position);
     }
-    if (attempt.owner.over) {
+    if (attempt.owner.isDone) {
       attempt.operation.onUndelivered?.(this.#reader, result);
       return;
     }
@@ -583,7 +590,7 @@ export class NodeStream {
       // The stream's credentials are no longer accepted. A new stream uses the application's
       // current ones, and reports an error if those are invalid too.
       const isStale = refusal.code === "UNAUTHENTICATED";
-      attempt.owner.failed(
+      attempt.owner.onFailure(
         attempt,
         isStale ? unsentError(this.#address, refusal.message) : refusal,
       );
@@ -593,10 +600,10 @@ export class NodeStream {
     try {
       read = attempt.operation.read(this.#reader, result, this.#node);
     } catch (error) {
-      attempt.owner.failed(attempt, unreadableError(error));
+      attempt.owner.onFailure(attempt, unreadableError(error));
       return;
     }
-    attempt.owner.answered(attempt, read);
+    attempt.owner.onResponse(attempt, read);
   }
 
   /**
@@ -604,11 +611,12 @@ export class NodeStream {
    * @param never the error for operations that were not sent. Default: an error that says so
    */
   #end(error: unknown, never?: CacheError): void {
-    const failure = error instanceof CacheError ? error : lostError(this.#address, String(error));
+    const failure =
+      error instanceof CacheError ? error : disconnectError(this.#address, String(error));
     this.#stream = undefined;
     this.#unsent = { bytes: 0 };
     if (failureOf(failure)?.kind === "unreachable") {
-      this.#parts.health.unreachable(this.#address, this.#parts.turn.now());
+      this.#deps.health.recordUnreachable(this.#address, this.#deps.turn.now());
     }
     this.#frame.reset();
     this.#frameOperations = 0;
@@ -617,22 +625,22 @@ export class NodeStream {
     this.#attempts = [];
     this.#freeTags.length = 0;
     this.#backlog.clear();
-    this.#open = 0;
-    this.#openBytes = 0;
+    this.#inFlight = 0;
+    this.#inFlightBytes = 0;
     this.#waiting.clear();
     this.#inFlightLimit = initialLimit;
     this.#unreadWindow = new DelayWindow(unreadMin);
-    this.#reached = this.#written;
+    this.#readPosition = this.#written;
     const sent = this.#sent;
     const unsent =
       never ??
       (failure.outcome === "refused" ? failure : unsentError(this.#address, failure.message));
     for (const attempt of attempts) {
-      if (attempt === undefined || attempt.owner.over) continue;
-      attempt.owner.failed(attempt, attempt.ticket > sent ? unsent : failure);
+      if (attempt === undefined || attempt.owner.isDone) continue;
+      attempt.owner.onFailure(attempt, attempt.position > sent ? unsent : failure);
     }
     for (const attempt of backlog) {
-      if (!attempt.owner.over) attempt.owner.failed(attempt, unsent);
+      if (!attempt.owner.isDone) attempt.owner.onFailure(attempt, unsent);
     }
   }
 }
@@ -641,8 +649,8 @@ export class NodeStream {
  * Whether an attempt skips the queue. Repeated writes do, since servers remember their outcomes
  * only for a while. Fills do, since other callers wait for the value.
  */
-function skipsQueue({ operation, isRepetition }: Attempt): boolean {
-  return operation.kind === "fill" || (isRepetition && operation.requestSeq !== 0);
+function skipsQueue({ operation, isRetry }: Attempt): boolean {
+  return operation.kind === "fill" || (isRetry && operation.requestSeq !== 0);
 }
 
 /** Not retried on another node, since the bottleneck is this process. */

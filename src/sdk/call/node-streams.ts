@@ -3,24 +3,24 @@
 
 import { cache } from "../../gen/messages.js";
 import type { Attempt } from "./attempt.js";
-import { NodeStream, type NodeStreamParts, sweepMs } from "./node-stream.js";
+import { NodeStream, type NodeStreamDeps, sweepMs } from "./node-stream.js";
 
 export class NodeStreams {
-  readonly #parts: NodeStreamParts;
+  readonly #deps: NodeStreamDeps;
   readonly #streams = new Map<string, NodeStream>();
   #sweeping = false;
   #closed = false;
 
-  constructor(parts: NodeStreamParts) {
-    this.#parts = parts;
+  constructor(deps: NodeStreamDeps) {
+    this.#deps = deps;
   }
 
-  get areUsed(): boolean {
+  get hasStreams(): boolean {
     return this.#streams.size > 0;
   }
 
   submit(attempt: Attempt): void {
-    this.#streamOf(nameOf(attempt), attempt.address).submit(attempt);
+    this.#streamOf(streamName(attempt), attempt.address).submit(attempt);
     if (!this.#sweeping) this.#sweepSoon();
   }
 
@@ -31,7 +31,7 @@ export class NodeStreams {
 
   /** The number of in-flight operations at a node. */
   openAt(address: string): number {
-    return this.#streams.get(address)?.open ?? 0;
+    return this.#streams.get(address)?.pendingCount ?? 0;
   }
 
   /** Reports near cache hits to a node, if a stream to it is open. */
@@ -41,7 +41,7 @@ export class NodeStreams {
 
   /** Cancels an abandoned attempt. */
   cancel(attempt: Attempt): void {
-    this.#streams.get(nameOf(attempt))?.cancel(attempt);
+    this.#streams.get(streamName(attempt))?.cancel(attempt);
   }
 
   /** Ends all streams. Open attempts fail. */
@@ -53,7 +53,7 @@ export class NodeStreams {
   #streamOf(name: string, address: string): NodeStream {
     let stream = this.#streams.get(name);
     if (stream === undefined) {
-      stream = new NodeStream(address, this.#parts);
+      stream = new NodeStream(address, this.#deps);
       this.#streams.set(name, stream);
     }
     return stream;
@@ -68,10 +68,10 @@ export class NodeStreams {
 
   readonly #sweep = (): void => {
     this.#sweeping = false;
-    const now = this.#parts.turn.now();
+    const now = this.#deps.turn.now();
     let idle = true;
     for (const stream of this.#streams.values()) {
-      if (stream.idle) continue;
+      if (stream.isIdle) continue;
       idle = false;
       stream.sweep(now);
     }
@@ -81,7 +81,7 @@ export class NodeStreams {
 }
 
 /** The stream for an attempt. Small operations would wait behind a large one. */
-function nameOf({ address, operation }: Attempt): string {
+function streamName({ address, operation }: Attempt): string {
   if (operation.hasOwnStream) return `${address} apart`;
   return operation.isLarge ? `${address} large` : address;
 }

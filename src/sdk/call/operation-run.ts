@@ -24,7 +24,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   declare readonly startedAt: number;
   declare readonly deadline: number;
   declare readonly span: CallSpan | undefined;
-  declare over: boolean;
+  declare isDone: boolean;
   declare last: Attempt | undefined;
   declare private readonly resolve: (result: Result) => void;
   declare private readonly reject: (error: CacheError) => void;
@@ -48,7 +48,7 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     this.startedAt = now;
     this.deadline = now + timeoutMs + (operation.waitMs ?? 0);
     this.span = parts.telemetry?.current;
-    this.over = false;
+    this.isDone = false;
     this.last = undefined;
     this.resolve = resolve;
     this.reject = reject;
@@ -61,10 +61,10 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   begin(inFlight?: InFlightWrites): void {
     const { parts, startedAt } = this;
     this.inFlight = inFlight;
-    inFlight?.begun();
+    inFlight?.onStart();
     const { signal } = this.options;
     if (signal !== undefined) this.watchSignal(signal);
-    if (this.over) return;
+    if (this.isDone) return;
     if (parts.reachability.isDown) this.ensureRetries().awaitRecovery();
     else {
       const route = nextRoute(parts, this.operation, noHistory, startedAt);
@@ -77,41 +77,41 @@ export class OperationRun<Result> implements AttemptOwner, Run {
     const timeoutMs = tryTimeout(number, this.parts.settings.tryTimeoutMs);
     const overdueAt = at + timeoutMs + (operation.waitMs ?? 0);
     const attempt = new Attempt(this, operation, route, at, overdueAt);
-    attempt.isRepetition = number > 1;
+    attempt.isRetry = number > 1;
     this.last = attempt;
     return attempt;
   }
 
-  answered({ address }: Attempt, result: unknown): void {
+  onResponse({ address }: Attempt, result: unknown): void {
     const { router, budget, reachability, detours } = this.parts;
     const { slot, anyReplica } = this.operation;
-    this.span?.answeredBy(address);
+    this.span?.recordServer(address);
     // Only a primary's response proves that the region is not partitioned.
     if (reachability.entry !== undefined && !anyReplica) reachability.endPartition();
-    router.answered(slot);
-    this.retries?.answeredBy(address);
+    router.markSettled(slot);
+    this.retries?.onResponse(address);
     // Replica reads take no detour, but must clear an obsolete one before the next partition.
     if (anyReplica && detours?.isEmpty === false) {
-      detours.to(router.primaryAddress(router.shardOf(slot)));
+      detours.relayFor(router.primaryAddress(router.shardOf(slot)));
     }
     this.end();
-    budget.earn();
+    budget.recordSuccess();
     this.resolve(result as Result);
   }
 
-  overdue(attempt: Attempt): void {
-    this.ensureRetries().overdue(attempt);
+  onOverdue(attempt: Attempt): void {
+    this.ensureRetries().onOverdue(attempt);
   }
 
-  failed(attempt: Attempt, failure: CacheError): void {
-    this.ensureRetries().failed(attempt, failure);
+  onFailure(attempt: Attempt, failure: CacheError): void {
+    this.ensureRetries().onFailure(attempt, failure);
   }
 
-  expired(address: string): void {
+  onDeadline(address: string): void {
     this.fail(noResponseError(`${address} did not respond in time`));
   }
 
-  isOvertaken({ epoch: routedBy, overdueAt }: Attempt): boolean {
+  isRouteStale({ epoch: routedBy, overdueAt }: Attempt): boolean {
     if (overdueAt === Number.POSITIVE_INFINITY || routedBy === 0) return false;
     return this.parts.router.epochOf(this.operation.slot) > routedBy;
   }
@@ -126,10 +126,10 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   }
 
   fail(failure: CacheError): void {
-    if (this.over) return;
+    if (this.isDone) return;
     const retries = this.ensureRetries();
     this.end();
-    this.parts.reachability.failed(this.startedAt, failure);
+    this.parts.reachability.recordFailure(this.startedAt, failure);
     this.reject(retries.finalError(failure));
   }
 
@@ -150,12 +150,12 @@ export class OperationRun<Result> implements AttemptOwner, Run {
   }
 
   private end(): void {
-    this.over = true;
+    this.isDone = true;
     const { requestSeq } = this.operation;
     // The request id is never reused, so the servers may drop its deduplication entry.
-    if (requestSeq !== 0) this.parts.identities.conclude(requestSeq);
+    if (requestSeq !== 0) this.parts.identities.complete(requestSeq);
     this.retries?.end();
     this.removeAbortListener?.();
-    this.inFlight?.ended();
+    this.inFlight?.onEnd();
   }
 }

@@ -18,7 +18,7 @@ import {
 import type { Codec } from "../codec.js";
 import type { Key } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
-import { type Keep, nearReplyOf } from "../near/near-reader.js";
+import { type NearStoreCallback, nearReplyOf } from "../near/near-reader.js";
 import type { ItemBytes } from "./item-bytes.js";
 
 export type OperationKind = "get" | "set" | keyof RareRequests;
@@ -72,7 +72,7 @@ export type ReadReply<Value, Result> = (
 ) => Result;
 
 /** The newest state that a session has seen of each slot's shard. */
-export type Seen = {
+export type SessionPositions = {
   /** The token for a read of this slot. */
   tokenOf(slot: Slot): Uint8Array;
   /** The last sequence in the token. */
@@ -87,7 +87,7 @@ export type Seen = {
 
 /** The conditions under which a backup may serve a read, besides those in its fields. */
 export type ReplicaRead = {
-  readonly seen?: Seen | undefined;
+  readonly seen?: SessionPositions | undefined;
   /** For a caller that can load the value; receives GetResponse.load_rate. */
   readonly onLoadRate?: (node: string, perSecond: number) => void;
 };
@@ -96,7 +96,7 @@ export type ReplicaRead = {
 export type ReadExtras<Value> = {
   readonly replicaRead?: ReplicaRead | undefined;
   /** Stores the result in the near cache. */
-  readonly keep?: Keep<Value> | undefined;
+  readonly keep?: NearStoreCallback<Value> | undefined;
   /** See {@link Operation}. */
   readonly spreads?: boolean;
 };
@@ -114,7 +114,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
   readonly #codec: Codec<Value>;
   readonly #result: ReadReply<Value, Result>;
   readonly #replicaRead: ReplicaRead | undefined;
-  readonly #keep: Keep<Value> | undefined;
+  readonly #keep: NearStoreCallback<Value> | undefined;
   readonly #hot: HotNamespace | undefined;
   readonly spreads: boolean;
   /** The session sequence that the first attempt sent. */
@@ -154,8 +154,8 @@ export class GetOperation<Value, Result> implements Operation<Result> {
       this.#replicaRead?.seen?.confirm(this.slot, this.#sentSequence);
     if (!reply.readGet(from, result.end)) return this.#readGenerated(from, result, node);
     if (reply.status !== GetResponse.Status.HIT) return this.#result(reply, undefined, node);
-    if (reply.hotMs !== 0) this.#hot?.learn(this.#fields.key, this.slot, reply);
-    const value = valueIn(from, reply, this.#codec);
+    if (reply.hotMs !== 0) this.#hot?.recordHint(this.#fields.key, this.slot, reply);
+    const value = decodeValue(from, reply, this.#codec);
     this.#keep?.(reply, value, node);
     return this.#result(reply, value, node);
   }
@@ -178,7 +178,7 @@ export class GetOperation<Value, Result> implements Operation<Result> {
     if (full.hotMs !== 0) {
       const isFromReplica = full.servedBy?.role === cache.v1.ServedBy.Role.BACKUP;
       const { hotMs, hot } = full;
-      this.#hot?.learn(this.#fields.key, this.slot, { hotMs, hot, isFromReplica });
+      this.#hot?.recordHint(this.#fields.key, this.slot, { hotMs, hot, isFromReplica });
     }
     if (isHit) this.#keep?.(nearReplyOf(full), value as Value, servedBy);
     return this.#result(reply, value, servedBy);
@@ -203,12 +203,15 @@ export class SetOperation implements Operation<SetResult> {
   readonly requestSeq: number;
   readonly isLarge: boolean;
   readonly #fields: SetFields;
-  readonly #own: Pick<Seen, "note"> | undefined;
+  readonly #ownWrites: Pick<SessionPositions, "note"> | undefined;
 
-  /** @param own records the write for read-your-writes */
-  constructor(fields: SetFields & { readonly item: ItemBytes }, own?: Pick<Seen, "note">) {
+  /** @param ownWrites records the write for read-your-writes */
+  constructor(
+    fields: SetFields & { readonly item: ItemBytes },
+    ownWrites?: Pick<SessionPositions, "note">,
+  ) {
     this.slot = fields.item.slot;
-    this.#own = own;
+    this.#ownWrites = ownWrites;
     this.requestSeq = fields.requestSeq;
     this.isLarge = fields.item.length >= largeBytes;
     this.#fields = fields;
@@ -224,12 +227,12 @@ export class SetOperation implements Operation<SetResult> {
     const { Status } = SetResponse;
     if (reply.readSet(from, result.end)) {
       const { status, version, achieved } = reply;
-      this.#own?.note(this.slot, version);
+      this.#ownWrites?.note(this.slot, version);
       return { stored: status === Status.STORED, version, achieved };
     }
     const full = SetResponse.decode(from.buffer.subarray(result.at, result.end));
     const { status, version, achieved } = full;
-    this.#own?.note(this.slot, version);
+    this.#ownWrites?.note(this.slot, version);
     return { stored: status === Status.STORED, version, achieved };
   }
 }
@@ -282,7 +285,7 @@ export class RareOperation<Kind extends keyof RareRequests, Result> implements O
     const { tag, deadlineMs, epoch, ackedUpTo, trace } = attempt;
     const acked = this.requestSeq === 0 ? {} : { ackedUpTo };
     const request = { [this.kind]: { epoch, ...acked, ...this.#request } };
-    writeGenerated(to, { tag, deadlineMs, ...traced(trace), ...request });
+    writeGenerated(to, { tag, deadlineMs, ...traceField(trace), ...request });
   }
 
   read(from: FrameReader, result: ResultFrame): Result {
@@ -301,7 +304,7 @@ export class RareOperation<Kind extends keyof RareRequests, Result> implements O
 }
 
 /** The value of a hit. @throws any error of the application's codec */
-export function valueIn<Value>(
+export function decodeValue<Value>(
   from: FrameReader,
   { valueAt, valueEnd }: ReplyFrame,
   codec: Codec<Value>,
@@ -311,7 +314,7 @@ export function valueIn<Value>(
   return codec.decodeRange(from.buffer, valueAt, valueEnd);
 }
 
-function traced(trace: TraceContext | undefined): { readonly trace?: Uint8Array } {
+function traceField(trace: TraceContext | undefined): { readonly trace?: Uint8Array } {
   return trace === undefined ? {} : { trace };
 }
 

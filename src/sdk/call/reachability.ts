@@ -6,8 +6,8 @@ import { failureOf, outageError } from "./call-failure.js";
 import type { Detours } from "./detours.js";
 import type { NodeHealth } from "./node-health.js";
 
-export type ReachabilityParts = {
-  readonly health: Pick<NodeHealth, "answeredAt" | "isSuspect" | "silent">;
+export type ReachabilityDeps = {
+  readonly health: Pick<NodeHealth, "respondedAt" | "isSuspect" | "recordTimeout">;
   /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   readonly nodes: {
@@ -20,7 +20,7 @@ export type ReachabilityParts = {
   /** Sends a request to any node. Rejects if none responds. */
   readonly pingAny: () => Promise<unknown>;
   /** Whether this node responds. Resolves within about a second. */
-  readonly answers: (address: string) => Promise<boolean>;
+  readonly ping: (address: string) => Promise<boolean>;
   /** Records a responsive remote node as the relay for the unresponsive ones. */
   readonly detours?: Pick<Detours, "recordDetour">;
 };
@@ -28,16 +28,16 @@ export type ReachabilityParts = {
 /** The part of {@link ClusterReachability} that operations use. */
 export type Reachability = Pick<
   ClusterReachability,
-  "isDown" | "failed" | "entry" | "undecided" | "refused" | "endPartition"
+  "isDown" | "recordFailure" | "entry" | "nextLocalNode" | "recordPartition" | "endPartition"
 >;
 
 /** For a client without a network. */
 export const alwaysReachable: Reachability = {
   isDown: false,
   entry: undefined,
-  undecided: undefined,
-  failed: () => undefined,
-  refused: () => false,
+  nextLocalNode: undefined,
+  recordFailure: () => undefined,
+  recordPartition: () => false,
   endPartition: () => undefined,
 };
 
@@ -53,30 +53,30 @@ const partitionProbeMs = 1000;
 /** Milliseconds for which a node's report of a partition is trusted. */
 const reportTrustedMs = 5000;
 const concurrentProbesMax = 8;
-const longAgo = Number.NEGATIVE_INFINITY;
+const distantPast = Number.NEGATIVE_INFINITY;
 const notSilent = Number.POSITIVE_INFINITY;
 
 export class ClusterReachability {
-  readonly #parts: ReachabilityParts;
+  readonly #deps: ReachabilityDeps;
   #isDown = false;
   /** The start of the earliest operation that has failed since the last response. */
   #silentSince = notSilent;
   #entry: string | undefined;
   /** When each node last reported that it is partitioned. */
   readonly #reportedAt = new Map<string, number>();
-  #remoteProbedAt = longAgo;
+  #remoteProbedAt = distantPast;
   /** When a remote node last responded although the local ones report a partition. */
-  #remoteReachedAt = longAgo;
+  #remoteReachedAt = distantPast;
   #roundRobin = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(parts: ReachabilityParts) {
-    this.#parts = parts;
+  constructor(deps: ReachabilityDeps) {
+    this.#deps = deps;
   }
 
   /** Whether no node responds, so that operations should fail instead of waiting. */
   get isDown(): boolean {
-    if (this.#isDown && this.#parts.health.answeredAt > this.#silentSince) this.#endOutage();
+    if (this.#isDown && this.#deps.health.respondedAt > this.#silentSince) this.#endOutage();
     return this.#isDown;
   }
 
@@ -86,18 +86,18 @@ export class ClusterReachability {
   }
 
   /** A node of the client's region that has not reported a partition yet. */
-  get undecided(): string | undefined {
-    const at = this.#parts.now();
-    return this.#parts.nodes.nearby.find((one) => !this.#isUnusable(one, at));
+  get nextLocalNode(): string | undefined {
+    const at = this.#deps.now();
+    return this.#deps.nodes.nearby.find((one) => !this.#isUnusable(one, at));
   }
 
   /** Records that an operation that began at `startedAt` has failed after all its attempts. */
-  failed(startedAt: number, error: unknown): void {
+  recordFailure(startedAt: number, error: unknown): void {
     const kind = failureOf(error)?.kind;
     if (this.#isDown || kind === undefined || kind === "answered") return;
-    const { health, now } = this.#parts;
-    if (health.answeredAt > this.#silentSince) this.#silentSince = notSilent;
-    if (health.answeredAt >= startedAt) return;
+    const { health, now } = this.#deps;
+    if (health.respondedAt > this.#silentSince) this.#silentSince = notSilent;
+    if (health.respondedAt >= startedAt) return;
     this.#silentSince = Math.min(this.#silentSince, startedAt);
     if (now() - this.#silentSince < outageThresholdMs) return;
     this.#isDown = true;
@@ -109,8 +109,8 @@ export class ClusterReachability {
    * is worth trying. If all local nodes report it, the caller does not wait for remote ones, which
    * are probably unreachable for it too; they are probed in the background.
    */
-  refused(address: string): boolean {
-    const { now, nodes } = this.#parts;
+  recordPartition(address: string): boolean {
+    const { now, nodes } = this.#deps;
     const at = now();
     this.#reportedAt.set(address, at);
     if (this.#entry !== undefined) return true;
@@ -163,7 +163,7 @@ export class ClusterReachability {
 
   async #probeAny(): Promise<void> {
     try {
-      await this.#parts.pingAny();
+      await this.#deps.pingAny();
     } catch (error) {
       if (failureOf(error)?.kind !== "answered") return;
     }
@@ -173,28 +173,28 @@ export class ClusterReachability {
   /** Remote nodes may become reachable for this client before they are for its region's nodes. */
   async #probeNextRemote(): Promise<void> {
     if (this.#entry === undefined) return;
-    const { nodes, answers, now } = this.#parts;
+    const { nodes, ping, now } = this.#deps;
     const others = nodes.elsewhere.length > 0 ? nodes.elsewhere : nodes.addresses;
     const silent = others.filter((one) => !this.#hasReported(one, now()));
     const next = silent[this.#roundRobin++ % Math.max(1, silent.length)];
-    if (next === undefined || !(await answers(next)) || this.#entry === undefined) return;
+    if (next === undefined || !(await ping(next)) || this.#entry === undefined) return;
     this.#recordDetours(next);
-    this.#remoteReached();
+    this.#onRemoteReached();
   }
 
   /** Without this, requests would discover the unreachable nodes one timeout at a time. */
   #probeConcurrently(remote: readonly string[], at: number): void {
     if (at - this.#remoteProbedAt < partitionProbeMs) return;
     this.#remoteProbedAt = at;
-    const { health, answers, now } = this.#parts;
+    const { health, ping, now } = this.#deps;
     let via: string | undefined;
     for (let count = 0; count < Math.min(concurrentProbesMax, remote.length); count++) {
       const address = remote[this.#roundRobin++ % remote.length] ?? "";
-      void answers(address).then((isReachable) => {
+      void ping(address).then((isReachable) => {
         if (isReachable) {
           via ??= address;
-          this.#remoteReached();
-        } else health.silent(address, at, now());
+          this.#onRemoteReached();
+        } else health.recordTimeout(address, at, now());
         if (via !== undefined) this.#recordDetours(via);
       });
     }
@@ -202,27 +202,27 @@ export class ClusterReachability {
 
   /** The next request may come much later, and must not have to find the route again. */
   #recordDetours(via: string): void {
-    const { nodes, health, detours, now } = this.#parts;
+    const { nodes, health, detours, now } = this.#deps;
     for (const one of nodes.elsewhere) {
       if (one !== via && health.isSuspect(one, now())) detours?.recordDetour(one, via);
     }
   }
 
-  #remoteReached(): void {
-    this.#remoteReachedAt = this.#parts.now();
+  #onRemoteReached(): void {
+    this.#remoteReachedAt = this.#deps.now();
     this.endPartition();
   }
 
   #hasReported(address: string, at: number): boolean {
-    return at - (this.#reportedAt.get(address) ?? longAgo) < reportTrustedMs;
+    return at - (this.#reportedAt.get(address) ?? distantPast) < reportTrustedMs;
   }
 
   #isUnusable(address: string, at: number): boolean {
-    return this.#hasReported(address, at) || this.#parts.health.isSuspect(address, at);
+    return this.#hasReported(address, at) || this.#deps.health.isSuspect(address, at);
   }
 }
 
-/** The dependencies of {@link unlessDown}. */
+/** The dependencies of {@link runUnlessDown}. */
 export type GuardParts = {
   readonly reachability: Reachability;
   readonly now: () => number;
@@ -233,7 +233,7 @@ export type GuardParts = {
  * Runs an operation that any node can serve, or fails fast during an outage.
  * @throws {CacheError} NO_PRIMARY during an outage; whatever `run` throws
  */
-export async function unlessDown<Result>(
+export async function runUnlessDown<Result>(
   { reachability, now, sleep }: GuardParts,
   signal: AbortSignal | undefined,
   run: () => Promise<Result>,
@@ -244,7 +244,7 @@ export async function unlessDown<Result>(
   try {
     return await run();
   } catch (error) {
-    reachability.failed(startedAt, error);
+    reachability.recordFailure(startedAt, error);
     throw error;
   }
 }

@@ -35,18 +35,18 @@ export class Retries implements RouteHistory {
   /** When the last attempt must have been accepted by a node. */
   #startBy: number;
   /** The epoch that the last attempt was routed by. */
-  #routedAt: Epoch = epoch(0);
+  #routedEpoch: Epoch = epoch(0);
   #attempts = 0;
   #fannedOut = false;
   /** The number of in-flight attempts. */
-  #open = 0;
+  #inFlight = 0;
   /** All attempts of a blocking operation. */
   #waiting: Attempt[] | undefined;
   /** Whether an attempt may have taken effect. */
-  #uncertain = false;
+  #maybeApplied = false;
   /** The last rejection that indicates a cluster failure, rather than a redirect. */
   #refusal: CacheError | undefined;
-  #next: NodeJS.Timeout | undefined;
+  #timer: NodeJS.Timeout | undefined;
 
   /** @param run an operation with at most one attempt so far */
   constructor(run: Run) {
@@ -54,7 +54,7 @@ export class Retries implements RouteHistory {
     this.#parts = run.parts;
     this.#operation = run.operation;
     this.#startBy = run.deadline - (run.operation.waitMs ?? 0);
-    if (run.last !== undefined) this.#count(run.last);
+    if (run.last !== undefined) this.#track(run.last);
   }
 
   get lastAddress(): string | undefined {
@@ -63,9 +63,9 @@ export class Retries implements RouteHistory {
 
   /** During an outage, waits briefly for recovery before failing. */
   awaitRecovery(): void {
-    this.#next = setTimeout(
+    this.#timer = setTimeout(
       () => {
-        this.#next = undefined;
+        this.#timer = undefined;
         if (this.#parts.reachability.isDown) this.#run.fail(outageError());
         else this.#attempt();
       },
@@ -74,7 +74,7 @@ export class Retries implements RouteHistory {
   }
 
   /** Records a detour through a node that served a request for an unresponsive primary. */
-  answeredBy(address: string): void {
+  onResponse(address: string): void {
     if (this.#attempts < 2 || this.#operation.anyReplica) return;
     const { router, detours } = this.#parts;
     const primary = router.primaryAddress(router.shardOf(this.#operation.slot));
@@ -84,7 +84,7 @@ export class Retries implements RouteHistory {
   }
 
   /** Starts another attempt elsewhere. This one stays open. */
-  overdue(attempt: Attempt): void {
+  onOverdue(attempt: Attempt): void {
     const waited = this.#parts.now() - attempt.startedAt;
     if (this.#waiting !== undefined) this.#discountPause(attempt);
     this.wasPartitioned = false;
@@ -95,13 +95,13 @@ export class Retries implements RouteHistory {
     if (delay !== undefined) this.#schedule(delay, failure);
   }
 
-  failed(attempt: Attempt, failure: CacheError): void {
-    this.#open--;
+  onFailure(attempt: Attempt, failure: CacheError): void {
+    this.#inFlight--;
     if (this.#waiting !== undefined) this.#discountPause(attempt);
-    if (failure.outcome === "indeterminate") this.#uncertain = true;
+    if (failure.outcome === "indeterminate") this.#maybeApplied = true;
     const details = failureOf(failure);
     if (indicatesClusterFailure(failure)) this.#refusal = failure;
-    const learned = details?.shard !== undefined && this.#updateShard(details.shard);
+    const isRedirected = details?.shard !== undefined && this.#updateShard(details.shard);
     this.wasPartitioned = details?.isCutOff === true;
     const isFinal = this.wasPartitioned && !this.#hasDetour() && this.#isIsolatedAt(attempt);
     if (!failure.retryable || details === undefined || isFinal) {
@@ -111,15 +111,15 @@ export class Retries implements RouteHistory {
     const isDisconnected = details.kind === "unreachable" || details.kind === "dropped";
     if (isDisconnected && this.#fanOut(failure, attempt)) return;
     // The attempt that replaced this one is still running.
-    if (isOverdue(attempt) && (this.#open > 0 || this.#next !== undefined)) return;
-    const delay = this.#delayAfter(failure, attempt, learned);
+    if (isOverdue(attempt) && (this.#inFlight > 0 || this.#timer !== undefined)) return;
+    const delay = this.#delayAfter(failure, attempt, isRedirected);
     if (delay !== undefined) this.#schedule(delay, failure);
-    else if (this.#open === 0 && this.#next === undefined) this.#run.fail(failure);
+    else if (this.#inFlight === 0 && this.#timer === undefined) this.#run.fail(failure);
   }
 
   /** Call this when the operation has finished. */
   end(): void {
-    if (this.#next !== undefined) clearTimeout(this.#next);
+    if (this.#timer !== undefined) clearTimeout(this.#timer);
     // Otherwise the node would keep the abandoned request in its wait queue.
     for (const one of this.#waiting ?? []) this.#parts.streams.cancel(one);
   }
@@ -129,7 +129,7 @@ export class Retries implements RouteHistory {
     return finalError(failure, {
       kind: this.#operation.kind,
       attempts: this.#attempts,
-      uncertain: this.#uncertain || this.#open > 0,
+      maybeApplied: this.#maybeApplied || this.#inFlight > 0,
       refusal: failure.retryable && failureOf(failure) ? this.#refusal : undefined,
     });
   }
@@ -140,7 +140,7 @@ export class Retries implements RouteHistory {
 
   /** Whether no other node can help, after one has reported that it is partitioned. */
   #isIsolatedAt({ address }: Attempt): boolean {
-    return this.#parts.reachability.refused(address);
+    return this.#parts.reachability.recordPartition(address);
   }
 
   /**
@@ -154,14 +154,14 @@ export class Retries implements RouteHistory {
     if (this.#fannedOut || at >= this.#lastStart() || !budget.spend(at)) return false;
     this.#fannedOut = true;
     const requested = new Set([attempt.address]);
-    this.#record(attempt.address);
+    this.#markTried(attempt.address);
     // A refusal before sending may end the operation, and then nothing more is sent.
-    for (let count = 0; count < fanOut && !this.#run.over; count++) {
+    for (let count = 0; count < fanOut && !this.#run.isDone; count++) {
       const route = router.route(this.#operation.slot, this.tried, at);
       if (requested.has(route.address) || this.#attempts >= this.#parts.settings.attemptsMax) break;
       if (count === 0) this.#notifyRetry(failure);
       requested.add(route.address);
-      this.#record(route.address);
+      this.#markTried(route.address);
       this.#submit(route, at);
     }
     return requested.size > 1;
@@ -174,14 +174,14 @@ export class Retries implements RouteHistory {
 
   #submit(route: Route, at: number): void {
     const attempt = this.#run.attempt(route, at, this.#attempts + 1);
-    this.#count(attempt);
+    this.#track(attempt);
     this.#parts.streams.submit(attempt);
   }
 
-  #count(attempt: Attempt): void {
-    this.#routedAt = epoch(attempt.route.latestEpoch ?? 0);
+  #track(attempt: Attempt): void {
+    this.#routedEpoch = epoch(attempt.route.latestEpoch ?? 0);
     this.#attempts++;
-    this.#open++;
+    this.#inFlight++;
     if (this.#operation.waitMs === undefined) return;
     this.#waiting ??= [];
     this.#waiting.push(attempt);
@@ -195,30 +195,30 @@ export class Retries implements RouteHistory {
 
   #schedule(delay: number, failure: CacheError): void {
     this.#notifyRetry(failure);
-    if (this.#next !== undefined) return;
+    if (this.#timer !== undefined) return;
     if (delay === 0) {
       this.#attempt();
       return;
     }
-    this.#next = setTimeout(() => {
-      this.#next = undefined;
-      if (!this.#run.over) this.#attempt();
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      if (!this.#run.isDone) this.#attempt();
     }, delay);
   }
 
   #notifyRetry(error: CacheError): void {
     notifyRetry(this.#run.options, error);
-    this.#run.span?.retried(error);
+    this.#run.span?.recordRetry(error);
     this.#parts.events.emit("retry", { operation: this.#operation.kind, error });
   }
 
   /** Milliseconds until the next attempt, or undefined for none. */
-  #delayAfter(failure: CacheError, one: Attempt, learned = false): number | undefined {
+  #delayAfter(failure: CacheError, one: Attempt, isRedirected = false): number | undefined {
     const { budget, backoff, now, settings } = this.#parts;
     const deadline = this.#lastStart();
     const attempt = this.#attempts;
     const { attemptsMax } = settings;
-    if (learned && attempt < attemptsMax) return 0;
+    if (isRedirected && attempt < attemptsMax) return 0;
     // The node is healthy but rate-limits this client, so it is not marked as failed.
     const { retryAfterMs = 0, isShed } = failureOf(failure) ?? {};
     if (retryAfterMs > 0) {
@@ -230,7 +230,7 @@ export class Retries implements RouteHistory {
       if (!budget.spendOnShed()) return undefined;
       return nextDelay({ attempt, attemptsMax, now: now(), deadline }, backoff);
     }
-    this.#record(one.address);
+    this.#markTried(one.address);
     if (attempt >= attemptsMax || now() >= deadline) return undefined;
     if (!budget.spend(now())) {
       return now() + budgetPauseMs < deadline ? budgetPauseMs : undefined;
@@ -241,8 +241,8 @@ export class Retries implements RouteHistory {
   }
 
   /** Marks a node as tried, so that the next attempt goes elsewhere. */
-  #record(address: string): void {
-    this.tried = [...this.tried, { address, epoch: this.#routedAt }];
+  #markTried(address: string): void {
+    this.tried = [...this.tried, { address, epoch: this.#routedEpoch }];
   }
 
   /** When the last attempt may start. */
@@ -253,8 +253,8 @@ export class Retries implements RouteHistory {
   /** Updates the shard map from a rejection. Returns whether it names a new destination. */
   #updateShard(shard: ShardView): boolean {
     const { router, now } = this.#parts;
-    router.learnShard(shard, now());
-    return router.epochOf(this.#operation.slot) > this.#routedAt;
+    router.updateShard(shard, now());
+    return router.epochOf(this.#operation.slot) > this.#routedEpoch;
   }
 }
 

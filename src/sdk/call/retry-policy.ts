@@ -74,7 +74,7 @@ export class RetryBudget {
     return this.#tokens;
   }
 
-  earn(): void {
+  recordSuccess(): void {
     if (this.#tokens < this.#capacity) this.#tokens += this.#earned;
     if (this.#shedTokens < shedRetries.capacity) this.#shedTokens += shedRetries.earned;
   }

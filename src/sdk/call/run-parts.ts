@@ -7,14 +7,14 @@ import type { Events } from "../events.js";
 import type { Route } from "../map/router.js";
 import type { CallSpan, Telemetry } from "../telemetry/telemetry.js";
 import type { Attempt } from "./attempt.js";
-import type { RouteParts } from "./next-route.js";
+import type { RouteDeps } from "./next-route.js";
 import type { NodeStreams } from "./node-streams.js";
 import type { Operation } from "./operation.js";
 import type { BackoffOptions, RetryBudget } from "./retry-policy.js";
 
-export type RunParts = RouteParts & {
+export type RunParts = RouteDeps & {
   readonly streams: Pick<NodeStreams, "submit" | "cancel">;
-  readonly identities: Pick<IdentitySource, "conclude">;
+  readonly identities: Pick<IdentitySource, "complete">;
   readonly budget: RetryBudget;
   readonly events: Pick<Events, "emit">;
   /** Undefined means tracing is off. */
@@ -39,7 +39,7 @@ export type Run = {
   /** The tracing span of the application's call. */
   readonly span: CallSpan | undefined;
   /** Whether the caller has its result. */
-  readonly over: boolean;
+  readonly isDone: boolean;
   /** The latest attempt. */
   readonly last: Attempt | undefined;
   /** Creates an attempt, numbered from 1. The caller submits it. */

@@ -12,11 +12,11 @@ import {
 import { CallCredentials, type ChannelCredentials, Metadata } from "@grpc/grpc-js";
 import { decodeTextFile } from "../../base/saved-text.js";
 import { CacheError } from "../../model/cache-error.js";
-import { certifiedNameOf } from "../../model/certified-name.js";
-import { tokenIn } from "../../model/user.js";
+import { parseCertificateIdentity } from "../../model/certificate-identity.js";
+import { parseToken } from "../../model/user.js";
 import type { DialSecurity } from "../../stream/dialed-stream.js";
 import { channelCredentials } from "../../stream/grpc-stream.js";
-import { certificatesIn, keyPairIn, PemError, type PemText } from "../../tls/pem.js";
+import { PemError, type PemText, parseCertificates, parseKeyPair } from "../../tls/pem.js";
 
 /** TLS options. Each is a PEM string or the path of a PEM file; files are reloaded on connect. */
 export type TlsOptions = {
@@ -37,7 +37,7 @@ export type SecuritySettings = {
 };
 
 /** The contents of the TLS files, including the client's own certificates. */
-type Material = {
+type TlsMaterial = {
   readonly texts: string;
   readonly context: SecureContext;
   readonly chain: readonly X509Certificate[];
@@ -48,13 +48,13 @@ const rereadMs = 1000;
 /** The credentials of one client. */
 export class SecureChannels {
   readonly #settings: SecuritySettings;
-  #read: Material;
+  #material: TlsMaterial;
   #readAt = 0;
 
   /** @throws {CacheError} INVALID_ARGUMENT when a file is missing or malformed */
   constructor(settings: SecuritySettings) {
     this.#settings = settings;
-    this.#read = contextOf(settings.tls);
+    this.#material = loadMaterial(settings.tls);
   }
 
   /** Credentials for one gRPC channel to "host:port". */
@@ -71,7 +71,7 @@ export class SecureChannels {
       secureContext: this.#context(),
       // A node certificate is valid at any address, since node addresses can change.
       checkServerIdentity: (_name, certificate) => {
-        const named = certifiedNameOf(certificate.subjectaltname ?? "", 0);
+        const named = parseCertificateIdentity(certificate.subjectaltname ?? "", 0);
         return named?.kind === "node" ? undefined : checkServerIdentity(host, certificate);
       },
     };
@@ -79,9 +79,9 @@ export class SecureChannels {
 
   /** The client certificate for a new connection, cached for up to a second. */
   certificate(): X509Certificate | undefined {
-    const hasOne = this.#read.chain.length > 0;
+    const hasOne = this.#material.chain.length > 0;
     if (hasOne && performance.now() - this.#readAt >= rereadMs) this.#context();
-    return this.#read.chain[0];
+    return this.#material.chain[0];
   }
 
   /** The authorization header, if there is a token. @throws {Error} when its source fails */
@@ -96,18 +96,18 @@ export class SecureChannels {
   #context(): SecureContext {
     this.#readAt = performance.now();
     try {
-      const read = contextOf(this.#settings.tls, this.#read);
-      if (isValidNow(read) || !isValidNow(this.#read)) this.#read = read;
+      const read = loadMaterial(this.#settings.tls, this.#material);
+      if (isValidNow(read) || !isValidNow(this.#material)) this.#material = read;
     } catch {
       // The files were valid at startup, and are probably being replaced.
     }
-    return this.#read.context;
+    return this.#material.context;
   }
 }
 
 function authorizationOf(source: TokenSource): string {
   // Validated here, because the error for an invalid header would contain the token.
-  const token = tokenIn(typeof source === "string" ? source : source());
+  const token = parseToken(typeof source === "string" ? source : source());
   if (token === undefined) throw invalid("the token function did not return a Holdfast token");
   return `Bearer ${token}`;
 }
@@ -124,28 +124,29 @@ function withToken(source: TokenSource): CallCredentials {
   });
 }
 
-function isValidNow({ chain }: Material): boolean {
+function isValidNow({ chain }: TlsMaterial): boolean {
   const now = Date.now();
   return chain.every((one) => Date.parse(one.validFrom) <= now && now < Date.parse(one.validTo));
 }
 
-function contextOf({ ca, cert, key }: TlsOptions, before?: Material): Material {
+function loadMaterial({ ca, cert, key }: TlsOptions, before?: TlsMaterial): TlsMaterial {
   const read = { ca: pem("ca", ca), cert: pem("cert", cert), key: pem("key", key) };
   const texts = JSON.stringify(read);
   if (before?.texts === texts) return before;
   try {
-    const { chain, key: own } = read.cert && read.key ? keyPairIn(read.cert, read.key) : {};
+    const { chain, key: privateKey } =
+      read.cert && read.key ? parseKeyPair(read.cert, read.key) : {};
     const context = createSecureContext({
-      ca: read.ca === undefined ? [...rootCertificates] : certificatesIn(read.ca).map(String),
+      ca: read.ca === undefined ? [...rootCertificates] : parseCertificates(read.ca).map(String),
       ...(chain && { cert: chain.map(String).join("") }),
-      ...(own && { key: own.export({ type: "pkcs8", format: "pem" }) }),
+      ...(privateKey && { key: privateKey.export({ type: "pkcs8", format: "pem" }) }),
       minVersion: "TLSv1.2",
     });
     return { texts, context, chain: chain ?? [] };
   } catch (error) {
     if (error instanceof PemError) throw invalid(error.message);
-    const why = error instanceof Error ? error.message : String(error);
-    throw invalid(`tls: the certificates or the key cannot be used: ${why}`);
+    const reason = error instanceof Error ? error.message : String(error);
+    throw invalid(`tls: the certificates or the key cannot be used: ${reason}`);
   }
 }
 

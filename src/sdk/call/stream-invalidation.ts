@@ -24,7 +24,7 @@ export function invalidateOnStream(
   if (signal?.aborted) return Promise.reject(abortedBeforeStartError(signal));
   return new Promise((resolve, reject) => {
     const end = (): void => {
-      owner.over = true;
+      owner.isDone = true;
       stopListening?.();
     };
     const fail = (error: CacheError): void => {
@@ -33,15 +33,15 @@ export function invalidateOnStream(
     };
     const owner = {
       deadline: now + timeoutMs,
-      over: false,
-      answered: (_: Attempt, response: unknown): void => {
+      isDone: false,
+      onResponse: (_: Attempt, response: unknown): void => {
         end();
         resolve(response as cache.v1.InvalidateResponse);
       },
-      failed: (_: Attempt, error: CacheError) => fail(error),
-      expired: () => fail(noResponseError(`${address} did not respond in time`)),
-      overdue: () => undefined,
-      isOvertaken: () => false,
+      onFailure: (_: Attempt, error: CacheError) => fail(error),
+      onDeadline: () => fail(noResponseError(`${address} did not respond in time`)),
+      onOverdue: () => undefined,
+      isRouteStale: () => false,
     };
     const route = { address, epoch: 0, settled: true };
     const operation = operationOf(invalidate, timeoutMs);

@@ -29,7 +29,7 @@ export class Turn {
   }
 
   /** Like {@link now}, but always reads the clock. */
-  refreshed(): number {
+  freshNow(): number {
     if (this.#isOpen) this.#time = performance.now();
     return this.now();
   }

@@ -16,7 +16,7 @@ export type UnaryMethod<Request, Reply> = {
 
 export type CallPool = Pick<
   ChannelPool,
-  "channel" | "trackCall" | "ended" | "isClosed" | "headers"
+  "channel" | "trackCall" | "untrackCall" | "isClosed" | "headers"
 >;
 
 export type CallTarget = {
@@ -55,7 +55,7 @@ export function callUnary<Request, Reply>(
         { deadline: Date.now() + Math.max(1, Math.ceil(target.timeoutMs)) },
         (error, reply) => {
           signal?.removeEventListener("abort", onAbort);
-          pool.ended(call);
+          pool.untrackCall(call);
           if (error !== null) {
             const closed = pool.isClosed ? closedError() : undefined;
             const failure = closed ?? errorOfCall(error, address);

@@ -16,7 +16,7 @@ import type { ChannelPool } from "./channel-pool.js";
 import { Identities, type Identity } from "./identities.js";
 import type { NodeHealth } from "./node-health.js";
 
-export type VerifiedPoolParts = {
+export type VerifiedPoolDeps = {
   /** This pool takes ownership of it. */
   readonly pool: ChannelPool;
   readonly endpoints: readonly string[];
@@ -39,7 +39,7 @@ type Route = { readonly target: Target; readonly headers?: Readonly<Record<strin
 type Search = {
   readonly target: Promise<Target>;
   /** Like the target, but fails after {@link holdMs} at an address that has never worked. */
-  readonly prompt: Promise<Target>;
+  readonly timeLimited: Promise<Target>;
 };
 
 /** Milliseconds without a response from an advertised address until the endpoints are tried. */
@@ -57,7 +57,7 @@ const healthCheckPath = "/grpc.health.v1.Health/Check";
 export class VerifiedPool {
   /** Used to query the cluster id at the configured endpoints. */
   readonly unverified: ChannelPool;
-  readonly #parts: VerifiedPoolParts;
+  readonly #deps: VerifiedPoolDeps;
   readonly #identities: Identities;
   readonly #clients = new Map<string, Client>();
   readonly #searches = new Map<string, Search>();
@@ -71,10 +71,10 @@ export class VerifiedPool {
   #isSingleChannel = false;
   #recheck: NodeJS.Timeout | undefined;
 
-  constructor(parts: VerifiedPoolParts) {
-    this.#parts = parts;
-    this.unverified = parts.pool;
-    this.#identities = new Identities(parts.pool);
+  constructor(deps: VerifiedPoolDeps) {
+    this.#deps = deps;
+    this.unverified = deps.pool;
+    this.#identities = new Identities(deps.pool);
   }
 
   /**
@@ -105,7 +105,7 @@ export class VerifiedPool {
     const stream = new BufferedStream(() => this.#streams.delete(stream));
     this.#streams.set(stream, address);
     const channel = (): Client => this.channel(address);
-    void this.#search(address).prompt.then((target) => {
+    void this.#search(address).timeLimited.then((target) => {
       if (typeof target !== "string") stream.fail(target);
       else if (pool.isClosed) stream.end();
       else
@@ -117,15 +117,15 @@ export class VerifiedPool {
   }
 
   /** Call with every map. @param isOtherCluster whether the client has switched clusters */
-  follow(isOtherCluster: boolean): void {
-    const { health, endpointsOnly } = this.#parts;
+  onMapChange(isOtherCluster: boolean): void {
+    const { health, endpointsOnly } = this.#deps;
     if (isOtherCluster) {
       for (const address of [...health.excluded]) health.include(address);
       for (const state of [this.#aliases, this.#verified, this.#foreign]) state.clear();
       for (const stream of this.#streams.keys()) stream.end();
     }
     if (!endpointsOnly) return;
-    for (const address of this.#untried()) {
+    for (const address of this.#untriedAddresses()) {
       this.#exclude(address);
       this.#search(address);
     }
@@ -135,7 +135,7 @@ export class VerifiedPool {
   forget(address: string): void {
     const states = [this.#clients, this.#aliases, this.#verified, this.#foreign];
     for (const state of states) state.delete(address);
-    this.#parts.health.include(address);
+    this.#deps.health.include(address);
     this.unverified.forget(address);
   }
 
@@ -151,8 +151,8 @@ export class VerifiedPool {
     this.unverified.trackCall(call);
   }
 
-  ended(call: { cancel(): void }): void {
-    this.unverified.ended(call);
+  untrackCall(call: { cancel(): void }): void {
+    this.unverified.untrackCall(call);
   }
 
   close(): void {
@@ -167,7 +167,7 @@ export class VerifiedPool {
   async #isSameCluster(target: string, reportedId: string): Promise<boolean> {
     const found =
       reportedId === "" ? await this.#identities.refresh(target) : { clusterId: reportedId };
-    return "clusterId" in found && found.clusterId === this.#parts.map().clusterId;
+    return "clusterId" in found && found.clusterId === this.#deps.map().clusterId;
   }
 
   #clientOf(address: string, close: () => void): Client {
@@ -199,17 +199,17 @@ export class VerifiedPool {
   async #routeOf(address: string, method: string): Promise<Route> {
     const isForNode = relayedPaths.has(method);
     // Only the shard map associates an address with a node id.
-    if (isForNode && this.#isTrusted(address)) await this.#parts.refresh();
+    if (isForNode && this.#isTrusted(address)) await this.#deps.refresh();
     const search = this.#search(address);
-    const prompt = await search.prompt;
-    if (isForNode && typeof prompt === "string") return this.#routeToNode(address, prompt);
-    const isFinal = typeof prompt === "string" || this.isClosed;
-    if (isFinal || (!isForNode && method !== healthCheckPath)) return { target: prompt };
+    const found = await search.timeLimited;
+    if (isForNode && typeof found === "string") return this.#routeToNode(address, found);
+    const isFinal = typeof found === "string" || this.isClosed;
+    if (isFinal || (!isForNode && method !== healthCheckPath)) return { target: found };
     // Operators need the Raft status of a node that has lost its state, and it changes nothing.
     if (method === statusPath && this.#identityAt(address)?.clusterId === "")
       return { target: address };
     // In an ordinary outage, all clients would make the endpoints dial the dead node.
-    const mayRelay = isForNode && this.#parts.health.excluded.has(address);
+    const mayRelay = isForNode && this.#deps.health.excluded.has(address);
     const node = mayRelay ? this.#nodesAt(address)[0] : undefined;
     const relays = node === undefined ? [] : this.#endpointsWith((identity) => identity.relays);
     const target = await firstAddress([search.target, ...relays]);
@@ -222,27 +222,27 @@ export class VerifiedPool {
   async #routeToNode(address: string, target: string): Promise<Route> {
     const [node] = this.#nodesAt(address);
     if (node === undefined || this.isClosed) return { target };
-    const identity = this.#identities.of(target) ?? (await this.#identities.query(target));
+    const identity = this.#identities.get(target) ?? (await this.#identities.query(target));
     if (!("node" in identity)) return { target: identity };
-    const isWanted = (one: Identity): boolean => this.#nodesAt(address).includes(one.node);
-    if (isWanted(identity)) return { target };
+    const isTargetNode = (one: Identity): boolean => this.#nodesAt(address).includes(one.node);
+    if (isTargetNode(identity)) return { target };
     // A direct endpoint also works for callers whose requests are not relayed.
-    const wrong = unsentCloseStatus(
+    const mismatch = unsentCloseStatus(
       `the address leads to node ${identity.node} instead of ${node}`,
     );
-    const own = firstAddress([Promise.resolve(wrong), ...this.#endpointsWith(isWanted)]);
+    const own = firstAddress([Promise.resolve(mismatch), ...this.#endpointsWith(isTargetNode)]);
     const found = await (identity.relays ? Promise.race([own, pause(directMs)]) : own);
-    if (typeof found === "string" || !identity.relays) return { target: found ?? wrong };
+    if (typeof found === "string" || !identity.relays) return { target: found ?? mismatch };
     return { target, headers: { [relayHeader]: node } };
   }
 
   #isEndpoint(address: string): boolean {
-    return this.#parts.endpoints.includes(address);
+    return this.#deps.endpoints.includes(address);
   }
 
   /** Until a cluster id is known, the endpoints define the cluster. */
   #isTrusted(address: string): boolean {
-    return this.#parts.map().clusterId === "" && this.#isEndpoint(address);
+    return this.#deps.map().clusterId === "" && this.#isEndpoint(address);
   }
 
   /** Whether the current connection to `target` may carry this call for `address`. */
@@ -251,26 +251,26 @@ export class VerifiedPool {
     // The Raft status names its node, and is needed when there is no map.
     if (this.#isTrusted(address)) return !isForNode || method === statusPath;
     const identity = this.#identityAt(target);
-    if (identity?.clusterId !== this.#parts.map().clusterId) return false;
+    if (identity?.clusterId !== this.#deps.map().clusterId) return false;
     if (target === address && !isForNode) return true;
     const nodes = this.#nodesAt(address);
     return nodes.includes(identity.node) || (target === address && nodes.length === 0);
   }
 
   #identityAt(address: string): Identity | undefined {
-    const isAllowed = !this.#parts.endpointsOnly || this.#isEndpoint(address);
-    return isAllowed ? this.#identities.of(address) : undefined;
+    const isAllowed = !this.#deps.endpointsOnly || this.#isEndpoint(address);
+    return isAllowed ? this.#identities.get(address) : undefined;
   }
 
   /** The ids of the nodes that advertise this address. */
   #nodesAt(address: string): string[] {
-    const nodes = [...this.#parts.map().nodes.values()];
+    const nodes = [...this.#deps.map().nodes.values()];
     return nodes.flatMap((one) => (one.address === address && one.state !== "GONE" ? one.id : []));
   }
 
   /** Advertised addresses that have not been tried yet. */
-  #untried(): string[] {
-    const { map, health } = this.#parts;
+  #untriedAddresses(): string[] {
+    const { map, health } = this.#deps;
     return [...map().nodes.values()].flatMap(({ address, state }) => {
       const isTried = this.#verified.has(address) || this.#aliases.has(address);
       const isExcluded = state === "GONE" || address === "" || health.excluded.has(address);
@@ -286,24 +286,24 @@ export class VerifiedPool {
     const target = this.#find(address).then((found) => {
       clearTimeout(timer);
       this.#searches.delete(address);
-      const { health, now } = this.#parts;
+      const { health, now } = this.#deps;
       // An error of this cluster, such as UNAUTHENTICATED, does not mean that the address is wrong.
       if (typeof found !== "string") {
-        if (found.error === undefined) this.#failed(address);
-      } else if (health.include(address)) health.answered(address, now());
+        if (found.error === undefined) this.#onFailure(address);
+      } else if (health.include(address)) health.recordResponse(address, now());
       return found;
     });
     const late = new Promise<Target>((resolve) => {
       const giveUp = (): void => {
         if (this.#searches.get(address) !== search || this.#isReliable(address)) return;
-        this.#failed(address);
+        this.#onFailure(address);
         resolve(unsentCloseStatus("it does not respond"));
       };
       // After an event loop stall, read any pending response first.
-      const waitMs = this.#parts.health.excluded.has(address) ? 0 : holdMs;
+      const waitMs = this.#deps.health.excluded.has(address) ? 0 : holdMs;
       timer = setTimeout(() => setImmediate(giveUp), waitMs).unref();
     });
-    const search = { target, prompt: Promise.race([target, late]) };
+    const search = { target, timeLimited: Promise.race([target, late]) };
     this.#searches.set(address, search);
     return search;
   }
@@ -315,22 +315,22 @@ export class VerifiedPool {
     );
   }
 
-  #failed(address: string): void {
+  #onFailure(address: string): void {
     if (this.isClosed) return;
-    const { health, now } = this.#parts;
+    const { health, now } = this.#deps;
     if (this.#isReliable(address)) {
-      health.unreachable(address, now());
+      health.recordUnreachable(address, now());
       return;
     }
     this.#exclude(address);
     // The other advertised addresses probably fail too. Check them now, before calls time out on
     // each.
     if (this.#isSingleChannel || health.excluded.size > 1) return;
-    for (const other of this.#untried()) this.#search(other);
+    for (const other of this.#untriedAddresses()) this.#search(other);
   }
 
   #exclude(address: string): void {
-    this.#parts.health.exclude(address);
+    this.#deps.health.exclude(address);
     this.#recheckLater();
   }
 
@@ -338,21 +338,21 @@ export class VerifiedPool {
     if (this.#recheck !== undefined || this.isClosed) return;
     this.#recheck = setTimeout(() => {
       this.#recheck = undefined;
-      const addresses = [...this.#parts.health.excluded, ...this.#aliases.keys()];
+      const addresses = [...this.#deps.health.excluded, ...this.#aliases.keys()];
       for (const address of addresses) this.#search(address);
       if (addresses.length > 0) this.#recheckLater();
     }, recheckMs).unref();
   }
 
   async #find(address: string): Promise<Target> {
-    const { map, refresh, endpointsOnly } = this.#parts;
-    if (this.#isEndpoint(address)) return this.#direct(address);
+    const { map, refresh, endpointsOnly } = this.#deps;
+    if (this.#isEndpoint(address)) return this.#tryDirect(address);
     if (map().clusterId === "") await refresh();
     const direct = endpointsOnly
       ? Promise.resolve(
           unsentCloseStatus("it is not a configured endpoint, and endpointsOnly is set"),
         )
-      : this.#direct(address);
+      : this.#tryDirect(address);
     // An endpoint may be a load balancer, so the node's own address is preferred.
     const early = await Promise.race([direct, this.#aliases.has(address) || pause(directMs)]);
     if (typeof early === "string") return early;
@@ -368,16 +368,15 @@ export class VerifiedPool {
 
   /** For each endpoint: its address, if it belongs to this cluster and passes the test. */
   #endpointsWith(test: (identity: Identity) => boolean): Promise<Target>[] {
-    return this.#parts.endpoints.map(async (endpoint) => {
+    return this.#deps.endpoints.map(async (endpoint) => {
       const identity = await this.#identities.query(endpoint);
-      const isSameCluster =
-        "node" in identity && identity.clusterId === this.#parts.map().clusterId;
+      const isSameCluster = "node" in identity && identity.clusterId === this.#deps.map().clusterId;
       return isSameCluster && test(identity) ? endpoint : unsentCloseStatus("another node");
     });
   }
 
-  async #direct(address: string): Promise<Target> {
-    const { map, now, refresh } = this.#parts;
+  async #tryDirect(address: string): Promise<Target> {
+    const { map, now, refresh } = this.#deps;
     const recent = this.#foreign.get(address);
     const isRecent = recent !== undefined && now() < recent.until;
     const identity = isRecent ? recent.identity : await this.#identities.query(address);

@@ -24,10 +24,10 @@ export class WaitingCallers {
   }
 
   /** Records that the node has read the stream up to this position. */
-  reached(ticket: number): void {
+  markAccepted(position: number): void {
     for (;;) {
       const attempt = this.#unaccepted.at(0);
-      if (attempt === undefined || attempt.ticket > ticket) return;
+      if (attempt === undefined || attempt.position > position) return;
       this.#unaccepted.shift();
       if (attempt.tag < 0) continue;
       attempt.isParked = true;
@@ -36,7 +36,7 @@ export class WaitingCallers {
   }
 
   /** Call this when any operation on the stream gets a response. */
-  answered(attempt: Attempt): void {
+  onResponse(attempt: Attempt): void {
     if (attempt.isParked) this.#parked--;
   }
 

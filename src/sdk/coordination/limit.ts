@@ -4,9 +4,9 @@
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { RareOperation } from "../call/operation.js";
-import { type CallOptions, callNames } from "../call-options.js";
+import { type CallOptions, callOptionNames } from "../call-options.js";
 import { checkedInteger, durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
-import { type Names, warnUnknownOptions } from "../unknown-options.js";
+import { type OptionNames, warnUnknownOptions } from "../unknown-options.js";
 import type { RequestSender } from "./request-sender.js";
 
 /** Options of `limit`. */
@@ -31,7 +31,12 @@ export type LimitResult = {
   readonly resetMs: number;
 };
 
-const limitNames: Names<LimitOptions> = { ...callNames, max: true, per: true, cost: true };
+const limitNames: OptionNames<LimitOptions> = {
+  ...callOptionNames,
+  max: true,
+  per: true,
+  cost: true,
+};
 
 export function consumeRateLimit(
   sender: RequestSender,

@@ -5,13 +5,13 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { CacheError } from "../../model/cache-error.js";
-import { longPlaceMs, shortQueueMax } from "../../model/coordination/lock-queue.js";
+import { longQueueTtlMs, shortQueueMax } from "../../model/coordination/lock-queue.js";
 import { limits } from "../../model/limits.js";
 import { isAccessError } from "../access-errors.js";
 import { RareOperation } from "../call/operation.js";
 import { type CallOptions, checkCallOptions } from "../call-options.js";
 import { durationOf, type Key, keyBytes, slotOfKey } from "../item-fields.js";
-import { type Names, warnUnknownOptions } from "../unknown-options.js";
+import { type OptionNames, warnUnknownOptions } from "../unknown-options.js";
 import type { RequestSender } from "./request-sender.js";
 
 /** Options of `lock`. Durations are milliseconds, or strings such as "10s". */
@@ -38,7 +38,7 @@ export type Held = {
   readonly signal: AbortSignal;
 };
 
-const names: Names<LockOptions> = { ttl: true, wait: true, signal: true };
+const optionNames: OptionNames<LockOptions> = { ttl: true, wait: true, signal: true };
 const defaultTtlMs = 10_000;
 const ttlMsMin = 1000;
 const defaultWaitMs = 60_000;
@@ -64,7 +64,7 @@ export type LockSettings = {
 /** @throws {CacheError} INVALID_ARGUMENT when an option is malformed */
 export function lockSettings(options: LockOptions): LockSettings {
   checkCallOptions(options);
-  warnUnknownOptions("lock", options, names);
+  warnUnknownOptions("lock", options, optionNames);
   const { ttl, wait, signal } = options;
   return {
     ttlMs: durationOf("ttl", ttl ?? defaultTtlMs, ttlMsMin, limits.ttlMsMax),
@@ -81,7 +81,7 @@ export class LockCall {
   /** Short, because every change of the lock replicates the names of all waiters. */
   readonly #owner = randomBytes(12).toString("base64url");
   /** The `performance.now()` time until which the lock is certainly held. */
-  #until = 0;
+  #heldUntil = 0;
 
   constructor(sender: RequestSender, key: Key, settings: LockSettings) {
     this.#sender = sender;
@@ -108,7 +108,7 @@ export class LockCall {
     try {
       const result = await work({ fence, signal: aborted });
       lost.signal.throwIfAborted();
-      if (performance.now() > this.#until) throw lostError(this.#key);
+      if (performance.now() > this.#heldUntil) throw lostError(this.#key);
       return result;
     } catch (error) {
       // Libraries report an aborted signal with errors of their own.
@@ -132,7 +132,7 @@ export class LockCall {
       for (const pace = new QueueRate(); ; ) {
         const requestedAt = performance.now();
         const response = await this.#attempt(deadline);
-        this.#until = requestedAt + ttlMs * driftFactor;
+        this.#heldUntil = requestedAt + ttlMs * driftFactor;
         // After a slow response, little of the TTL is left. Another request renews it.
         const isFresh = performance.now() - requestedAt < ttlMs / 3;
         if (response.fence > 0 && (isFresh || performance.now() > deadline)) return response.fence;
@@ -152,7 +152,7 @@ export class LockCall {
   async #awaitTurn(before: Reply, deadline: number, pace: QueueRate): Promise<void> {
     const { signal } = this.#settings;
     const requestedAt = performance.now();
-    const blockMs = before.ahead > shortQueueMax ? longPlaceMs : waiterTtlMs / 2 + pauseMsMax;
+    const blockMs = before.ahead > shortQueueMax ? longQueueTtlMs : waiterTtlMs / 2 + pauseMsMax;
     const { ahead, heldMs } = await this.#attempt(deadline, blockMs);
     if (ahead === 0) return;
     // Earlier releases and FakeCache respond at once, so this becomes polling. Callers far back in
@@ -189,12 +189,12 @@ export class LockCall {
   async #keepAlive(lost: AbortController, ended: AbortSignal): Promise<void> {
     const { ttlMs } = this.#settings;
     let denial: CacheError | undefined;
-    const lose = (): void => lost.abort(lostError(this.#key, denial));
+    const onLost = (): void => lost.abort(lostError(this.#key, denial));
     let timer: NodeJS.Timeout | undefined;
     const arm = (): void => {
       clearTimeout(timer);
-      const leftMs = Math.max(0, this.#until - performance.now());
-      timer = leftMs > timerMsMax ? setTimeout(arm, timerMsMax) : setTimeout(lose, leftMs);
+      const leftMs = Math.max(0, this.#heldUntil - performance.now());
+      timer = leftMs > timerMsMax ? setTimeout(arm, timerMsMax) : setTimeout(onLost, leftMs);
     };
     arm();
     const defaultMs = Math.min(ttlMs / 3, timerMsMax);
@@ -203,12 +203,14 @@ export class LockCall {
       if (ended.aborted || lost.signal.aborted) break;
       const requestedAt = performance.now();
       try {
-        const timeoutMs = Math.ceil(Math.max(1, Math.min(waiterTtlMs, this.#until - requestedAt)));
+        const timeoutMs = Math.ceil(
+          Math.max(1, Math.min(waiterTtlMs, this.#heldUntil - requestedAt)),
+        );
         const { fence } = await this.#request(renew, { timeoutMs });
         pauseMs = defaultMs;
         denial = undefined;
-        if (fence === 0) lose();
-        this.#until = requestedAt + ttlMs * driftFactor;
+        if (fence === 0) onLost();
+        this.#heldUntil = requestedAt + ttlMs * driftFactor;
         if (fence > 0 && !lost.signal.aborted) arm();
       } catch (error) {
         // The lock is held until the timer fires, so a later renewal may still succeed.
@@ -248,18 +250,18 @@ export class LockCall {
 
 /** Estimates how fast the queue moves, so that a waiter polls just before its turn. */
 class QueueRate {
-  #eachMs = pauseMsMin;
+  #msPerWaiter = pauseMsMin;
   #before = { ahead: 0, at: 0 };
 
   /** @param ahead the current number of callers ahead */
   pauseMs(ahead: number): number {
     const at = performance.now();
     const moved = this.#before.ahead - ahead;
-    const seenMs = Math.min(this.#eachMs, (at - this.#before.at) / moved);
-    const nextMs = moved > 0 ? seenMs / 2 : this.#eachMs * 1.5;
-    this.#eachMs = Math.max(pauseMsMin, Math.min(pauseMsMax, nextMs));
+    const seenMs = Math.min(this.#msPerWaiter, (at - this.#before.at) / moved);
+    const nextMs = moved > 0 ? seenMs / 2 : this.#msPerWaiter * 1.5;
+    this.#msPerWaiter = Math.max(pauseMsMin, Math.min(pauseMsMax, nextMs));
     this.#before = { ahead, at };
-    return this.#eachMs * Math.max(1, ahead);
+    return this.#msPerWaiter * Math.max(1, ahead);
   }
 }
 

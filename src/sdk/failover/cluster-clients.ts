@@ -6,19 +6,19 @@ import { alwaysReachable } from "../call/reachability.js";
 import type { Codec } from "../codec.js";
 import { Fallback } from "../load/fallback.js";
 import { SeenSlots } from "../map/seen-slots.js";
-import { NamespaceClient, type NamespaceParts } from "../namespace-client.js";
+import { NamespaceClient, type NamespaceDeps } from "../namespace-client.js";
 import type { RegionFailover } from "./region-failover.js";
 
 /** Caches the variant of a client's components that behaves as during an outage. */
-const offlineParts = new WeakMap<NamespaceParts, NamespaceParts>();
+const offlineParts = new WeakMap<NamespaceDeps, NamespaceDeps>();
 
-function offline(parts: NamespaceParts): NamespaceParts {
-  const cached = offlineParts.get(parts);
+function toOffline(deps: NamespaceDeps): NamespaceDeps {
+  const cached = offlineParts.get(deps);
   if (cached !== undefined) return cached;
   const reachability = { ...alwaysReachable, isDown: true };
-  const fallback = new Fallback(parts.fallback);
-  const created = { ...parts, reachability, fallback, near: undefined, hot: undefined };
-  offlineParts.set(parts, created);
+  const fallback = new Fallback(deps.fallback);
+  const created = { ...deps, reachability, fallback, near: undefined, hot: undefined };
+  offlineParts.set(deps, created);
   return created;
 }
 
@@ -38,7 +38,7 @@ export class ClusterClients<Value> {
     this.#seen = seen;
   }
 
-  of(cluster: number): NamespaceClient<Value> {
+  clientFor(cluster: number): NamespaceClient<Value> {
     if (this.#switches !== this.#failover.switches) this.#clients = [];
     this.#switches = this.#failover.switches;
     this.#clients[cluster] ??= this.#create(cluster);
@@ -51,7 +51,7 @@ export class ClusterClients<Value> {
   get bypass(): NamespaceClient<Value> {
     const { changes } = this.#failover;
     if (this.#bypass?.changes !== changes) {
-      const parts = offline(this.#failover.cluster(0).access.parts);
+      const parts = toOffline(this.#failover.cluster(0).access.parts);
       this.#bypass = { client: new NamespaceClient(this.#name, this.#codec, parts), changes };
     }
     return this.#bypass.client;

@@ -9,16 +9,16 @@ export const probeTimeoutMs = 1250;
 const outageMs = 2200;
 const stableMs = 5000;
 
-const longAgo = Number.NEGATIVE_INFINITY;
+const distantPast = Number.NEGATIVE_INFINITY;
 const never = Number.POSITIVE_INFINITY;
 
 export class ClusterHealth {
   isProbing = false;
   /** When the latest probe began. All probe timestamps are start times. */
-  probedAt = longAgo;
+  probedAt = distantPast;
   /** When a node last responded to one of the application's requests. */
-  lastContactAt = longAgo;
-  #servingAt = longAgo;
+  lastContactAt = distantPast;
+  #servingAt = distantPast;
   #servingSince = never;
   #failingSince = never;
   /** Consecutive failed probes. */
@@ -41,11 +41,11 @@ export class ClusterHealth {
   }
 
   /** Whether this cluster is up while the other is down, which rules out a client-side fault. */
-  outlives(other: ClusterHealth): boolean {
+  isHealthierThan(other: ClusterHealth): boolean {
     return !this.isSuspect && this.#servingAt > other.#failingSince;
   }
 
-  probed(result: ProbeResult, now: number): void {
+  recordProbe(result: ProbeResult, now: number): void {
     const at = this.probedAt;
     this.isProbing = false;
     if (result === "serving") {

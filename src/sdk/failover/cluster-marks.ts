@@ -5,7 +5,7 @@
 export { earliestStamp } from "../../model/sequence.js";
 
 /** A shard reaches this sequence number after 262,144 changes of its primary. */
-const span = 2 ** 50;
+const sequenceSpan = 2 ** 50;
 
 /** The highest mark is left for {@link unconditionalStamp}. */
 export const fallbacksMax = 6;
@@ -17,14 +17,14 @@ export const unconditionalStamp = Number.MAX_SAFE_INTEGER;
 export const replacesValue: unique symbol = Symbol.for("holdfast.replacesValue");
 
 /** 0 means "none" in every cluster. */
-export function marked(sequence: number, cluster: number): number {
-  return sequence === 0 ? 0 : sequence + cluster * span;
+export function addClusterMark(sequence: number, cluster: number): number {
+  return sequence === 0 ? 0 : sequence + cluster * sequenceSpan;
 }
 
-export function unmarked(number: number): number {
-  return number % span;
+export function stripClusterMark(number: number): number {
+  return number % sequenceSpan;
 }
 
 export function clusterOf(number: number): number {
-  return Math.floor(number / span);
+  return Math.floor(number / sequenceSpan);
 }

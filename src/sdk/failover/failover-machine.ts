@@ -43,7 +43,7 @@ type Cluster = {
   caughtUpTo: readonly number[];
 };
 
-/** The driver calls `ready` at least this often. */
+/** The driver calls `dueTasks` at least this often. */
 export const failoverTickMs = 100;
 const defaultBytesMax = 16 * 1024 * 1024;
 /** Milliseconds between requests to one cluster. */
@@ -64,7 +64,7 @@ export class FailoverMachine {
       measuredAt: Number.NEGATIVE_INFINITY,
       caughtUpTo: [],
     }));
-    this.#active = this.#at(0);
+    this.#active = this.#clusterAt(0);
   }
 
   get active(): number {
@@ -78,7 +78,7 @@ export class FailoverMachine {
     keys: () => readonly string[],
     now: number,
   ): "serve" | "wait" | "bypass" {
-    const { missing, number } = this.#at(cluster);
+    const { missing, number } = this.#clusterAt(cluster);
     // ⚑ failover-repeats-first
     if (missing.blocks(namespace, keys)) return "wait";
     const droppedAt = missing.droppedAt(namespace);
@@ -90,7 +90,7 @@ export class FailoverMachine {
    * active one any longer.
    * @param isForwarded whether the cluster has certainly logged it for its links
    */
-  changed(cluster: number, change: Change, isForwarded: boolean, now: number): void {
+  recordChange(cluster: number, change: Change, isForwarded: boolean, now: number): void {
     for (const { number, missing } of this.#clusters) {
       if (number !== cluster) missing.add(change, isForwarded ? cluster : undefined, now);
     }
@@ -98,32 +98,32 @@ export class FailoverMachine {
 
   /** Records when a cluster last responded to the application. */
   recordContact(cluster: number, at: number): void {
-    this.#at(cluster).health.lastContactAt = at;
+    this.#clusterAt(cluster).health.lastContactAt = at;
   }
 
-  probed(cluster: number, result: ProbeResult, now: number): void {
-    this.#at(cluster).health.probed(result, now);
+  onProbeResult(cluster: number, result: ProbeResult, now: number): void {
+    this.#clusterAt(cluster).health.recordProbe(result, now);
   }
 
   /** @param lags of every source and namespace in use; undefined means the request failed */
-  measured(number: number, lags: readonly LinkLag[] | undefined): void {
-    const cluster = this.#at(number);
+  onLagMeasured(number: number, lags: readonly LinkLag[] | undefined): void {
+    const cluster = this.#clusterAt(number);
     const { missing, measuredAt } = cluster;
     cluster.isMeasuring = false;
     if (lags === undefined) return;
     for (const one of lags) missing.confirm(one.source, one.namespace, measuredAt - one.lagMs);
     cluster.caughtUpTo = this.#clusters.map((_, source) => {
-      const own = lags.filter((one) => one.source === source);
-      return measuredAt - Math.max(0, ...own.map(({ lagMs }) => lagMs));
+      const fromSource = lags.filter((one) => one.source === source);
+      return measuredAt - Math.max(0, ...fromSource.map(({ lagMs }) => lagMs));
     });
   }
 
-  replayed(cluster: number, replay: ChangeReplay, isApplied: boolean, now: number): void {
-    this.#at(cluster).missing.replayed(replay, isApplied, now);
+  onReplayDone(cluster: number, replay: ChangeReplay, isApplied: boolean, now: number): void {
+    this.#clusterAt(cluster).missing.onReplayDone(replay, isApplied, now);
   }
 
   /** The work that is due. Call it after every report, and after `access` has returned `wait`. */
-  ready(now: number): FailoverTask[] {
+  dueTasks(now: number): FailoverTask[] {
     const tasks = this.#switch();
     for (const one of this.#clusters) {
       const { health, number: cluster } = one;
@@ -148,7 +148,7 @@ export class FailoverMachine {
   #switch(): FailoverTask[] {
     const { health, number: from } = this.#active;
     const next = this.#clusters.find((one) => {
-      return health.isDown ? one.health.outlives(health) : this.#mayReturnTo(one);
+      return health.isDown ? one.health.isHealthierThan(health) : this.#mayReturnTo(one);
     });
     if (next === undefined) return [];
     this.#active = next;
@@ -177,7 +177,7 @@ export class FailoverMachine {
     return (isUrgent || sinceMs >= intervals.relaxed) && missing.awaitsLink;
   }
 
-  #at(number: number): Cluster {
+  #clusterAt(number: number): Cluster {
     return this.#clusters[number] as Cluster;
   }
 }

@@ -9,7 +9,7 @@ import { type CallOptions, checkCallOptions, noOptions } from "../call-options.j
 import type { Codec } from "../codec.js";
 import type { LimitOptions, LimitResult } from "../coordination/limit.js";
 import type { InvalidateOptions } from "../invalidator.js";
-import { checkedKey, copyKey, type Key, listOf, tagList } from "../item-fields.js";
+import { checkedArray, checkedKey, copyKey, type Key, tagList } from "../item-fields.js";
 import type { KeysOptions } from "../key-scanner.js";
 import { DeclinedLoad } from "../load/declined-load.js";
 import {
@@ -18,7 +18,7 @@ import {
   loadSettings,
   type ManyLoader,
 } from "../load/load-options.js";
-import { unchanged } from "../load/loads.js";
+import { originalIfUnchanged } from "../load/loads.js";
 import type { Lookup } from "../lookup.js";
 import type { NamespaceRules } from "../map/namespace-rules.js";
 import type { SeenSlots } from "../map/seen-slots.js";
@@ -33,39 +33,39 @@ import type { SetOptions, WriteOptions } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
 import {
   hitCount,
-  hitsOf,
   hitTotal,
+  lookupHitCount,
+  type WatchedDeps,
   WatchedNamespace,
-  type WatchedParts,
 } from "../telemetry/watched-namespace.js";
 import { ClusterClients } from "./cluster-clients.js";
-import { earliestStamp, marked } from "./cluster-marks.js";
+import { addClusterMark, earliestStamp } from "./cluster-marks.js";
 import {
   deletesOldValue,
-  type Frozen,
-  frozenCodec,
-  frozenEntry,
+  type EncodedValue,
+  encodeEntry,
   isChange,
   isForwardedSet,
-  markedResult,
+  markVersion,
   notStored,
-  optionsIn,
+  preEncodedCodec,
+  translateOptions,
 } from "./linked-sets.js";
 import type { Change } from "./missing-changes.js";
 import type { LinkedCall, Placement, RegionFailover } from "./region-failover.js";
 
-export type ClientParts = WatchedParts & { readonly failover?: RegionFailover | undefined };
+export type ClientDeps = WatchedDeps & { readonly failover?: RegionFailover | undefined };
 
 /** The client that an application gets for a namespace. */
 export function namespaceClient<Value>(
   name: string,
   codec: Codec<Value>,
-  parts: ClientParts,
+  deps: ClientDeps,
   seen?: SeenSlots,
 ): NamespaceClient<Value> {
-  const { failover } = parts;
-  if (failover === undefined) return new WatchedNamespace(name, codec, parts, seen);
-  return new FailoverNamespace(name, codec, { parts, failover }, seen);
+  const { failover } = deps;
+  if (failover === undefined) return new WatchedNamespace(name, codec, deps, seen);
+  return new FailoverNamespace(name, codec, { parts: deps, failover }, seen);
 }
 
 type Call<Result> = Pick<LinkedCall<Result>, "send" | "write" | "mayBypass"> & {
@@ -75,78 +75,78 @@ type Call<Result> = Pick<LinkedCall<Result>, "send" | "write" | "mayBypass"> & {
 };
 
 class FailoverNamespace<Value> extends WatchedNamespace<Value> {
-  readonly #parts: WatchedParts;
+  readonly #deps: WatchedDeps;
   readonly #failover: RegionFailover;
   readonly #codec: Codec<Value>;
   readonly #clients: ClusterClients<Value>;
-  readonly #setters: ClusterClients<Frozen>;
+  readonly #setters: ClusterClients<EncodedValue>;
   readonly #isSession: boolean;
 
   constructor(
     name: string,
     codec: Codec<Value>,
-    { parts, failover }: { readonly parts: WatchedParts; readonly failover: RegionFailover },
+    { parts, failover }: { readonly parts: WatchedDeps; readonly failover: RegionFailover },
     seen: SeenSlots | undefined,
   ) {
     super(name, codec, parts, seen);
-    this.#parts = parts;
+    this.#deps = parts;
     this.#failover = failover;
     this.#codec = codec;
     this.#clients = new ClusterClients(failover, name, codec, seen);
-    this.#setters = new ClusterClients(failover, name, frozenCodec, seen);
+    this.#setters = new ClusterClients(failover, name, preEncodedCodec, seen);
     this.#isSession = seen !== undefined;
   }
 
   /** @internal */
   override get rules(): NamespaceRules | undefined {
-    return this.#clients.of(this.#failover.clusterFor(this.name)).rules;
+    return this.#clients.clientFor(this.#failover.clusterFor(this.name)).rules;
   }
 
-  override async get(given: Key, options: GetOptions = noOptions): Promise<Value | undefined> {
-    if (!this.#isLinked()) return super.get(given, options);
-    const key = copyKey(given);
+  override async get(input: Key, options: GetOptions = noOptions): Promise<Value | undefined> {
+    if (!this.#isLinked()) return super.get(input, options);
+    const key = copyKey(input);
     const send = (at: Placement) =>
       at.isBypassed
         ? Promise.resolve(undefined)
-        : this.#clientAt(at).get(key, this.#read(options, at));
+        : this.#clientAt(at).get(key, this.#readOptions(options, at));
     return this.#run("get", options, { keys: [key], send, hits: hitCount });
   }
 
-  override async lookup(given: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
-    if (!this.#isLinked()) return super.lookup(given, options);
-    const key = copyKey(given);
+  override async lookup(input: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
+    if (!this.#isLinked()) return super.lookup(input, options);
+    const key = copyKey(input);
     const send = async (at: Placement): Promise<Lookup<Value>> => {
-      const found = await this.#clientAt(at).lookup(key, this.#read(options, at));
-      if (found.status === "HIT" && !at.isBypassed) return markedResult(found, at.cluster);
+      const found = await this.#clientAt(at).lookup(key, this.#readOptions(options, at));
+      if (found.status === "HIT" && !at.isBypassed) return markVersion(found, at.cluster);
       const stamp = found.status === "HIT" ? found.version : found.loadStamp;
-      const loadStamp = marked(stamp || earliestStamp, at.cluster);
+      const loadStamp = addClusterMark(stamp || earliestStamp, at.cluster);
       return { status: "MISS", loadStamp, node: found.node };
     };
-    return this.#run("lookup", options, { keys: [key], send, hits: hitsOf });
+    return this.#run("lookup", options, { keys: [key], send, hits: lookupHitCount });
   }
 
   override async getMany(
-    given: readonly Key[],
+    input: readonly Key[],
     options: GetOptions = noOptions,
   ): Promise<(Value | undefined)[]> {
-    if (!this.#isLinked()) return super.getMany(given, options);
-    const keys = listOf("keys", given).map(copyKey);
+    if (!this.#isLinked()) return super.getMany(input, options);
+    const keys = checkedArray("keys", input).map(copyKey);
     const send = async (at: Placement) =>
       at.isBypassed
         ? keys.map(() => undefined)
-        : this.#clientAt(at).getMany(keys, this.#read(options, at));
+        : this.#clientAt(at).getMany(keys, this.#readOptions(options, at));
     return this.#run("getMany", options, { keys, isList: true, send, hits: hitTotal });
   }
 
   override async getOrLoad(
-    given: Key,
+    input: Key,
     loader: Loader<Value>,
     options: LoadOptions<Value> = noOptions,
   ): Promise<Value | undefined> {
     if (!this.#isLinked() || typeof loader !== "function") {
-      return super.getOrLoad(given, loader, options);
+      return super.getOrLoad(input, loader, options);
     }
-    const key = copyKey(given);
+    const key = copyKey(input);
     let hits = 1;
     const send = (at: Placement) => {
       const pinned: Loader<Value> = (context) => {
@@ -154,20 +154,20 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
         hits = 0;
         return loader(context);
       };
-      return this.#loading(at, options).getOrLoad(key, pinned, options);
+      return this.#clientForLoad(at, options).getOrLoad(key, pinned, options);
     };
     return this.#load("getOrLoad", options, { keys: [key], send, hits: () => hits });
   }
 
   override async getOrLoadMany<Name extends Key>(
-    given: readonly Name[],
+    input: readonly Name[],
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value> = noOptions,
   ): Promise<(Value | undefined)[]> {
     if (!this.#isLinked() || typeof loader !== "function") {
-      return super.getOrLoadMany(given, loader, options);
+      return super.getOrLoadMany(input, loader, options);
     }
-    const keys = listOf("keys", given).map(copyKey) as Name[];
+    const keys = checkedArray("keys", input).map(copyKey) as Name[];
     let hits = keys.length;
     const send = (at: Placement) => {
       const pinned: ManyLoader<Name, Value> = (missing, context) => {
@@ -175,26 +175,29 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
         hits -= missing.length;
         return loader(missing, context);
       };
-      const originals = keys.map((key, index) => unchanged(given[index], key));
-      return this.#loading(at, options).getOrLoadMany(originals, pinned, options);
+      const originals = keys.map((key, index) => originalIfUnchanged(input[index], key));
+      return this.#clientForLoad(at, options).getOrLoadMany(originals, pinned, options);
     };
     return this.#load("getOrLoadMany", options, { keys, isList: true, send, hits: () => hits });
   }
 
   override async set(
-    given: Key,
+    input: Key,
     value: Value,
     options: SetOptions = noOptions,
   ): Promise<SetResult> {
-    if (!this.#isLinked()) return super.set(given, value, options);
-    const [key, encoded] = [copyKey(given), new StoredForm(this.#codec, value)];
+    if (!this.#isLinked()) return super.set(input, value, options);
+    const [key, encoded] = [copyKey(input), new StoredForm(this.#codec, value)];
     const send = async (at: Placement): Promise<SetResult | CacheError> => {
-      const own = optionsIn(at.cluster, withTimeout(options, at));
-      if (own === undefined) return notStored;
+      const callOptions = translateOptions(at.cluster, withTimeout(options, at));
+      if (callOptions === undefined) return notStored;
       try {
-        return markedResult(await this.#setters.of(at.cluster).set(key, encoded, own), at.cluster);
+        return markVersion(
+          await this.#setters.clientFor(at.cluster).set(key, encoded, callOptions),
+          at.cluster,
+        );
       } catch (error) {
-        if (deletesOldValue(own, error)) return error as CacheError;
+        if (deletesOldValue(callOptions, error)) return error as CacheError;
         throw error;
       }
     };
@@ -203,7 +206,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       isForwarded: (link, result) => link === "writes" && isForwardedSet(options, result),
     };
     const call = { keys: [key], send, write };
-    return this.#watched("set", { keys: call.keys }, async () => {
+    return this.#instrument("set", { keys: call.keys }, async () => {
       const result = await this.#send(options, call);
       if (result instanceof CacheError) throw result;
       return result;
@@ -218,15 +221,15 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     if (!this.#isLinked() || !isIterable || typeof entries === "string") {
       return super.setMany(entries, options);
     }
-    const all = [...entries].map((entry) => frozenEntry(this.#codec, entry));
+    const all = [...entries].map((entry) => encodeEntry(this.#codec, entry));
     const pairs = all.map(({ pair }) => pair);
     const send = async (at: Placement): Promise<(SetResult | CacheError)[]> => {
-      const own = optionsIn(at.cluster, withTimeout(options, at));
-      if (own === undefined) return pairs.map(() => notStored);
-      const results = await this.#setters.of(at.cluster).setMany(pairs, own);
-      return results.map((it) => (it instanceof CacheError ? it : markedResult(it, at.cluster)));
+      const callOptions = translateOptions(at.cluster, withTimeout(options, at));
+      if (callOptions === undefined) return pairs.map(() => notStored);
+      const results = await this.#setters.clientFor(at.cluster).setMany(pairs, callOptions);
+      return results.map((it) => (it instanceof CacheError ? it : markVersion(it, at.cluster)));
     };
-    const keysOf = (some: typeof all): Key[] => some.flatMap(({ key }) => key ?? []);
+    const keysOf = (subset: typeof all): Key[] => subset.flatMap(({ key }) => key ?? []);
     const write: Call<(SetResult | CacheError)[]>["write"] = {
       change: (results) =>
         this.#keyChange(keysOf(all.filter((_, at) => isChange(options, results?.[at])))),
@@ -237,17 +240,17 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     return running.catch((error: CacheError) => pairs.map(() => error));
   }
 
-  override async delete(given: Key, options: CallOptions = noOptions): Promise<boolean> {
-    if (!this.#isLinked()) return super.delete(given, options);
-    const key = copyKey(given);
+  override async delete(input: Key, options: CallOptions = noOptions): Promise<boolean> {
+    if (!this.#isLinked()) return super.delete(input, options);
+    const key = copyKey(input);
     const send = (at: Placement) => this.#clientAt(at).delete(key, withTimeout(options, at));
     const write = { change: () => this.#keyChange([key]), isForwarded: () => true };
     return this.#run("delete", options, { keys: [key], send, write });
   }
 
-  override async touch(given: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
-    if (!this.#isLinked()) return super.touch(given, options);
-    const key = copyKey(given);
+  override async touch(input: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
+    if (!this.#isLinked()) return super.touch(input, options);
+    const key = copyKey(input);
     // The bypass ends when the old values have expired, so it must not renew them.
     const send = async (at: Placement) =>
       at.isBypassed
@@ -257,15 +260,15 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   }
 
   override async increment(
-    given: Key,
+    input: Key,
     delta?: number,
     options: WriteOptions & { readonly initial?: number | undefined } = noOptions,
   ): Promise<IncrementResult> {
-    if (!this.#isLinked()) return super.increment(given, delta, options);
-    const key = copyKey(given);
+    if (!this.#isLinked()) return super.increment(input, delta, options);
+    const key = copyKey(input);
     const send = async (at: Placement): Promise<IncrementResult> => {
       if (at.isBypassed) throw bypassError(this.name);
-      return markedResult(
+      return markVersion(
         await this.#clientAt(at).increment(key, delta, withTimeout(options, at)),
         at.cluster,
       );
@@ -276,31 +279,31 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   }
 
   /** Counters are local to each cluster, so there is no change to replay. */
-  override async limit(given: Key, options: LimitOptions): Promise<LimitResult> {
-    if (!this.#isLinked() || !options) return super.limit(given, options);
-    const key = copyKey(given);
+  override async limit(input: Key, options: LimitOptions): Promise<LimitResult> {
+    if (!this.#isLinked() || !options) return super.limit(input, options);
+    const key = copyKey(input);
     const send = (at: Placement) => this.#clientAt(at).limit(key, withTimeout(options, at));
     return this.#send(options, { keys: [key], send });
   }
 
   override async invalidateKeys(
-    given: readonly Key[],
+    input: readonly Key[],
     options: InvalidateOptions = noOptions,
   ): Promise<Receipt> {
-    if (!this.#isLinked()) return super.invalidateKeys(given, options);
-    const keys = listOf("keys", given).map(copyKey);
+    if (!this.#isLinked()) return super.invalidateKeys(input, options);
+    const keys = checkedArray("keys", input).map(copyKey);
     const send = (at: Placement) =>
       this.#clientAt(at).invalidateKeys(keys, withTimeout(options, at));
-    const write = this.#invalidation("keys", keys.map(nameOf), options);
+    const write = this.#invalidation("keys", keys.map(latin1Key), options);
     return this.#run("invalidateKeys", options, { keys, isList: true, send, write });
   }
 
   override async invalidateTags(
-    given: readonly string[],
+    input: readonly string[],
     options: InvalidateOptions = noOptions,
   ): Promise<Receipt> {
-    if (!this.#isLinked()) return super.invalidateTags(given, options);
-    const tags = [...tagList(given, Number.POSITIVE_INFINITY)];
+    if (!this.#isLinked()) return super.invalidateTags(input, options);
+    const tags = [...tagList(input, Number.POSITIVE_INFINITY)];
     const send = (at: Placement) =>
       this.#clientAt(at).invalidateTags(tags, withTimeout(options, at));
     const write = this.#invalidation("tags", tags, options);
@@ -316,7 +319,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
 
   /** A scan stays in the cluster in which it began. */
   override keys(options?: KeysOptions): AsyncGenerator<Key, void, undefined> {
-    return this.#clients.of(this.#failover.clusterFor(this.name)).keys(options);
+    return this.#clients.clientFor(this.#failover.clusterFor(this.name)).keys(options);
   }
 
   #isLinked(): boolean {
@@ -324,24 +327,24 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   }
 
   #clientAt({ cluster }: Placement): NamespaceClient<Value> {
-    return this.#clients.of(cluster);
+    return this.#clients.clientFor(cluster);
   }
 
-  #loading(at: Placement, { strict, signal }: LoadOptions<Value>): NamespaceClient<Value> {
+  #clientForLoad(at: Placement, { strict, signal }: LoadOptions<Value>): NamespaceClient<Value> {
     if (!at.isBypassed) return this.#clientAt(at);
     if (strict && !signal?.aborted) throw bypassError(this.name);
     return this.#clients.bypass;
   }
 
   /** A session has no positions in a fallback cluster, so it reads from the primaries there. */
-  #read(options: GetOptions, at: Placement): GetOptions {
-    const own = withTimeout(options, at);
-    if (!this.#isSession || at.cluster === 0) return own;
-    return { ...own, readMode: "linearizable", maxStalenessMs: undefined };
+  #readOptions(options: GetOptions, at: Placement): GetOptions {
+    const callOptions = withTimeout(options, at);
+    if (!this.#isSession || at.cluster === 0) return callOptions;
+    return { ...callOptions, readMode: "linearizable", maxStalenessMs: undefined };
   }
 
   #keyChange(keys: readonly Key[]): Change {
-    return { namespace: this.name, kind: "keys", names: keys.map(nameOf), soft: false };
+    return { namespace: this.name, kind: "keys", names: keys.map(latin1Key), soft: false };
   }
 
   #invalidation(kind: Change["kind"], names: readonly string[], options: InvalidateOptions) {
@@ -354,7 +357,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     options: LoadOptions<Value>,
     call: Call<Result>,
   ): Promise<Result> {
-    const timeoutMs = Math.min(loadSettings(options).hardMs, this.#parts.settings.timeoutMs);
+    const timeoutMs = Math.min(loadSettings(options).hardMs, this.#deps.settings.timeoutMs);
     return this.#run(
       operation,
       { timeoutMs, signal: options.signal },
@@ -363,28 +366,28 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   }
 
   #run<Result>(operation: string, options: CallOptions, call: Call<Result>): Promise<Result> {
-    return this.#watched(operation, call, () => this.#send(options, call));
+    return this.#instrument(operation, call, () => this.#send(options, call));
   }
 
-  #watched<Result>(
+  #instrument<Result>(
     operation: string,
     { keys, isList, hits }: Pick<Call<Result>, "keys" | "isList" | "hits">,
     run: () => Promise<Result>,
   ): Promise<Result> {
-    const { watch } = this.#parts;
-    if (!watch.isOn) return run();
+    const { watch } = this.#deps;
+    if (!watch.isEnabled) return run();
     const call = { operation, namespace: this.name, keys: isList ? keys.length : undefined };
     return watch.watch(call, run, hits);
   }
 
   async #send<Result>(options: CallOptions, call: Call<Result>): Promise<Result> {
     checkCallOptions(options);
-    const { settings, inFlight } = this.#parts;
+    const { settings, inFlight } = this.#deps;
     const { timeoutMs = settings.timeoutMs, signal } = options;
     const { send, write, mayBypass } = call;
     let names: readonly string[] | undefined;
     const keys = (): readonly string[] => {
-      names ??= call.keys.map(nameOf);
+      names ??= call.keys.map(latin1Key);
       return names;
     };
     const namespace = this.name;
@@ -402,7 +405,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   }
 }
 
-function nameOf(key: Key): string {
+function latin1Key(key: Key): string {
   const { buffer, byteOffset, length } = checkedKey(key);
   // A flat copy: the application's string may be a slice that keeps a much larger one alive.
   return Buffer.from(buffer, byteOffset, length).toString("latin1");

@@ -9,15 +9,15 @@ import { type CallPool, callUnary } from "../call/unary-call.js";
 import { bytes } from "../codec.js";
 import { healthCheck } from "../map/measured-region.js";
 import type { ClusterMap } from "../map/shard-view.js";
-import { NamespaceClient, type NamespaceParts } from "../namespace-client.js";
+import { NamespaceClient, type NamespaceDeps } from "../namespace-client.js";
 import { type ProbeResult, probeTimeoutMs } from "./cluster-health.js";
 import type { Change } from "./missing-changes.js";
 
 /** The parts of the client of one cluster. */
 export type ClusterAccess = {
-  readonly parts: NamespaceParts;
+  readonly parts: NamespaceDeps;
   readonly pool: CallPool;
-  readonly health: Pick<NodeHealth, "answeredAt">;
+  readonly health: Pick<NodeHealth, "respondedAt">;
   readonly admin: Pick<AdminClient, "incomingLinks">;
   /** Fetches the shard map and subscribes to its changes. */
   readonly open: (timeoutMs: number) => Promise<void>;
@@ -35,7 +35,7 @@ export class LinkedCluster {
   /** Writes that were retried in another cluster, but may still take effect here. */
   abandonedWrites = 0;
   /** The node that the last probe found ready. */
-  #ready: string | undefined;
+  #lastReadyNode: string | undefined;
   #failedOpens = 0;
   #hasWarned = false;
 
@@ -68,12 +68,12 @@ export class LinkedCluster {
     try {
       if (this.map.clusterId === "") await open(probeTimeoutMs);
       const all = parts.router.addresses;
-      const last = all.indexOf(this.#ready ?? "");
+      const last = all.indexOf(this.#lastReadyNode ?? "");
       const first = last < 0 ? Math.floor(Math.random() * all.length) : last;
       const addresses = [...all.slice(first), ...all.slice(0, first)];
       // Every node gets at least half of the time, however many before it are stalled.
       const timing = { hedgeMs: probeTimeoutMs / 2 / all.length, timeoutMs: probeTimeoutMs };
-      this.#ready = await queryPeers(query, { addresses, now: parts.now, ...timing });
+      this.#lastReadyNode = await queryPeers(query, { addresses, now: parts.now, ...timing });
       return this.abandonedWrites > 0 ? "unready" : "serving";
     } catch (error) {
       // A wrong address or CA looks like an outage that began before the client started.
@@ -87,8 +87,8 @@ export class LinkedCluster {
   async lags(): Promise<(clusterId: string, namespace: string) => number> {
     const links = await this.access.admin.incomingLinks({ timeoutMs: requestMs });
     return (clusterId, namespace) => {
-      const own = links.filter((link) => link.clusterId === clusterId);
-      const lags = own.map(({ caughtUpMs }) => caughtUpMs[namespace]);
+      const fromSource = links.filter((link) => link.clusterId === clusterId);
+      const lags = fromSource.map(({ caughtUpMs }) => caughtUpMs[namespace]);
       return Math.min(...lags.filter((ms) => typeof ms === "number"));
     };
   }
@@ -106,7 +106,7 @@ export class LinkedCluster {
       await items.invalidateKeys(keys, options);
     } else await items.invalidateTags(kind === "tags" ? names : [fenceTag], options);
     if (kind !== "fence") return;
-    for (const near of [parts.near, parts.hot?.namespace(namespace).own]) {
+    for (const near of [parts.near, parts.hot?.namespace(namespace).hotCache]) {
       near?.table.invalidate(near.table.namespace(namespace), []);
     }
   }

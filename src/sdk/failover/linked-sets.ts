@@ -8,22 +8,28 @@ import { isUnstorable } from "../old-value.js";
 import type { SetOptions } from "../set-fields.js";
 import { hasCondition } from "../set-fields.js";
 import { StoredForm } from "../stored-form.js";
-import { clusterOf, marked, replacesValue, unconditionalStamp, unmarked } from "./cluster-marks.js";
+import {
+  addClusterMark,
+  clusterOf,
+  replacesValue,
+  stripClusterMark,
+  unconditionalStamp,
+} from "./cluster-marks.js";
 
 /** Sends a value as it was encoded at the time of the call. Only writes use it. */
-export const frozenCodec: Codec<Frozen> = {
+export const preEncodedCodec: Codec<EncodedValue> = {
   encode: (form) => form.bytes,
   decode: (bytes) => ({ bytes }),
 };
-export type Frozen = Pick<StoredForm<unknown>, "bytes">;
+export type EncodedValue = Pick<StoredForm<unknown>, "bytes">;
 
 export const notStored: SetResult = Object.freeze({ stored: false, version: 0, achieved: 0 });
 
 /** An entry of `setMany`. A malformed one has no `key`, and is left for that method to report. */
-export function frozenEntry<Value>(
+export function encodeEntry<Value>(
   codec: Codec<Value>,
   entry: readonly [Key, Value],
-): { readonly pair: readonly [Key, Frozen]; readonly key?: Key } {
+): { readonly pair: readonly [Key, EncodedValue]; readonly key?: Key } {
   if (!Array.isArray(entry)) return { pair: entry as never };
   const value = new StoredForm(codec, entry[1]);
   try {
@@ -38,15 +44,15 @@ export function frozenEntry<Value>(
 /**
  * Translates versions and load stamps for a cluster; undefined means they are from another cluster.
  */
-export function optionsIn(cluster: number, options: SetOptions): SetOptions | undefined {
-  let own = options;
+export function translateOptions(cluster: number, options: SetOptions): SetOptions | undefined {
+  let translated = options;
   for (const name of ["loadStamp", "ifVersion"] as const) {
     const number = options[name] ?? 0;
     if (!Number.isSafeInteger(number) || number <= 0 || number === unconditionalStamp) continue;
     if (clusterOf(number) !== cluster) return undefined;
-    if (cluster > 0) own = { ...own, [name]: unmarked(number) };
+    if (cluster > 0) translated = { ...translated, [name]: stripClusterMark(number) };
   }
-  return own;
+  return translated;
 }
 
 /** Whether a set has changed its key although it fails with this error. */
@@ -69,9 +75,9 @@ export function isForwardedSet(options: SetOptions, result: SetResult | CacheErr
   return result.stored || !isChange(options, result);
 }
 
-export function markedResult<Result extends { readonly version: number }>(
+export function markVersion<Result extends { readonly version: number }>(
   result: Result,
   cluster: number,
 ): Result {
-  return cluster === 0 ? result : { ...result, version: marked(result.version, cluster) };
+  return cluster === 0 ? result : { ...result, version: addClusterMark(result.version, cluster) };
 }

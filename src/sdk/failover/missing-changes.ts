@@ -33,7 +33,7 @@ export type ChangeReplay = {
   readonly times: ReadonlyMap<string, number>;
 };
 
-const longAgo = Number.NEGATIVE_INFINITY;
+const distantPast = Number.NEGATIVE_INFINITY;
 /** The heap memory of a name besides its characters. */
 const nameOverheadBytes = 64;
 const replayBytesMax = 32 * 1024;
@@ -60,8 +60,8 @@ export class MissingChanges {
 
   /** Whether a link's progress could reduce the backlog. */
   get awaitsLink(): boolean {
-    return this.#all().some(({ source, names, droppedAt }) => {
-      return source !== undefined && (names.size > 0 || droppedAt > longAgo);
+    return this.#allGroups().some(({ source, names, droppedAt }) => {
+      return source !== undefined && (names.size > 0 || droppedAt > distantPast);
     });
   }
 
@@ -74,27 +74,28 @@ export class MissingChanges {
 
   /** Records that the link from `source` has delivered a namespace's changes up to a time. */
   confirm(source: number, namespace: string, before: number): void {
-    let isAny = false;
+    let hasDelivered = false;
     for (const group of this.#groups.get(namespace) ?? []) {
       // ⚑ failover-confirms-forwarded
       if (group.source !== source) continue;
-      isAny ||= group.droppedAt > longAgo && group.droppedAt < before;
-      if (group.droppedAt < before) group.droppedAt = longAgo;
+      hasDelivered ||= group.droppedAt > distantPast && group.droppedAt < before;
+      if (group.droppedAt < before) group.droppedAt = distantPast;
       for (const [name, at] of group.names) {
         // ⚑ failover-confirms-earlier
         if (at >= before) break;
         this.#remove(group, name);
-        isAny = true;
+        hasDelivered = true;
       }
     }
-    if (isAny) this.add({ namespace, kind: "fence", names: [], soft: false }, undefined, before);
+    if (hasDelivered)
+      this.add({ namespace, kind: "fence", names: [], soft: false }, undefined, before);
   }
 
   /**
    * The time of the newest change that the cluster may lack and that was dropped from the backlog.
    */
   droppedAt(namespace: string): number {
-    let at = longAgo;
+    let at = distantPast;
     for (const group of this.#groups.get(namespace) ?? []) at = Math.max(at, group.droppedAt);
     return at;
   }
@@ -119,11 +120,13 @@ export class MissingChanges {
     return isBlocked;
   }
 
-  /** The next invalidation to send, if any. Report its completion to {@link replayed}. */
+  /** The next invalidation to send, if any. Report its completion to {@link onReplayDone}. */
   take(now: number): ChangeReplay | undefined {
     const { size } = this.#replaying;
     if (this.#bytes === 0 || size >= urgentReplaysMax) return undefined;
-    const due = this.#all().filter(({ names, notBefore }) => names.size > 0 && notBefore <= now);
+    const due = this.#allGroups().filter(
+      ({ names, notBefore }) => names.size > 0 && notBefore <= now,
+    );
     const urgent = due.find((one) => one.kind !== "keys" || this.#urgent.has(one));
     const group = urgent ?? (size < replaysMax ? due[0] : undefined);
     if (group === undefined) return undefined;
@@ -141,7 +144,7 @@ export class MissingChanges {
     return replay;
   }
 
-  replayed(replay: ChangeReplay, isApplied: boolean, now: number): void {
+  onReplayDone(replay: ChangeReplay, isApplied: boolean, now: number): void {
     this.#replaying.delete(replay);
     // ⚑ failover-retries-repetition
     if (isApplied) return;
@@ -149,7 +152,7 @@ export class MissingChanges {
     this.add(replay.change, replay.group.source, now);
   }
 
-  #all(): Group[] {
+  #allGroups(): Group[] {
     return [...this.#groups.values()].flat();
   }
 
@@ -157,7 +160,7 @@ export class MissingChanges {
     const groups = this.#groups.get(namespace) ?? [];
     let group = groups.find((g) => g.kind === kind && g.soft === soft && g.source === source);
     if (group !== undefined) return group;
-    const times = { droppedAt: longAgo, notBefore: longAgo };
+    const times = { droppedAt: distantPast, notBefore: distantPast };
     group = { namespace, kind, soft, source, names: new Map(), bytes: 0, ...times };
     this.#groups.set(namespace, [...groups, group]);
     return group;
@@ -182,7 +185,7 @@ export class MissingChanges {
 
   /** Drops many at once, since finding the first entry of a Map scans all deleted ones. */
   #dropOldest(): void {
-    const group = this.#all().reduce((a, b) => (b.bytes > a.bytes ? b : a));
+    const group = this.#allGroups().reduce((a, b) => (b.bytes > a.bytes ? b : a));
     const retained = Math.floor(group.names.size * 0.9);
     for (const [name, at] of group.names) {
       if (group.names.size <= retained) break;

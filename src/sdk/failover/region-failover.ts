@@ -56,11 +56,11 @@ export class RegionFailover {
   readonly #machine: FailoverMachine;
   readonly #onSwitch: (event: Switch) => void;
   /** The linked namespaces that the application has used. */
-  readonly #used = new Set<string>();
+  readonly #usedNamespaces = new Set<string>();
   /** Calls that wait for a replay or a switch. */
   readonly #waiting = new Set<() => void>();
   /** Calls in flight in the active cluster, which fail over if it becomes unavailable. */
-  readonly #movable = new Set<() => void>();
+  readonly #abandonCallbacks = new Set<() => void>();
   /** The last replay error of each namespace. */
   readonly #errors = new Map<string, unknown>();
   #timer: NodeJS.Timeout | undefined;
@@ -84,8 +84,8 @@ export class RegionFailover {
   }
 
   /** The namespaces that fail over. */
-  get linked(): string[] {
-    return [...this.#authority().map.rules.keys()].filter((name) => this.isLinked(name));
+  get linkedNamespaces(): string[] {
+    return [...this.#configCluster().map.rules.keys()].filter((name) => this.isLinked(name));
   }
 
   cluster(number: number): LinkedCluster {
@@ -93,7 +93,7 @@ export class RegionFailover {
   }
 
   isLinked(namespace: string): boolean {
-    return this.#authority().isLinked(namespace);
+    return this.#configCluster().isLinked(namespace);
   }
 
   /** The cluster that serves a namespace now. */
@@ -109,13 +109,13 @@ export class RegionFailover {
    * @throws {CacheError} the error of `opening` otherwise
    */
   async start(opening: Promise<void>): Promise<void> {
-    this.#timer ??= setInterval(() => this.#work(), failoverTickMs).unref();
+    this.#timer ??= setInterval(() => this.#runDueTasks(), failoverTickMs).unref();
     const deadline = now() + failoverMsMax;
     const switched = new Promise<void>((resolve) => this.#waiting.add(resolve));
     try {
       await Promise.race([opening, switched]);
     } catch (error) {
-      const isOpen = (): boolean => this.#authority().map.clusterId !== "";
+      const isOpen = (): boolean => this.#configCluster().map.clusterId !== "";
       while (!isOpen() && !isPermanent(error) && now() < deadline) await this.#wait(failoverTickMs);
       if (!isOpen()) throw error;
     }
@@ -133,16 +133,16 @@ export class RegionFailover {
     const deadline = now() + call.timeoutMs;
     let hasMoved = false;
     let cluster = 0;
-    this.#used.add(namespace);
+    this.#usedNamespaces.add(namespace);
     try {
-      for (let leftMs: number | undefined; ; leftMs = Math.max(1, deadline - now())) {
+      for (let remainingMs: number | undefined; ; remainingMs = Math.max(1, deadline - now())) {
         cluster = this.clusterFor(namespace);
         const access = this.#access(call, cluster, deadline);
         if (access === "wait") {
           await this.#wait(deadline - now(), call.signal);
           continue;
         }
-        const result = await this.#attempt(call, cluster, access === "bypass", leftMs);
+        const result = await this.#attempt(call, cluster, access === "bypass", remainingMs);
         hasMoved ||= result === moved;
         if (result === moved) continue;
         if (write === undefined) return result;
@@ -163,16 +163,16 @@ export class RegionFailover {
   }
 
   /** Records a flush through the admin API, which always uses the client's own cluster. */
-  flushed(namespace: string): void {
+  recordFlush(namespace: string): void {
     if (!this.isLinked(namespace)) return;
-    this.#used.add(namespace);
+    this.#usedNamespaces.add(namespace);
     this.#record(0, { namespace, kind: "whole", names: [], soft: false }, true);
   }
 
   /**
    * The cluster whose settings apply. A client that starts in an outage lacks its own cluster's.
    */
-  #authority(): LinkedCluster {
+  #configCluster(): LinkedCluster {
     return this.cluster(this.cluster(0).map.clusterId === "" ? this.active : 0);
   }
 
@@ -206,67 +206,68 @@ export class RegionFailover {
         // An increment would otherwise be applied twice in the same cluster.
         if (this.clusterFor(call.namespace) === cluster) return;
         isAbandoned = true;
-        this.#movable.delete(abandon);
+        this.#abandonCallbacks.delete(abandon);
         if (call.write) this.cluster(cluster).abandonedWrites++;
         resolve(moved);
       };
       const pin = (): boolean => {
-        this.#movable.delete(abandon);
+        this.#abandonCallbacks.delete(abandon);
         return !isAbandoned;
       };
-      const ended = (): void => {
+      const onSettled = (): void => {
         if (!pin() && call.write) this.cluster(cluster).abandonedWrites--;
       };
       const sent = call.send({ cluster, isBypassed, timeoutMs, pin });
-      this.#movable.add(abandon);
-      sent.then(ended, ended);
+      this.#abandonCallbacks.add(abandon);
+      sent.then(onSettled, onSettled);
       sent.then(resolve, reject);
     });
   }
 
   #record(cluster: number, change: Change, isForwarded: boolean): void {
     this.changes++;
-    this.#machine.changed(cluster, change, isForwarded, now());
+    this.#machine.recordChange(cluster, change, isForwarded, now());
   }
 
   #wait(ms: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
-      const end = (): void => {
+      const wake = (): void => {
         clearTimeout(timer);
         stopListening?.();
-        this.#waiting.delete(end);
+        this.#waiting.delete(wake);
         resolve();
       };
-      const timer = setTimeout(end, Math.min(failoverMsMax, Math.max(1, ms)));
-      const stopListening = signal && whenAborted(signal, end);
-      this.#waiting.add(end);
+      const timer = setTimeout(wake, Math.min(failoverMsMax, Math.max(1, ms)));
+      const stopListening = signal && whenAborted(signal, wake);
+      this.#waiting.add(wake);
     });
   }
 
   #wake(): void {
-    for (const end of this.#waiting) end();
+    for (const wake of this.#waiting) wake();
     this.#waiting.clear();
   }
 
   /** The keys of all calls of this turn share one replay. */
   #scheduleWork(): void {
-    if (!this.#isWorkDue) nextTick(() => this.#work());
+    if (!this.#isWorkDue) nextTick(() => this.#runDueTasks());
     this.#isWorkDue = true;
   }
 
-  #work(): void {
+  #runDueTasks(): void {
     this.#isWorkDue = false;
     if (this.#isClosed) return;
-    this.#machine.recordContact(this.active, this.cluster(this.active).access.health.answeredAt);
-    for (const task of this.#machine.ready(now())) void this.#perform(task);
+    this.#machine.recordContact(this.active, this.cluster(this.active).access.health.respondedAt);
+    for (const task of this.#machine.dueTasks(now())) void this.#perform(task);
   }
 
   async #perform(task: FailoverTask): Promise<void> {
     if (task.kind === "switched") return this.#onSwitched(task);
     const { cluster } = task;
     if (task.kind === "repeat") await this.#replay(cluster, task.replay);
-    else if (task.kind === "measure") this.#machine.measured(cluster, await this.#lags(cluster));
-    else this.#machine.probed(cluster, await this.#probe(cluster), now());
+    else if (task.kind === "measure")
+      this.#machine.onLagMeasured(cluster, await this.#lags(cluster));
+    else this.#machine.onProbeResult(cluster, await this.#probe(cluster), now());
     this.#scheduleWork();
   }
 
@@ -275,7 +276,7 @@ export class RegionFailover {
     this.#errors.clear();
     // Closes the circuit breaker of `getOrLoad`, which the outage has opened.
     this.cluster(event.to).access.parts.fallback.recordSuccess();
-    if (event.reason === "unavailable") for (const abandon of this.#movable) abandon();
+    if (event.reason === "unavailable") for (const abandon of this.#abandonCallbacks) abandon();
     this.#wake();
     this.#onSwitch(event);
   }
@@ -295,7 +296,7 @@ export class RegionFailover {
     const lagOf = await target.lags().catch((error: unknown) => void target.warn(error));
     if (lagOf === undefined) return undefined;
     return this.#clusters.flatMap((from, source) =>
-      [...this.#used]
+      [...this.#usedNamespaces]
         .filter((name) => from !== target && from.isLinked(name) && target.isLinked(name))
         .map((namespace) => ({ source, namespace, lagMs: lagOf(from.map.clusterId, namespace) })),
     );
@@ -306,11 +307,11 @@ export class RegionFailover {
     try {
       await this.cluster(cluster).replay(change);
       this.#errors.delete(change.namespace);
-      this.#machine.replayed(cluster, replay, true, now());
+      this.#machine.onReplayDone(cluster, replay, true, now());
     } catch (error) {
       this.cluster(cluster).warn(error);
       this.#errors.set(change.namespace, error);
-      this.#machine.replayed(cluster, replay, false, now());
+      this.#machine.onReplayDone(cluster, replay, false, now());
     }
     this.#wake();
   }

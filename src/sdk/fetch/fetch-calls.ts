@@ -45,7 +45,7 @@ type RequestOptions = CallOptions & {
 };
 
 /** Resolves with the first result of `promises`, or with undefined after `ms`. */
-export function firstWithin<Result>(
+export function raceWithTimeout<Result>(
   ms: number,
   promises: Iterable<Promise<Result>> = [],
 ): Promise<Result | undefined> {
@@ -110,7 +110,7 @@ export class FetchCalls {
     }
     const body = encodeMessage(fields);
     const targets = this.#targets;
-    const until = Date.now() + timeoutMs + waitMs;
+    const deadline = Date.now() + timeoutMs + waitMs;
     const hedgeMs = waitMs + Math.min(hedgeMsMax, timeoutMs / targets.length);
     const running = new Map<number, Promise<readonly [number, ProtoMessage | CacheError]>>();
     let isInDoubt = false;
@@ -118,7 +118,7 @@ export class FetchCalls {
       for (let attempt = 1; ; attempt++) {
         let index = this.#preferred;
         while (running.has(index)) index = (index + 1) % targets.length;
-        const sent = this.#attempt(index, method, body, until - Date.now(), signal ?? undefined);
+        const sent = this.#attempt(index, method, body, deadline - Date.now(), signal ?? undefined);
         running.set(
           index,
           sent.then((result) => [index, result]),
@@ -127,22 +127,22 @@ export class FetchCalls {
         for (;;) {
           const first = Promise.race(running.values());
           const mayHedge = mayRetry && running.size < targets.length;
-          const ended = await (mayHedge ? firstWithin(hedgeMs, [first]) : first);
-          if (ended === undefined) {
+          const settled = await (mayHedge ? raceWithTimeout(hedgeMs, [first]) : first);
+          if (settled === undefined) {
             avoidedUntil.set(targets[index]?.url ?? "", Date.now() + avoidMs);
             this.#avoid(index);
             break;
           }
-          const [from, result] = ended;
+          const [from, result] = settled;
           running.delete(from);
           if (result instanceof ProtoMessage) return result;
           isInDoubt ||= result.outcome !== "refused";
           const backoffMs =
             (result.cause as { retryAfterMs?: number })?.retryAfterMs ?? pauseMs * attempt;
-          mayRetry &&= result.retryable && !signal?.aborted && Date.now() + backoffMs < until;
+          mayRetry &&= result.retryable && !signal?.aborted && Date.now() + backoffMs < deadline;
           if (mayRetry) {
             onRetry?.(result as never);
-            await firstWithin(backoffMs);
+            await raceWithTimeout(backoffMs);
             break;
           }
           if (result.retryable && running.size > 0) continue;
@@ -168,24 +168,24 @@ export class FetchCalls {
     index: number,
     method: string,
     body: Uint8Array<ArrayBuffer>,
-    leftMs: number,
-    caller: AbortSignal | undefined,
+    remainingMs: number,
+    callerSignal: AbortSignal | undefined,
   ): Promise<ProtoMessage | CacheError> {
     const { token, fetch: send = fetch } = this.options;
     const target = this.#targets[index];
     const url = (target?.url ?? "").replace(/\/+$/, "");
     const controller = new AbortController();
-    const timer = setTimeout(() => controller.abort(), Math.max(1, leftMs));
+    const timer = setTimeout(() => controller.abort(), Math.max(1, remainingMs));
     const abort = (): void => controller.abort();
-    caller?.addEventListener("abort", abort);
-    if (caller?.aborted) abort();
+    callerSignal?.addEventListener("abort", abort);
+    if (callerSignal?.aborted) abort();
     try {
       const response = await send(`${url}/cache.v1.${method}`, {
         method: "POST",
         headers: {
           authorization: target?.authorization ?? `Bearer ${token ?? "none"}`,
           "content-type": "application/proto",
-          "x-timeout-ms": `${Math.max(1, Math.ceil(leftMs))}`,
+          "x-timeout-ms": `${Math.max(1, Math.ceil(remainingMs))}`,
         },
         body,
         signal: controller.signal,
@@ -195,7 +195,7 @@ export class FetchCalls {
       }
       // A partitioned node, or the proxy of a dead one, would return the same error again.
       if (response.status >= 500) this.#avoid(index);
-      return refusalOf(await response.text(), response.status);
+      return parseErrorResponse(await response.text(), response.status);
     } catch (cause) {
       this.#avoid(index);
       const isAborted = controller.signal.aborted;
@@ -206,12 +206,12 @@ export class FetchCalls {
       return new CacheError(isAborted ? "INDETERMINATE" : "NO_PRIMARY", text, details);
     } finally {
       clearTimeout(timer);
-      caller?.removeEventListener("abort", abort);
+      callerSignal?.removeEventListener("abort", abort);
     }
   }
 }
 
-function refusalOf(body: string, status: number): CacheError {
+function parseErrorResponse(body: string, status: number): CacheError {
   let failure: ErrorBody = {};
   try {
     failure = JSON.parse(body) as ErrorBody;

@@ -2,7 +2,7 @@
 
 import type { Codec } from "../codec.js";
 import { invalid } from "./fetch-error.js";
-import { wellFormed } from "./fetch-fields.js";
+import { checkWellFormed } from "./fetch-fields.js";
 
 const encoder = new TextEncoder();
 // By default, a decoder drops a leading byte order mark.
@@ -17,7 +17,7 @@ export const bytes: Codec<Uint8Array> = {
 /** A codec for strings, stored as UTF-8. */
 export const text: Codec<string> = {
   encode: (value) => {
-    if (typeof value === "string") return encoder.encode(wellFormed("value", value));
+    if (typeof value === "string") return encoder.encode(checkWellFormed("value", value));
     throw invalid(`expected a string, not ${typeof value}`);
   },
   decode: (stored) => decoder.decode(stored),
@@ -27,8 +27,8 @@ export const text: Codec<string> = {
 export function json<Value>(): Codec<Value> {
   return {
     encode: (value) => {
-      const written = JSON.stringify(value) as string | undefined;
-      if (written !== undefined) return encoder.encode(written);
+      const serialized = JSON.stringify(value) as string | undefined;
+      if (serialized !== undefined) return encoder.encode(serialized);
       throw invalid(`cannot serialize ${typeof value} as JSON`);
     },
     decode: (stored) => JSON.parse(new TextDecoder().decode(stored)) as Value,
@@ -36,7 +36,7 @@ export function json<Value>(): Codec<Value> {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT if the codec cannot encode the value */
-export function encoded<Value>(codec: Codec<Value>, value: Value): Uint8Array {
+export function encodeValue<Value>(codec: Codec<Value>, value: Value): Uint8Array {
   try {
     const stored: unknown = codec.encode(value);
     // Avoid `instanceof`: an edge runtime may have its own Uint8Array class.
@@ -50,7 +50,7 @@ export function encoded<Value>(codec: Codec<Value>, value: Value): Uint8Array {
  * Decodes a copy, so that the value shares no memory with a response or another caller.
  * @throws {CacheError} INVALID_ARGUMENT if the codec cannot decode the bytes
  */
-export function decoded<Value>(codec: Codec<Value>, stored: Uint8Array): Value {
+export function decodeValue<Value>(codec: Codec<Value>, stored: Uint8Array): Value {
   try {
     return codec.decode(new Uint8Array(stored));
   } catch (cause) {

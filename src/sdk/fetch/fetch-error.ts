@@ -4,7 +4,7 @@
 import type { ErrorCode, Outcome } from "../../model/cache-error.js";
 
 /** Lets `instanceof` recognize errors from any copy of `CacheError`. */
-const mark: unique symbol = Symbol.for("holdfast.CacheError") as never;
+const brand: unique symbol = Symbol.for("holdfast.CacheError") as never;
 
 type Facts = {
   readonly outcome?: Outcome | undefined;
@@ -15,7 +15,7 @@ type Facts = {
 /** The error of a failed cache operation. Match on `code`; messages may change. */
 export class CacheError extends Error {
   static override [Symbol.hasInstance](value: unknown): boolean {
-    return typeof value === "object" && value !== null && mark in value;
+    return typeof value === "object" && value !== null && brand in value;
   }
 
   override readonly name = "CacheError";
@@ -34,7 +34,7 @@ export class CacheError extends Error {
   }
 
   /** @internal */
-  get [mark](): true {
+  get [brand](): true {
     return true;
   }
 }

@@ -13,13 +13,13 @@ const tagBytesMax = 256;
 const durationMsMax = 10 * 365 * 86_400_000;
 
 /** Rejects unpaired surrogates, since different ones would be encoded as the same bytes. */
-export function wellFormed(name: string, text: string): string {
+export function checkWellFormed(name: string, text: string): string {
   if (/\p{Cs}/u.test(text)) throw invalid(`${name} has an unpaired surrogate`);
   return text;
 }
 
 /** Validates an optional non-negative integer. */
-export function numberOf(
+export function checkInteger(
   name: string,
   given: number | undefined,
   max = Number.MAX_SAFE_INTEGER,
@@ -29,17 +29,17 @@ export function numberOf(
 }
 
 /** Checks a key, and copies its bytes so that the caller may reuse them. */
-export function keyOf(key: Key): Key {
+export function checkKey(key: Key): Key {
   const isBytes = ArrayBuffer.isView(key) && key.BYTES_PER_ELEMENT === 1;
   if (isBytes && key.length > 0) return new Uint8Array(key);
-  if (typeof key === "string" && key !== "") return wellFormed("key", key);
+  if (typeof key === "string" && key !== "") return checkWellFormed("key", key);
   throw invalid(`a key must be a non-empty string or Uint8Array, not ${JSON.stringify(key)}`);
 }
 
 /**
  * Converts to milliseconds. @throws {CacheError} INVALID_ARGUMENT when it is not a valid duration
  */
-export function msOf(name: string, given: number | string, min = 0): number {
+export function parseMs(name: string, given: number | string, min = 0): number {
   const ms = typeof given === "string" ? parseDuration(given) : given;
   if (ms !== undefined && ms > durationMsMax) return durationMsMax;
   if (ms !== undefined && Number.isInteger(ms) && ms >= min) return ms;
@@ -51,7 +51,7 @@ export function msOf(name: string, given: number | string, min = 0): number {
 /** @param at the field number of `ttl_ms`, which `no_ttl` follows */
 export function ttlFields(ttl: Ttl | undefined, at: number): ProtoField[] {
   if (ttl === undefined || ttl === "default") return [];
-  return ttl === "none" ? [[at + 1, true]] : [[at, msOf("ttl", ttl, 1)]];
+  return ttl === "none" ? [[at + 1, true]] : [[at, parseMs("ttl", ttl, 1)]];
 }
 
 export function concernOf({
@@ -65,13 +65,13 @@ export function concernOf({
 }
 
 /** Checks the tags of one item, or with `countMax` those of an invalidation. */
-export function tagsOf(tags: readonly string[], countMax = tagsPerItemMax): readonly string[] {
+export function checkTags(tags: readonly string[], countMax = tagsPerItemMax): readonly string[] {
   if (!Array.isArray(tags) || !tags.every((tag) => typeof tag === "string")) {
     throw invalid(`tags must be an array of strings, not ${JSON.stringify(tags)}`);
   }
   if (tags.length > countMax) throw invalid(`an item has at most ${countMax} tags`);
   for (const tag of tags) {
-    const { length } = new TextEncoder().encode(wellFormed("a tag", tag));
+    const { length } = new TextEncoder().encode(checkWellFormed("a tag", tag));
     if (length < 1 || length > tagBytesMax) {
       throw invalid(`a tag has ${length} bytes; expected 1 to ${tagBytesMax}`);
     }
@@ -85,11 +85,11 @@ export function conditionOf(options: SetOptions): ProtoField | undefined {
   const given: ProtoField[] = [
     [1, ifAbsent || undefined],
     [2, ifPresent || undefined],
-    [3, numberOf("ifVersion", ifVersion)],
-    [4, numberOf("sourceVersion", sourceVersion)],
+    [3, checkInteger("ifVersion", ifVersion)],
+    [4, checkInteger("sourceVersion", sourceVersion)],
   ];
-  const named = given.filter(([, value]) => value !== undefined);
-  if (named.length > 1)
+  const specified = given.filter(([, value]) => value !== undefined);
+  if (specified.length > 1)
     throw invalid("use at most one of ifAbsent, ifPresent, ifVersion and sourceVersion");
-  return named[0];
+  return specified[0];
 }

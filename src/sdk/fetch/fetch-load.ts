@@ -4,10 +4,17 @@
 import type { Codec } from "../codec.js";
 import type { Key, Ttl } from "../item-fields.js";
 import type { Loader, LoadOptions } from "../load/load-options.js";
-import { type FetchCalls, firstWithin } from "./fetch-calls.js";
-import { decoded, encoded } from "./fetch-codecs.js";
+import { type FetchCalls, raceWithTimeout } from "./fetch-calls.js";
+import { decodeValue, encodeValue } from "./fetch-codecs.js";
 import { CacheError, invalid } from "./fetch-error.js";
-import { concernOf, keyOf, msOf, numberOf, tagsOf, ttlFields } from "./fetch-fields.js";
+import {
+  checkInteger,
+  checkKey,
+  checkTags,
+  concernOf,
+  parseMs,
+  ttlFields,
+} from "./fetch-fields.js";
 import {
   inLoadGroup,
   isRunning,
@@ -60,20 +67,20 @@ export class FetchLoad<Value> {
   ) {
     const { tags = [], grace, hardTimeout = defaultHardMs } = options;
     if (typeof loader !== "function") throw invalid("loader must be a function");
-    if (typeof tags !== "function") tagsOf(tags);
+    if (typeof tags !== "function") checkTags(tags);
     this.#codec = codec;
     this.#calls = calls;
-    this.#item = [name, keyOf(key)];
+    this.#item = [name, checkKey(key)];
     this.#loader = loader;
     this.#options = options;
-    this.#hardMs = Math.min(hardMsMax, msOf("hardTimeout", hardTimeout));
+    this.#hardMs = Math.min(hardMsMax, parseMs("hardTimeout", hardTimeout));
     // Without `waitUntil`, the runtime may drop a background load, so callers wait by default.
     const soft = options.softTimeout ?? (calls.options.waitUntil && 0);
-    this.#softMs = soft === undefined ? soft : Math.min(hardMsMax, msOf("softTimeout", soft));
+    this.#softMs = soft === undefined ? soft : Math.min(hardMsMax, parseMs("softTimeout", soft));
     this.#ttlFields = ttlFields(options.ttl, 7);
     this.#fillFields = [
-      [9, numberOf("ttlJitterPct", options.ttlJitterPct, 100)],
-      [11, grace === undefined ? undefined : msOf("grace", grace)],
+      [9, checkInteger("ttlJitterPct", options.ttlJitterPct, 100)],
+      [11, grace === undefined ? undefined : parseMs("grace", grace)],
       [12, concernOf(options)],
     ];
   }
@@ -84,18 +91,18 @@ export class FetchLoad<Value> {
       if (signal?.aborted) throw signal.reason;
       const abort = (): void => reject(signal?.reason);
       signal?.addEventListener("abort", abort);
-      inLoadGroup(this.#calls.options, this.#item, (group) => this.#obtain(group))
+      inLoadGroup(this.#calls.options, this.#item, (group) => this.#getOrLoad(group))
         .then(resolve, reject)
         .finally(() => signal?.removeEventListener("abort", abort));
     });
   }
 
-  async #obtain(group: LoadGroup): Promise<Value | undefined> {
+  async #getOrLoad(group: LoadGroup): Promise<Value | undefined> {
     const until = Date.now() + this.#hardMs;
-    const usable = outcomeFilter(group);
+    const usableOutcome = outcomeFilter(group);
     // The first request does not block, so that an unresponsive node is noticed early.
     for (let waitMs = 0; ; waitMs = Math.max(1, until - Date.now())) {
-      const reply = await this.#claim(waitMs);
+      const reply = await this.#getOrLease(waitMs);
       const status = reply?.number(1);
       const lease = leaseOf(reply);
       const cached = reply && (status === hit || status === stale) ? this.#read(reply) : undefined;
@@ -107,26 +114,26 @@ export class FetchLoad<Value> {
       }
       let { load } = group;
       while (lease === undefined && isRunning(load, until)) {
-        await firstWithin(pollMs);
-        if (usable(load) === undefined) load = group.load;
+        await raceWithTimeout(pollMs);
+        if (usableOutcome(load) === undefined) load = group.load;
       }
-      const outcome = usable(load);
+      const outcome = usableOutcome(load);
       if (outcome !== undefined) {
         await this.#fill(lease, unused);
-        if ("bytes" in outcome) return outcome.bytes && decoded(this.#codec, outcome.bytes);
+        if ("bytes" in outcome) return outcome.bytes && decodeValue(this.#codec, outcome.bytes);
         if (cached !== undefined) return cached;
         throw outcome.error;
       }
       if (status !== loading) {
         const fresh = this.#load(group, lease, cached);
-        return cached === undefined ? fresh : this.#freshOr(cached, fresh);
+        return cached === undefined ? fresh : this.#freshOrCached(cached, fresh);
       }
       if (Date.now() >= until) throw this.#timeout(reply?.number(18) === 1);
     }
   }
 
   /** Requests the value or the load lease. Returns undefined if the cache is unavailable. */
-  async #claim(waitMs: number): Promise<ProtoMessage | undefined> {
+  async #getOrLease(waitMs: number): Promise<ProtoMessage | undefined> {
     const fields: ProtoField[] = [
       [6, ifMissOrStale],
       [7, waitMs],
@@ -152,20 +159,23 @@ export class FetchLoad<Value> {
   /** Returns undefined if the codec cannot decode the value; it is then loaded from the origin. */
   #read(reply: ProtoMessage): Value | undefined {
     try {
-      return decoded(this.#codec, reply.bytes(2));
+      return decodeValue(this.#codec, reply.bytes(2));
     } catch {
       return undefined;
     }
   }
 
   /** The fresh value if it arrives within `softTimeout`, otherwise the cached one. */
-  async #freshOr(cached: Value, fresh: Promise<Value | undefined>): Promise<Value | undefined> {
+  async #freshOrCached(
+    cached: Value,
+    fresh: Promise<Value | undefined>,
+  ): Promise<Value | undefined> {
     const { waitUntil } = this.#calls.options;
     const settled = fresh.catch(() => cached);
     waitUntil?.(settled);
     if (this.#softMs === undefined) return settled;
     const isInTime =
-      this.#softMs > 0 && (await firstWithin(this.#softMs, [settled.then(() => true)]));
+      this.#softMs > 0 && (await raceWithTimeout(this.#softMs, [settled.then(() => true)]));
     return isInTime ? settled : cached;
   }
 
@@ -201,13 +211,13 @@ export class FetchLoad<Value> {
     const result = this.#loader({
       signal: expiry.signal,
       stale: cached,
-      setTags: (tags) => void added.push(...tagsOf(tags)),
+      setTags: (tags) => void added.push(...checkTags(tags)),
       notFound: (options) => {
         negativeTtl = options?.ttl;
         return undefined;
       },
     });
-    const loaded = await firstWithin(this.#hardMs, [
+    const loaded = await raceWithTimeout(this.#hardMs, [
       Promise.resolve(result).then((value) => ({ value })),
     ]);
     if (loaded === undefined) {
@@ -217,11 +227,11 @@ export class FetchLoad<Value> {
     }
     const { value } = loaded;
     const { tags = [] } = this.#options;
-    const named = typeof tags !== "function" ? tags : value === undefined ? [] : tags(value);
-    const bytes = value === undefined ? undefined : new Uint8Array(encoded(this.#codec, value));
+    const optionTags = typeof tags !== "function" ? tags : value === undefined ? [] : tags(value);
+    const bytes = value === undefined ? undefined : new Uint8Array(encodeValue(this.#codec, value));
     const fields: ProtoField[] = [
       bytes ? [4, bytes] : [5, true],
-      [10, tagsOf([...new Set([...tagsOf(named), ...added])])],
+      [10, checkTags([...new Set([...checkTags(optionTags), ...added])])],
       ...(bytes ? this.#ttlFields : ttlFields(negativeTtl, 7)),
       ...this.#fillFields,
     ];

@@ -9,15 +9,15 @@ import type { Loader, LoadOptions } from "../load/load-options.js";
 import type { Receipt, ShardReceipt } from "../receipt.js";
 import type { SetOptions } from "../set-fields.js";
 import type { FetchCalls } from "./fetch-calls.js";
-import { decoded, encoded } from "./fetch-codecs.js";
+import { decodeValue, encodeValue } from "./fetch-codecs.js";
 import { invalid } from "./fetch-error.js";
 import {
+  checkInteger,
+  checkKey,
+  checkTags,
   concernOf,
   conditionOf,
-  keyOf,
-  msOf,
-  numberOf,
-  tagsOf,
+  parseMs,
   ttlFields,
 } from "./fetch-fields.js";
 import { FetchLoad } from "./fetch-load.js";
@@ -27,7 +27,7 @@ const linearizable = 1;
 const hit = 1;
 const stored = 1;
 const staleValue = 2;
-const waits: readonly unknown[] = [undefined, "primary", "in-sync", "region", "all"];
+const waitLevels: readonly unknown[] = [undefined, "primary", "in-sync", "region", "all"];
 const outcomes = ["REFUSED", "DONE", "REFUSED", "INDETERMINATE"] as const;
 /** Keys or tags in one request. */
 const targetsMax = 1024;
@@ -59,13 +59,13 @@ export class FetchNamespace<Value> {
     const mode = this.#calls.written.has(this.name) ? linearizable : undefined;
     const fields: ProtoField[] = [
       [1, this.name],
-      [2, keyOf(key)],
+      [2, checkKey(key)],
       [3, mode],
     ];
     const reply = await this.#calls.call("CacheService/Get", fields, options);
     const status = reply.number(1);
     return status === hit || status === staleValue
-      ? decoded(this.#codec, reply.bytes(2))
+      ? decodeValue(this.#codec, reply.bytes(2))
       : undefined;
   }
 
@@ -96,15 +96,15 @@ export class FetchNamespace<Value> {
     const condition = conditionOf(options);
     const fields: ProtoField[] = [
       [1, this.name],
-      [2, keyOf(key)],
-      [3, encoded(this.#codec, value)],
+      [2, checkKey(key)],
+      [3, encodeValue(this.#codec, value)],
       ...ttlFields(options.ttl, 4),
-      [6, numberOf("ttlJitterPct", ttlJitterPct, 100)],
-      [7, tagsOf(tags)],
-      [8, graceMs === undefined ? undefined : msOf("graceMs", graceMs)],
+      [6, checkInteger("ttlJitterPct", ttlJitterPct, 100)],
+      [7, checkTags(tags)],
+      [8, graceMs === undefined ? undefined : parseMs("graceMs", graceMs)],
       [9, condition && encodeMessage([condition])],
       [10, concernOf(options)],
-      [11, numberOf("loadStamp", loadStamp)],
+      [11, checkInteger("loadStamp", loadStamp)],
     ];
     const reply = await this.#write("CacheService/Set", fields, options);
     const isStored = reply.number(1) === stored;
@@ -116,7 +116,7 @@ export class FetchNamespace<Value> {
     this.#calls.written.add(this.name);
     const fields: ProtoField[] = [
       [1, this.name],
-      [2, keyOf(key)],
+      [2, checkKey(key)],
     ];
     return (await this.#calls.call("CacheService/Delete", fields, options)).number(1) === 1;
   }
@@ -125,16 +125,16 @@ export class FetchNamespace<Value> {
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
     let receipt: Receipt = { id: "", shards: [], appliedMs: {}, mapVersion: 0 };
     const { soft, wait } = options;
-    const until = waits.indexOf(wait);
-    if (until < 0) throw invalid(`wait must be primary, in-sync, region or all, not ${wait}`);
-    tagsOf(tags, Number.POSITIVE_INFINITY);
+    const waitLevel = waitLevels.indexOf(wait);
+    if (waitLevel < 0) throw invalid(`wait must be primary, in-sync, region or all, not ${wait}`);
+    checkTags(tags, Number.POSITIVE_INFINITY);
     for (let from = 0; from < tags.length; from += targetsMax) {
       this.#calls.written.add(this.name);
       const fields: ProtoField[] = [
         [1, this.name],
         [3, tags.slice(from, from + targetsMax)],
         [4, soft || undefined],
-        [5, until || undefined],
+        [5, waitLevel || undefined],
       ];
       const reply = await this.#calls.call("CacheService/Invalidate", fields, options);
       receipt = receiptOf(reply, receipt.shards);
@@ -151,13 +151,13 @@ export class FetchNamespace<Value> {
     identity.clientId ||= `fetch.${crypto.randomUUID()}`;
     // All earlier results are known to have arrived only if no other write is in flight.
     const acked = identity.running++ === 0 ? identity.last : undefined;
-    const numbered: ProtoField[] = [
+    const dedupFields: ProtoField[] = [
       [12, identity.clientId],
       [13, ++identity.last],
       [14, acked],
     ];
     try {
-      return await this.#calls.call(method, [...fields, ...numbered], options);
+      return await this.#calls.call(method, [...fields, ...dedupFields], options);
     } finally {
       identity.running--;
     }

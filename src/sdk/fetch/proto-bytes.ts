@@ -8,10 +8,10 @@ const fixed64Kind = 1;
 const bytesKind = 2;
 const fixed32Kind = 5;
 
-type Single = number | boolean | string | Uint8Array | undefined;
+type Scalar = number | boolean | string | Uint8Array | undefined;
 
 /** A field number and value. An undefined value is omitted, and an array is a repeated field. */
-export type ProtoField = readonly [number: number, value: Single | readonly Single[]];
+export type ProtoField = readonly [number: number, value: Scalar | readonly Scalar[]];
 
 export function encodeMessage(fields: readonly ProtoField[]): Uint8Array<ArrayBuffer> {
   const head: number[] = [];
@@ -22,7 +22,7 @@ export function encodeMessage(fields: readonly ProtoField[]): Uint8Array<ArrayBu
     head.push(rest);
   };
   for (const [number, given] of fields) {
-    for (const value of Array.isArray(given) ? (given as Single[]) : [given as Single]) {
+    for (const value of Array.isArray(given) ? (given as Scalar[]) : [given as Scalar]) {
       if (value === undefined) continue;
       const isNumber = typeof value === "number" || typeof value === "boolean";
       varint(number * 8 + (isNumber ? varintKind : bytesKind));
@@ -92,14 +92,14 @@ export class ProtoMessage {
 
   /** All strings of a repeated field. */
   texts(field: number): string[] {
-    return this.#all(field).map((bytes) => fromUtf8.decode(bytes));
+    return this.#repeatedBytes(field).map((bytes) => fromUtf8.decode(bytes));
   }
 
   messages(field: number): ProtoMessage[] {
-    return this.#all(field).map((bytes) => new ProtoMessage(bytes));
+    return this.#repeatedBytes(field).map((bytes) => new ProtoMessage(bytes));
   }
 
-  #all(field: number): Uint8Array[] {
+  #repeatedBytes(field: number): Uint8Array[] {
     return (this.#fields.get(field) ?? []).filter((one) => one instanceof Uint8Array);
   }
 }

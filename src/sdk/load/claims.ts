@@ -11,7 +11,7 @@ import type { LoadCalls, LoadHost, LoadQuery } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
 import { checkNoDeadlock, isInLoader, loadIdOf } from "./running-loads.js";
-import { distinctName, type SharedByKey } from "./shared-by-key.js";
+import { mapKeyOf, type SharedByKey } from "./shared-by-key.js";
 
 const { Loader } = cache.v1.GetRequest;
 
@@ -25,7 +25,7 @@ const callerErrors: ReadonlySet<string> = new Set([
 ]);
 
 /** The claim when another caller may be loading the value. */
-const loading: Claim<never> = {
+const loadingClaim: Claim<never> = {
   status: "LOADING",
   value: undefined,
   token: undefined,
@@ -55,7 +55,7 @@ export class Claims<Value> {
    * @param onClaim receives undefined where {@link request} would return it
    * @param failed receives what {@link request} would throw
    */
-  first<Result>(
+  requestFirst<Result>(
     request: LoadQuery<Value>,
     onClaim: (claim: Claim<Value> | undefined) => Result | Promise<Result>,
     failed: (error: unknown) => never,
@@ -65,8 +65,8 @@ export class Claims<Value> {
     const inFlight = probes.find(request);
     if (inFlight !== undefined) {
       return inFlight.then(
-        (claim) => onClaim(claim === undefined ? undefined : loading),
-        (error: unknown) => (isFinal(error, settings) ? failed(error) : onClaim(undefined)),
+        (claim) => onClaim(claim === undefined ? undefined : loadingClaim),
+        (error: unknown) => (isFatal(error, settings) ? failed(error) : onClaim(undefined)),
       );
     }
     const requestedAt = this.#host.parts.now();
@@ -79,7 +79,7 @@ export class Claims<Value> {
       },
       (error: unknown) => {
         probes.delete(request, pending);
-        if (isFinal(error, settings)) return failed(error);
+        if (isFatal(error, settings)) return failed(error);
         return onClaim(this.#recordFailure(error, settings, requestedAt));
       },
     );
@@ -92,10 +92,10 @@ export class Claims<Value> {
    * @throws {CacheError} errors in the caller's arguments or access; with `strict`, any error
    */
   request(request: LoadQuery<Value>, waitMs = 0): Promise<Claim<Value> | undefined> {
-    return this.#orFallback(request, () => this.#send(request, waitMs));
+    return this.#withFallback(request, () => this.#send(request, waitMs));
   }
 
-  #orFallback(
+  #withFallback(
     { settings }: LoadQuery<Value>,
     send: () => Promise<Claim<Value> | undefined>,
   ): Promise<Claim<Value> | undefined> {
@@ -105,25 +105,25 @@ export class Claims<Value> {
 
   /** Like {@link request}, but it may reject with any cache error. */
   #send(request: LoadQuery<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
-    const { nearby, parts } = this.#host;
+    const { readNearby, parts } = this.#host;
     const timeoutMs = Math.min(parts.settings.timeoutMs, request.settings.hardMs);
     // A caller that waits for the refresh of a stale value needs the primary anyway.
     const loader = request.settings.softMs === 0 ? Loader.TAKES_STALE : Loader.NEEDS_FRESH;
-    const mayBeNear = waitMs === 0 && !parts.reachability.isDown;
-    const reading = mayBeNear ? nearby(request.key, timeoutMs, loader) : undefined;
+    const mayUseReplica = waitMs === 0 && !parts.reachability.isDown;
+    const reading = mayUseReplica ? readNearby(request.key, timeoutMs, loader) : undefined;
     if (reading === undefined) return this.#requestFromPrimary(request, waitMs);
-    return this.#afterNearby(request, reading);
+    return this.#awaitReplicaRead(request, reading);
   }
 
   /** Uses the response of a nearby replica. Only a miss continues to the primary, for the lease. */
-  async #afterNearby(
+  async #awaitReplicaRead(
     request: LoadQuery<Value>,
     reading: Promise<Claim<Value>>,
   ): Promise<Claim<Value> | undefined> {
     // If this fails, the claim fails too and reports the reason.
     const read = await reading.catch(() => undefined);
     if (read !== undefined && read.status !== "MISS") return read;
-    return this.#orFallback(request, () => this.#requestFromPrimary(request, 0));
+    return this.#withFallback(request, () => this.#requestFromPrimary(request, 0));
   }
 
   #requestFromPrimary(
@@ -132,7 +132,8 @@ export class Claims<Value> {
   ): Promise<Claim<Value> | undefined> {
     const { fallback, reachability, now } = this.#host.parts;
     // Another operation has already found the cluster unreachable.
-    if (reachability.isDown && !fallback.isOpen) fallback.failed(now(), Number.POSITIVE_INFINITY);
+    if (reachability.isDown && !fallback.isOpen)
+      fallback.recordFailure(now(), Number.POSITIVE_INFINITY);
     if (request.settings.strict || !fallback.isOpen) return this.#calls.claim(request, waitMs);
     if (fallback.mayProbe(now())) void this.#probe(request);
     return Promise.resolve(undefined);
@@ -143,7 +144,7 @@ export class Claims<Value> {
    * such a request is already in flight, or the primary is unavailable. Never rejects.
    */
   async claimRefresh(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
-    const name = distinctName(request.key);
+    const name = mapKeyOf(request.key);
     if (this.#refreshing.has(name) || this.#host.parts.fallback.isOpen) return undefined;
     this.#refreshing.add(name);
     const claim = await this.#calls.claim(request, 0).catch(() => undefined);
@@ -155,11 +156,11 @@ export class Claims<Value> {
   #recordFailure(error: unknown, settings: LoadSettings<Value>, requestedAt: number): undefined {
     const { name: namespace, parts } = this.#host;
     const { fallback, now, events } = parts;
-    if (!(error instanceof CacheError) || isFinal(error, settings)) throw error;
+    if (!(error instanceof CacheError) || isFatal(error, settings)) throw error;
     // A timeout shorter than one attempt's says nothing about the node's health.
     const hasShortTimeout = settings.hardMs < parts.settings.tryTimeoutMs;
     if (!hasShortTimeout || error.code === "NO_PRIMARY")
-      fallback.failed(now(), now() - requestedAt);
+      fallback.recordFailure(now(), now() - requestedAt);
     events.emit("loadTrouble", { namespace, what: "no-cache", error });
     return undefined;
   }
@@ -172,7 +173,7 @@ export class Claims<Value> {
     } catch (error) {
       // The cache is reachable again, and the next caller gets the access error.
       if (isAccessError(error)) fallback.recordSuccess();
-      else fallback.failed(now(), 0);
+      else fallback.recordFailure(now(), 0);
     }
   }
 
@@ -189,25 +190,25 @@ export class Claims<Value> {
     startedAt: number,
   ): Promise<Claim<Value> | undefined> {
     const { key, settings } = request;
-    const until = startedAt + settings.hardMs;
+    const deadline = startedAt + settings.hardMs;
     let claim = first;
     let isOriginLimited =
       this.#host.parts.fallback.limiterOf(this.#host.name).perSecond !== undefined;
-    for (let refused = 1; claim?.status === "LOADING"; ) {
+    for (let retries = 1; claim?.status === "LOADING"; ) {
       if (isInLoader()) checkNoDeadlock(loadIdOf(this.#host.parts.router, this.#host.name, key));
       isOriginLimited ||= claim.originBusy === true;
       const requestedAt = performance.now();
-      const waitMs = Math.ceil(until - requestedAt);
+      const waitMs = Math.ceil(deadline - requestedAt);
       if (waitMs <= 0 && claim.originBusy) throw busyError(settings.hardMs);
       if (waitMs <= 0) {
         const text = `hardTimeout (${settings.hardMs} ms) expired awaiting another caller's load`;
         throw new CacheError("DEADLINE_EXCEEDED", text);
       }
       claim = await this.request(request, waitMs);
-      const left = until - performance.now();
+      const remainingMs = deadline - performance.now();
       // An early response means that the node's wait queue is full.
-      if (claim?.status === "LOADING" && left > waitMs / 2) {
-        await delay(Math.min(left, backoffDelay(refused++, queueFullBackoff)));
+      if (claim?.status === "LOADING" && remainingMs > waitMs / 2) {
+        await delay(Math.min(remainingMs, backoffDelay(retries++, queueFullBackoff)));
       }
     }
     // Under a load limit, the lease is also the permit.
@@ -224,7 +225,7 @@ export class Claims<Value> {
 }
 
 /** Whether the caller gets this error, instead of loading without the cache. */
-function isFinal(error: unknown, { strict }: { readonly strict: boolean }): boolean {
+function isFatal(error: unknown, { strict }: { readonly strict: boolean }): boolean {
   if (strict || !(error instanceof CacheError)) return true;
   return error.code === "ORIGIN_BUSY" || callerErrors.has(error.code) || isAccessError(error);
 }

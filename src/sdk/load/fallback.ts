@@ -7,7 +7,7 @@ import { SharedByKey } from "./shared-by-key.js";
 /** The number of consecutive failures that opens the circuit breaker. */
 const failuresMax = 5;
 /** One failure that took at least this many milliseconds opens the breaker at once. */
-const longMs = 1000;
+const slowFailureMs = 1000;
 /** Milliseconds between probes of an unavailable cache. */
 const probeMs = 1000;
 /**
@@ -21,23 +21,23 @@ const stallMs = 100;
 /** A rate-limited caller, which is woken early if the cache recovers. */
 type Sleeper = () => void;
 
-/** A queued load. `enter` has no effect after the first call. */
-type Waiting = { isAdmitted: boolean; readonly enter: () => void };
+/** A queued load. `admit` has no effect after the first call. */
+type QueuedLoad = { isAdmitted: boolean; readonly admit: () => void };
 
 /** The loads of one client that bypass the cache. */
 export class Fallback {
   #failures = 0;
   #nextProbe = 0;
   #running = 0;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: QueuedLoad[] = [];
   /** Loads that ended since the last check for a stall, and the timer of these checks. */
-  #ended = 0;
-  #stalls: NodeJS.Timeout | undefined;
+  #completedLoads = 0;
+  #stallTimer: NodeJS.Timeout | undefined;
   /** The number of successful cache requests so far. */
   successes = 0;
   /** Load pacing by namespace, based on the nodes' reports about its origin. */
   readonly #limiters: Map<string, OriginRateLimiter>;
-  readonly #pausing = new Set<Sleeper>();
+  readonly #sleepers = new Set<Sleeper>();
   readonly #probes = new Map<string, SharedByKey<Promise<unknown>>>();
 
   /** @param sibling shares its rate limits with this one */
@@ -60,9 +60,9 @@ export class Fallback {
   recordSuccess(): void {
     this.successes++;
     this.#failures = 0;
-    if (this.#pausing.size === 0) return;
-    for (const resume of this.#pausing) resume();
-    this.#pausing.clear();
+    if (this.#sleepers.size === 0) return;
+    for (const resume of this.#sleepers) resume();
+    this.#sleepers.clear();
   }
 
   /** In-flight cache requests, which also serve as availability probes for other callers. */
@@ -93,16 +93,16 @@ export class Fallback {
         resolve(true);
       };
       const timer = setTimeout(() => {
-        this.#pausing.delete(wake);
+        this.#sleepers.delete(wake);
         resolve(false);
       }, milliseconds);
-      this.#pausing.add(wake);
+      this.#sleepers.add(wake);
     });
   }
 
   /** Records that the cache was found unavailable after `waitedMs`. */
-  failed(now: number, waitedMs: number): void {
-    this.#failures += waitedMs < longMs ? 1 : failuresMax;
+  recordFailure(now: number, waitedMs: number): void {
+    this.#failures += waitedMs < slowFailureMs ? 1 : failuresMax;
     if (this.isOpen) this.#nextProbe = now + probeMs;
   }
 
@@ -118,24 +118,24 @@ export class Fallback {
       return await load();
     } finally {
       this.#running--;
-      this.#ended++;
+      this.#completedLoads++;
       this.#admit();
     }
   }
 
   #acquirePermit(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const enter = (): void => {
+      const admit = (): void => {
         if (waiting.isAdmitted) return;
         waiting.isAdmitted = true;
         clearTimeout(timer);
         this.#running++;
         resolve();
       };
-      const waiting: Waiting = { isAdmitted: false, enter };
-      const timer = setTimeout(enter, timeoutMs);
+      const waiting: QueuedLoad = { isAdmitted: false, admit };
+      const timer = setTimeout(admit, timeoutMs);
       this.#waiting.push(waiting);
-      this.#stalls ??= setInterval(() => this.#checkStall(), stallMs);
+      this.#stallTimer ??= setInterval(() => this.#checkStall(), stallMs);
     });
   }
 
@@ -150,16 +150,16 @@ export class Fallback {
   #admitNewest(): boolean {
     let newest = this.#waiting.pop();
     while (newest?.isAdmitted) newest = this.#waiting.pop();
-    newest?.enter();
+    newest?.admit();
     return newest !== undefined;
   }
 
   /** Starts one more load when none has ended since the last check. */
   #checkStall(): void {
-    const isStalled = this.#ended === 0;
-    this.#ended = 0;
+    const isStalled = this.#completedLoads === 0;
+    this.#completedLoads = 0;
     if (this.#waiting.length > 0 && (!isStalled || this.#admitNewest())) return;
-    clearInterval(this.#stalls);
-    this.#stalls = undefined;
+    clearInterval(this.#stallTimer);
+    this.#stallTimer = undefined;
   }
 }

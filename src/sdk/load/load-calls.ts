@@ -18,10 +18,10 @@ import { type CallOptions, noOptions } from "../call-options.js";
 import type { Codec } from "../codec.js";
 import { copyKey, type Key, keyBytes, type Ttl, ttlFields, ttlOf } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
-import type { Keep } from "../near/near-reader.js";
+import type { NearStoreCallback } from "../near/near-reader.js";
 import { deleteOldValue, isUnstorable } from "../old-value.js";
 import type { Fallback } from "./fallback.js";
-import { type Claim, type Claimant, LoadOperation } from "./load-operations.js";
+import { type Claim, type ClaimHandlers, LoadOperation } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
 import type { LoaderResult } from "./run-loader.js";
 import { loadIdOf } from "./running-loads.js";
@@ -30,27 +30,27 @@ import { hashOf, type KeyRequest } from "./shared-by-key.js";
 const lease = cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
 
 /** How long a caller waits for its own fill. It already has the value. */
-const fillMs = 1000;
+const fillTimeoutMs = 1000;
 
 /** Milliseconds before a user who was denied a lease tries again, since roles may change. */
-const deniedMs = 1000;
+const denialTtlMs = 1000;
 
 /** The maximum backoff, in milliseconds, for a key whose load has failed. */
 const backoffMs = 1000;
 /** Keys whose last load failed while a stale value was available; cleared when full. */
-const failing = new Set<string>();
+const failingKeys = new Set<string>();
 const failingMax = 10_000;
 /** No-op callbacks for a claim whose response is not needed. */
-const noopClaimant: Claimant<undefined> = {
+const noopHandlers: ClaimHandlers<undefined> = {
   codec: { encode: () => new Uint8Array(), decode: () => undefined },
   onSequence: () => undefined,
-  unreadable: () => undefined,
+  onUnreadable: () => undefined,
   onLoadRate: () => undefined,
   release: () => undefined,
 };
 
 /** Options for storing a value that was loaded without a lease. */
-export type StampedSet = {
+export type StampedSetOptions = {
   readonly ttl: Ttl | undefined;
   readonly tags: readonly string[];
   readonly ttlJitterPct: number | undefined;
@@ -63,7 +63,7 @@ export type StampedSet = {
 export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & { readonly item: ItemBytes };
 
 /** @throws {CacheError} when the key is invalid */
-export function requestOf<Value>(key: Key, settings: LoadSettings<Value>): LoadQuery<Value> {
+export function loadQueryOf<Value>(key: Key, settings: LoadSettings<Value>): LoadQuery<Value> {
   const item = itemBytes(key);
   return { key: copyKey(key), hash: hashOf(key, item.slot), settings, item };
 }
@@ -86,7 +86,7 @@ export type LoadHost<Value> = {
    * Reads from a nearby replica, if the namespace allows that; undefined means use the primary.
    * @param loader the enum value of GetRequest.Loader
    */
-  readonly nearby: (
+  readonly readNearby: (
     key: Key,
     timeoutMs: number,
     loader: number,
@@ -98,39 +98,39 @@ export type LoadHost<Value> = {
   /** The negative caching TTL in milliseconds; undefined if no node has reported it. */
   readonly negativeMs: () => number | undefined;
   /** Starts a read whose result may be stored in the near cache. */
-  readonly keep: (key: Key) => Keep<Value> | undefined;
+  readonly beginNearRead: (key: Key) => NearStoreCallback<Value> | undefined;
   /** Receives hot key hints. */
   readonly hot?: HotNamespace | undefined;
   /** Records a shard sequence number that this client has observed. */
   readonly onSequence: (slot: Slot, sequence: number) => void;
   /** Records that this client wrote the key. */
-  readonly wrote: (key: Key, sequence: number) => void;
+  readonly onWrite: (key: Key, sequence: number) => void;
   readonly set: (
     key: Key,
     value: Value,
-    options: StampedSet,
+    options: StampedSetOptions,
   ) => Promise<{ readonly stored: boolean }>;
 };
 
 export class LoadCalls<Value> {
   readonly #host: LoadHost<Value>;
   readonly #warned = new Set<string>();
-  readonly #claimant: Claimant<Value>;
+  readonly #handlers: ClaimHandlers<Value>;
   /** The last denial of a lease, and until when no lease is requested. */
   #denied: { readonly error: CacheError; readonly until: number } | undefined;
 
   constructor(host: LoadHost<Value>) {
     this.#host = host;
     const { name, codec, hot, onSequence, parts } = host;
-    this.#claimant = {
+    this.#handlers = {
       codec,
       hot,
       onSequence,
-      unreadable: (error) => this.#reportUnreadable(error),
+      onUnreadable: (error) => this.#reportUnreadable(error),
       onLoadRate: (node, perSecond) => {
         parts.fallback.limiterOf(name).setRate(node, perSecond, parts.now());
       },
-      release: (key, token) => this.#end(keyBytes(key), token, true),
+      release: (key, token) => this.#releaseLease(keyBytes(key), token, true),
     };
   }
 
@@ -142,23 +142,26 @@ export class LoadCalls<Value> {
     const { key, item, settings } = query;
     const { encodedName: namespace, parts } = this.#host;
     const denied = this.#denied;
-    if (denied !== undefined && parts.now() < denied.until) return this.#read(query, denied.error);
-    const keep = this.#host.keep(key);
+    if (denied !== undefined && parts.now() < denied.until)
+      return this.#readWithoutLease(query, denied.error);
+    const keep = this.#host.beginNearRead(key);
     const load = { lease, leaseMs: settings.hardMs, waitMs, acceptStale: true };
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined, load };
-    const operation = new LoadOperation(this.#claimant, request, keep);
+    const operation = new LoadOperation(this.#handlers, request, keep);
     const options = this.#optionsFor(settings);
     return new Promise((resolve, reject) => {
       const onClaim = (claim: Claim<Value>): void => {
         parts.fallback.recordSuccess();
-        resolve(claim.status === "UNREADABLE" ? this.#replace(key, claim, options) : claim);
+        resolve(
+          claim.status === "UNREADABLE" ? this.#removeUnreadable(key, claim, options) : claim,
+        );
       };
       const failed = (error: unknown): void => {
         if (!isAccessError(error) || error.code !== "PERMISSION_DENIED") {
-          reject(this.#withinOriginLimit(error));
+          reject(this.#translateOverload(error));
         } else {
-          this.#denied = { error, until: parts.now() + deniedMs };
-          resolve(this.#read(query, error));
+          this.#denied = { error, until: parts.now() + denialTtlMs };
+          resolve(this.#readWithoutLease(query, error));
         }
       };
       new OperationRun(parts, operation, options, onClaim, failed).begin();
@@ -169,7 +172,7 @@ export class LoadCalls<Value> {
    * An overloaded node still grants the origin's whole limit to the requests that it serves, so
    * those that were shed must not load as well.
    */
-  #withinOriginLimit(error: unknown): unknown {
+  #translateOverload(error: unknown): unknown {
     const { parts, name } = this.#host;
     if (!(error instanceof CacheError) || error.code !== "OVERLOADED") return error;
     if (parts.fallback.limiterOf(name).perSecond === undefined) return error;
@@ -186,12 +189,12 @@ export class LoadCalls<Value> {
    * Reads without a lease, since leases require the writer role.
    * @throws {CacheError} the denial, if the value is missing and the caller is strict
    */
-  async #read(query: LoadQuery<Value>, denial: CacheError): Promise<Claim<Value>> {
+  async #readWithoutLease(query: LoadQuery<Value>, denial: CacheError): Promise<Claim<Value>> {
     const { key, item, settings } = query;
     const { encodedName: namespace, parts } = this.#host;
-    const keep = this.#host.keep(key);
+    const keep = this.#host.beginNearRead(key);
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined };
-    const operation = new LoadOperation(this.#claimant, request, keep);
+    const operation = new LoadOperation(this.#handlers, request, keep);
     const claim = await new Promise<Claim<Value>>((resolve, reject) => {
       const failed = (error: unknown): void => {
         // Clear the cached denial, so that a newly granted role applies immediately.
@@ -207,7 +210,11 @@ export class LoadCalls<Value> {
   }
 
   /** Removes an undecodable value, since a fresh value gets no lease, and returns a miss. */
-  async #replace(key: Key, claim: Claim<Value>, options: CallOptions): Promise<Claim<Value>> {
+  async #removeUnreadable(
+    key: Key,
+    claim: Claim<Value>,
+    options: CallOptions,
+  ): Promise<Claim<Value>> {
     return { ...claim, status: "MISS", loadStamp: await this.#remove(key, options) };
   }
 
@@ -221,11 +228,12 @@ export class LoadCalls<Value> {
     loaded: LoaderResult<Value>,
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
-    if (failing.size > 0) failing.delete(loadIdOf(this.#host.parts.router, this.#host.name, key));
+    if (failingKeys.size > 0)
+      failingKeys.delete(loadIdOf(this.#host.parts.router, this.#host.name, key));
     // Aborting a promise-based timer would build two errors for every fill.
     let timer: NodeJS.Timeout | undefined;
     const timeout = new Promise<boolean>((resolve) => {
-      timer = setTimeout(resolve, fillMs, false);
+      timer = setTimeout(resolve, fillTimeoutMs, false);
     });
     const stored = await Promise.race([this.#store(key, claim, loaded, settings), timeout]);
     clearTimeout(timer);
@@ -240,10 +248,10 @@ export class LoadCalls<Value> {
   ): Promise<boolean> {
     const { parts, set, negativeMs } = this.#host;
     const { tags, negativeTtl } = loaded;
-    const skipsNull = loaded.value?.given === null && negativeMs() === 0;
+    const skipsNull = loaded.value?.original === null && negativeMs() === 0;
     const value = skipsNull ? undefined : loaded.value;
     const { ttlJitterPct, writeConcern } = settings;
-    const { ttlMs, graceMs } = value?.given === null ? this.#ttlsForNull(settings) : settings;
+    const { ttlMs, graceMs } = value?.original === null ? this.#ttlsForNull(settings) : settings;
     const grace = graceMs === undefined ? {} : { graceMs };
     try {
       if (denial !== undefined) throw denial;
@@ -254,7 +262,7 @@ export class LoadCalls<Value> {
         const stamped = { loadStamp, ifAbsent: true } as const;
         const ttl = ttlMs < 0 ? "none" : ttlMs || undefined;
         const options = { ttl, tags, ttlJitterPct, graceMs, ...stamped };
-        return (await set(key, value.given, options)).stored;
+        return (await set(key, value.original, options)).stored;
       }
       const ttl = ttlFields(value === undefined ? ttlOf(negativeTtl) : ttlMs);
       const jitter = ttlJitterPct === undefined ? {} : { ttlJitterPct };
@@ -263,9 +271,11 @@ export class LoadCalls<Value> {
       return await this.#fill(keyBytes(key), { token, ...outcome, ...cached });
     } catch (reason) {
       const { name: namespace } = this.#host;
-      const isOld = status !== "MISS" && isUnstorable(reason);
+      const hasOldValue = status !== "MISS" && isUnstorable(reason);
       const remove = () => this.#remove(key, {});
-      const error = isOld ? await deleteOldValue(reason, this.#host.mayDrop(), remove) : reason;
+      const error = hasOldValue
+        ? await deleteOldValue(reason, this.#host.mayDrop(), remove)
+        : reason;
       const hasListeners = parts.events.emit("loadTrouble", {
         namespace,
         what: "not-stored",
@@ -274,7 +284,7 @@ export class LoadCalls<Value> {
       if (!hasListeners || isAccessError(error)) this.#warn(error);
       // If the value may still be stored, ending the lease now could overtake the fill.
       const isInDoubt = error instanceof CacheError && error.outcome === "indeterminate";
-      if (token !== undefined && !isInDoubt) this.#end(keyBytes(key), token, true);
+      if (token !== undefined && !isInDoubt) this.#releaseLease(keyBytes(key), token, true);
       return false;
     }
   }
@@ -306,7 +316,7 @@ export class LoadCalls<Value> {
 
   /** Releases a lease without a value, so that the next caller can acquire it. */
   release(key: Key, { token }: Pick<Claim<Value>, "token">): void {
-    if (token !== undefined) this.#end(keyBytes(key), token, true);
+    if (token !== undefined) this.#releaseLease(keyBytes(key), token, true);
   }
 
   /**
@@ -314,16 +324,16 @@ export class LoadCalls<Value> {
    * key backs off if a stale value is available: a short unused lease makes all callers in all
    * processes get the stale value, which spares an origin that is already failing.
    */
-  failed(key: Key, claim: Claim<Value>): void {
+  onLoadFailed(key: Key, claim: Claim<Value>): void {
     if (claim.token === undefined) return;
-    this.#end(keyBytes(key), claim.token, false);
+    this.#releaseLease(keyBytes(key), claim.token, false);
     if (claim.status === "MISS") return;
     if (!this.#hasFailedAgain(key)) return;
     const leaseMs = Math.ceil(backoffMs * (0.5 + Math.random() / 2));
     const load = { lease, leaseMs, waitMs: 0, acceptStale: true };
     const { encodedName: namespace } = this.#host;
     const request = { namespace, item: itemBytes(key), key, readMode: 0, near: false, load };
-    const operation = new LoadOperation(noopClaimant, request, undefined);
+    const operation = new LoadOperation(noopHandlers, request, undefined);
     this.#run(operation, {}).then(
       // The stale value is gone: callers must not wait for a load that never runs.
       (next) => void (next.status === "MISS" && this.release(key, next)),
@@ -334,9 +344,9 @@ export class LoadCalls<Value> {
   /** Records a failure. Returns whether the previous load of the key failed as well. */
   #hasFailedAgain(key: Key): boolean {
     const name = loadIdOf(this.#host.parts.router, this.#host.name, key);
-    if (failing.has(name)) return true;
-    if (failing.size >= failingMax) failing.clear();
-    failing.add(name);
+    if (failingKeys.has(name)) return true;
+    if (failingKeys.size >= failingMax) failingKeys.clear();
+    failingKeys.add(name);
     return false;
   }
 
@@ -346,7 +356,7 @@ export class LoadCalls<Value> {
     const request = { namespace: this.#host.name, key: bytes };
     const operation = new RareOperation("delete", slotOf(bytes), request, ({ fence }) => {
       const sequence = fence?.sequence ?? 0;
-      this.#host.wrote(key, sequence);
+      this.#host.onWrite(key, sequence);
       return sequence;
     });
     return this.#run(operation, options);
@@ -360,20 +370,20 @@ export class LoadCalls<Value> {
   }
 
   /** @param unused whether the lease ends without a failure of the origin */
-  #end(key: Uint8Array, token: Uint8Array, unused: boolean): void {
+  #releaseLease(key: Uint8Array, token: Uint8Array, unused: boolean): void {
     // If this fails too, the lease eventually expires.
     this.#fill(key, { token, failed: true, unused }).catch(() => undefined);
   }
 
   /** Returns whether the value was stored. */
   async #fill(key: Uint8Array, fields: cache.v1.FillRequest.$Properties): Promise<boolean> {
-    const { name, parts, wrote } = this.#host;
+    const { name, parts, onWrite } = this.#host;
     const { clientId, requestSeq } = parts.identities.next();
     const request = { namespace: name, key, ...fields, clientId, requestSeq };
     const operation = new RareOperation("fill", slotOf(key), request, (reply) => reply);
     const reply = await this.#run(operation, {});
     const isStored = reply.status === cache.v1.FillResponse.Status.STORED;
-    if (isStored) wrote(key, reply.version);
+    if (isStored) onWrite(key, reply.version);
     return isStored;
   }
 

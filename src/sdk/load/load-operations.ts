@@ -8,11 +8,11 @@ import type { FrameReader } from "../../wire/frame-reader.js";
 import type { FrameWriter } from "../../wire/frame-writer.js";
 import { ReplyFrame, type ResultFrame, resultField } from "../../wire/reply-frames.js";
 import { type AttemptFields, writeGet } from "../../wire/request-frames.js";
-import { expectField, type Operation, type ReadFields, valueIn } from "../call/operation.js";
+import { decodeValue, expectField, type Operation, type ReadFields } from "../call/operation.js";
 import type { Codec } from "../codec.js";
 import type { Key } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
-import { type Keep, type NearReply, nearReplyOf } from "../near/near-reader.js";
+import { type NearReply, type NearStoreCallback, nearReplyOf } from "../near/near-reader.js";
 
 const { GetResponse } = cache.v1;
 const { Status } = GetResponse;
@@ -39,7 +39,7 @@ export type Claim<Value> = {
   readonly needsLease?: boolean;
 };
 
-const plain = new ReplyFrame();
+const fastReply = new ReplyFrame();
 
 const statuses: Readonly<Record<number, Claim<unknown>["status"]>> = {
   [Status.HIT]: "HIT",
@@ -58,13 +58,13 @@ export function nearbyClaim<Value>(reply: ReplyFrame, value: Value | undefined):
 }
 
 /** Callbacks for claim responses. One object serves all claims of a namespace. */
-export type Claimant<Value> = {
+export type ClaimHandlers<Value> = {
   readonly codec: Codec<Value>;
   readonly hot?: HotNamespace | undefined;
   /** Records a shard sequence number that the caller has observed. */
   readonly onSequence: (slot: Slot, sequence: number) => void;
   /** Called when the codec cannot read a value. */
-  readonly unreadable: (error: unknown) => void;
+  readonly onUnreadable: (error: unknown) => void;
   /** Receives a node's share of the loads per second allowed while the cache is unreachable. */
   readonly onLoadRate: (node: string, perSecond: number) => void;
   /** Called with a lease that arrived after the caller stopped waiting. */
@@ -77,17 +77,21 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
   readonly anyReplica = false;
   readonly slot: Slot;
   readonly waitMs: number;
-  readonly #claimant: Claimant<Value>;
+  readonly #handlers: ClaimHandlers<Value>;
   readonly #request: ReadFields;
-  readonly #keep: Keep<Value> | undefined;
+  readonly #cacheLocally: NearStoreCallback<Value> | undefined;
 
   /** @param keep stores a hit in the near cache */
-  constructor(claimant: Claimant<Value>, request: ReadFields, keep: Keep<Value> | undefined) {
+  constructor(
+    handlers: ClaimHandlers<Value>,
+    request: ReadFields,
+    keep: NearStoreCallback<Value> | undefined,
+  ) {
     this.slot = request.item.slot;
     this.waitMs = request.load?.waitMs ?? 0;
-    this.#claimant = claimant;
+    this.#handlers = handlers;
     this.#request = request;
-    this.#keep = keep;
+    this.#cacheLocally = keep;
   }
 
   write(to: FrameWriter, attempt: AttemptFields): void {
@@ -96,30 +100,30 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
 
   read(from: FrameReader, result: ResultFrame, node: string): Claim<Value> {
     expectField(result, resultField.get, this.kind);
-    const claimant = this.#claimant;
+    const handlers = this.#handlers;
     from.at = result.at;
-    if (plain.readGet(from, result.end) && plain.status === Status.HIT) {
-      if (plain.hotMs !== 0) claimant.hot?.learn(this.#request.key, this.slot, plain);
-      claimant.onSequence(this.slot, plain.version);
-      return this.#withValue(hit, plain, node, from);
+    if (fastReply.readGet(from, result.end) && fastReply.status === Status.HIT) {
+      if (fastReply.hotMs !== 0) handlers.hot?.recordHint(this.#request.key, this.slot, fastReply);
+      handlers.onSequence(this.slot, fastReply.version);
+      return this.#withValue(hit, fastReply, node, from);
     }
     return this.#readGenerated(from, result, node);
   }
 
   #readGenerated(from: FrameReader, result: ResultFrame, node: string): Claim<Value> {
-    const claimant = this.#claimant;
+    const handlers = this.#handlers;
     const reply = this.#decode(from, result);
     const status = statuses[reply.status] ?? "MISS";
-    claimant.onSequence(this.slot, Math.max(reply.version, reply.fence?.sequence ?? 0));
-    claimant.onLoadRate(node, reply.loadRate);
+    handlers.onSequence(this.slot, Math.max(reply.version, reply.fence?.sequence ?? 0));
+    handlers.onLoadRate(node, reply.loadRate);
     const { loadStamp, originBusy, lease } = reply;
-    const allowed = lease ? { leaseMs: lease.expiresMs } : {};
+    const leaseField = lease ? { leaseMs: lease.expiresMs } : {};
     const claim = {
       status,
       value: undefined,
       token: tokenOf(reply),
       loadStamp,
-      ...allowed,
+      ...leaseField,
       originBusy,
     };
     if (status !== "HIT" && status !== "STALE") return claim;
@@ -133,13 +137,13 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
     node: string,
     from: FrameReader | Uint8Array,
   ): Claim<Value> {
-    const { codec, unreadable } = this.#claimant;
+    const { codec, onUnreadable } = this.#handlers;
     let value: Value;
     try {
       const isBytes = ArrayBuffer.isView(from);
-      value = isBytes ? codec.decode(new Uint8Array(from)) : valueIn(from, plain, codec);
+      value = isBytes ? codec.decode(new Uint8Array(from)) : decodeValue(from, fastReply, codec);
     } catch (error) {
-      unreadable(error);
+      onUnreadable(error);
       return {
         status: unreadableStatus(status, token),
         value: undefined,
@@ -148,14 +152,14 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
         leaseMs,
       };
     }
-    if (status === "HIT") this.#keep?.(near, value, node);
+    if (status === "HIT") this.#cacheLocally?.(near, value, node);
     return { status, value, token, loadStamp, leaseMs };
   }
 
   onUndelivered(from: FrameReader, result: ResultFrame): void {
     if (result.field !== resultField.get) return;
     const token = tokenOf(this.#decode(from, result));
-    if (token !== undefined) this.#claimant.release(this.#request.key, token);
+    if (token !== undefined) this.#handlers.release(this.#request.key, token);
   }
 
   #decode(from: FrameReader, result: ResultFrame): cache.v1.GetResponse {

@@ -12,7 +12,7 @@ import {
   tagList,
   ttlOf,
 } from "../item-fields.js";
-import type { Names } from "../unknown-options.js";
+import type { OptionNames } from "../unknown-options.js";
 
 /** The argument passed to a loader. */
 export type LoadContext<Value> = {
@@ -89,7 +89,7 @@ export type LoadOptions<Value> = {
   readonly signal?: AbortSignal | undefined;
 };
 
-export const loadNames: Names<LoadOptions<unknown>> = {
+export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
   ttl: true,
   tags: true,
   grace: true,

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { assertValid } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import { whenAborted } from "../call-options.js";
-import { copyKey, type Key, listOf, slotOfKey } from "../item-fields.js";
+import { checkedArray, copyKey, type Key, slotOfKey } from "../item-fields.js";
 import { nextTick } from "../next-tick.js";
 import { isMutable } from "../stored-form.js";
 import { busyError, Claims } from "./claims.js";
@@ -14,7 +14,7 @@ import { isDeclined } from "./declined-load.js";
 import type { Fallback } from "./fallback.js";
 import { FallbackValues } from "./fallback-values.js";
 import { Flight } from "./flight.js";
-import { LoadCalls, type LoadHost, type LoadQuery, requestOf } from "./load-calls.js";
+import { LoadCalls, type LoadHost, type LoadQuery, loadQueryOf } from "./load-calls.js";
 import type { Claim } from "./load-operations.js";
 import {
   type Loader,
@@ -23,9 +23,9 @@ import {
   loadSettings,
   type ManyLoader,
 } from "./load-options.js";
-import { formOf, type LoaderResult, runLoader, tagsOf, withTimeout } from "./run-loader.js";
-import { asLoader, checkNoDeadlock, isInLoader, loadIdOf, trackWait } from "./running-loads.js";
-import { distinctName, SharedByKey } from "./shared-by-key.js";
+import { type LoaderResult, runLoader, tagsOf, toStoredForm, withTimeout } from "./run-loader.js";
+import { checkNoDeadlock, isInLoader, loadIdOf, runAsLoader, trackWait } from "./running-loads.js";
+import { mapKeyOf, SharedByKey } from "./shared-by-key.js";
 
 /** A key that this caller has to load. */
 type KeyToLoad<Value> = { readonly key: Key; readonly at: number; readonly claim: Claim<Value> };
@@ -66,18 +66,22 @@ export class Loads<Value> {
   }
 
   /** See {@link NamespaceClient.getOrLoad}. Creates few promises, to keep hits fast. */
-  one(given: Key, loader: Loader<Value>, options: LoadOptions<Value>): Promise<Value | undefined> {
+  getOrLoad(
+    given: Key,
+    loader: Loader<Value>,
+    options: LoadOptions<Value>,
+  ): Promise<Value | undefined> {
     try {
       assertValid(this.#host.nameProblem);
       const settings = loadSettings(options);
       checkLoader(loader);
-      const request = requestOf(given, settings);
+      const request = loadQueryOf(given, settings);
       const { signal } = options;
       signal?.throwIfAborted();
       const response = isInLoader()
         ? this.#withinLoader(request, loader, signal)
         : this.#coalesce(request, loader, signal);
-      return orAborted(response, signal);
+      return abortable(response, signal);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -88,7 +92,7 @@ export class Loads<Value> {
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
-    return trackWait(this.#namesOf([request.key]), () => this.#coalesce(request, loader, signal));
+    return trackWait(this.#loadIdsOf([request.key]), () => this.#coalesce(request, loader, signal));
   }
 
   /** Joins another caller's flight or starts one. */
@@ -98,7 +102,7 @@ export class Loads<Value> {
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
     const flight = this.#flights.find(request);
-    if (flight === undefined) return this.#begin(request, loader);
+    if (flight === undefined) return this.#startFlight(request, loader);
     return this.#join(flight, request, loader, signal);
   }
 
@@ -110,7 +114,7 @@ export class Loads<Value> {
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
     if (flight.isLoading && isInLoader())
-      for (const name of this.#namesOf([request.key])) checkNoDeadlock(name);
+      for (const name of this.#loadIdsOf([request.key])) checkNoDeadlock(name);
     const ticket = flight.join();
     return flight.result.then((value) => {
       if (flight.isValidFor(ticket) || signal?.aborted) return flight.copy ? flight.copy() : value;
@@ -118,7 +122,7 @@ export class Loads<Value> {
     });
   }
 
-  #begin(query: LoadQuery<Value>, loader: Loader<Value>): Promise<Value | undefined> {
+  #startFlight(query: LoadQuery<Value>, loader: Loader<Value>): Promise<Value | undefined> {
     const flight = new Flight<Value | undefined>();
     const failed = (error: unknown): never => {
       this.#flights.delete(query, flight);
@@ -132,11 +136,11 @@ export class Loads<Value> {
       const inFlight = this.#resume({ query, claim, startedAt }, loader, flight);
       return inFlight.then((value) => this.#endFlight(query, flight, value), failed);
     };
-    flight.result = this.#claims.first(query, onClaim, failed);
+    flight.result = this.#claims.requestFirst(query, onClaim, failed);
     flight.join();
     this.#flights.add(query, flight);
     // The request is sent at the end of this turn. Callers until then share the response.
-    if (this.#newFlights.push(flight) === 1) nextTick(this.#closeTurn);
+    if (this.#newFlights.push(flight) === 1) nextTick(this.#markFlightsSent);
     return flight.result;
   }
 
@@ -148,13 +152,13 @@ export class Loads<Value> {
   ): Value | undefined {
     this.#flights.delete(request, flight);
     if (flight.callers > 1 && isMutable(value)) {
-      const form = formOf(this.#host.codec, value);
+      const form = toStoredForm(this.#host.codec, value);
       flight.copy = () => form?.copy();
     }
     return value;
   }
 
-  readonly #closeTurn = (): void => {
+  readonly #markFlightsSent = (): void => {
     const now = performance.now();
     for (const flight of this.#newFlights) {
       flight.markValidFor(flight.callers);
@@ -164,7 +168,7 @@ export class Loads<Value> {
   };
 
   /** See {@link NamespaceClient.getOrLoadMany}. */
-  async many<Name extends Key>(
+  async getOrLoadMany<Name extends Key>(
     keys: readonly Name[],
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value>,
@@ -172,37 +176,37 @@ export class Loads<Value> {
     assertValid(this.#host.nameProblem);
     const settings = loadSettings(options);
     checkLoader(loader);
-    listOf("keys", keys);
+    checkedArray("keys", keys);
     // An invalid key fails the whole call before any key is claimed.
     for (const key of keys) slotOfKey(key);
     options.signal?.throwIfAborted();
-    const names = keys.map(distinctName);
+    const names = keys.map(mapKeyOf);
     const keysByName = new Map(keys.map((key, at) => [names[at], key]));
     // The caller may reuse its buffers. Its loader gets them if they still hold the keys.
     const given = new Map([...keysByName.values()].map((key) => [copyKey(key) as Name, key]));
     const distinct = [...given.keys()];
-    const withOriginals: ManyLoader<Name, Value> = (some, context) => {
+    const withOriginals: ManyLoader<Name, Value> = (subset, context) => {
       return loader(
-        some.map((key) => unchanged(given.get(key), key)),
+        subset.map((key) => originalIfUnchanged(given.get(key), key)),
         context,
       );
     };
-    const load = () => this.#many(distinct, withOriginals, options, settings);
-    const loading = isInLoader() ? trackWait(this.#namesOf(distinct), load) : load();
-    const results = await orAborted(loading, options.signal);
+    const load = () => this.#getOrLoadDistinct(distinct, withOriginals, options, settings);
+    const loading = isInLoader() ? trackWait(this.#loadIdsOf(distinct), load) : load();
+    const results = await abortable(loading, options.signal);
     const values = new Map([...keysByName.keys()].map((name, at) => [name, results[at]]));
     const returned = new Set<string>();
     return names.map((name) => {
       const value = values.get(name);
       // A key may be in the list twice.
-      if (returned.has(name)) return formOf(this.#host.codec, value)?.copy();
+      if (returned.has(name)) return toStoredForm(this.#host.codec, value)?.copy();
       returned.add(name);
       return value;
     });
   }
 
   /** Loads distinct keys. Returns the values in the same order. */
-  async #many<Name extends Key>(
+  async #getOrLoadDistinct<Name extends Key>(
     keys: readonly Name[],
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value>,
@@ -214,16 +218,16 @@ export class Loads<Value> {
     const waits: Promise<void>[] = [];
     const held = claims.some(({ token }) => token !== undefined);
     /** Keys deferred by the origin's load limit. They are loaded next, also in one loader call. */
-    const later: number[] = [];
+    const deferred: number[] = [];
     for (const [at, key] of keys.entries()) {
       const claim = claims[at] ?? unavailableClaim;
-      if (held && claim.originBusy) later.push(at);
+      if (held && claim.originBusy) deferred.push(at);
       else if (claim.status === "LOADING") {
         const singleLoader: Loader<Value> = async (context) => {
           return checkLoaderResults([key], await loader([key], context))[0];
         };
         waits.push(
-          this.one(key, singleLoader, options).then((value) => {
+          this.getOrLoad(key, singleLoader, options).then((value) => {
             results[at] = value;
           }),
         );
@@ -231,7 +235,7 @@ export class Loads<Value> {
         toLoad.push({ key, at, claim });
     }
     const stale = keys.filter((_, at) => claims[at]?.needsLease);
-    if (stale.length > 0) void this.#freshOr(0, this.#refreshMany(stale, loader, settings), 0);
+    if (stale.length > 0) void this.#freshOrStale(0, this.#refreshMany(stale, loader, settings), 0);
     const load = () => this.#loadMany(toLoad, loader, settings);
     const isWithoutCache =
       toLoad.length > 0 && toLoad.every(({ claim }) => claim === unavailableClaim);
@@ -243,12 +247,12 @@ export class Loads<Value> {
     const isStale = toLoad.some(({ claim }) => claim.status === "STALE");
     const softMs = isStale ? settings.softMs : 0;
     // If one key has to be waited for anyway, the others get their new values too.
-    const loaded = isMissing ? fresh : this.#freshOr(undefined, fresh, softMs);
+    const loaded = isMissing ? fresh : this.#freshOrStale(undefined, fresh, softMs);
     await Promise.all([loaded, ...waits]);
-    if (later.length === 0) return results;
-    const rest = later.map((at) => keys[at] as Name);
-    const next = await this.#many(rest, loader, options, settings);
-    for (const [index, at] of later.entries()) results[at] = next[index];
+    if (deferred.length === 0) return results;
+    const rest = deferred.map((at) => keys[at] as Name);
+    const next = await this.#getOrLoadDistinct(rest, loader, options, settings);
+    for (const [index, at] of deferred.entries()) results[at] = next[index];
     return results;
   }
 
@@ -258,12 +262,12 @@ export class Loads<Value> {
    * @throws {CacheError} ORIGIN_BUSY if the load could not start in time
    */
   async #loadWithoutCache<Result>(load: () => Promise<Result>, { hardMs }: LoadSettings<Value>) {
-    const delayMs = this.#delayMs(hardMs);
+    const delayMs = this.#reserveDelayMs(hardMs);
     if (delayMs > 0) await this.#fallback.pause(delayMs);
     return this.#fallback.run(load, hardMs);
   }
 
-  #delayMs(hardMs: number): number {
+  #reserveDelayMs(hardMs: number): number {
     const { name, parts } = this.#host;
     const delayMs = this.#fallback.limiterOf(name).take(parts.now(), hardMs);
     if (delayMs === undefined) throw busyError(hardMs);
@@ -297,7 +301,7 @@ export class Loads<Value> {
     const cached = this.#host.cached(key);
     if (cached !== undefined)
       return { ...unavailableClaim, status: "HIT", value: cached.value as Value };
-    return (await this.#claims.request(requestOf(key, settings))) ?? unavailableClaim;
+    return (await this.#claims.request(loadQueryOf(key, settings))) ?? unavailableClaim;
   }
 
   /** Continues after a first response that was not a plain hit. */
@@ -311,34 +315,38 @@ export class Loads<Value> {
     if (claim === undefined) {
       const { codec, parts } = this.#host;
       const { now } = parts;
-      const name = distinctName(key);
+      const name = mapKeyOf(key);
       const successes = this.#fallback.successes;
       const held = this.#fallbackValues.find(name, now(), successes);
       if (held !== undefined) return held.value;
-      const delayMs = this.#delayMs(settings.hardMs);
+      const delayMs = this.#reserveDelayMs(settings.hardMs);
       const hasRecovered = delayMs > 0 && (await this.#fallback.pause(delayMs));
       if (hasRecovered) {
-        const again = await this.#claims.first(query, (response) => response, rethrow);
-        return this.#resume({ query, claim: again, startedAt: performance.now() }, loader, flight);
+        const retried = await this.#claims.requestFirst(query, (response) => response, rethrow);
+        return this.#resume(
+          { query, claim: retried, startedAt: performance.now() },
+          loader,
+          flight,
+        );
       }
       const until = now() + this.#host.fallbackTtlMs();
       const load = (): Promise<LoaderResult<Value>> => {
         flight.markValidFor(flight.callers);
         flight.isLoading = true;
-        return this.#asLoader([key], () => runLoader(loader, { codec, settings }));
+        return this.#runAsLoader([key], () => runLoader(loader, { codec, settings }));
       };
       const { value } = await this.#fallback.run(load, settings.hardMs);
       if (until > now()) this.#fallbackValues.store(name, { value, until, successes });
       // Without the cache, no invalidations arrive, so one load must serve all callers.
       if (this.#fallback.isOpen) flight.markValidFor(flight.callers);
-      return value?.asHit();
+      return value?.asCacheHit();
     }
     const { status, value, token } = claim;
     if (status === "MISS") return this.#loadAndFill(key, loader, settings, { claim, flight });
-    if (claim.needsLease) return this.#freshOr(value, this.#refresh(query, loader), 0);
+    if (claim.needsLease) return this.#freshOrStale(value, this.#refresh(query, loader), 0);
     if (token === undefined) return value;
     const fresh = this.#loadAndFill(key, loader, settings, { claim, flight });
-    return this.#freshOr(value, fresh, status === "STALE" ? settings.softMs : 0);
+    return this.#freshOrStale(value, fresh, status === "STALE" ? settings.softMs : 0);
   }
 
   /** Refreshes a value that a replica has served stale, unless another caller does. */
@@ -356,7 +364,7 @@ export class Loads<Value> {
     settings: LoadSettings<Value>,
   ): Promise<unknown> {
     const pending = keys.map(async (key, at) => {
-      const claim = await this.#claims.claimRefresh(requestOf(key, settings));
+      const claim = await this.#claims.claimRefresh(loadQueryOf(key, settings));
       return claim === undefined ? [] : [{ key, at, claim }];
     });
     return this.#loadMany((await Promise.all(pending)).flat(), loader, settings);
@@ -381,16 +389,16 @@ export class Loads<Value> {
         settings: { ...settings, hardMs },
         stale: claim.value,
       };
-      loaded = await this.#asLoader([key], () => runLoader(loader, parts));
+      loaded = await this.#runAsLoader([key], () => runLoader(loader, parts));
     } catch (error) {
       if (isDeclined(error)) this.#calls.release(key, claim);
-      else this.#calls.failed(key, claim);
+      else this.#calls.onLoadFailed(key, claim);
       throw error;
     }
     const { callers } = flight;
     // The value was stored, so no newer change came in between. It is valid for all callers so far.
     if (await this.#calls.fill(key, claim, loaded, settings)) flight.markValidFor(callers);
-    return loaded.value?.asHit();
+    return loaded.value?.asCacheHit();
   }
 
   /** Loads keys in one call and fills each. Returns the values in the same order. */
@@ -403,17 +411,17 @@ export class Loads<Value> {
     let loaded: LoaderResult<Value>[];
     try {
       const keys = toLoad.map(({ key }) => key as Name);
-      const loaderResult = await this.#asLoader(keys, () =>
+      const loaderResult = await this.#runAsLoader(keys, () =>
         withTimeout(settings.hardMs, (signal) => loader(keys, { signal })),
       );
       const values = checkLoaderResults(keys, loaderResult);
       loaded = toLoad.map((_, index) => {
         const value = values[index];
         const tags = tagsOf(value, settings);
-        return { value: formOf(this.#host.codec, value), tags, negativeTtl: undefined };
+        return { value: toStoredForm(this.#host.codec, value), tags, negativeTtl: undefined };
       });
     } catch (error) {
-      for (const { key, claim } of toLoad) this.#calls.failed(key, claim);
+      for (const { key, claim } of toLoad) this.#calls.onLoadFailed(key, claim);
       throw error;
     }
     const filled = loaded.map((one, index) => {
@@ -421,20 +429,24 @@ export class Loads<Value> {
       return claim === unavailableClaim ? undefined : this.#calls.fill(key, claim, one, settings);
     });
     await Promise.all(filled);
-    return loaded.map(({ value }) => value?.asHit());
+    return loaded.map(({ value }) => value?.asCacheHit());
   }
 
-  #asLoader<Result>(keys: readonly Key[], load: () => Promise<Result>): Promise<Result> {
-    return asLoader(this.#namesOf(keys), load);
+  #runAsLoader<Result>(keys: readonly Key[], load: () => Promise<Result>): Promise<Result> {
+    return runAsLoader(this.#loadIdsOf(keys), load);
   }
 
-  #namesOf(keys: readonly Key[]): readonly string[] {
+  #loadIdsOf(keys: readonly Key[]): readonly string[] {
     const { name, parts } = this.#host;
     return keys.map((key) => loadIdOf(parts.router, name, key));
   }
 
   /** The new value if it arrives within `softMs` and does not fail; otherwise the stale one. */
-  async #freshOr<Result>(stale: Result, fresh: Promise<Result>, softMs: number): Promise<Result> {
+  async #freshOrStale<Result>(
+    stale: Result,
+    fresh: Promise<Result>,
+    softMs: number,
+  ): Promise<Result> {
     const settled = fresh.catch((error: unknown) => {
       const { parts, name: namespace } = this.#host;
       parts.events.emit("loadTrouble", { namespace, what: "served-stale", error });
@@ -455,7 +467,7 @@ function rethrow(error: unknown): never {
 }
 
 /** Returns the caller's key object, or the copy if the caller has since modified its bytes. */
-export function unchanged<Name extends Key>(given: Name | undefined, copy: Name): Name {
+export function originalIfUnchanged<Name extends Key>(given: Name | undefined, copy: Name): Name {
   if (given === undefined || typeof given === "string" || typeof copy === "string") return copy;
   return Buffer.compare(given, copy) === 0 ? given : copy;
 }
@@ -482,7 +494,7 @@ function checkLoaderResults<Value>(
 }
 
 /** The promise, or a rejection with the signal's reason as soon as it is aborted. */
-function orAborted<Result>(promise: Promise<Result>, signal?: AbortSignal): Promise<Result> {
+function abortable<Result>(promise: Promise<Result>, signal?: AbortSignal): Promise<Result> {
   return signal === undefined ? promise : untilAborted(promise, signal);
 }
 

@@ -29,10 +29,10 @@ export type LoadParts<Value> = {
  */
 export async function runLoader<Value>(
   loader: Loader<Value>,
-  { codec, settings, stale: present }: LoadParts<Value>,
+  { codec, settings, stale: staleValue }: LoadParts<Value>,
 ): Promise<LoaderResult<Value>> {
   // The caller may already have received the stale value, and may modify it.
-  const stale = present === undefined ? undefined : new StoredForm(codec, present).copy();
+  const stale = staleValue === undefined ? undefined : new StoredForm(codec, staleValue).copy();
   let added: readonly string[] = [];
   let negativeTtl: Ttl | undefined;
   const value = await withTimeout(settings.hardMs, (signal) =>
@@ -51,10 +51,10 @@ export async function runLoader<Value>(
     }),
   );
   const tags = tagList([...tagsOf(value, settings), ...added]);
-  return { value: formOf(codec, value), tags, negativeTtl };
+  return { value: toStoredForm(codec, value), tags, negativeTtl };
 }
 
-export function formOf<Value>(
+export function toStoredForm<Value>(
   codec: Codec<Value>,
   value: Value | undefined,
 ): StoredForm<Value> | undefined {
@@ -77,27 +77,27 @@ export function tagsOf<Value>(
 }
 
 /**
- * Waits for the promise of `begin`, but at most `hardMs` milliseconds.
- * @throws {CacheError} DEADLINE_EXCEEDED on a timeout, or any error from `begin`
+ * Waits for the promise of `start`, but at most `hardMs` milliseconds.
+ * @throws {CacheError} DEADLINE_EXCEEDED on a timeout, or any error from `start`
  */
 export async function withTimeout<Result>(
   hardMs: number,
-  begin: (signal: AbortSignal) => Promise<Result> | Result,
+  start: (signal: AbortSignal) => Promise<Result> | Result,
 ): Promise<Result> {
-  const late = new AbortController();
+  const controller = new AbortController();
   let timer: NodeJS.Timeout | undefined;
   const expired = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
       const text = `the load took longer than its hardTimeout of ${hardMs} ms`;
       const error = new CacheError("DEADLINE_EXCEEDED", text);
-      late.abort(error);
+      controller.abort(error);
       reject(error);
     }, hardMs);
     // A loader that never ends must not keep the process alive.
     timer.unref();
   });
   try {
-    return await Promise.race([begin(late.signal), expired]);
+    return await Promise.race([start(controller.signal), expired]);
   } finally {
     clearTimeout(timer);
   }

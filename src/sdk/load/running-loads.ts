@@ -12,21 +12,21 @@ type RunningLoader = { readonly loads: readonly string[]; readonly awaits: Set<r
 /** The enclosing loader of the current async context. */
 const currentLoader = new AsyncLocalStorage<RunningLoader>();
 const running = new Map<string, Set<RunningLoader>>();
-const unnamed = new WeakMap<Router, string>();
+const provisionalIds = new WeakMap<Router, string>();
 let clients = 0;
 
 /** Identifies a key across all clients of the same cluster. */
 export function loadIdOf(router: Router, namespace: string, key: Key): string {
-  let cluster = router.map.clusterId || unnamed.get(router);
+  let cluster = router.map.clusterId || provisionalIds.get(router);
   if (cluster === undefined) {
     cluster = `client ${++clients}`;
-    unnamed.set(router, cluster);
+    provisionalIds.set(router, cluster);
   }
   return `${cluster} ${namespace} ${Buffer.from(keyBytes(key)).toString("latin1")}`;
 }
 
 /** Runs a loader of these keys, so that its own calls to the cache can be recognized. */
-export async function asLoader<Result>(
+export async function runAsLoader<Result>(
   loads: readonly string[],
   load: () => Promise<Result>,
 ): Promise<Result> {

@@ -107,7 +107,7 @@ function haveSameTimeouts(one: Timeouts, other: Timeouts): boolean {
 }
 
 /** A map key that never collides between string keys and binary keys. */
-export function distinctName(key: Key): string {
+export function mapKeyOf(key: Key): string {
   if (typeof key === "string") return `t${key}`;
   return `b${Buffer.from(key.buffer, key.byteOffset, key.length).toString("latin1")}`;
 }

@@ -11,7 +11,7 @@ export class EndpointHistory {
   }
 
   /** Records what an endpoint has reported while the `followed` cluster was responding. */
-  note(endpoint: string, clusterId: string, followed: string): void {
+  record(endpoint: string, clusterId: string, followed: string): void {
     const wasFollowed = clusterId === followed;
     if (clusterId === "" || (!wasFollowed && this.has(endpoint))) return;
     this.#reports.set(endpoint, { clusterId, wasFollowed });
@@ -23,8 +23,8 @@ export class EndpointHistory {
    */
   isSuccessor(endpoint: string, clusterId: string): boolean {
     if (clusterId === "") return false;
-    const own = this.#reports.get(endpoint);
-    if (own !== undefined) return own.wasFollowed && own.clusterId !== clusterId;
+    const previous = this.#reports.get(endpoint);
+    if (previous !== undefined) return previous.wasFollowed && previous.clusterId !== clusterId;
     return ![...this.#reports.values()].some((report) => report.clusterId === clusterId);
   }
 }

@@ -3,7 +3,7 @@
 import { type CallPool, callUnary } from "../call/unary-call.js";
 import type { ClusterMap } from "./shard-view.js";
 
-export type MeasuredRegionParts = {
+export type MeasuredRegionDeps = {
   readonly pool: CallPool;
   /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
@@ -31,7 +31,7 @@ const intervalMs = 10 * 60_000;
 
 /** Measures a node's round-trip time in milliseconds; undefined if it does not respond. */
 export async function pingMs(
-  { pool, now }: Pick<MeasuredRegionParts, "pool" | "now">,
+  { pool, now }: Pick<MeasuredRegionDeps, "pool" | "now">,
   address: string,
   timeoutMs = callMsMax,
 ): Promise<number | undefined> {
@@ -45,20 +45,20 @@ export async function pingMs(
 }
 
 export class MeasuredRegion {
-  readonly #parts: MeasuredRegionParts;
+  readonly #deps: MeasuredRegionDeps;
   /** The regions that were compared, and when. */
   #compared = "";
   #comparedAt = Number.NEGATIVE_INFINITY;
   #region: string;
 
-  constructor(parts: MeasuredRegionParts) {
-    this.#parts = parts;
-    this.#region = parts.configured;
+  constructor(deps: MeasuredRegionDeps) {
+    this.#deps = deps;
+    this.#region = deps.configured;
   }
 
   /** Detects the nearest region if the map has several and none of them is configured. */
   follow(map: ClusterMap): void {
-    const { configured, now } = this.#parts;
+    const { configured, now } = this.#deps;
     const regions = new Map<string, string[]>();
     for (const { region, address, state } of map.nodes.values()) {
       if (state === "GONE" || address === "") continue;
@@ -77,20 +77,22 @@ export class MeasuredRegion {
   async #compare(regions: ReadonlyMap<string, readonly string[]>): Promise<void> {
     const times = await Promise.all(
       [...regions].map(async ([region, addresses]) => {
-        const each = await Promise.all(addresses.map((address) => this.#fastest(address)));
-        return { region, ms: Math.min(...each) };
+        const latencies = await Promise.all(
+          addresses.map((address) => this.#minLatencyMs(address)),
+        );
+        return { region, ms: Math.min(...latencies) };
       }),
     );
     const nearest = times.reduce((best, one) => (one.ms < best.ms ? one : best));
     if (nearest.ms === Number.POSITIVE_INFINITY || nearest.region === this.#region) return;
     this.#region = nearest.region;
-    this.#parts.onRegion(nearest.region);
+    this.#deps.onRegion(nearest.region);
   }
 
-  async #fastest(address: string): Promise<number> {
+  async #minLatencyMs(address: string): Promise<number> {
     let best = Number.POSITIVE_INFINITY;
     for (let call = 0; call < pingsPerNode; call++) {
-      const ms = await pingMs(this.#parts, address);
+      const ms = await pingMs(this.#deps, address);
       if (ms === undefined) break;
       best = Math.min(best, ms);
     }

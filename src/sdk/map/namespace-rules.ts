@@ -20,7 +20,7 @@ export type AllRules = ReadonlyMap<string, NamespaceRules>;
 export const noRules: AllRules = new Map();
 
 /** Applies the changed and removed namespaces of a topology message. */
-export function rulesAfter(
+export function updateRules(
   before: AllRules,
   changed: readonly cache.v1.NamespaceSummary.$Properties[] = [],
   removed: readonly string[] = [],

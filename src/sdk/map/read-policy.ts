@@ -16,7 +16,7 @@ export type ReadPolicies = ReadonlyMap<string, ReadPolicy>;
 export const noPolicies: ReadPolicies = new Map();
 
 /** Applies the changed and removed namespaces of a topology message. */
-export function policiesAfter(
+export function updatePolicies(
   before: ReadPolicies,
   changed: readonly cache.v1.NamespaceSummary.$Properties[] = [],
   removed: readonly string[] = [],

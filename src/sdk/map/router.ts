@@ -49,14 +49,14 @@ export class Router {
   /** The serving nodes that are nearest by region. */
   #nearestServing: readonly string[] = [];
   /** The number of known nodes in this client's region. Their addresses sort first. */
-  #nearby = 0;
+  #nearbyCount = 0;
   /** Addresses of fenced nodes, which are tried last. */
   #fenced: ReadonlySet<string> = new Set();
   /** The last foreign cluster to respond, and when it became the only one responding. */
   #foreignCluster: { readonly id: string; readonly since: number } | undefined;
   #roundRobin = 0;
   /** The cached direct route to each primary, indexed by the shard's position in the map. */
-  #direct: (Route | undefined)[] = [];
+  #directRoutes: (Route | undefined)[] = [];
 
   constructor(endpoints: readonly string[], health: NodeHealth, locality: Locality) {
     this.#endpoints = endpoints;
@@ -71,7 +71,7 @@ export class Router {
   }
 
   /** Changes the client's region after a latency measurement. */
-  moveTo(region: string): void {
+  setRegion(region: string): void {
     this.#locality = { ...this.#locality, region };
     this.#addresses = this.#sortedAddresses();
   }
@@ -93,7 +93,7 @@ export class Router {
 
   /** The known addresses in this client's region. */
   get nearby(): readonly string[] {
-    return this.#addresses.slice(0, this.#nearby);
+    return this.#addresses.slice(0, this.#nearbyCount);
   }
 
   /** The known addresses of nodes in other regions. */
@@ -106,11 +106,11 @@ export class Router {
    * adopted only once no other node responds.
    * @param isUnanimous whether every configured endpoint has reported this map's cluster
    */
-  learn(map: ClusterMap, now: number, isUnanimous = false): boolean {
+  updateMap(map: ClusterMap, now: number, isUnanimous = false): boolean {
     const clusterId = this.#map.clusterId;
     if (clusterId !== "" && map.clusterId !== clusterId) {
       if (map.clusterId === "") return true;
-      if (!isUnanimous && !this.#isOnlyOption(map.clusterId, now)) return false;
+      if (!isUnanimous && !this.#isSoleResponder(map.clusterId, now)) return false;
       this.#map = emptyMap;
     }
     this.#foreignCluster = undefined;
@@ -119,14 +119,14 @@ export class Router {
   }
 
   /** Whether this other cluster has been the only one to respond for long enough. */
-  #isOnlyOption(id: string, now: number): boolean {
+  #isSoleResponder(id: string, now: number): boolean {
     if (this.#foreignCluster?.id !== id) this.#foreignCluster = { id, since: now };
     return now - this.#foreignCluster.since >= foreignClusterMs;
   }
 
   #updateMap(map: ClusterMap, now: number): void {
     const before = this.#map;
-    for (const shard of map.shards) this.#record(before.shards[shard.id], shard, now);
+    for (const shard of map.shards) this.#trackTakeover(before.shards[shard.id], shard, now);
     const ahead = before.shards.filter((shard) => isNewer(shard, map.shards[shard.id]));
     const newer = ahead.filter((shard) => map.shards[shard.id] !== undefined);
     this.#setMap(mapWithShards(map, newer));
@@ -137,18 +137,18 @@ export class Router {
   }
 
   /** Adopts one shard's record from a rejection. Returns whether it was newer. */
-  learnShard(shard: ShardView, now: number): boolean {
+  updateShard(shard: ShardView, now: number): boolean {
     const before = this.#map.shards[shard.id];
     // A shard that predates the map but is missing from it must have been merged.
     const isGone = before === undefined && shard.epoch <= this.#map.mapVersion;
     if (isGone || !isNewer(shard, before)) return false;
-    this.#record(before, shard, now);
+    this.#trackTakeover(before, shard, now);
     this.#setMap(mapWithShards(this.#map, [shard]));
     return true;
   }
 
   /** Records a response from the slot's primary, which shows that its takeover is complete. */
-  answered(slot: Slot): void {
+  markSettled(slot: Slot): void {
     if (this.#unsettled.size === 0) return;
     const shard = this.shardOf(slot);
     if (shard !== undefined) this.#unsettled.delete(shard.id);
@@ -177,7 +177,7 @@ export class Router {
    */
   route(slot: Slot, failed: readonly FailedAttempt[], now: number): Route {
     if (failed.length === 0 && this.#unsettled.size === 0 && !this.#health.anySuspect(now)) {
-      const direct = this.#direct[this.#map.slotTable[slot] ?? -1];
+      const direct = this.#directRoutes[this.#map.slotTable[slot] ?? -1];
       if (direct !== undefined) return direct;
     }
     const shard = this.shardOf(slot);
@@ -224,7 +224,7 @@ export class Router {
    * cache the primary's response. Undefined as for {@link nearest}.
    * @param busy the number of this client's requests in flight at a node
    */
-  lessBusy(
+  pickLessBusy(
     slot: Slot,
     failed: readonly FailedAttempt[],
     now: number,
@@ -245,7 +245,7 @@ export class Router {
 
   #setMap(map: ClusterMap): void {
     this.#map = map;
-    this.#direct = map.shards.map((shard) => {
+    this.#directRoutes = map.shards.map((shard) => {
       const address = this.primaryAddress(shard);
       const { epoch } = shard;
       return address === undefined
@@ -255,7 +255,7 @@ export class Router {
   }
 
   /** Picks an untried node in round-robin order, for requests without a slot. */
-  any(tried: ReadonlySet<string>, now: number): string {
+  pickAny(tried: ReadonlySet<string>, now: number): string {
     return this.#pickUntried(undefined, tried, now);
   }
 
@@ -269,17 +269,17 @@ export class Router {
       .filter((address) => address !== undefined);
     const turn = this.#roundRobin++;
     const near = rotated(this.nearby, turn);
-    const rest = [...near, ...rotated(this.#addresses.slice(this.#nearby), turn)];
+    const rest = [...near, ...rotated(this.#addresses.slice(this.#nearbyCount), turn)];
     const isRemote = [...tried].some((address) => !near.includes(address));
     const order = isRemote ? [...near, ...replicas, ...rest] : [...replicas, ...rest];
-    const fresh = order.filter((address) => !tried.has(address));
+    const untried = order.filter((address) => !tried.has(address));
     const healthy = (address: string) =>
       !this.#fenced.has(address) && !this.#health.isSuspect(address, now);
     // Prefer a node that has just failed to an address that is known to be unusable.
     const usable = (address: string) => !this.#health.excluded.has(address);
     const next =
-      fresh.find(healthy) ?? fresh.find(usable) ?? rest.find(healthy) ?? rest.find(usable);
-    return next ?? fresh[0] ?? rest[0] ?? "";
+      untried.find(healthy) ?? untried.find(usable) ?? rest.find(healthy) ?? rest.find(usable);
+    return next ?? untried[0] ?? rest[0] ?? "";
   }
 
   /** The address of a shard's primary, or undefined when it is not known. */
@@ -306,9 +306,9 @@ export class Router {
     const nodes = [...this.#map.nodes.values()]
       .filter((node) => node.state !== "GONE" && node.address !== "")
       .sort((a, b) => this.#distance(a.id) - this.#distance(b.id));
-    this.#nearby = nodes.filter((node) => node.region === this.#locality.region).length;
+    this.#nearbyCount = nodes.filter((node) => node.region === this.#locality.region).length;
     // The configured endpoints may repeat local nodes.
-    this.#remote = nodes.slice(this.#nearby).map((node) => node.address);
+    this.#remote = nodes.slice(this.#nearbyCount).map((node) => node.address);
     return [...new Set([...nodes.map((node) => node.address), ...this.#endpoints])];
   }
 
@@ -318,7 +318,7 @@ export class Router {
     return far + (node?.zone === this.#locality.zone ? 0 : 1);
   }
 
-  #record(before: ShardView | undefined, after: ShardView, now: number): void {
+  #trackTakeover(before: ShardView | undefined, after: ShardView, now: number): void {
     if (before === undefined || after.epoch <= before.epoch) return;
     if (after.takeover === "fenced") this.#unsettled.set(after.id, now + failoverGraceMs);
     else this.#unsettled.delete(after.id);

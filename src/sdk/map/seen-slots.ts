@@ -4,14 +4,14 @@
 import type { Sequence, Slot } from "../../model/ids.js";
 import { SessionToken } from "../../model/session-token.js";
 import type { SlotRange } from "../../model/shard-map.js";
-import type { Seen } from "../call/operation.js";
+import type { SessionPositions } from "../call/operation.js";
 import type { ShardView } from "./shard-view.js";
 
 /** Returns a slot's shard. Sequence numbers are per shard. */
 type ShardOf = (slot: Slot) => Pick<ShardView, "slots" | "mergedThrough">;
 
 /** The newest version that a session has seen, for each slot. */
-export class SeenSlots implements Seen {
+export class SeenSlots implements SessionPositions {
   readonly #shardOf: ShardOf;
   token: SessionToken;
 
@@ -21,13 +21,13 @@ export class SeenSlots implements Seen {
   }
 
   tokenOf(slot: Slot): Uint8Array {
-    const own = new SessionToken();
-    for (const one of this.token.all(slot)) own.note({ lo: slot, hi: slot }, one);
-    return own.bytes();
+    const slotToken = new SessionToken();
+    for (const one of this.token.sequencesFor(slot)) slotToken.observe({ lo: slot, hi: slot }, one);
+    return slotToken.bytes();
   }
 
   last(slot: Slot): number {
-    return this.token.of(slot);
+    return this.token.latestFor(slot);
   }
 
   confirm(slot: Slot, upTo: number): void {
@@ -35,19 +35,19 @@ export class SeenSlots implements Seen {
   }
 
   note(slot: Slot, sequence: number): void {
-    if (sequence <= this.token.of(slot)) return;
+    if (sequence <= this.token.latestFor(slot)) return;
     const { slots, mergedThrough = 0 } = this.#shardOf(slot);
     // A version from before a merge could be mistaken for a lost write of the other part.
-    this.token.note(slots, Math.max(sequence, mergedThrough) as Sequence);
+    this.token.observe(slots, Math.max(sequence, mergedThrough) as Sequence);
   }
 
   /** Records an invalidation: the session must not read anything older. */
   recordAll(parts: readonly { readonly slots: SlotRange; readonly sequence: number }[]): void {
-    for (const { slots, sequence } of parts) this.token.note(slots, sequence as Sequence);
+    for (const { slots, sequence } of parts) this.token.observe(slots, sequence as Sequence);
   }
 
   /** Clears the position of the slot's shard after the writes that the session saw were lost. */
   forget(slot: Slot): void {
-    this.token.forget(this.#shardOf(slot).slots);
+    this.token.discardLost(this.#shardOf(slot).slots);
   }
 }

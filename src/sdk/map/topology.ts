@@ -13,9 +13,9 @@ import { type CallPool, callUnary } from "../call/unary-call.js";
 import { EndpointHistory } from "./endpoint-history.js";
 import type { Router } from "./router.js";
 import type { ClusterMap } from "./shard-view.js";
-import { mapAfter, mapOfReply } from "./wire-records.js";
+import { applyTopologyUpdate, mapOfReply } from "./wire-records.js";
 
-export type TopologyParts = {
+export type TopologyDeps = {
   /** `unverified` defaults to the pool itself. */
   readonly pool: CallPool & { readonly unverified?: CallPool };
   readonly router: Router;
@@ -32,15 +32,15 @@ const requestTimeoutMs = 2000;
 /** The timeout for a background request. */
 const identifyTimeoutMs = 10_000;
 /** The period over which a lost node's clients spread their reconnections. */
-const spreadMs = 1000;
+const reconnectJitterMs = 1000;
 /** How long to wait for the stream to deliver a known change before fetching the map. */
 const refreshAfterMs = 250;
 
 export class TopologyWatcher {
-  readonly #parts: TopologyParts;
+  readonly #deps: TopologyDeps;
   readonly #history = new EndpointHistory();
   #stream: ClientReadableStream<cache.v1.WatchTopologyResponse> | undefined;
-  #watched: string | undefined;
+  #watchedAddress: string | undefined;
   /** The map according to the current stream. */
   #streamedMap: ClusterMap | undefined;
   #failures = 0;
@@ -53,8 +53,8 @@ export class TopologyWatcher {
   /** Called with every newer map. */
   onChange: (map: ClusterMap) => void = () => {};
 
-  constructor(parts: TopologyParts) {
-    this.#parts = parts;
+  constructor(deps: TopologyDeps) {
+    this.#deps = deps;
   }
 
   /**
@@ -63,15 +63,15 @@ export class TopologyWatcher {
    * @throws {CacheError} when no node responds within `timeoutMs`
    */
   async fetch(timeoutMs: number = requestTimeoutMs): Promise<void> {
-    const { router, now } = this.#parts;
+    const { router, now } = this.#deps;
     const { endpoints, addresses } = router;
     const reported = new Map<string, ClusterMap>();
     const query = async (
       address: string,
-      left: number,
+      remainingMs: number,
       signal: AbortSignal,
     ): Promise<ClusterMap> => {
-      const map = await this.#mapAt(address, left, signal);
+      const map = await this.#fetchMapFrom(address, remainingMs, signal);
       if (endpoints.includes(address)) reported.set(address, map);
       const { clusterId } = router.map;
       if (clusterId === "" || map.clusterId === clusterId) return map;
@@ -91,7 +91,7 @@ export class TopologyWatcher {
       const isUnanimous = endpoints.every((at) => reported.get(at)?.clusterId === other.clusterId);
       if (!this.#applyMap(other, isUnanimous)) throw error;
     }
-    for (const [at, map] of reported) this.#history.note(at, map.clusterId, router.map.clusterId);
+    for (const [at, map] of reported) this.#history.record(at, map.clusterId, router.map.clusterId);
   }
 
   /** Like {@link fetch}, but concurrent callers share one request, and a failure is ignored. */
@@ -109,8 +109,8 @@ export class TopologyWatcher {
    * later than its clients.
    * @throws {CacheError} the last error
    */
-  async await(timeoutMs: number): Promise<void> {
-    const { now, sleep, backoff } = this.#parts;
+  async fetchWithRetry(timeoutMs: number): Promise<void> {
+    const { now, sleep, backoff } = this.#deps;
     const deadline = now() + timeoutMs;
     const attemptsMax = Number.POSITIVE_INFINITY;
     for (let attempt = 1; ; attempt++) {
@@ -129,9 +129,9 @@ export class TopologyWatcher {
   /** Subscribes to topology changes. */
   watch(): void {
     if (this.#closed || this.#stream !== undefined) return;
-    const { pool, router, now } = this.#parts;
-    const avoid = new Set(this.#watched === undefined ? [] : [this.#watched]);
-    const address = router.any(avoid, now());
+    const { pool, router, now } = this.#deps;
+    const avoid = new Set(this.#watchedAddress === undefined ? [] : [this.#watchedAddress]);
+    const address = router.pickAny(avoid, now());
     const { path, requestSerialize, responseDeserialize } = topologyServiceDefinition.watchTopology;
     const stream = pool
       .channel(address)
@@ -141,29 +141,29 @@ export class TopologyWatcher {
       });
     this.#stream = stream;
     this.#streamedMap = undefined;
-    this.#watched = address;
+    this.#watchedAddress = address;
     stream.on("data", (message: cache.v1.WatchTopologyResponse) => {
       this.#failures = 0;
       this.#onMessage(message, stream);
     });
-    stream.on("error", () => this.#ended(stream));
-    stream.on("end", () => this.#ended(stream));
+    stream.on("error", () => this.#onStreamEnd(stream));
+    stream.on("end", () => this.#onStreamEnd(stream));
   }
 
   /** Reports an unresponsive node. If it supplies the map stream, switches to another node. */
   avoid(address: string): void {
-    if (this.#watched === address) this.#stream?.cancel();
+    if (this.#watchedAddress === address) this.#stream?.cancel();
   }
 
   /** Records a reply's map version, and fetches the map unless the stream delivers it soon. */
   observeVersion(version: number): void {
-    if (version <= this.#newestObserved || version <= this.#parts.router.map.mapVersion) return;
+    if (version <= this.#newestObserved || version <= this.#deps.router.map.mapVersion) return;
     this.#newestObserved = version;
     // A new stream starts with the newest map anyway.
     if (this.#refresh !== undefined || this.#closed || this.#stream === undefined) return;
     this.#refresh = setTimeout(() => {
       this.#refresh = undefined;
-      if (this.#closed || this.#parts.router.map.mapVersion >= this.#newestObserved) return;
+      if (this.#closed || this.#deps.router.map.mapVersion >= this.#newestObserved) return;
       this.fetch().catch(() => {
         this.#newestObserved = 0;
       });
@@ -184,19 +184,23 @@ export class TopologyWatcher {
    * can no longer tell that an endpoint always belonged to another.
    */
   #identifyEndpoints(): void {
-    const { router } = this.#parts;
+    const { router } = this.#deps;
     const followed = router.map.clusterId;
     if (this.#closed) return;
     for (const endpoint of router.endpoints.filter((one) => !this.#history.has(one))) {
-      this.#mapAt(endpoint, identifyTimeoutMs).then(
-        ({ clusterId }) => this.#history.note(endpoint, clusterId, followed),
+      this.#fetchMapFrom(endpoint, identifyTimeoutMs).then(
+        ({ clusterId }) => this.#history.record(endpoint, clusterId, followed),
         () => undefined,
       );
     }
   }
 
-  async #mapAt(address: string, timeoutMs: number, signal?: AbortSignal): Promise<ClusterMap> {
-    const { pool, router } = this.#parts;
+  async #fetchMapFrom(
+    address: string,
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): Promise<ClusterMap> {
+    const { pool, router } = this.#deps;
     const chosen = (router.endpoints.includes(address) && pool.unverified) || pool;
     const target = { pool: chosen, address, timeoutMs, signal };
     return mapOfReply(await callUnary(topologyServiceDefinition.getTopology, {}, target));
@@ -208,8 +212,8 @@ export class TopologyWatcher {
   ): void {
     if (this.#stream !== stream) return;
     try {
-      this.#streamedMap = mapAfter(this.#streamedMap, message);
-      const ownClusterId = this.#parts.router.map.clusterId;
+      this.#streamedMap = applyTopologyUpdate(this.#streamedMap, message);
+      const ownClusterId = this.#deps.router.map.clusterId;
       if (ownClusterId === "" || this.#streamedMap.clusterId === ownClusterId)
         this.#applyMap(this.#streamedMap);
       else {
@@ -223,9 +227,9 @@ export class TopologyWatcher {
   }
 
   #applyMap(map: ClusterMap, isUnanimous = false): boolean {
-    const { router, now } = this.#parts;
+    const { router, now } = this.#deps;
     const before = router.map;
-    const isSameCluster = router.learn(map, now(), isUnanimous);
+    const isSameCluster = router.updateMap(map, now(), isUnanimous);
     if (router.map === before) return isSameCluster;
     if (router.map.clusterId !== before.clusterId) {
       this.#newestObserved = 0;
@@ -236,13 +240,13 @@ export class TopologyWatcher {
     return isSameCluster;
   }
 
-  #ended(stream: ClientReadableStream<cache.v1.WatchTopologyResponse>): void {
+  #onStreamEnd(stream: ClientReadableStream<cache.v1.WatchTopologyResponse>): void {
     if (this.#stream !== stream) return;
     this.#stream = undefined;
     if (this.#closed) return;
     this.#failures++;
-    const { backoff } = this.#parts;
-    const delay = backoffDelay(this.#failures, backoff) + spreadMs * backoff.random();
+    const { backoff } = this.#deps;
+    const delay = backoffDelay(this.#failures, backoff) + reconnectJitterMs * backoff.random();
     this.#reconnect = setTimeout(() => this.watch(), delay);
   }
 }

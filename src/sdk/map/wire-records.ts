@@ -14,8 +14,8 @@ import {
 } from "../../model/ids.js";
 import type { Member, NodeAddress, NodeState } from "../../model/shard-map.js";
 import { slotRangeOf } from "../../near/slot-range.js";
-import { noRules, rulesAfter } from "./namespace-rules.js";
-import { noPolicies, policiesAfter } from "./read-policy.js";
+import { noRules, updateRules } from "./namespace-rules.js";
+import { noPolicies, updatePolicies } from "./read-policy.js";
 import { type ClusterMap, clusterMapOf, mapWithShards, type ShardView } from "./shard-view.js";
 
 const nodeStates: readonly (NodeState | undefined)[] = [
@@ -71,8 +71,8 @@ export function mapOfReply(reply: cache.v1.GetTopologyResponse): ClusterMap {
     mapVersion: mapVersion(reply.mapVersion),
     shards: reply.shards.map(shardViewOf),
     nodes: reply.nodes.map(nodeAddressOf),
-    readPolicies: policiesAfter(noPolicies, reply.namespaces),
-    rules: rulesAfter(noRules, reply.namespaces),
+    readPolicies: updatePolicies(noPolicies, reply.namespaces),
+    rules: updateRules(noRules, reply.namespaces),
   });
 }
 
@@ -83,7 +83,7 @@ export function mapOfReply(reply: cache.v1.GetTopologyResponse): ClusterMap {
  * would miss nodes that left in the meantime.
  * @throws {CacheError} when a stream begins with a change
  */
-export function mapAfter(
+export function applyTopologyUpdate(
   map: ClusterMap | undefined,
   message: cache.v1.WatchTopologyResponse,
 ): ClusterMap {
@@ -93,15 +93,15 @@ export function mapAfter(
       mapVersion: mapVersion(message.mapVersion),
       shards: message.shards.map(shardViewOf),
       nodes: message.nodes.map(nodeAddressOf),
-      readPolicies: policiesAfter(noPolicies, message.namespaces),
-      rules: rulesAfter(noRules, message.namespaces),
+      readPolicies: updatePolicies(noPolicies, message.namespaces),
+      rules: updateRules(noRules, message.namespaces),
     });
   }
   if (map === undefined) throw malformed("first message: a delta without a full topology");
   const { namespaces, removedNamespaces } = message;
   // Namespaces change without a new version of the map.
-  const readPolicies = policiesAfter(map.readPolicies, namespaces, removedNamespaces);
-  const rules = rulesAfter(map.rules, namespaces, removedNamespaces);
+  const readPolicies = updatePolicies(map.readPolicies, namespaces, removedNamespaces);
+  const rules = updateRules(map.rules, namespaces, removedNamespaces);
   if (message.mapVersion <= map.mapVersion) {
     const isSame = readPolicies === map.readPolicies && rules === map.rules;
     return isSame ? map : { ...map, readPolicies, rules };

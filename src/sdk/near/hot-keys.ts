@@ -4,7 +4,7 @@
 
 import type { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
-import { nameOf } from "../../near/near-table.js";
+import { keyToString } from "../../near/near-table.js";
 import type { ShardView } from "../map/shard-view.js";
 import type { NearCache } from "./near-cache.js";
 
@@ -30,7 +30,7 @@ export type HotReply = {
   readonly isFromReplica?: boolean;
 };
 
-export type HotKeysParts = {
+export type HotKeysDeps = {
   /** The application's near cache, if it has one. */
   readonly near: NearCache | undefined;
   /**
@@ -59,18 +59,18 @@ const jitterRatio = 0.3;
 
 /** The hot keys of one client. */
 export class HotKeys {
-  readonly #parts: HotKeysParts;
+  readonly #deps: HotKeysDeps;
   readonly #namespaces = new Map<string, HotNamespace>();
   #ticks = 0;
 
-  constructor(parts: HotKeysParts) {
-    this.#parts = parts;
+  constructor(deps: HotKeysDeps) {
+    this.#deps = deps;
   }
 
   namespace(name: string): HotNamespace {
     let namespace = this.#namespaces.get(name);
     if (namespace === undefined) {
-      namespace = new HotNamespace(name, this.#parts);
+      namespace = new HotNamespace(name, this.#deps);
       this.#namespaces.set(name, namespace);
     }
     return namespace;
@@ -83,31 +83,31 @@ export class HotKeys {
 
   /** Call every {@link hotTickMs} while there are hot keys. */
   tick(): void {
-    const reports = ++this.#ticks % ticksPerReport === 0;
-    for (const namespace of this.#namespaces.values()) namespace.tick(reports);
+    const shouldReport = ++this.#ticks % ticksPerReport === 0;
+    for (const namespace of this.#namespaces.values()) namespace.tick(shouldReport);
   }
 
   /** Resubscribes at new primaries. Call this after every change of the map. */
   reconcile(): void {
-    for (const { own } of this.#namespaces.values()) own?.reconcile();
+    for (const { hotCache } of this.#namespaces.values()) hotCache?.reconcile();
   }
 
   close(): void {
-    for (const { own } of this.#namespaces.values()) own?.close();
+    for (const { hotCache } of this.#namespaces.values()) hotCache?.close();
   }
 }
 
 /** The hot keys of one namespace. */
 export class HotNamespace {
   readonly name: string;
-  readonly #parts: HotKeysParts;
+  readonly #deps: HotKeysDeps;
   readonly #keys = new Map<string, HotKey>();
   /** The near cache for hot keys alone; undefined until one is needed. */
-  own: NearCache | undefined;
+  hotCache: NearCache | undefined;
 
-  constructor(name: string, parts: HotKeysParts) {
+  constructor(name: string, deps: HotKeysDeps) {
     this.name = name;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   get isIdle(): boolean {
@@ -115,14 +115,18 @@ export class HotNamespace {
   }
 
   find(key: Key): HotKey | undefined {
-    return this.#keys.size === 0 ? undefined : this.#keys.get(nameOf(key));
+    return this.#keys.size === 0 ? undefined : this.#keys.get(keyToString(key));
   }
 
   /** Processes a reply's hot key hint. */
-  learn(key: Key, slot: Slot, { hotMs, hot: isCached, isFromReplica = false }: HotReply): void {
-    const { now, onHot, near, open, random } = this.#parts;
+  recordHint(
+    key: Key,
+    slot: Slot,
+    { hotMs, hot: isCached, isFromReplica = false }: HotReply,
+  ): void {
+    const { now, onHot, near, open, random } = this.#deps;
     const until = now() + hotMs * (1 + jitterRatio * random());
-    const name = nameOf(key);
+    const name = keyToString(key);
     const existing = this.#keys.get(name);
     if (existing !== undefined) {
       existing.until = until;
@@ -135,32 +139,32 @@ export class HotNamespace {
       onHot(this.name, hotKey);
     }
     if (near?.namespace(this.name) !== undefined) return;
-    if (isCached) this.own ??= open(this.name, (shard) => this.#isIn(shard));
-    this.own?.reconcile();
+    if (isCached) this.hotCache ??= open(this.name, (shard) => this.#hasCachedKeyIn(shard));
+    this.hotCache?.reconcile();
   }
 
-  /** @param reports whether to report near cache hits */
-  tick(reports: boolean): void {
+  /** @param shouldReport whether to report near cache hits */
+  tick(shouldReport: boolean): void {
     if (this.isIdle) return;
-    const now = this.#parts.now();
+    const now = this.#deps.now();
     for (const [name, hotKey] of this.#keys) {
-      if (reports && hotKey.reads > 0) this.#report(hotKey);
+      if (shouldReport && hotKey.reads > 0) this.#report(hotKey);
       if (now < hotKey.until) continue;
       // The next read goes to a node, which reports whether the key is still hot.
       this.#keys.delete(name);
-      this.own?.table.drop(this.own.table.namespace(this.name), name);
+      this.hotCache?.table.drop(this.hotCache.table.namespace(this.name), name);
     }
-    this.own?.tick();
+    this.hotCache?.tick();
   }
 
   #report(hotKey: HotKey): void {
     const { key, slot, reads } = hotKey;
     hotKey.reads = 0;
     const bytes = typeof key === "string" ? Buffer.from(key) : key;
-    this.#parts.report(slot, { namespace: this.name, key: bytes, reads });
+    this.#deps.report(slot, { namespace: this.name, key: bytes, reads });
   }
 
-  #isIn({ slots }: ShardView): boolean {
+  #hasCachedKeyIn({ slots }: ShardView): boolean {
     for (const { slot, isKept } of this.#keys.values()) {
       if (isKept && slots.lo <= slot && slot <= slots.hi) return true;
     }

@@ -71,7 +71,7 @@ export class InvalidationFeed {
   /** The number of shards with a live subscription, and the total. */
   get following(): { readonly shards: number; readonly of: number } {
     const all = this.positions.all();
-    return { shards: all.filter((one) => this.#follower.isCurrent(one)).length, of: all.length };
+    return { shards: all.filter((one) => this.#follower.isFresh(one)).length, of: all.length };
   }
 
   /** Every event from before this time has arrived. */

@@ -3,12 +3,12 @@
 
 import { bytesEqual } from "../../base/bytes.js";
 import { slotOf } from "../../model/slot.js";
-import { type FollowerParts, InvalidationFollower } from "../../near/invalidation-follower.js";
+import { type FollowerDeps, InvalidationFollower } from "../../near/invalidation-follower.js";
 import { NearTable } from "../../near/near-table.js";
 import { keyBytes } from "../item-fields.js";
 import type { ShardView } from "../map/shard-view.js";
 
-export type KeyWatchParts = Pick<FollowerParts<ShardView>, "router" | "connect" | "now"> & {
+export type KeyWatchDeps = Pick<FollowerDeps<ShardView>, "router" | "connect" | "now"> & {
   readonly clientId: string;
 };
 
@@ -22,12 +22,12 @@ const idleMs = 30_000;
 const reconnectMs = 500;
 
 export class KeyWatches {
-  readonly #parts: KeyWatchParts;
+  readonly #deps: KeyWatchDeps;
   readonly #watches = new Map<string, Watch>();
   #isClosed = false;
 
-  constructor(parts: KeyWatchParts) {
-    this.#parts = parts;
+  constructor(deps: KeyWatchDeps) {
+    this.#deps = deps;
   }
 
   /** Resolves when the key may have changed since this call, at the latest after `timeoutMs`. */
@@ -48,10 +48,10 @@ export class KeyWatches {
 
   close(): void {
     this.#isClosed = true;
-    for (const name of this.#watches.keys()) this.#end(name);
+    for (const name of this.#watches.keys()) this.#closeWatch(name);
   }
 
-  #end(name: string): void {
+  #closeWatch(name: string): void {
     const watch = this.#watches.get(name);
     this.#watches.delete(name);
     clearTimeout(watch?.idle);
@@ -62,7 +62,7 @@ export class KeyWatches {
     const name = `${namespace} ${key}`;
     const existing = this.#watches.get(name);
     if (existing !== undefined) return existing;
-    const { clientId, ...parts } = this.#parts;
+    const { clientId, ...parts } = this.#deps;
     const [bytes, shards, waiters] = [keyBytes(key), new NearTable(0), new Set<() => void>()];
     const slot = slotOf(bytes);
     const follower = new InvalidationFollower({
@@ -81,7 +81,11 @@ export class KeyWatches {
       reconnectMs,
       initialRequest: { clientId, namespaces: [namespace], unawaited: [namespace] },
     });
-    const watch = { follower, waiters, idle: setTimeout(() => this.#end(name), idleMs).unref() };
+    const watch = {
+      follower,
+      waiters,
+      idle: setTimeout(() => this.#closeWatch(name), idleMs).unref(),
+    };
     this.#watches.set(name, watch);
     return watch;
   }

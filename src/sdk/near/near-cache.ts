@@ -1,7 +1,7 @@
 // The near cache: values cached in the client's process, kept coherent by invalidation streams. It
 // subscribes to each shard at the primary named in the shard map.
 
-import { type FollowerParts, InvalidationFollower } from "../../near/invalidation-follower.js";
+import { type FollowerDeps, InvalidationFollower } from "../../near/invalidation-follower.js";
 import type { NearItem } from "../../near/near-item.js";
 import type { NearNamespace } from "../../near/near-namespace.js";
 import { NearTable } from "../../near/near-table.js";
@@ -14,8 +14,8 @@ export type NearSettings = {
   readonly namespaces: readonly string[];
 };
 
-export type NearCacheParts = Pick<
-  FollowerParts<ShardView>,
+export type NearCacheDeps = Pick<
+  FollowerDeps<ShardView>,
   "router" | "connect" | "follows" | "now"
 > & {
   readonly settings: NearSettings;
@@ -43,15 +43,15 @@ const driftFactor = 0.99;
 
 export class NearCache {
   readonly table: NearTable;
-  readonly #parts: NearCacheParts;
+  readonly #deps: NearCacheDeps;
   /** Undefined while it is paused. */
   #follower: InvalidationFollower<ShardView> | undefined;
   #hits = 0;
   #misses = 0;
 
-  constructor(parts: NearCacheParts) {
-    this.#parts = parts;
-    this.table = new NearTable(parts.settings.maxBytes);
+  constructor(deps: NearCacheDeps) {
+    this.#deps = deps;
+    this.table = new NearTable(deps.settings.maxBytes);
     this.pause(false);
   }
 
@@ -63,7 +63,7 @@ export class NearCache {
       this.table.clear();
       return;
     }
-    const { settings, clientId, ...shared } = this.#parts;
+    const { settings, clientId, ...shared } = this.#deps;
     this.#follower ??= new InvalidationFollower({
       ...shared,
       consumer: this.table,
@@ -75,24 +75,24 @@ export class NearCache {
 
   /** The near cache's entries for a namespace; undefined if it is not cached. */
   namespace(name: string): NearNamespace | undefined {
-    const { namespaces } = this.#parts.settings;
+    const { namespaces } = this.#deps.settings;
     if (namespaces.length > 0 && !namespaces.includes(name)) return undefined;
     return this.table.namespace(name);
   }
 
   /**
    * Returns a key's value if it is fresh enough.
-   * @param within the maximum staleness, if less than the cache's own bound
+   * @param maxAgeMs the maximum staleness, if less than the cache's own bound
    */
   find(
     namespace: NearNamespace,
     key: string,
     codec: unknown,
-    within = Number.POSITIVE_INFINITY,
+    maxAgeMs = Number.POSITIVE_INFINITY,
   ): NearItem | undefined {
     // ⚑ near-read-has-own-bound
-    const sooner = Math.max(0, this.#parts.settings.maxStalenessMs - within);
-    const item = this.table.find(namespace, key, codec, this.#parts.now() + sooner);
+    const marginMs = Math.max(0, this.#deps.settings.maxStalenessMs - maxAgeMs);
+    const item = this.table.find(namespace, key, codec, this.#deps.now() + marginMs);
     if (item === undefined) this.#misses++;
     else {
       this.#hits++;
@@ -102,7 +102,7 @@ export class NearCache {
     return item;
   }
 
-  readonly now = (): number => this.#parts.now();
+  readonly now = (): number => this.#deps.now();
 
   /** The counters so far, and the current size. */
   stats(): NearStats {

@@ -6,7 +6,7 @@ import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
 import type { NearFields, NearItem } from "../../near/near-item.js";
 import type { NearNamespace } from "../../near/near-namespace.js";
-import { nameOf } from "../../near/near-table.js";
+import { keyToString } from "../../near/near-table.js";
 import type { ReplyFrame } from "../../wire/reply-frames.js";
 import type { Codec } from "../codec.js";
 import type { Receipt } from "../receipt.js";
@@ -40,10 +40,10 @@ export function nearReplyOf(reply: cache.v1.GetResponse): NearReply {
 }
 
 /** Offers the result of a read to the near cache. */
-export type Keep<Value> = (reply: NearReply, value: Value, node: string) => void;
+export type NearStoreCallback<Value> = (reply: NearReply, value: Value, node: string) => void;
 
 /** A response from a near cache. */
-export type CachedItem = Pick<NearItem, "answer" | "fields">;
+export type CachedItem = Pick<NearItem, "promise" | "fields">;
 
 /** A response that gives its caller a private copy of the value. */
 class CopiedItem implements CachedItem {
@@ -55,7 +55,7 @@ class CopiedItem implements CachedItem {
     this.#value = value;
   }
 
-  get answer(): Promise<unknown> {
+  get promise(): Promise<unknown> {
     return Promise.resolve(this.#value);
   }
 
@@ -97,7 +97,7 @@ export class NearReader<Value> {
     }
     const { readMode, maxStalenessMs } = options;
     if (readMode !== undefined && readMode !== "bounded" && readMode !== "any") return undefined;
-    const name = typeof key === "string" ? key : nameOf(key);
+    const name = typeof key === "string" ? key : keyToString(key);
     return this.#cache.find(this.#namespace, name, this.#codec, maxStalenessMs);
   }
 
@@ -114,9 +114,9 @@ export class NearReader<Value> {
   }
 
   /** Call before a read is sent; undefined if the result cannot be cached. */
-  begin(key: string | Uint8Array, slot: Slot): Keep<Value> | undefined {
+  begin(key: string | Uint8Array, slot: Slot): NearStoreCallback<Value> | undefined {
     const { table, now } = this.#cache;
-    const read = table.beginRead(this.#namespace, nameOf(key), slot);
+    const read = table.beginRead(this.#namespace, keyToString(key), slot);
     if (read === undefined) return undefined;
     const requestedAt = now();
     return ({ valueLength, nearTtlMs, ttlMs, ageMs, version, tags, position }, value, node) => {
@@ -141,17 +141,17 @@ export class NearReader<Value> {
   }
 
   /** Invalidates a key that this client has changed, before the caller could read the old value. */
-  wrote(key: string | Uint8Array, sequence: number): void {
-    this.#cache.table.forget(this.#namespace, key, sequence);
+  onWrite(key: string | Uint8Array, sequence: number): void {
+    this.#cache.table.invalidateKey(this.#namespace, key, sequence);
   }
 
   /** Applies this client's invalidation of tags, or of the whole namespace if there are none. */
-  invalidated(tags: readonly string[]): void {
+  onTagsInvalidated(tags: readonly string[]): void {
     this.#cache.table.invalidate(this.#namespace, tags);
   }
 
   /** Applies an invalidation of keys by this client. */
-  invalidatedKeys(keys: readonly Uint8Array[], { shards }: Receipt): void {
+  onKeysInvalidated(keys: readonly Uint8Array[], { shards }: Receipt): void {
     // The receipt has one entry per key. A shard's highest sequence number covers them all.
     const ranges = new Map<string, Receipt["shards"][number]>();
     for (const part of shards) {
@@ -161,8 +161,8 @@ export class NearReader<Value> {
     const parts = [...ranges.values()];
     for (const key of keys) {
       const slot = slotOf(key);
-      const own = parts.filter(({ slots }) => slots.lo <= slot && slot <= slots.hi);
-      this.wrote(key, Math.max(0, ...own.map(({ sequence }) => sequence)));
+      const covering = parts.filter(({ slots }) => slots.lo <= slot && slot <= slots.hi);
+      this.onWrite(key, Math.max(0, ...covering.map(({ sequence }) => sequence)));
     }
   }
 }

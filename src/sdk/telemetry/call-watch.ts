@@ -14,18 +14,18 @@ export class CallWatch {
   }
 
   /** Whether calls have any observer. */
-  get isOn(): boolean {
+  get isEnabled(): boolean {
     return this.#telemetry !== undefined || this.#events.hasListeners("call");
   }
 
   /**
    * Runs a call and reports its outcome.
-   * @param hitsIn how many keys had a value, if the call reads any
+   * @param countHits how many keys had a value, if the call reads any
    */
   watch<Result>(
     call: Call,
     run: () => Promise<Result>,
-    hitsIn?: (result: Result) => number,
+    countHits?: (result: Result) => number,
   ): Promise<Result> {
     const startedAt = performance.now();
     const traced = this.#telemetry?.begin(call, run);
@@ -36,7 +36,7 @@ export class CallWatch {
       this.#events.emit("call", { ...call, durationMs, hits, error });
     };
     result.then(
-      (value) => end(hitsIn?.(value)),
+      (value) => end(countHits?.(value)),
       (error: unknown) => end(undefined, error),
     );
     return result;

@@ -14,7 +14,7 @@ export type Call = {
 };
 
 /** How a call ended. */
-export type CallEnd = {
+export type CallOutcome = {
   readonly durationMs: number;
   /** The number of cache hits; undefined for calls that are not reads. */
   readonly hits: number | undefined;
@@ -52,7 +52,7 @@ export class CallSpan {
   }
 
   /** Records the node that responded to one of the call's requests. */
-  answeredBy(address: string): void {
+  recordServer(address: string): void {
     // A multi-key call is served by several nodes.
     if (this.#isList || !this.#span.isRecording()) return;
     const colon = address.lastIndexOf(":");
@@ -63,7 +63,7 @@ export class CallSpan {
   }
 
   /** Records a retry after a failed or timed-out attempt. */
-  retried({ code, message }: CacheError): void {
+  recordRetry({ code, message }: CacheError): void {
     this.#span.addEvent("retry", { "error.type": code, "error.message": message });
   }
 }
@@ -94,7 +94,7 @@ export class Telemetry {
     });
   }
 
-  switched(to: number, reason: string): void {
+  recordFailover(to: number, reason: string): void {
     this.#switches.add(1, { "holdfast.cluster": to, "holdfast.reason": reason });
   }
 
@@ -102,7 +102,7 @@ export class Telemetry {
   begin<Result>(
     call: Call,
     run: () => Result,
-  ): { readonly result: Result; readonly end: (end: CallEnd) => void } {
+  ): { readonly result: Result; readonly end: (end: CallOutcome) => void } {
     const { context, trace } = this.#api;
     const { operation, namespace, keys } = call;
     const attributes: Attributes = {
@@ -115,9 +115,11 @@ export class Telemetry {
       kind: clientKind,
       attributes: { ...attributes, ...batch },
     });
-    const own = new CallSpan(span, keys !== undefined);
-    const inside: OtelContext = trace.setSpan(context.active(), span).setValue(spanKey, own);
-    const result = context.with(inside, run);
+    const callSpan = new CallSpan(span, keys !== undefined);
+    const spanContext: OtelContext = trace
+      .setSpan(context.active(), span)
+      .setValue(spanKey, callSpan);
+    const result = context.with(spanContext, run);
     return { result, end: (end) => this.#end(span, attributes, keys ?? 1, end) };
   }
 
@@ -130,7 +132,7 @@ export class Telemetry {
     span: OtelSpan,
     attributes: Attributes,
     keys: number,
-    { durationMs, hits, error }: CallEnd,
+    { durationMs, hits, error }: CallOutcome,
   ): void {
     if (error !== undefined) {
       const type = codeOf(error);
@@ -142,9 +144,9 @@ export class Telemetry {
     this.#durations.record(durationMs / 1000, attributes);
     if (hits !== undefined) {
       span.setAttributes({ "db.response.returned_rows": hits });
-      const about = { "db.namespace": attributes["db.namespace"] ?? "" };
-      if (hits > 0) this.#reads.add(hits, { ...about, "holdfast.hit": true });
-      if (keys > hits) this.#reads.add(keys - hits, { ...about, "holdfast.hit": false });
+      const labels = { "db.namespace": attributes["db.namespace"] ?? "" };
+      if (hits > 0) this.#reads.add(hits, { ...labels, "holdfast.hit": true });
+      if (keys > hits) this.#reads.add(keys - hits, { ...labels, "holdfast.hit": false });
     }
     span.end();
   }

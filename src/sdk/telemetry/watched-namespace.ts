@@ -14,7 +14,7 @@ import {
   type GetOptions,
   type IncrementResult,
   NamespaceClient,
-  type NamespaceParts,
+  type NamespaceDeps,
   type TouchResult,
 } from "../namespace-client.js";
 import type { Receipt } from "../receipt.js";
@@ -23,7 +23,7 @@ import type { CallWatch } from "./call-watch.js";
 
 /** Functions that count the hits in a read's result. */
 export const hitCount = (value: unknown): number => (value === undefined ? 0 : 1);
-export const hitsOf = ({ status }: { readonly status: string }): number =>
+export const lookupHitCount = ({ status }: { readonly status: string }): number =>
   status === "HIT" ? 1 : 0;
 export const hitTotal = (values: readonly unknown[]): number =>
   values.reduce<number>((sum, value) => sum + hitCount(value), 0);
@@ -31,29 +31,34 @@ export const hitTotal = (values: readonly unknown[]): number =>
 /** The length of a list argument. The wrapped call validates it. */
 const lengthOf = (list: unknown): number => (Array.isArray(list) ? list.length : 1);
 
-export type WatchedParts = NamespaceParts & { readonly watch: CallWatch };
+export type WatchedDeps = NamespaceDeps & { readonly watch: CallWatch };
 
 export class WatchedNamespace<Value> extends NamespaceClient<Value> {
   readonly #watch: CallWatch;
 
-  constructor(name: string, codec: Codec<Value>, parts: WatchedParts, seen?: SeenSlots) {
-    super(name, codec, parts, seen);
-    this.#watch = parts.watch;
+  constructor(name: string, codec: Codec<Value>, deps: WatchedDeps, seen?: SeenSlots) {
+    super(name, codec, deps, seen);
+    this.#watch = deps.watch;
   }
 
   override get(key: Key, options?: GetOptions): Promise<Value | undefined> {
-    if (!this.#watch.isOn) return super.get(key, options);
-    return this.#watched("get", () => super.get(key, options), hitCount);
+    if (!this.#watch.isEnabled) return super.get(key, options);
+    return this.#instrument("get", () => super.get(key, options), hitCount);
   }
 
   override lookup(key: Key, options?: GetOptions): Promise<Lookup<Value>> {
-    if (!this.#watch.isOn) return super.lookup(key, options);
-    return this.#watched("lookup", () => super.lookup(key, options), hitsOf);
+    if (!this.#watch.isEnabled) return super.lookup(key, options);
+    return this.#instrument("lookup", () => super.lookup(key, options), lookupHitCount);
   }
 
   override getMany(keys: readonly Key[], options?: GetOptions): Promise<(Value | undefined)[]> {
-    if (!this.#watch.isOn) return super.getMany(keys, options);
-    return this.#watched("getMany", () => super.getMany(keys, options), hitTotal, lengthOf(keys));
+    if (!this.#watch.isEnabled) return super.getMany(keys, options);
+    return this.#instrument(
+      "getMany",
+      () => super.getMany(keys, options),
+      hitTotal,
+      lengthOf(keys),
+    );
   }
 
   override getOrLoad(
@@ -61,17 +66,17 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
     loader: Loader<Value>,
     options?: LoadOptions<Value>,
   ): Promise<Value | undefined> {
-    if (!this.#watch.isOn || typeof loader !== "function") {
+    if (!this.#watch.isEnabled || typeof loader !== "function") {
       return super.getOrLoad(key, loader, options);
     }
     let loads = 0;
-    const counted: Loader<Value> = (context) => {
+    const countingLoader: Loader<Value> = (context) => {
       loads = 1;
       return loader(context);
     };
-    return this.#watched(
+    return this.#instrument(
       "getOrLoad",
-      () => super.getOrLoad(key, counted, options),
+      () => super.getOrLoad(key, countingLoader, options),
       () => 1 - loads,
     );
   }
@@ -81,29 +86,29 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
     loader: ManyLoader<Name, Value>,
     options?: LoadOptions<Value>,
   ): Promise<(Value | undefined)[]> {
-    if (!this.#watch.isOn || typeof loader !== "function") {
+    if (!this.#watch.isEnabled || typeof loader !== "function") {
       return super.getOrLoadMany(keys, loader, options);
     }
     let loads = 0;
-    const counted: ManyLoader<Name, Value> = (missing, context) => {
+    const countingLoader: ManyLoader<Name, Value> = (missing, context) => {
       loads += missing.length;
       return loader(missing, context);
     };
-    const run = () => super.getOrLoadMany(keys, counted, options);
-    return this.#watched("getOrLoadMany", run, ({ length }) => length - loads, lengthOf(keys));
+    const run = () => super.getOrLoadMany(keys, countingLoader, options);
+    return this.#instrument("getOrLoadMany", run, ({ length }) => length - loads, lengthOf(keys));
   }
 
   override set(key: Key, value: Value, options?: SetOptions): Promise<SetResult> {
-    if (!this.#watch.isOn) return super.set(key, value, options);
-    return this.#watched("set", () => super.set(key, value, options));
+    if (!this.#watch.isEnabled) return super.set(key, value, options);
+    return this.#instrument("set", () => super.set(key, value, options));
   }
 
   override setMany(
     entries: Iterable<readonly [Key, Value]>,
     options?: SetOptions,
   ): Promise<(SetResult | CacheError)[]> {
-    if (!this.#watch.isOn) return super.setMany(entries, options);
-    return this.#watched(
+    if (!this.#watch.isEnabled) return super.setMany(entries, options);
+    return this.#instrument(
       "setMany",
       () => super.setMany(entries, options),
       undefined,
@@ -112,13 +117,13 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
   }
 
   override delete(key: Key, options?: CallOptions): Promise<boolean> {
-    if (!this.#watch.isOn) return super.delete(key, options);
-    return this.#watched("delete", () => super.delete(key, options));
+    if (!this.#watch.isEnabled) return super.delete(key, options);
+    return this.#instrument("delete", () => super.delete(key, options));
   }
 
   override touch(key: Key, options?: WriteOptions): Promise<TouchResult> {
-    if (!this.#watch.isOn) return super.touch(key, options);
-    return this.#watched("touch", () => super.touch(key, options));
+    if (!this.#watch.isEnabled) return super.touch(key, options);
+    return this.#instrument("touch", () => super.touch(key, options));
   }
 
   override increment(
@@ -126,33 +131,33 @@ export class WatchedNamespace<Value> extends NamespaceClient<Value> {
     delta?: number,
     options?: WriteOptions & { readonly initial?: number | undefined },
   ): Promise<IncrementResult> {
-    if (!this.#watch.isOn) return super.increment(key, delta, options);
-    return this.#watched("increment", () => super.increment(key, delta, options));
+    if (!this.#watch.isEnabled) return super.increment(key, delta, options);
+    return this.#instrument("increment", () => super.increment(key, delta, options));
   }
 
   override invalidateKeys(keys: readonly Key[], options?: InvalidateOptions): Promise<Receipt> {
-    if (!this.#watch.isOn) return super.invalidateKeys(keys, options);
+    if (!this.#watch.isEnabled) return super.invalidateKeys(keys, options);
     const run = () => super.invalidateKeys(keys, options);
-    return this.#watched("invalidateKeys", run, undefined, lengthOf(keys));
+    return this.#instrument("invalidateKeys", run, undefined, lengthOf(keys));
   }
 
   override invalidateTags(tags: readonly string[], options?: InvalidateOptions): Promise<Receipt> {
-    if (!this.#watch.isOn) return super.invalidateTags(tags, options);
-    return this.#watched("invalidateTags", () => super.invalidateTags(tags, options));
+    if (!this.#watch.isEnabled) return super.invalidateTags(tags, options);
+    return this.#instrument("invalidateTags", () => super.invalidateTags(tags, options));
   }
 
   override invalidateAll(options?: InvalidateOptions): Promise<Receipt> {
-    if (!this.#watch.isOn) return super.invalidateAll(options);
-    return this.#watched("invalidateAll", () => super.invalidateAll(options));
+    if (!this.#watch.isEnabled) return super.invalidateAll(options);
+    return this.#instrument("invalidateAll", () => super.invalidateAll(options));
   }
 
-  #watched<Result>(
+  #instrument<Result>(
     operation: string,
     run: () => Promise<Result>,
-    hitsIn?: (result: Result) => number,
+    countHits?: (result: Result) => number,
     keys?: number,
   ): Promise<Result> {
-    return this.#watch.watch({ operation, namespace: this.name, keys }, run, hitsIn);
+    return this.#watch.watch({ operation, namespace: this.name, keys }, run, countHits);
   }
 }
 

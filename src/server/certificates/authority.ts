@@ -1,7 +1,11 @@
 // A minimal private CA that signs the node and client certificates of one cluster.
 
 import "reflect-metadata";
-import { webcrypto as crypto, X509Certificate as Parsed, type webcrypto } from "node:crypto";
+import {
+  webcrypto as crypto,
+  X509Certificate as NodeCertificate,
+  type webcrypto,
+} from "node:crypto";
 import { isIP } from "node:net";
 import {
   AuthorityKeyIdentifierExtension,
@@ -17,7 +21,7 @@ import {
   X509Certificate,
   X509CertificateGenerator,
 } from "@peculiar/x509";
-import { certifiedUri, issuedUri, processesUri } from "../../model/certified-name.js";
+import { identityUri, issuedUri, processesUri } from "../../model/certificate-identity.js";
 
 /** A certificate and its private key, in PEM form. */
 export type KeyPair = { readonly cert: string; readonly key: string };
@@ -52,7 +56,7 @@ export async function makeAuthority(days: number): Promise<KeyPair> {
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
-  return { cert: pemOf(certificate), key: await keyText(keys.privateKey) };
+  return { cert: pemOf(certificate), key: await privateKeyPem(keys.privateKey) };
 }
 
 /**
@@ -86,16 +90,16 @@ export async function issue(authority: KeyPair, subject: Subject, days: number):
       new BasicConstraintsExtension(false, undefined, true),
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
       new ExtendedKeyUsageExtension(usagesOf(subject)),
-      new SubjectAlternativeNameExtension(namesOf(subject)),
+      new SubjectAlternativeNameExtension(altNamesOf(subject)),
       await AuthorityKeyIdentifierExtension.create(issuer),
       await SubjectKeyIdentifierExtension.create(keys.publicKey),
     ] satisfies Extension[],
   });
   const cert = pemOf(certificate);
-  if (!new Parsed(cert).verify(new Parsed(authority.cert).publicKey)) {
+  if (!new NodeCertificate(cert).verify(new NodeCertificate(authority.cert).publicKey)) {
     throw new Error("the CA's certificate and key do not match");
   }
-  return { cert, key: await keyText(keys.privateKey) };
+  return { cert, key: await privateKeyPem(keys.privateKey) };
 }
 
 function usagesOf({ kind }: Subject): ExtendedKeyUsage[] {
@@ -103,11 +107,11 @@ function usagesOf({ kind }: Subject): ExtendedKeyUsage[] {
   return kind === "node" ? [serverAuth, clientAuth] : [clientAuth];
 }
 
-function namesOf(subject: Subject): JsonGeneralName[] {
+function altNamesOf(subject: Subject): JsonGeneralName[] {
   const hosts = subject.kind === "node" ? subject.hosts : [];
   const processes = subject.kind === "node" ? (subject.processes ?? 1) : 1;
   return [
-    { type: "url", value: certifiedUri(subject.kind, subject.name) },
+    { type: "url", value: identityUri(subject.kind, subject.name) },
     { type: "url", value: issuedUri(Math.floor(Date.now() / 1000)) },
     ...(processes > 1 ? [{ type: "url", value: processesUri(processes) } as const] : []),
     ...hosts.map((value): JsonGeneralName => ({ type: isIP(value) === 0 ? "dns" : "ip", value })),
@@ -123,7 +127,7 @@ function pemOf(certificate: X509Certificate): string {
   return `${certificate.toString("pem")}\n`;
 }
 
-async function keyText(key: webcrypto.CryptoKey): Promise<string> {
+async function privateKeyPem(key: webcrypto.CryptoKey): Promise<string> {
   const bytes = Buffer.from(await crypto.subtle.exportKey("pkcs8", key));
   const lines = bytes.toString("base64").match(/.{1,64}/g) ?? [];
   return ["-----BEGIN PRIVATE KEY-----", ...lines, "-----END PRIVATE KEY-----", ""].join("\n");

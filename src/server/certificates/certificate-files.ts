@@ -5,7 +5,7 @@ import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { decodeTextFile } from "../../base/saved-text.js";
 import { makeDirectory } from "../../platform/make-directory.js";
-import { keyPairIn, PemError } from "../../tls/pem.js";
+import { PemError, parseKeyPair } from "../../tls/pem.js";
 import { UsageError } from "../config/flags.js";
 import { issue, type KeyPair, makeAuthority, type Subject } from "./authority.js";
 
@@ -75,7 +75,7 @@ export function writeSecret(path: string, text: string): void {
 function readAuthority(certPath: string, keyPath: string): KeyPair {
   const textOf = (source: string) => ({ text: readPem(source), source });
   try {
-    const { chain, key } = keyPairIn(textOf(certPath), textOf(keyPath));
+    const { chain, key } = parseKeyPair(textOf(certPath), textOf(keyPath));
     if (key.asymmetricKeyDetails?.namedCurve !== "prime256v1") {
       const fix = "issue certificates with that CA's own tools";
       throw new UsageError(`${keyPath} is not a P-256 key; ${fix}`);

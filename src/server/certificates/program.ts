@@ -8,9 +8,9 @@ import {
   type FlagSpecs,
   helpFlag,
   helpText,
+  integerFlag,
   parseFlags,
   UsageError,
-  wholeNumberFlag,
 } from "../config/flags.js";
 import {
   defaultDays,
@@ -25,7 +25,7 @@ const daysMax = 36_500;
 
 type Subcommand = { readonly usage: string; readonly summary: string; readonly flags: FlagSpecs };
 
-const verbs: Readonly<Record<string, Subcommand>> = {
+const subcommands: Readonly<Record<string, Subcommand>> = {
   init: {
     usage: "cert init",
     summary: "Create the CA that signs a cluster's certificates.",
@@ -65,10 +65,10 @@ const verbs: Readonly<Record<string, Subcommand>> = {
  */
 export async function runCertificates(args: readonly string[]): Promise<string> {
   const [verb = "", ...rest] = args;
-  const spec = Object.hasOwn(verbs, verb) ? verbs[verb] : undefined;
+  const spec = Object.hasOwn(subcommands, verb) ? subcommands[verb] : undefined;
   if (spec === undefined) {
     if (verb !== "--help") throw new UsageError("usage: holdfast cert init, node or client");
-    return Object.values(verbs)
+    return Object.values(subcommands)
       .map(({ usage, summary, flags }) => helpText(usage, summary, flags))
       .join("\n");
   }
@@ -81,7 +81,7 @@ export async function runCertificates(args: readonly string[]): Promise<string> 
   if (flags.has("help")) return helpText(spec.usage, spec.summary, spec.flags);
   const folder = resolve(flags.get("dir") ?? "certs");
   const days = (fallback: number): number =>
-    wholeNumberFlag("--days", flags.get("days") ?? String(fallback), 1, daysMax);
+    integerFlag("--days", flags.get("days") ?? String(fallback), 1, daysMax);
   if (!takesName) {
     if (flags.has("retire")) return `${retireAuthorities(folder)}\n`;
     const make = flags.has("renew") ? renewAuthority : initAuthority;
@@ -97,7 +97,7 @@ export async function runCertificates(args: readonly string[]): Promise<string> 
   if (!isNodeId(name))
     throw new UsageError(`node ID "${name}" is not 1-64 characters of a-z 0-9 -`);
   const hosts = hostsOf(flags.get("hosts") ?? "");
-  const processes = wholeNumberFlag(
+  const processes = integerFlag(
     "--processes",
     flags.get("processes") ?? "1",
     1,
@@ -111,8 +111,8 @@ const hostPattern = /^(?:\*\.)?[A-Za-z0-9]([A-Za-z0-9.-]*[A-Za-z0-9])?$|^[0-9A-F
 /** The given hosts, plus this machine's own names for local clients. */
 function hostsOf(text: string): string[] {
   const given = text.split(",").flatMap((one) => one.trim() || []);
-  const wrong = given.find((one) => !hostPattern.test(one));
-  if (wrong !== undefined)
-    throw new UsageError(`--hosts: "${wrong}" is not a host name or address`);
+  const invalid = given.find((one) => !hostPattern.test(one));
+  if (invalid !== undefined)
+    throw new UsageError(`--hosts: "${invalid}" is not a host name or address`);
   return [...new Set([...given, "localhost", "127.0.0.1", "::1"])];
 }

@@ -1,7 +1,7 @@
 // Validates the "host:port" listen addresses of a configuration, and derives advertised ones.
 
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { redacted } from "../../base/redaction.js";
+import { redactUrl } from "../../base/redaction.js";
 import { UsageError } from "./flags.js";
 
 /** Wildcard hosts. A node can listen on them, but they cannot be dialed. */
@@ -12,11 +12,11 @@ export function address(text: string, origin: string): string {
   const parts = /^(\[[0-9a-fA-F:]+\]|[A-Za-z0-9._-]+):(\d{1,5})$/.exec(text);
   const port = Number(parts?.[2]);
   if (parts !== null && port <= 65_535) return text;
-  throw new UsageError(`${origin} is "${redacted(text)}"; it must be host:port`);
+  throw new UsageError(`${origin} is "${redactUrl(text)}"; it must be host:port`);
 }
 
 /** @throws {UsageError} when other nodes could not connect to the address */
-export function reachable(text: string, origin: string): string {
+export function checkReachable(text: string, origin: string): string {
   const checked = address(text, origin);
   if (wildcards.has(hostOf(checked))) {
     const name = "the address or host name that other machines connect to";
@@ -36,20 +36,20 @@ export type ConfiguredAddresses = {
  * The advertised address. For a wildcard listener, this is the node's entry in `--voters`, or else
  * the machine's first reachable address of the same kind as the other nodes'.
  */
-export function advertisedBy(listen: string, { own, others }: ConfiguredAddresses): string {
+export function advertisedAddress(listen: string, { own, others }: ConfiguredAddresses): string {
   if (!wildcards.has(hostOf(listen))) return listen;
   if (own !== undefined) return own;
   const prefersIpv6 = others.length > 0 && others.every((one) => one.startsWith("["));
   const rank = ({ family, address: one }: NetworkInterfaceInfo): number =>
     (isLinkLocal(one) ? 2 : 0) + ((family === "IPv6") === prefersIpv6 ? 0 : 1);
-  const outward = Object.values(networkInterfaces())
+  const external = Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
     // An IPv6 link-local address is unusable without its interface.
     .filter(({ internal, family, address: one }) => {
       return !internal && !(family === "IPv6" && isLinkLocal(one));
     })
     .sort((a, b) => rank(a) - rank(b))[0];
-  const host = outward?.family === "IPv6" ? `[${outward.address}]` : outward?.address;
+  const host = external?.family === "IPv6" ? `[${external.address}]` : external?.address;
   return `${host ?? "127.0.0.1"}${listen.slice(listen.lastIndexOf(":"))}`;
 }
 

@@ -20,10 +20,10 @@ export function readConfigObject(path: string): Readonly<Record<string, unknown>
 
 /** @throws {UsageError} when the file is not readable JSON, or an object repeats a field */
 export function readJsonFile(path: string): unknown {
-  const text = textOf(path);
+  const text = readText(path);
   if (text.trim() === "") throw new UsageError(`cannot read ${path}: it is empty`);
-  const { body, value } = parsed(text, path);
-  const repeated = repeatedName(body);
+  const { body, value } = parseJson(text, path);
+  const repeated = findDuplicateKey(body);
   if (repeated !== undefined) {
     const { name, lines } = repeated;
     throw new UsageError(`${path}: "${name}" is given twice, in lines ${lines.join(" and ")}`);
@@ -31,7 +31,7 @@ export function readJsonFile(path: string): unknown {
   return value;
 }
 
-function textOf(path: string): string {
+function readText(path: string): string {
   try {
     return decodeTextFile(readFileSync(path));
   } catch (error) {
@@ -42,16 +42,18 @@ function textOf(path: string): string {
 /**
  * Parses the text into a syntax tree, for line numbers, and a value. Both parsers must accept it.
  */
-function parsed(text: string, path: string): { body: ValueNode; value: unknown } {
+function parseJson(text: string, path: string): { body: ValueNode; value: unknown } {
   try {
     return { body: parse(text).body, value: JSON.parse(text) };
   } catch (error) {
-    throw new UsageError(`cannot read ${path}: it is not valid JSON; ${faultOf(text, error)}`);
+    throw new UsageError(
+      `cannot read ${path}: it is not valid JSON; ${describeSyntaxError(text, error)}`,
+    );
   }
 }
 
 /** Describes a syntax error and its location. */
-function faultOf(text: string, error: unknown): string {
+function describeSyntaxError(text: string, error: unknown): string {
   const { line, offset } = error as { readonly line?: number; readonly offset?: number };
   if (/end of input/i.test(messageOf(error))) return "unexpected end of file";
   if (line === undefined || offset === undefined) return messageOf(error);
@@ -59,8 +61,8 @@ function faultOf(text: string, error: unknown): string {
 }
 
 /** The first repeated name in one object. JSON.parse silently ignores all but the last. */
-function repeatedName(value: ValueNode): { name: string; lines: number[] } | undefined {
-  if (value.type === "Array") return firstOf(value.elements, (one) => repeatedName(one.value));
+function findDuplicateKey(value: ValueNode): { name: string; lines: number[] } | undefined {
+  if (value.type === "Array") return firstOf(value.elements, (one) => findDuplicateKey(one.value));
   if (value.type !== "Object") return undefined;
   const lines = new Map<string, number>();
   return firstOf(value.members, (member) => {
@@ -69,7 +71,7 @@ function repeatedName(value: ValueNode): { name: string; lines: number[] } | und
     const before = lines.get(name);
     if (before !== undefined) return { name, lines: [before, line] };
     lines.set(name, line);
-    return repeatedName(member.value);
+    return findDuplicateKey(member.value);
   });
 }
 

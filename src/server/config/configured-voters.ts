@@ -2,7 +2,7 @@
 // store ID of each data directory. All nodes are given the same list.
 
 import { isNodeId, type NodeId, type StoreId, storeId } from "../../model/ids.js";
-import { address, reachable } from "./address.js";
+import { address, checkReachable } from "./address.js";
 import { UsageError } from "./flags.js";
 
 /** An initial voter, identified by its data directory. */
@@ -28,7 +28,7 @@ export function initialVotersOf(text: string | undefined, origin: string): Initi
   const voters: ConfiguredVoter[] = [];
   const founders: InitialVoter[] = [];
   for (const part of (text ?? "").split(",").flatMap((one) => one.trim() || [])) {
-    const [, id = "", store, where = ""] = /^([^=@]*)(?:=([^@]*))?@(.*)$/.exec(part) ?? [];
+    const [, id = "", store, hostPort = ""] = /^([^=@]*)(?:=([^@]*))?@(.*)$/.exec(part) ?? [];
     if (!isNodeId(id) || (store !== undefined && !/^[0-9a-f]{32}$/.test(store))) {
       const form = "id@host:port, or id=storeId@host:port";
       throw new UsageError(`${origin}: "${part}" is not of the form ${form}`);
@@ -36,8 +36,8 @@ export function initialVotersOf(text: string | undefined, origin: string): Initi
     const isKnown = [...voters, ...founders].some((one) => one.id === id);
     if (isKnown) throw new UsageError(`${origin}: ${id} is listed twice`);
     const name = `${origin}: ${id}`;
-    if (store === undefined) founders.push({ id, address: reachable(where, name) });
-    else voters.push({ id, storeId: storeId(store), address: address(where, name) });
+    if (store === undefined) founders.push({ id, address: checkReachable(hostPort, name) });
+    else voters.push({ id, storeId: storeId(store), address: address(hostPort, name) });
   }
   if (voters.length > 0 && founders.length > 0) {
     throw new UsageError(`${origin}: give a store ID for every voter, or for none`);
@@ -48,7 +48,7 @@ export function initialVotersOf(text: string | undefined, origin: string): Initi
 /** Converts a voter in a JSON file to the form of the flag. */
 export function voterText(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(value);
-  const { id, storeId: store, address: where } = value as Record<string, unknown>;
-  const isNamed = store === undefined && where !== undefined;
-  return `${String(id)}${isNamed ? "" : `=${String(store)}`}@${String(where)}`;
+  const { id, storeId: store, address: hostPort } = value as Record<string, unknown>;
+  const hasNoStoreId = store === undefined && hostPort !== undefined;
+  return `${String(id)}${hasNoStoreId ? "" : `=${String(store)}`}@${String(hostPort)}`;
 }

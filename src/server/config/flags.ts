@@ -2,7 +2,7 @@
 // are reported in one line.
 
 import { Command, CommanderError, type Option } from "commander";
-import { redacted } from "../../base/redaction.js";
+import { redactUrl } from "../../base/redaction.js";
 import { DataDirectoryError } from "../../platform/data-directory-error.js";
 
 /** A bad flag, file or value. The message is shown to the user verbatim. */
@@ -11,9 +11,9 @@ export class UsageError extends Error {
 }
 
 /** The exit code when a program cannot start: 2 if a flag, file or directory is wrong. */
-export function exitCodeOfStart(error: unknown): 1 | 2 {
+export function startupExitCode(error: unknown): 1 | 2 {
   if (error instanceof UsageError) return 2;
-  return error instanceof DataDirectoryError && error.trouble === "unusable" ? 2 : 1;
+  return error instanceof DataDirectoryError && error.problem === "unusable" ? 2 : 1;
 }
 
 export type FlagSpec = {
@@ -69,7 +69,7 @@ export function parseFlags(args: readonly string[], specs: FlagSpecs): Flags {
   }
   const [extra] = command.args;
   if (extra === undefined) return flags;
-  throw new UsageError(`unexpected argument "${redacted(extra)}"; see --help`);
+  throw new UsageError(`unexpected argument "${redactUrl(extra)}"; see --help`);
 }
 
 function usageErrorOf({ message }: CommanderError, specs: FlagSpecs): UsageError {
@@ -91,7 +91,7 @@ export function helpText(usage: string, summary: string, specs: FlagSpecs): stri
 }
 
 /** @throws {UsageError} when the text is not an integer in the range */
-export function wholeNumberFlag(name: string, text: string, low: number, high: number): number {
+export function integerFlag(name: string, text: string, low: number, high: number): number {
   const value = /^\d{1,15}$/.test(text) ? Number(text) : Number.NaN;
   if (value >= low && value <= high) return value;
   throw new UsageError(`${name} is "${text}"; it must be an integer from ${low} to ${high}`);

@@ -4,7 +4,7 @@
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import type { ClientRates } from "../../api/admission/rate-limiter.js";
 import { arenaBytesMax } from "../../cache/memory/arena.js";
-import { isLease } from "../../model/cluster-settings.js";
+import { isValidLease } from "../../model/cluster-settings.js";
 import { defaultShardCount } from "../../model/first-shards.js";
 import { isNodeId, type NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -14,14 +14,14 @@ import { type LogLevel, logLevels } from "../../platform/log-level.js";
 import type { TlsPaths } from "../../platform/tls-material.js";
 import {
   address,
-  advertisedBy,
+  advertisedAddress,
   type ConfiguredAddresses,
-  reachable,
+  checkReachable,
   requireLoopback,
 } from "./address.js";
 import { readConfigObject } from "./config-file.js";
 import { type ConfiguredVoter, type InitialVoter, initialVotersOf } from "./configured-voters.js";
-import { type FlagSpecs, type Flags, helpFlag, UsageError, wholeNumberFlag } from "./flags.js";
+import { type FlagSpecs, type Flags, helpFlag, integerFlag, UsageError } from "./flags.js";
 import { flagNameOf, nodeFields, parseNodeFile } from "./node-fields.js";
 import { withVariables } from "./variables.js";
 
@@ -110,28 +110,28 @@ type RawFields = ReadonlyMap<string, Field>;
 
 /** Reads flags and the file that they name. @throws {UsageError} describing the problem */
 export function readNodeConfig(flags: Flags, folder: string): NodeConfig {
-  return validate(fieldsIn(flags, folder));
+  return validate(collectFields(flags, folder));
 }
 
 /** Returns the raw text of each given field. @throws {UsageError} describing the problem */
 export function readNodeFields(flags: Flags, folder: string): ReadonlyMap<string, string> {
-  const fields = fieldsIn(flags, folder);
+  const fields = collectFields(flags, folder);
   validate(fields);
   return new Map([...fields].map(([name, { text }]) => [name, text]));
 }
 
-function fieldsIn(flags: Flags, folder: string): RawFields {
+function collectFields(flags: Flags, folder: string): RawFields {
   const path = flags.get("config");
   const file = path === undefined ? undefined : resolve(folder, path);
   const fields =
-    file === undefined ? new Map<string, Field>() : fieldsOf(expandVariables(file), file);
+    file === undefined ? new Map<string, Field>() : fileFields(expandVariables(file), file);
   for (const field of Object.keys(nodeFields)) {
     const name = flagNameOf(field);
     const text = flags.get(name);
     if (text === undefined) continue;
     // A flag without a value counts as true.
     const given = { text: text === "" ? "true" : text, origin: `--${name}` };
-    fields.set(field, fieldIn(folder, field, given));
+    fields.set(field, normalizeField(folder, field, given));
   }
   return fields;
 }
@@ -146,20 +146,20 @@ function expandVariables(path: string): Readonly<Record<string, unknown>> {
  * @throws {UsageError} describing the problem
  */
 export function checkNodeFile(content: Readonly<Record<string, unknown>>, path: string): void {
-  validate(fieldsOf(content, path));
+  validate(fileFields(content, path));
 }
 
-function fieldsOf(content: Readonly<Record<string, unknown>>, path: string): Map<string, Field> {
+function fileFields(content: Readonly<Record<string, unknown>>, path: string): Map<string, Field> {
   const fields = new Map<string, Field>();
   for (const [name, text] of Object.entries(parseNodeFile(content, path))) {
     const origin = `${path}: ${name}`;
-    fields.set(name, fieldIn(dirname(path), name, { text, origin }));
+    fields.set(name, normalizeField(dirname(path), name, { text, origin }));
   }
   return fields;
 }
 
 /** Trims the field. A path is resolved from the folder where it was given. */
-function fieldIn(folder: string, name: string, given: Field): Field {
+function normalizeField(folder: string, name: string, given: Field): Field {
   const { origin } = given;
   const text = given.text.trim();
   // Kubernetes leaves `$(NAME)` unexpanded if the variable is undefined.
@@ -184,7 +184,7 @@ function validate(given: RawFields): NodeConfig {
   if (!isNodeId(id)) throw new UsageError(`${origin("id")} "${id}" is not ${idRule}`);
   const number = (name: string, fallback: number, low: number, high: number): number => {
     const value = text(name);
-    return value === undefined ? fallback : wholeNumberFlag(origin(name), value, low, high);
+    return value === undefined ? fallback : integerFlag(origin(name), value, low, high);
   };
   const rate = (name: string) => (given.has(name) ? number(name, 1, 1, 1_000_000_000) : undefined);
   const { voters, founders } = initialVotersOf(text("voters"), origin("voters"));
@@ -206,15 +206,15 @@ function validate(given: RawFields): NodeConfig {
   const redisProxy = optional("redisProxy");
   const allowsRemote = insecureListen || tls !== undefined;
   for (const one of [listen, http, redis, redisProxy]) if (!allowsRemote) requireLoopback(one);
-  const memoryBytes = memoryOf(text("memory") ?? defaultMemory(), origin("memory"));
+  const memoryBytes = parseMemory(text("memory") ?? defaultMemory(), origin("memory"));
   return {
     id,
     data: isAbsolute(data) ? data : resolve(data),
     listen,
     advertise:
       advertise === undefined
-        ? advertisedBy(listen, addressesFor(id, [...voters, ...founders], join))
-        : reachable(advertise, origin("advertise")),
+        ? advertisedAddress(listen, addressesFor(id, [...voters, ...founders], join))
+        : checkReachable(advertise, origin("advertise")),
     http,
     redis,
     redisProxy,
@@ -222,23 +222,23 @@ function validate(given: RawFields): NodeConfig {
     founders,
     join: join && addressesOf(join, origin("join")),
     rejoins: text("rejoin") === "true",
-    peers: peersOf(text("peers"), origin("peers")),
+    peers: parsePeers(text("peers"), origin("peers")),
     memoryBytes,
     witness: text("witness") === "true",
-    leaseMs: leaseOf(orDefault("leaseMs"), origin("leaseMs")),
+    leaseMs: parseLease(orDefault("leaseMs"), origin("leaseMs")),
     region: orDefault("region"),
     zone: text("zone") ?? id,
     shards: number("shards", defaultShardCount(nodes), 1, limits.shardsMax),
     nodes,
     splitAbove: text("splitAbove") === undefined ? undefined : number("splitAbove", 2, 2, 1000),
-    autoUpgrade: isOn(orDefault("autoUpgrade"), origin("autoUpgrade")),
+    autoUpgrade: parseOnOff(orDefault("autoUpgrade"), origin("autoUpgrade")),
     rates: { perClient: rate("clientRate"), perUser: rate("userRate") },
     stopMsMax: stopMsOf(text("stopTimeout") ?? stopTimeoutFor(memoryBytes), origin("stopTimeout")),
-    trustsOutages: isOn(orDefault("trustOutages"), origin("trustOutages")),
+    trustsOutages: parseOnOff(orDefault("trustOutages"), origin("trustOutages")),
     processes: orDefault("processes"),
-    namespaceMetrics: isOn(orDefault("namespaceMetrics"), origin("namespaceMetrics")),
+    namespaceMetrics: parseOnOff(orDefault("namespaceMetrics"), origin("namespaceMetrics")),
     log: text("log"),
-    logLevel: levelOf(orDefault("logLevel"), origin("logLevel")),
+    logLevel: parseLogLevel(orDefault("logLevel"), origin("logLevel")),
     insecureListen,
     ...(tls && { tls }),
   };
@@ -273,7 +273,7 @@ function addressesOf(text: string, origin: string): string {
 }
 
 /** The memory for items in bytes. @throws {UsageError} when the size is malformed or too small */
-export function memoryOf(text: string, origin: string): number {
+export function parseMemory(text: string, origin: string): number {
   const bytes = parseSize(text);
   const min = 16 * 1024 * 1024;
   if (bytes !== undefined && bytes >= min) return bytes;
@@ -291,13 +291,13 @@ export function requireAddressable(memoryBytes: number): void {
   );
 }
 
-function levelOf(text: string, origin: string): LogLevel {
+function parseLogLevel(text: string, origin: string): LogLevel {
   const level = logLevels.find((one) => one === text);
   if (level !== undefined) return level;
   throw new UsageError(`${origin} is "${text}"; it must be one of ${logLevels.join(", ")}`);
 }
 
-function isOn(text: string, origin: string): boolean {
+function parseOnOff(text: string, origin: string): boolean {
   if (text === "on" || text === "off") return text === "on";
   throw new UsageError(`${origin} is "${text}"; it must be on or off`);
 }
@@ -314,18 +314,18 @@ function stopMsOf(text: string, origin: string): number {
   throw new UsageError(`${origin} is "${text}"; it must be a duration from 0s to 1h`);
 }
 
-function leaseOf(text: string, origin: string): number {
+function parseLease(text: string, origin: string): number {
   const ms = parseDuration(text);
-  if (ms !== undefined && isLease(ms)) return ms;
+  if (ms !== undefined && isValidLease(ms)) return ms;
   throw new UsageError(`${origin} is "${text}"; it must be from 200 to 60000 milliseconds`);
 }
 
-function peersOf(text: string | undefined, origin: string): Map<NodeId, string> {
+function parsePeers(text: string | undefined, origin: string): Map<NodeId, string> {
   const peers = new Map<NodeId, string>();
   for (const part of (text ?? "").split(",").filter((one) => one !== "")) {
-    const [id = "", where = ""] = part.split("=", 2);
+    const [id = "", hostPort = ""] = part.split("=", 2);
     if (!isNodeId(id)) throw new UsageError(`${origin}: "${part}" is not of the form id=host:port`);
-    peers.set(id, address(where, `${origin}: ${id}`));
+    peers.set(id, address(hostPort, `${origin}: ${id}`));
   }
   return peers;
 }

@@ -2,7 +2,7 @@
 
 import { Guard } from "../../api/admission/guard.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { type CertifiedName, certifies } from "../../model/certified-name.js";
+import { type CertificateIdentity, coversNodeId } from "../../model/certificate-identity.js";
 import { systemClock } from "../../platform/system-clock.js";
 import { TlsListener } from "../../platform/tls-listener.js";
 import { TlsFileError, TlsMaterial } from "../../platform/tls-material.js";
@@ -16,13 +16,15 @@ export type NodeTls = {
   readonly material: TlsMaterial;
   readonly tlsListener: TlsListener;
   /** Whether connections without TLS are accepted, too. */
-  readonly plainToo: boolean;
+  readonly allowPlaintext: boolean;
 };
 
-export type SecurityParts = { readonly logger: Logger; readonly metrics: Metrics };
+export type SecurityDeps = { readonly logger: Logger; readonly metrics: Metrics };
 
 /** @throws {UsageError} when the certificates cannot be used, or name another node */
-export async function openMaterial(config: Pick<NodeConfig, "id" | "tls">): Promise<TlsMaterial> {
+export async function loadTlsMaterial(
+  config: Pick<NodeConfig, "id" | "tls">,
+): Promise<TlsMaterial> {
   const { id, tls } = config;
   if (tls === undefined) throw new UsageError("--tls-cert, --tls-key and --tls-ca are missing");
   let material: TlsMaterial;
@@ -32,55 +34,57 @@ export async function openMaterial(config: Pick<NodeConfig, "id" | "tls">): Prom
     throw error instanceof TlsFileError ? new UsageError(error.message) : error;
   }
   const { name } = material;
-  if (name?.kind === "node" && certifies(name, id)) return material;
-  const shared =
+  if (name?.kind === "node" && coversNodeId(name, id)) return material;
+  const hint =
     name?.kind === "node" && id.startsWith(`${name.name}-`)
       ? `, or one for all processes with \`holdfast cert node ${name.name} --processes N\``
       : "";
   throw new UsageError(
     `${tls.cert} is for ${nameText(name)}, not for node ${id}; ` +
-      `create a certificate with \`holdfast cert node ${id}\`${shared}`,
+      `create a certificate with \`holdfast cert node ${id}\`${hint}`,
   );
 }
 
 export async function openTls(
   config: NodeConfig,
-  parts: SecurityParts,
+  deps: SecurityDeps,
 ): Promise<NodeTls | undefined> {
   if (config.tls === undefined) return undefined;
-  const material = await openMaterial(config);
-  const { defect } = material;
+  const material = await loadTlsMaterial(config);
+  const { peerProblem } = material;
   const { join, voters, founders } = config;
   const hasPeers = join !== undefined || voters.length > 1 || founders.length > 1;
-  if (defect !== undefined && hasPeers) throw new UsageError(defect);
-  if (defect !== undefined)
-    parts.logger.warn("certificate is unusable for connections between nodes", { flaw: defect });
-  material.watch(parts);
-  const plainToo = config.tls.optional;
+  if (peerProblem !== undefined && hasPeers) throw new UsageError(peerProblem);
+  if (peerProblem !== undefined)
+    deps.logger.warn("certificate is unusable for connections between nodes", {
+      flaw: peerProblem,
+    });
+  material.watch(deps);
+  const allowPlaintext = config.tls.optional;
   return {
     material,
-    plainToo,
-    tlsListener: new TlsListener({ material, plainToo, logger: parts.logger }),
+    allowPlaintext,
+    tlsListener: new TlsListener({ material, allowPlaintext, logger: deps.logger }),
   };
 }
 
 /**
  * The access guard for all listeners. Without TLS it requires no tokens, which would be exposed.
  */
-export function guardOf(
+export function createGuard(
   tls: NodeTls | undefined,
   node: Pick<NodeDriver, "state" | "machine" | "onTick">,
-  parts: SecurityParts,
+  deps: SecurityDeps,
 ): Guard {
-  const demand = tls === undefined ? "nobody" : tls.plainToo ? "willing" : "all";
-  const guard = new Guard({ ...parts, demand, users: () => node.state.users, clock: systemClock });
+  const authMode = tls === undefined ? "nobody" : tls.allowPlaintext ? "willing" : "all";
+  const guard = new Guard({ ...deps, authMode, users: () => node.state.users, clock: systemClock });
   node.machine.listen(() => guard.refresh());
   node.onTick(() => guard.refresh());
   return guard;
 }
 
 /** The startup warning about an insecure configuration, if any. */
-export function insecurityOf({ tls, insecureListen }: NodeConfig): string | undefined {
+export function securityWarning({ tls, insecureListen }: NodeConfig): string | undefined {
   if (tls?.optional === true) {
     return "--tls-optional: unauthenticated plaintext connections still have full access";
   }
@@ -88,6 +92,6 @@ export function insecurityOf({ tls, insecureListen }: NodeConfig): string | unde
   return "INSECURE: anyone who can reach this node has full access (--insecure)";
 }
 
-function nameText(name: CertifiedName | undefined): string {
+function nameText(name: CertificateIdentity | undefined): string {
   return name === undefined ? "an unrecognized identity" : `${name.kind} ${name.name}`;
 }

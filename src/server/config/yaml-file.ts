@@ -12,12 +12,12 @@ export function readYaml(
   path: string,
   environment: Readonly<Record<string, string | undefined>>,
 ): object {
-  const value = withVariables(parsed(path), path, environment);
+  const value = withVariables(parseYamlFile(path), path, environment);
   if (typeof value === "object" && value !== null && !Array.isArray(value)) return value;
   throw new UsageError(`${path} must contain a YAML mapping, such as cache: 127.0.0.1:7401`);
 }
 
-function parsed(path: string): unknown {
+function parseYamlFile(path: string): unknown {
   let text: string;
   try {
     text = decodeTextFile(readFileSync(path));
@@ -32,7 +32,7 @@ function parsed(path: string): unknown {
     const [problem = ""] = (error as Error).message.split(/: |:?\n| at line \d/, 1);
     const [start] = error instanceof YAMLParseError ? (error.linePos ?? []) : [];
     const cause = pasteProblem(text, start?.line ?? 0) ?? problem;
-    const place = start === undefined ? "" : ` at line ${start.line}, column ${start.col}`;
-    throw new UsageError(`cannot read ${path}: it is not valid YAML; ${cause}${place}`);
+    const location = start === undefined ? "" : ` at line ${start.line}, column ${start.col}`;
+    throw new UsageError(`cannot read ${path}: it is not valid YAML; ${cause}${location}`);
   }
 }

@@ -8,7 +8,7 @@ import { credentialsFolder } from "./credential-paths.js";
 /** The default first port, also the default of cachectl. */
 export const defaultBasePort = 7401;
 
-export type BannerFacts = {
+export type BannerInfo = {
   /** The live nodes. */
   readonly nodes: readonly PlannedNode[];
   readonly started: number;
@@ -21,36 +21,36 @@ export type BannerFacts = {
 };
 
 /** Printed once every shard serves. */
-export function banner(facts: BannerFacts): string {
-  const { nodes, started, shards, seconds } = facts;
+export function banner(info: BannerInfo): string {
+  const { nodes, started, shards, seconds } = info;
   const count = nodes.length === started ? `${started}` : `${nodes.length} of ${started}`;
-  const many = started === 1 ? "1 node" : `${count} nodes`;
+  const nodeCount = started === 1 ? "1 node" : `${count} nodes`;
   const endpoints = nodes.map((node) => node.address).join(",");
   const ctl =
-    facts.basePort === defaultBasePort ? "npx cachectl" : `npx cachectl --endpoints ${endpoints}`;
-  const scheme = facts.secure ? "https" : "http";
+    info.basePort === defaultBasePort ? "npx cachectl" : `npx cachectl --endpoints ${endpoints}`;
+  const scheme = info.secure ? "https" : "http";
   const rows = nodes.map(
     (node) => `  ${pc.bold(node.id)}  ${node.address}  ${scheme}://${node.httpAddress}/`,
   );
-  const [listener] = nodes.flatMap(
+  const [redisPort] = nodes.flatMap(
     ({ redisAddresses }) => /:(\d+)$/.exec(redisAddresses?.redisProxy ?? "")?.[1] ?? [],
   );
-  const redisCli = facts.secure
+  const redisCli = info.secure
     ? 'REDISCLI_AUTH="$HOLDFAST_TOKEN" redis-cli --tls --cacert "$HOLDFAST_CA"'
     : "redis-cli";
   return [
-    `${pc.green("Holdfast is up:")} ${many}, ${shards} shards, in ${seconds.toFixed(1)} s`,
+    `${pc.green("Holdfast is up:")} ${nodeCount}, ${shards} shards, in ${seconds.toFixed(1)} s`,
     ...rows,
     "",
-    ...(facts.secure ? environment(facts.data) : []),
+    ...(info.secure ? environmentHelp(info.data) : []),
     "Try",
     `  ${ctl} set greeting hello`,
     `  ${ctl} get greeting`,
     `  ${ctl} status`,
-    ...(listener === undefined ? [] : [`  ${redisCli} -p ${listener} get greeting`]),
+    ...(redisPort === undefined ? [] : [`  ${redisCli} -p ${redisPort} get greeting`]),
     "",
     pc.dim(
-      `Data in ${shownPath(facts.data)}. Ctrl-C stops everything; starting again keeps the data.`,
+      `Data in ${displayPath(info.data)}. Ctrl-C stops everything; starting again keeps the data.`,
     ),
     "",
   ].join("\n");
@@ -60,9 +60,9 @@ export function banner(facts: BannerFacts): string {
  * The environment variables that `cachectl` and applications need. The token stays out of the
  * terminal's history.
  */
-function environment(data: string): string[] {
+function environmentHelp(data: string): string[] {
   const [ca, token] = ["ca.pem", "admin.token"].map((file) => {
-    return quoted(join(credentialsFolder(data), file));
+    return shellQuote(join(credentialsFolder(data), file));
   });
   return [
     "TLS and authentication are required. In each shell, run",
@@ -76,27 +76,27 @@ function environment(data: string): string[] {
 
 /** Reports that a node has ended, why, and how to restart it. */
 export function exitNotice(node: PlannedNode, reason: string, storeIsLost: boolean): string {
-  const ended = `${pc.yellow(`${node.id} has ended`)} (${reason}).`;
-  if (!storeIsLost) return `${ended} Start it again with\n  ${restartCommand(node)}\n`;
-  const directory = quoted(shownPath(node.directory));
-  const aside = `old=${directory}.$(date +%s) && mv ${directory} "$old" && mkdir ${directory}`;
+  const headline = `${pc.yellow(`${node.id} has ended`)} (${reason}).`;
+  if (!storeIsLost) return `${headline} Start it again with\n  ${restartCommand(node)}\n`;
+  const directory = shellQuote(displayPath(node.directory));
+  const moveAside = `old=${directory}.$(date +%s) && mv ${directory} "$old" && mkdir ${directory}`;
   return (
-    `${ended} Its data directory is unusable. To rejoin with an empty one as a learner:\n  ` +
-    `${aside} && cp "$old"/config.json ${directory}/ && ${restartCommand(node)}\n`
+    `${headline} Its data directory is unusable. To rejoin with an empty one as a learner:\n  ` +
+    `${moveAside} && cp "$old"/config.json ${directory}/ && ${restartCommand(node)}\n`
   );
 }
 
 function restartCommand(node: PlannedNode): string {
-  return `npx holdfast --config ${quoted(shownPath(node.config))}`;
+  return `npx holdfast --config ${shellQuote(displayPath(node.config))}`;
 }
 
 /** Quotes a path for a shell if necessary. */
-function quoted(path: string): string {
+function shellQuote(path: string): string {
   return /[^\w@%+=:,./-]/.test(path) ? `'${path}'` : path;
 }
 
 /** The path relative to the working directory if it lies inside it, otherwise unchanged. */
-function shownPath(path: string): string {
+function displayPath(path: string): string {
   const short = relative(process.cwd(), path);
   return short.startsWith("..") || short === "" ? path : short;
 }

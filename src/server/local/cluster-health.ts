@@ -3,7 +3,7 @@
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition } from "../../gen/services.js";
-import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
+import { createNodeClient, NoResponse, queryNode } from "../node/query-node.js";
 
 type Status = cache.v1.GetStatusResponse;
 
@@ -19,12 +19,14 @@ export type HealthOptions = {
   readonly nodes: () => readonly string[];
   readonly signal: AbortSignal;
   /** How to connect. Default: without TLS. */
-  readonly secured?: ChannelCredentials | undefined;
+  readonly credentials?: ChannelCredentials | undefined;
 };
 
 /** Resolves once every shard serves and has all its replicas; undefined when aborted. */
 export async function awaitHealthy(options: HealthOptions): Promise<Status | undefined> {
-  const clients = options.addresses.map((address) => clientOf(address, options.secured));
+  const clients = options.addresses.map((address) =>
+    createNodeClient(address, options.credentials),
+  );
   try {
     for (let attempt = 0; !options.signal.aborted; attempt++) {
       const client = clients[attempt % clients.length];

@@ -3,7 +3,7 @@
 
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { votersFor } from "../../control/leader/voters.js";
+import { targetVoterCount } from "../../control/leader/voters.js";
 import { defaultShardCount } from "../../model/first-shards.js";
 import { nodeId, type StoreId, storeId } from "../../model/ids.js";
 import { defaultMemory } from "../../platform/default-memory.js";
@@ -70,8 +70,8 @@ export async function prepareCluster(
 ): Promise<string[]> {
   const current = planned.map((node) => readConfig(node.config));
   const existing = current.find((config) => votersIn(config) !== undefined);
-  const unknown = new Map(planned.map((node) => [node.id, noStore]));
-  for (const [path, config] of configsOf(options, planned, current, unknown)) {
+  const placeholders = new Map(planned.map((node) => [node.id, noStore]));
+  for (const [path, config] of configsOf(options, planned, current, placeholders)) {
     checkNodeFile(config, path);
   }
   for (const node of planned) await requireUnlocked(node.directory);
@@ -112,19 +112,19 @@ function configsOf(
 }
 
 /** Settings that are fixed when a cluster is created. */
-const fixed = [
+const immutableSettings = [
   { flag: "--shards", field: "shards" },
   { flag: "--lease-ms", field: "leaseMs" },
 ] as const;
 
 function fixedSettingsIn(from: { readonly [field: string]: unknown }): ConfigFile {
-  const fields = fixed.filter(({ field }) => from[field] !== undefined);
+  const fields = immutableSettings.filter(({ field }) => from[field] !== undefined);
   return Object.fromEntries(fields.map(({ field }) => [field, from[field]]));
 }
 
 function ignoredOptions(options: ClusterSpec, existing: ConfigFile): string[] {
   const lines: string[] = [];
-  for (const { flag, field } of fixed) {
+  for (const { flag, field } of immutableSettings) {
     const [wanted, current] = [options[field], existing[field]];
     if (wanted === undefined || current === undefined || wanted === current) continue;
     lines.push(
@@ -157,14 +157,17 @@ function redisAddress(first: number, at: number): string {
 }
 
 /** Returns the plan without the Redis ports that are already in use. */
-export function withoutRedis(
+export function withoutBusyRedisPorts(
   planned: readonly PlannedNode[],
   taken: readonly string[],
 ): PlannedNode[] {
-  const free = (address: string) => (taken.includes(address) ? "none" : address);
+  const unlessTaken = (address: string) => (taken.includes(address) ? "none" : address);
   return planned.map((node) => {
     const { redis = "none", redisProxy = "none" } = node.redisAddresses ?? {};
-    return { ...node, redisAddresses: { redis: free(redis), redisProxy: free(redisProxy) } };
+    return {
+      ...node,
+      redisAddresses: { redis: unlessTaken(redis), redisProxy: unlessTaken(redisProxy) },
+    };
   });
 }
 
@@ -179,7 +182,7 @@ function newVoters(options: ClusterSpec, stores: ReadonlyMap<string, StoreId>): 
   });
   return ranked
     .sort((a, b) => a.rank - b.rank || a.at - b.at)
-    .slice(0, votersFor(options.nodes))
+    .slice(0, targetVoterCount(options.nodes))
     .sort((a, b) => a.at - b.at)
     .map(({ id, storeId }) => ({ id, storeId, address: "" }));
 }

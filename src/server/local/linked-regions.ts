@@ -15,9 +15,9 @@ import { linkNamePattern } from "../../model/cluster-settings.js";
 import { defaultNamespaceName } from "../../model/namespace-config.js";
 import { selfLink } from "../../model/settings.js";
 import { defaultMemory } from "../../platform/default-memory.js";
-import { onEndSignal } from "../../platform/end-signals.js";
+import { onTerminationSignal } from "../../platform/end-signals.js";
 import { type Flags, UsageError } from "../config/flags.js";
-import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
+import { createNodeClient, NoResponse, queryNode } from "../node/query-node.js";
 import { type ClusterSpec, planCluster } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
 import { adminCredentials } from "./local-credentials.js";
@@ -44,7 +44,7 @@ export async function runLinkedRegions(flags: Flags, base: ClusterSpec): Promise
     for (const child of running) child.kill("SIGTERM");
     void Promise.all(running.map((child) => once(child, "exit"))).then(() => process.exit(0));
   };
-  onEndSignal(stop);
+  onTerminationSignal(stop);
   watchParent(stop);
   process.on("exit", () => {
     for (const child of children) child.kill("SIGTERM");
@@ -57,8 +57,8 @@ export async function runLinkedRegions(flags: Flags, base: ClusterSpec): Promise
 function regionsOf(flags: Flags, base: ClusterSpec): Region[] {
   const text = flags.get("linked") ?? "";
   const names = [...new Set(text.split(",").map((name) => name.trim()))];
-  const isNamed = names.every((name) => linkNamePattern.test(name) && name !== selfLink);
-  if (!isNamed || names.length < 2 || names.length > regionsMax) {
+  const areValid = names.every((name) => linkNamePattern.test(name) && name !== selfLink);
+  if (!areValid || names.length < 2 || names.length > regionsMax) {
     throw new UsageError(
       `--linked is "${text}"; expected 2 to ${regionsMax} names such as eu,us,ap`,
     );
@@ -70,8 +70,8 @@ function regionsOf(flags: Flags, base: ClusterSpec): Region[] {
   const memory = base.memory ?? defaultMemory(nodes * names.length);
   return names.map((name, at) => {
     const data = join(base.data, name);
-    const own = { data, basePort: base.basePort + at * portsPerRegion };
-    const spec = { ...base, ...own, nodes, memory, secure: base.secure || isSecured(data) };
+    const overrides = { data, basePort: base.basePort + at * portsPerRegion };
+    const spec = { ...base, ...overrides, nodes, memory, secure: base.secure || isSecured(data) };
     return { name, spec, addresses: planCluster(spec).map(({ address }) => address) };
   });
 }
@@ -113,7 +113,7 @@ function start(args: readonly string[], output: "pipe" | number, children: Child
 /** Links the default namespace of a new cluster, starts the worker, and waits until it delivers. */
 async function link(region: Region, all: readonly Region[], children: ChildProcess[]) {
   const { data, secure } = region.spec;
-  const client = clientOf(
+  const client = createNodeClient(
     region.addresses[0] ?? "",
     secure ? await adminCredentials(data) : undefined,
   );
@@ -121,19 +121,21 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   const [file, log] = [join(data, "link.yaml"), join(data, "link.log")];
   await retry(`configure ${region.name}`, async () => {
     const cluster = await queryNode(client, getCluster, {}, 1000);
-    if (cluster instanceof NoResponse) return cluster.why;
+    if (cluster instanceof NoResponse) return cluster.reason;
     if (cluster.links.length > 0) return undefined;
     const request = { name: defaultNamespaceName, config: { link: "deletes", ttl_max: "1h" } };
     const changed = await queryNode(client, setNamespace, request, 5000);
-    return changed instanceof NoResponse ? changed.why : undefined;
+    return changed instanceof NoResponse ? changed.reason : undefined;
   });
-  const targets = all.filter((one) => one !== region).map((one) => [one.name, accessTo(one)]);
+  const targets = all
+    .filter((one) => one !== region)
+    .map((one) => [one.name, connectionConfig(one)]);
   const config = {
     name: region.name,
     state: join(data, "link.json"),
     targets: Object.fromEntries(targets),
   };
-  writeFileSync(file, stringify({ ...accessTo(region), ...config }), { mode: 0o600 });
+  writeFileSync(file, stringify({ ...connectionConfig(region), ...config }), { mode: 0o600 });
   const output = openSync(log, "a");
   start(["link", "--config", file], output, children).once("exit", (code) => {
     if (code === 0) return;
@@ -152,7 +154,7 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   client.close();
 }
 
-function accessTo({ addresses, spec: { data, secure } }: Region): object {
+function connectionConfig({ addresses, spec: { data, secure } }: Region): object {
   const cache = addresses.join(",");
   if (!secure) return { cache, tls: false };
   const folder = credentialsFolder(data);
@@ -161,10 +163,11 @@ function accessTo({ addresses, spec: { data, secure } }: Region): object {
 }
 
 /** @param attempt returns why it failed */
-async function retry(what: string, attempt: () => Promise<string | undefined>): Promise<void> {
+async function retry(action: string, attempt: () => Promise<string | undefined>): Promise<void> {
   const deadline = performance.now() + setupMsMax;
   for (let reason = await attempt(); reason !== undefined; reason = await attempt()) {
-    if (performance.now() > deadline) throw new CacheError("CONFLICT", `cannot ${what}: ${reason}`);
+    if (performance.now() > deadline)
+      throw new CacheError("CONFLICT", `cannot ${action}: ${reason}`);
     await delay(100);
   }
 }

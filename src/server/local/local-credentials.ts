@@ -10,7 +10,7 @@ import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { adminName, tokenIdOf, tokenText } from "../../model/user.js";
 import { credentialsFor } from "../../platform/peer/peer-credentials.js";
 import { TlsMaterial } from "../../platform/tls-material.js";
-import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
+import { createNodeClient, NoResponse, queryNode } from "../node/query-node.js";
 import type { PlannedNode } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
 
@@ -68,19 +68,21 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
   const token = tokenText(id, randomBytes(32).toString("base64url"));
   const hash = createHash("sha256").update(token).digest("hex");
   const request = { name: adminName, id, hash, requestId: randomBytes(16).toString("hex") };
-  const secured = await adminCredentials(data);
-  const clients = addresses.map((address) => clientOf(address, secured));
-  const endsAt = Date.now() + tokenMsMax;
-  let why = "no node responded";
+  const credentials = await adminCredentials(data);
+  const clients = addresses.map((address) => createNodeClient(address, credentials));
+  const deadline = Date.now() + tokenMsMax;
+  let reason = "no node responded";
   try {
-    for (let attempt = 0; Date.now() < endsAt; attempt++) {
+    for (let attempt = 0; Date.now() < deadline; attempt++) {
       const client = clients[attempt % clients.length];
       if (client === undefined) break;
       const listed = await queryNode(client, admin.listUsers, {}, requestMsMax);
       if (!(listed instanceof NoResponse)) {
-        const present = existsSync(path) ? tokenIdOf(readFileSync(path, "utf8").trim()) : undefined;
+        const existingId = existsSync(path)
+          ? tokenIdOf(readFileSync(path, "utf8").trim())
+          : undefined;
         const tokens = listed.users.find(({ name }) => name === adminName)?.tokens ?? [];
-        if (tokens.some((one) => one.id === present)) return;
+        if (tokens.some((one) => one.id === existingId)) return;
         const added = await queryNode(
           client,
           admin.addToken,
@@ -91,12 +93,12 @@ export async function ensureToken(data: string, addresses: readonly string[]): P
           writeSecret(path, `${token}\n`);
           return;
         }
-        why = added.why;
-      } else why = listed.why;
+        reason = added.reason;
+      } else reason = listed.reason;
       await delay(pauseMs);
     }
   } finally {
     for (const client of clients) client.close();
   }
-  throw new Error(`cannot set up the administrator's token: ${why}`);
+  throw new Error(`cannot set up the administrator's token: ${reason}`);
 }

@@ -10,7 +10,7 @@ import type { LauncherNotice, NodeNotice } from "./notices.js";
 export class NodeProcess {
   readonly node: PlannedNode;
   /** Resolves with a short reason when the process ends. */
-  readonly ended: Promise<string>;
+  readonly exited: Promise<string>;
   /** The node's `--stop-timeout`, or the lowest default until it has started. */
   stopMsMax = 25_000;
   readonly #child: ChildProcess;
@@ -33,7 +33,7 @@ export class NodeProcess {
       this.#lastMessage = notice.message;
       this.#storeIsLost = notice.storeIsLost;
     });
-    this.ended = new Promise((resolve) => {
+    this.exited = new Promise((resolve) => {
       this.#child.once("error", (error) => {
         this.#alive = false;
         resolve(error.message);

@@ -9,10 +9,10 @@ const pollMs = 250;
 /** Calls `onExit` once when the parent has died. Returns a function that stops watching. */
 export function watchParent(onExit: () => void): () => void {
   const parent = process.ppid;
-  const behindShell = isCommandShell(parent) ? parentOf(parent) : undefined;
+  const grandparent = isCommandShell(parent) ? parentOf(parent) : undefined;
   const timer = setInterval(() => {
     const orphaned = process.ppid !== parent;
-    const shellOrphaned = behindShell !== undefined && parentOf(parent) !== behindShell;
+    const shellOrphaned = grandparent !== undefined && parentOf(parent) !== grandparent;
     if (!orphaned && !shellOrphaned) return;
     clearInterval(timer);
     onExit();

@@ -3,7 +3,7 @@
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
 import { UsageError } from "../config/flags.js";
-import { clientOf, NoResponse, queryNode } from "../node/query-node.js";
+import { createNodeClient, NoResponse, queryNode } from "../node/query-node.js";
 
 /** Parses "eu:2,us:2,ap:1" into one region per node. @throws {UsageError} */
 export function regionsOf(text: string): readonly string[] {
@@ -30,7 +30,7 @@ const pauseMs = 250;
 export async function setHomeRegion(options: {
   readonly address: string;
   readonly regions: readonly string[];
-  readonly secured: ChannelCredentials | undefined;
+  readonly credentials: ChannelCredentials | undefined;
   readonly signal: AbortSignal;
 }): Promise<string | undefined> {
   const { address, regions, signal } = options;
@@ -38,17 +38,17 @@ export async function setHomeRegion(options: {
   if (new Set(regions).size < 2) return undefined;
   const isSmall = regions.filter((region) => region === home).length < 2;
   const settings = { home, survive: isSmall ? "region" : "zone" };
-  const client = clientOf(address, options.secured);
+  const client = createNodeClient(address, options.credentials);
   try {
     let reason = "";
     for (let waitedMs = 0; waitedMs < timeoutMs && !signal.aborted; waitedMs += pauseMs) {
       const { getCluster, setCluster } = adminServiceDefinition;
-      const present = await queryNode(client, getCluster, {}, 1000);
-      if (!(present instanceof NoResponse) && present.regions?.home) return undefined;
+      const current = await queryNode(client, getCluster, {}, 1000);
+      if (!(current instanceof NoResponse) && current.regions?.home) return undefined;
       const request = { settings, requestId: `home-${process.pid}-${waitedMs}` };
       const changed = await queryNode(client, setCluster, request, 5000);
       if (!(changed instanceof NoResponse)) return undefined;
-      reason = changed.why;
+      reason = changed.reason;
       // A new cluster accepts the change a few seconds after it starts.
       await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }

@@ -1,10 +1,10 @@
 // Lengthens the cluster's leases while the leader is starved of CPU. This needs real process
 // measurements, so it is not part of the simulated node.
 
-import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
-import { Slowness } from "../../control/lease/slowness.js";
+import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
+import { LagMonitor } from "../../control/lease/slowness.js";
 import type { NodeDriver } from "../../driver/node.js";
-import { isLease } from "../../model/cluster-settings.js";
+import { isValidLease } from "../../model/cluster-settings.js";
 import type { Clock } from "../../ports/clock.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
 
@@ -16,10 +16,10 @@ const suspectMs = 25;
 const pollMs = 50;
 const watchMs = 10_000;
 /** The timeout of a settings change. */
-const changeMs = 5000;
+const changeTimeoutMs = 5000;
 
 /** The first cluster version that stores the baseline lease duration. */
-const since = 3;
+const minClusterVersion = 3;
 
 /** Watches this process until the returned function is called. */
 export function adaptLeases(
@@ -27,12 +27,12 @@ export function adaptLeases(
   admin: Pick<AdminService, "change">,
   clock: Clock,
 ): () => void {
-  const slowness = new Slowness();
+  const slowness = new LagMonitor();
   let timer: NodeJS.Timeout | undefined;
-  let dueAt: Instant = longAgo;
-  let watchUntil: Instant = longAgo;
+  let dueAt: Instant = distantPast;
+  let watchUntil: Instant = distantPast;
   let isChanging = false;
-  let isEnded = false;
+  let isStopped = false;
   const record = (lateMs: Duration, now: Instant): void => {
     slowness.record(lateMs, now);
     if (lateMs >= suspectMs) watchUntil = after(now, watchMs);
@@ -49,26 +49,26 @@ export function adaptLeases(
   };
   const adjust = (now: Instant): void => {
     const { settings, clusterVersion } = node.state;
-    if (isChanging || node.leader !== node.self || clusterVersion < since) return;
+    if (isChanging || node.leader !== node.self || clusterVersion < minClusterVersion) return;
     // No timer was late, and there is no baseline lease to restore.
     if (now >= watchUntil && settings.leaseUsualMs === undefined) return;
-    const wanted = slowness.wanted(settings, now);
-    if (wanted === undefined || !isLease(wanted.leaseMs)) return;
+    const desired = slowness.targetLease(settings, now);
+    if (desired === undefined || !isValidLease(desired.leaseMs)) return;
     isChanging = true;
-    const change = { ...wanted, copies: undefined, autoUpgrade: undefined };
-    const changeOptions = { requestId: "", basisIndex: 0, deadline: after(now, changeMs) };
+    const change = { ...desired, copies: undefined, autoUpgrade: undefined };
+    const changeOptions = { requestId: "", basisIndex: 0, deadline: after(now, changeTimeoutMs) };
     admin.change({ kind: "change-settings", change }, changeOptions, () => {
       isChanging = false;
     });
   };
   node.onTick((now, lateMs) => {
-    if (isEnded || timer !== undefined) return;
+    if (isStopped || timer !== undefined) return;
     record(lateMs, now);
     scheduleCheck(now);
     adjust(now);
   });
   return () => {
-    isEnded = true;
+    isStopped = true;
     clearTimeout(timer);
   };
 }

@@ -12,7 +12,7 @@ import {
   segmentHeader,
 } from "../../driver/journal/segment-format.js";
 import { readSegment } from "../../driver/journal/segment-reader.js";
-import { settleTask } from "../../driver/journal/task.js";
+import { runToCompletion } from "../../driver/journal/task.js";
 import type { StoreId } from "../../model/ids.js";
 import { JournalDirectory } from "../../platform/journal-directory.js";
 import { syncPath } from "../../platform/sync-path.js";
@@ -45,7 +45,11 @@ export async function adoptJournal(from: Store, to: Store): Promise<number> {
 
 function firstFrameOf(files: JournalDirectory, file: number): Promise<Frame | undefined> {
   return new Promise((resolve, reject) => {
-    const take = (frame: Frame): undefined => void resolve(frame);
-    settleTask(readSegment({ files, file, bytesMax: 1, take }), () => resolve(undefined), reject);
+    const onFrame = (frame: Frame): undefined => void resolve(frame);
+    runToCompletion(
+      readSegment({ files, file, bytesMax: 1, onFrame }),
+      () => resolve(undefined),
+      reject,
+    );
   });
 }

@@ -6,7 +6,7 @@ import { counterOf, ordinalOf } from "../../model/sequence.js";
 import { replicasOf } from "../../model/shard-map.js";
 import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
-import { factsIn } from "./readiness.js";
+import { localHealthFacts } from "./readiness.js";
 
 /** The history events that are exported as counters. */
 const countedEvents = ["failover", "cold-start", "promotion", "loss", "hand-over", "move", "fence"];
@@ -15,7 +15,7 @@ export class ClusterGauges {
   readonly #node: NodeDriver;
   readonly #delays: DelayMeter;
   readonly #events = new Map(countedEvents.map((kind) => [kind, 0]));
-  #seen = 0;
+  #lastEventIndex = 0;
 
   constructor(node: NodeDriver, delays: DelayMeter) {
     this.#delays = delays;
@@ -24,7 +24,7 @@ export class ClusterGauges {
       if (history === before.history) return;
       // Events from before this process knew the cluster are not counted.
       if (before.clusterId !== undefined) this.#count(history);
-      this.#seen = history.at(-1)?.index ?? 0;
+      this.#lastEventIndex = history.at(-1)?.index ?? 0;
     });
   }
 
@@ -46,13 +46,13 @@ export class ClusterGauges {
     metrics.gauge("holdfast_lost_writes", lost);
     metrics.gauge("holdfast_losses_unknown", unknown);
     const events = [...this.#events].map(([kind, value]) => ({ labels: { kind }, value }));
-    metrics.show({ name: "holdfast_cluster_events_total", kind: "counter" }, events);
-    metrics.show({ name: "holdfast_replication_lag_records", kind: "gauge" }, this.#lags());
+    metrics.setRows({ name: "holdfast_cluster_events_total", kind: "counter" }, events);
+    metrics.setRows({ name: "holdfast_replication_lag_records", kind: "gauge" }, this.#lags());
   }
 
   /** A node excluded from its cluster has only stale data, which would raise false alarms. */
   #measureHealth(metrics: PrometheusMetrics): void {
-    const facts = factsIn(this.#node);
+    const facts = localHealthFacts(this.#node);
     const { total, serving, underReplicated } = facts.shards;
     const { isHealthy } = healthOf(facts);
     const missing = new Set([...facts.silentVoters, ...facts.lostVotes]);
@@ -65,14 +65,14 @@ export class ClusterGauges {
       ["holdfast_healthy", isHealthy ? 1 : 0],
     ] as const;
     for (const [name, value] of gauges) {
-      metrics.show({ name, kind: "gauge" }, facts.hasLeader ? [{ labels: {}, value }] : []);
+      metrics.setRows({ name, kind: "gauge" }, facts.hasLeader ? [{ labels: {}, value }] : []);
     }
   }
 
   #count(history: readonly { readonly index: number; readonly kind: string }[]): void {
     for (let at = history.length - 1; at >= 0; at--) {
       const row = history[at];
-      if (row === undefined || row.index <= this.#seen) break;
+      if (row === undefined || row.index <= this.#lastEventIndex) break;
       const count = this.#events.get(row.kind);
       if (count !== undefined) this.#events.set(row.kind, count + 1);
     }

@@ -1,7 +1,7 @@
 // Detects that this node is running but excluded from its cluster, by a firewall or a duplicate
 // node id. Scrapes then fail, so that an alert on Prometheus's `up` catches it.
 
-import { after, type Duration, type Instant, longAgo } from "../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { NodeId } from "../../model/ids.js";
 
@@ -9,7 +9,7 @@ import type { NodeId } from "../../model/ids.js";
  * How long the node must be excluded. A node that has served since startup may just be overloaded,
  * which its metrics would show.
  */
-const timeoutMs = { first: 3000 as Duration, again: 15_000 as Duration };
+const timeoutMs = { atStartup: 3000 as Duration, afterServing: 15_000 as Duration };
 /** How long a leader counts as present after the last contact. */
 const leaderContactMs: Duration = 3000;
 
@@ -18,7 +18,7 @@ export class ExclusionDetector {
   /** The last time at which this node did not appear to be excluded from the cluster. */
   #includedAt: Instant;
   /** When another node was last known to lead. */
-  #leaderSeenAt = longAgo;
+  #leaderSeenAt = distantPast;
   /** Whether the node has had contact with any peer since startup, and has held a lease. */
   #hasContact = false;
   #hasServed = false;
@@ -30,14 +30,14 @@ export class ExclusionDetector {
   }
 
   get isExcluded(): boolean {
-    const { first, again } = timeoutMs;
-    return this.#now() >= after(this.#includedAt, this.#hasServed ? again : first);
+    const { atStartup, afterServing } = timeoutMs;
+    return this.#now() >= after(this.#includedAt, this.#hasServed ? afterServing : atStartup);
   }
 
   #check(now: Instant): void {
-    const serves = this.#node.holdsLease();
-    if (serves) this.#hasServed = true;
-    if (serves || this.#node.leaving || !this.#hasOtherLeader(now)) this.#includedAt = now;
+    const isServing = this.#node.holdsLease();
+    if (isServing) this.#hasServed = true;
+    if (isServing || this.#node.leaving || !this.#hasOtherLeader(now)) this.#includedAt = now;
   }
 
   /**
@@ -53,7 +53,7 @@ export class ExclusionDetector {
     if (this.#hasContact || waitsFor !== undefined || voters.votes) return false;
     const { ports, firstAddresses } = options;
     const isReached = (id: NodeId): boolean =>
-      id !== self && ports.transport.factsOf(id) !== undefined;
+      id !== self && ports.transport.peerInfo(id) !== undefined;
     this.#hasContact = [...firstAddresses.keys(), ...state.nodes.keys()].some(isReached);
     return !this.#hasContact;
   }

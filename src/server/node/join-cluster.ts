@@ -17,8 +17,8 @@ import { readJsonFile } from "../config/config-file.js";
 import type { ConfiguredVoter } from "../config/configured-voters.js";
 import { UsageError } from "../config/flags.js";
 import type { NodeConfig } from "../config/node-config.js";
-import { openMaterial } from "../config/node-security.js";
-import { clientOf, NoResponse, queryNode } from "./query-node.js";
+import { loadTlsMaterial } from "../config/node-security.js";
+import { createNodeClient, NoResponse, queryNode } from "./query-node.js";
 import { StartupServer } from "./startup-server.js";
 
 /** The request timeout. A status request waits up to a second for nodes that do not report. */
@@ -37,7 +37,7 @@ const reportAfterMs = 700;
  */
 type SearchResult =
   | { readonly kind: "cluster"; readonly voters: readonly ConfiguredVoter[] }
-  | { readonly kind: "silent" | "leaderless"; readonly what: string };
+  | { readonly kind: "silent" | "leaderless"; readonly reason: string };
 
 /**
  * Adds the cluster's voters to a configuration. They come from the nodes in `join`, or from the
@@ -59,20 +59,20 @@ export async function withClusterVoters(
   if (addresses.length === 0 || isInitialVoter) return config;
   await requireUnlocked(data);
   const file = join(data, "cluster.json");
-  const isKnown = existsSync(file);
+  const hasSavedVoters = existsSync(file);
   const startedAt = Date.now();
   let printed = "";
-  using material = config.tls && (await openMaterial(config));
-  const plainToo = config.tls?.optional === true;
-  const tls = material && new TlsListener({ material, plainToo });
+  using material = config.tls && (await loadTlsMaterial(config));
+  const allowPlaintext = config.tls?.optional === true;
+  const tls = material && new TlsListener({ material, allowPlaintext });
   await using server = await StartupServer.open(config.http, tls);
   // During a migration to TLS, some nodes may not have it yet.
-  const methods = [
+  const credentialSources = [
     ...(material === undefined ? [] : [() => credentialsFor(material)]),
-    ...(material === undefined || plainToo ? [credentials.createInsecure] : []),
+    ...(material === undefined || allowPlaintext ? [credentials.createInsecure] : []),
   ];
   for (;;) {
-    const search = await findCluster(addresses, methods, isKnown ? undefined : id);
+    const search = await findCluster(addresses, credentialSources, hasSavedVoters ? undefined : id);
     if (search.kind === "cluster") {
       makeDirectory(data);
       writeFileSync(`${file}.new`, `${JSON.stringify(search.voters, undefined, 2)}\n`, {
@@ -81,27 +81,27 @@ export async function withClusterVoters(
       renameDurably(`${file}.new`, file);
       return { ...config, join: addresses.join(","), voters: search.voters, founders: [] };
     }
-    const { kind, what } = search;
+    const { kind, reason } = search;
     const waitedMs = Date.now() - startedAt;
-    if (isKnown && waitedMs >= memberTimeoutMs) {
+    if (hasSavedVoters && waitedMs >= memberTimeoutMs) {
       const voters = readVoters(file);
       return { ...config, join: addresses.join(","), voters, founders: [] };
     }
     if (config.join !== undefined && waitedMs >= timeoutMs[kind]) {
-      throw joinError(kind, config.join, what);
+      throw joinError(kind, config.join, reason);
     }
-    server.reason = `is waiting to join: ${what}`;
-    if (waitedMs >= reportAfterMs && what !== printed) {
-      printed = what;
+    server.reason = `is waiting to join: ${reason}`;
+    if (waitedMs >= reportAfterMs && reason !== printed) {
+      printed = reason;
       print(`${id} ${server.reason}`);
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }
 
-function joinError(kind: "silent" | "leaderless", addresses: string, what: string): Error {
-  if (kind === "leaderless") return new CacheError("NO_LEADER", what);
-  return new UsageError(`cannot join a cluster at --join ${addresses}: ${what}`);
+function joinError(kind: "silent" | "leaderless", addresses: string, reason: string): Error {
+  if (kind === "leaderless") return new CacheError("NO_LEADER", reason);
+  return new UsageError(`cannot join a cluster at --join ${addresses}: ${reason}`);
 }
 
 function readVoters(file: string): readonly ConfiguredVoter[] {
@@ -111,37 +111,38 @@ function readVoters(file: string): readonly ConfiguredVoter[] {
 /** The first cluster with a leader at these addresses, or else the most informative response. */
 async function findCluster(
   addresses: readonly string[],
-  methods: readonly (() => ChannelCredentials)[],
+  credentialSources: readonly (() => ChannelCredentials)[],
   newId: string | undefined,
 ): Promise<SearchResult> {
   let best: SearchResult | undefined;
   for (const address of addresses) {
-    for (const method of methods) {
-      const search = await clusterAt(address, method(), newId);
+    for (const method of credentialSources) {
+      const search = await queryCluster(address, method(), newId);
       if (search.kind === "cluster") return search;
       if (best?.kind !== "leaderless") best = search;
     }
   }
   const isOnlyOne = best?.kind === "leaderless" || addresses.length === 1;
   if (best !== undefined && isOnlyOne) return best;
-  return { kind: "silent", what: `no response from ${addresses.join(", ")}` };
+  return { kind: "silent", reason: `no response from ${addresses.join(", ")}` };
 }
 
 /**
  * The voters according to the node at this address.
  * @param newId the new node's name, which no live node may have
  */
-async function clusterAt(
+async function queryCluster(
   address: string,
-  secured: ChannelCredentials,
+  channelCredentials: ChannelCredentials,
   newId: string | undefined,
 ): Promise<SearchResult> {
-  const client = clientOf(address, secured);
+  const client = createNodeClient(address, channelCredentials);
   const status = await queryNode(client, admin.getStatus, {}, requestMsMax);
   const raft = await queryNode(client, admin.raftStatus, {}, requestMsMax);
   client.close();
-  if (status instanceof NoResponse) return { kind: "silent", what: `${address}: ${status.why}` };
-  if (raft instanceof NoResponse) return { kind: "silent", what: `${address}: ${raft.why}` };
+  if (status instanceof NoResponse)
+    return { kind: "silent", reason: `${address}: ${status.reason}` };
+  if (raft instanceof NoResponse) return { kind: "silent", reason: `${address}: ${raft.reason}` };
   const taken = status.nodes.find((node) => node.id === newId && (node.pid ?? 0) > 0);
   if (taken !== undefined) {
     throw new UsageError(`node ID ${newId} is in use at ${taken.address}; choose another --id`);
@@ -153,13 +154,13 @@ async function clusterAt(
     const problem = isBootstrapped
       ? `its cluster has no Raft leader; it needs a majority of its voters ${names}`
       : "its cluster is not bootstrapped yet";
-    const what = `${status.answeredBy} at ${address} answers, but ${problem}`;
-    return { kind: "leaderless", what };
+    const reason = `${status.answeredBy} at ${address} answers, but ${problem}`;
+    return { kind: "leaderless", reason };
   }
   // A node that began with these voters could reach no peer.
   if (!voters.some((voter) => voter.id === status.leader && voter.address !== "")) {
-    const what = `${status.answeredBy} at ${address} does not know its leader's address yet`;
-    return { kind: "leaderless", what };
+    const reason = `${status.answeredBy} at ${address} does not know its leader's address yet`;
+    return { kind: "leaderless", reason };
   }
   return { kind: "cluster", voters };
 }

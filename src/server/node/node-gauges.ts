@@ -10,8 +10,8 @@ import {
   sumOfCounts,
 } from "../../model/statistics/namespace-stats.js";
 import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
-import { Slices } from "../../platform/slices.js";
-import { countedBy } from "../../service/admin/namespace-statistics.js";
+import { TimeSlicer } from "../../platform/time-slicer.js";
+import { replicaStats } from "../../service/admin/namespace-statistics.js";
 import { regionCountsOf } from "../../service/admin/region-statistics.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { Flushes } from "../../service/origin/flushes.js";
@@ -86,12 +86,12 @@ export async function measureNode(
     "holdfast_hot_keys_weight",
     hot.reduce((sum, { weight }) => sum + weight, 0),
   );
-  showRegion(node, metrics);
-  const slices = new Slices();
-  const counted = [...(await countsByName(node, byNamespace, slices))];
-  for (const show of [showContents, showTotals, showLegacyNames]) {
-    if (slices.isOver) await slices.pause();
-    show(counted, metrics);
+  exportRegion(node, metrics);
+  const slices = new TimeSlicer();
+  const namespaces = [...(await countsByName(node, byNamespace, slices))];
+  for (const publish of [exportContents, exportTotals, exportLegacyNames]) {
+    if (slices.shouldYield) await slices.pause();
+    publish(namespaces, metrics);
   }
 }
 
@@ -101,10 +101,10 @@ export function measureFlushes(flushes: Flushes, metrics: PrometheusMetrics): vo
   const rows = (read: (one: (typeof stats)[number]) => number) =>
     stats.map((one) => ({ labels: { namespace: one.namespace }, value: read(one) }));
   for (const [name, read] of Object.entries(flushGauges)) {
-    metrics.show({ name, kind: "gauge" }, rows(read));
+    metrics.setRows({ name, kind: "gauge" }, rows(read));
   }
   const { done, failed } = flushes.counts;
-  metrics.show({ name: "holdfast_flushes_total", kind: "counter" }, [
+  metrics.setRows({ name: "holdfast_flushes_total", kind: "counter" }, [
     { labels: { result: "done" }, value: done },
     { labels: { result: "failed" }, value: failed },
   ]);
@@ -116,8 +116,8 @@ export function measureLinks(links: readonly LinkHealth[], metrics: PrometheusMe
     links
       .filter((link) => link.isIncoming === isIncoming)
       .map(({ name, lagMs }) => ({ labels: { link: name }, value: lagMs / 1000 }));
-  metrics.show({ name: "holdfast_link_lag_seconds", kind: "gauge" }, rows(false));
-  metrics.show({ name: "holdfast_link_incoming_lag_seconds", kind: "gauge" }, rows(true));
+  metrics.setRows({ name: "holdfast_link_lag_seconds", kind: "gauge" }, rows(false));
+  metrics.setRows({ name: "holdfast_link_incoming_lag_seconds", kind: "gauge" }, rows(true));
 }
 
 const flushGauges: Readonly<Record<string, (stats: FlushStats) => number>> = {
@@ -127,73 +127,76 @@ const flushGauges: Readonly<Record<string, (stats: FlushStats) => number>> = {
 };
 
 /** Exports this node's replica status and cross-region traffic, labelled with its region. */
-function showRegion(node: NodeDriver, metrics: PrometheusMetrics): void {
+function exportRegion(node: NodeDriver, metrics: PrometheusMetrics): void {
   const region = node.state.nodes.get(node.self)?.region;
   if (region === undefined) return;
   const { copyReads, stalenessMs, sentBytes } = regionCountsOf(node);
   const rows = (value: number | undefined) =>
     value === undefined ? [] : [{ labels: { region }, value }];
-  metrics.show({ name: "holdfast_copy_reads_total", kind: "counter" }, rows(copyReads));
+  metrics.setRows({ name: "holdfast_copy_reads_total", kind: "counter" }, rows(copyReads));
   const staleness = stalenessMs === undefined ? undefined : stalenessMs / 1000;
-  metrics.show({ name: "holdfast_copy_staleness_seconds", kind: "gauge" }, rows(staleness));
+  metrics.setRows({ name: "holdfast_copy_staleness_seconds", kind: "gauge" }, rows(staleness));
   const sent = "holdfast_region_sent_bytes_total";
-  metrics.show({ name: sent, kind: "counter" }, rows(sentBytes));
+  metrics.setRows({ name: sent, kind: "counter" }, rows(sentBytes));
 }
 
-type Counted = readonly [namespace: string, counts: Record<Role, NamespaceCounts>];
+type NamespaceRow = readonly [namespace: string, counts: Record<Role, NamespaceCounts>];
 type Role = "primary" | "backup";
 
-function showContents(counted: readonly Counted[], metrics: PrometheusMetrics): void {
+function exportContents(namespaces: readonly NamespaceRow[], metrics: PrometheusMetrics): void {
   const byRole = (count: "items" | "bytes") =>
-    counted.flatMap(([namespace, counts]) =>
-      entriesOf(counts).map(([role, of]) => ({ labels: { namespace, role }, value: of[count] })),
+    namespaces.flatMap(([namespace, counts]) =>
+      entriesOf(counts).map(([role, roleCounts]) => ({
+        labels: { namespace, role },
+        value: roleCounts[count],
+      })),
     );
-  metrics.show({ name: "holdfast_cached_items", kind: "gauge" }, byRole("items"));
-  metrics.show({ name: "holdfast_cached_bytes", kind: "gauge" }, byRole("bytes"));
-  const budgets = counted.map(([namespace, counts]) => {
-    return { labels: { namespace }, value: bothRoles(counts).shareBytes };
+  metrics.setRows({ name: "holdfast_cached_items", kind: "gauge" }, byRole("items"));
+  metrics.setRows({ name: "holdfast_cached_bytes", kind: "gauge" }, byRole("bytes"));
+  const budgets = namespaces.map(([namespace, counts]) => {
+    return { labels: { namespace }, value: sumRoles(counts).shareBytes };
   });
-  metrics.show({ name: "holdfast_namespace_budget_bytes", kind: "gauge" }, budgets);
+  metrics.setRows({ name: "holdfast_namespace_budget_bytes", kind: "gauge" }, budgets);
 }
 
-function showTotals(counted: readonly Counted[], metrics: PrometheusMetrics): void {
+function exportTotals(namespaces: readonly NamespaceRow[], metrics: PrometheusMetrics): void {
   const rows = <Name extends keyof NamespaceCounts>(label: string, names: Record<Name, string>) =>
-    counted.flatMap(([namespace, counts]) => {
-      const both = bothRoles(counts);
+    namespaces.flatMap(([namespace, counts]) => {
+      const both = sumRoles(counts);
       return entriesOf(names).map(([count, value]) => {
         return { labels: { namespace, [label]: value }, value: both[count] };
       });
     });
-  metrics.show({ name: "holdfast_reads_total", kind: "counter" }, rows("result", readResults));
-  metrics.show(
+  metrics.setRows({ name: "holdfast_reads_total", kind: "counter" }, rows("result", readResults));
+  metrics.setRows(
     { name: "holdfast_evictions_total", kind: "counter" },
     rows("cause", evictionCauses),
   );
   for (const { name, count, per } of totals) {
-    const values = counted.map(([namespace, counts]) => {
-      return { labels: { namespace }, value: bothRoles(counts)[count] / per };
+    const values = namespaces.map(([namespace, counts]) => {
+      return { labels: { namespace }, value: sumRoles(counts)[count] / per };
     });
-    metrics.show({ name, kind: "counter" }, values);
+    metrics.setRows({ name, kind: "counter" }, values);
   }
 }
 
-function showLegacyNames(counted: readonly Counted[], metrics: PrometheusMetrics): void {
+function exportLegacyNames(namespaces: readonly NamespaceRow[], metrics: PrometheusMetrics): void {
   const help = "Deprecated; use the metrics with a role, a result or _total.";
   for (const [count, name] of entriesOf(legacyNames)) {
-    const rows = counted.map(([namespace, counts]) => {
-      return { labels: { namespace }, value: bothRoles(counts)[count] };
+    const rows = namespaces.map(([namespace, counts]) => {
+      return { labels: { namespace }, value: sumRoles(counts)[count] };
     });
-    metrics.show({ name: `holdfast_namespace_${name}`, kind: "gauge", help }, rows);
+    metrics.setRows({ name: `holdfast_namespace_${name}`, kind: "gauge", help }, rows);
   }
-  const evictions = counted.flatMap(([namespace, counts]) =>
+  const evictions = namespaces.flatMap(([namespace, counts]) =>
     entriesOf(evictionCauses).map(([count, cause]) => {
-      return { labels: { namespace, cause }, value: bothRoles(counts)[count] };
+      return { labels: { namespace, cause }, value: sumRoles(counts)[count] };
     }),
   );
-  metrics.show({ name: "holdfast_namespace_evictions", kind: "gauge", help }, evictions);
+  metrics.setRows({ name: "holdfast_namespace_evictions", kind: "gauge", help }, evictions);
 }
 
-function bothRoles({ primary, backup }: Record<Role, NamespaceCounts>): NamespaceCounts {
+function sumRoles({ primary, backup }: Record<Role, NamespaceCounts>): NamespaceCounts {
   return sumOfCounts(primary, backup);
 }
 
@@ -208,24 +211,24 @@ function entriesOf<Name extends string, Value>(record: Readonly<Record<Name, Val
 async function countsByName(
   node: NodeDriver,
   byNamespace: boolean,
-  slices: Slices,
+  slices: TimeSlicer,
 ): Promise<Map<string, Record<Role, NamespaceCounts>>> {
   // Replicas of an unused namespace share one object, and most replicas are unused. So count the
   // occurrences of each object before summing.
-  const times = { primary: new Map<NamespaceStats, number>(), backup: new Map() } as const;
-  for (const { leads, stats } of countedBy(node)) {
-    const seen: Map<NamespaceStats, number> = times[leads ? "primary" : "backup"];
+  const occurrences = { primary: new Map<NamespaceStats, number>(), backup: new Map() } as const;
+  for (const { isPrimary, stats } of replicaStats(node)) {
+    const seen: Map<NamespaceStats, number> = occurrences[isPrimary ? "primary" : "backup"];
     seen.set(stats, (seen.get(stats) ?? 0) + 1);
-    if (slices.isOver) await slices.pause();
+    if (slices.shouldYield) await slices.pause();
   }
   const byName = new Map<string, Record<Role, NamespaceCounts>>();
-  for (const [role, seen] of entriesOf<Role, Map<NamespaceStats, number>>(times)) {
+  for (const [role, seen] of entriesOf<Role, Map<NamespaceStats, number>>(occurrences)) {
     for (const [stats, count] of seen) {
       const name = byNamespace ? stats.name : "";
       const counts = byName.get(name) ?? { primary: noCounts, backup: noCounts };
       counts[role] = sumOfCounts(counts[role], stats, count);
       byName.set(name, counts);
-      if (slices.isOver) await slices.pause();
+      if (slices.shouldYield) await slices.pause();
     }
   }
   return byName;

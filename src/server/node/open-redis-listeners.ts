@@ -16,7 +16,7 @@ export async function openRedisListeners(
   logger: Logger,
 ): Promise<() => void> {
   const timers = new Map<string, NodeJS.Timeout>();
-  let isEnded = false;
+  let isStopped = false;
   const open = async (kind: "cluster" | "proxy", address: string, tries = 0): Promise<void> => {
     try {
       await listeners.listen(kind, address);
@@ -26,13 +26,13 @@ export async function openRedisListeners(
       const isDue = tries % triesPerWarning === 0;
       if (isDue) logger.warn("cannot bind Redis listener; retrying", { kind, address, reason });
       const retry = (): void => void open(kind, address, tries + 1);
-      if (!isEnded) timers.set(kind, setTimeout(retry, retryMs).unref());
+      if (!isStopped) timers.set(kind, setTimeout(retry, retryMs).unref());
     }
   };
   if (redis !== "") await open("cluster", redis);
   if (redisProxy !== "") await open("proxy", redisProxy);
   return () => {
-    isEnded = true;
+    isStopped = true;
     for (const timer of timers.values()) clearTimeout(timer);
   };
 }

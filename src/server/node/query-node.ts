@@ -12,19 +12,22 @@ export type UnaryMethod<Request, Reply> = {
 };
 
 /** A client of the node at "host:port", by default without TLS. The caller must close it. */
-export function clientOf(
+export function createNodeClient(
   address: string,
-  secured: ChannelCredentials = credentials.createInsecure(),
+  channelCredentials: ChannelCredentials = credentials.createInsecure(),
 ): Client {
-  return new Client(targetOf(address), secured, { ...directChannelOptions, ...tlsChannelOptions });
+  return new Client(targetOf(address), channelCredentials, {
+    ...directChannelOptions,
+    ...tlsChannelOptions,
+  });
 }
 
 /** A short reason for a missing response. */
 export class NoResponse {
-  readonly why: string;
+  readonly reason: string;
 
-  constructor(why: string) {
-    this.why = why;
+  constructor(reason: string) {
+    this.reason = reason;
   }
 }
 

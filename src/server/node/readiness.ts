@@ -1,12 +1,12 @@
 // Determines whether a node is ready, and the reason that its HTTP endpoints give if not.
 
 import type { NodeDriver } from "../../driver/node.js";
-import { type HealthFacts, healthOf } from "../../model/cluster-health.js";
+import { type HealthInput, healthOf } from "../../model/cluster-health.js";
 import { healthFacts } from "../../service/admin/health-facts.js";
 import type { StartUp } from "./start-up.js";
 
 /** Why clients should not use this node now; undefined if they may. */
-export function notReady(node: NodeDriver, startUp: StartUp): string | undefined {
+export function notReadyReason(node: NodeDriver, startUp: StartUp): string | undefined {
   if (node.leaving) return "leaving";
   if (node.waitsFor !== undefined) return `no cluster yet: waiting for ${node.waitsFor}`;
   if (node.member === undefined) return "not registered yet";
@@ -20,17 +20,17 @@ export function notReady(node: NodeDriver, startUp: StartUp): string | undefined
  * Why a rolling update must not stop the next node yet, according to the control state; undefined
  * if it may. A restarted node is still a member, so its replicas count as missing until they have
  * caught up.
- * @param isLate whether the caller has waited long enough for nodes that are down
+ * @param hasTimedOut whether the caller has waited long enough for nodes that are down
  */
-export function unhealthy(node: NodeDriver, isLate: boolean): string | undefined {
-  const facts = factsIn(node);
-  if (isLate && facts.silent.length > 0) return undefined;
+export function unhealthyReason(node: NodeDriver, hasTimedOut: boolean): string | undefined {
+  const facts = localHealthFacts(node);
+  if (hasTimedOut && facts.silent.length > 0) return undefined;
   const { isHealthy, problems } = healthOf(facts);
   return isHealthy ? undefined : problems.join("; ");
 }
 
 /** The cluster's health from local state alone. */
-export function factsIn(node: NodeDriver): HealthFacts {
+export function localHealthFacts(node: NodeDriver): HealthInput {
   const { state, leader, lostVotes } = node;
   const voters = node.raftStatus().membership.voters.map(({ id }) => id);
   const disks = [{ node: node.self, problem: node.disk.problem ?? "", setAside: [] }];

@@ -3,7 +3,7 @@
 // neither.
 
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { storedInBackup } from "../../driver/raft/cluster-backup.js";
+import { decodeBackup } from "../../driver/raft/cluster-backup.js";
 import { recoverCluster } from "../../driver/raft/recover-cluster.js";
 import type { NodeId, StoreId } from "../../model/ids.js";
 import { formatStore, openLogStore } from "../../platform/level-log-store.js";
@@ -36,7 +36,7 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
   if (existsSync(to) && readdirSync(to).length > 0) {
     throw new UsageError(`${to} is not empty: name a new data directory`);
   }
-  const lost = await storedAt(from);
+  const lost = await readStoredLog(from);
   const storeId = await formatStore(to);
   const opened = await openLogStore(to);
   try {
@@ -64,9 +64,8 @@ export async function recoverStore(from: string, to: string, id: NodeId): Promis
   }
 }
 
-async function storedAt(from: string): Promise<{ stored: StoredLog; storeId?: StoreId }> {
-  if (statSync(from).isFile())
-    return { stored: storedInBackup(new Uint8Array(readFileSync(from))) };
+async function readStoredLog(from: string): Promise<{ stored: StoredLog; storeId?: StoreId }> {
+  if (statSync(from).isFile()) return { stored: decodeBackup(new Uint8Array(readFileSync(from))) };
   const old = await openLogStore(from);
   await old.close();
   return old;

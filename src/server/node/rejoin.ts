@@ -4,19 +4,19 @@
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { requireUnlocked } from "../../platform/level-log-store.js";
-import { syncPathNow } from "../../platform/sync-path.js";
+import { syncPathBlocking } from "../../platform/sync-path.js";
 
-const markName = "removed";
+const markerFile = "removed";
 /**
  * All of a node's files except its journal, which the new node sets aside. Other processes on the
  * machine keep their directories alongside.
  */
-const ownNames = ["raft", "store-id", "durable-mark", "copies", "cluster.json"];
+const storeFiles = ["raft", "store-id", "durable-mark", "copies", "cluster.json"];
 
 /** Records that the cluster has removed the node of this data directory. */
 export function markRemoved(directory: string): void {
   try {
-    writeFileSync(join(directory, markName), "This node was removed from its cluster.\n");
+    writeFileSync(join(directory, markerFile), "This node was removed from its cluster.\n");
   } catch {
     // The cluster will notify the next process again.
   }
@@ -29,11 +29,11 @@ export function markRemoved(directory: string): void {
  * @throws {DataDirectoryError} when another process uses the store
  */
 export async function discardIfRemoved(directory: string): Promise<boolean> {
-  if (!existsSync(join(directory, markName))) return false;
+  if (!existsSync(join(directory, markerFile))) return false;
   await requireUnlocked(directory);
-  for (const name of [...ownNames, markName]) {
+  for (const name of [...storeFiles, markerFile]) {
     rmSync(join(directory, name), { recursive: true, force: true });
-    syncPathNow(directory);
+    syncPathBlocking(directory);
   }
   return true;
 }

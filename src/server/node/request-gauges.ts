@@ -5,7 +5,10 @@ import type { DurationRow } from "../../platform/exposition.js";
 import type { PrometheusMetrics } from "../../platform/prometheus-metrics.js";
 import type { MeteredRequests, RequestMeter } from "../../service/traffic/request-meter.js";
 
-type Counted = Pick<MeteredRequests, "door" | "failures" | "latencies" | "namespace" | "operation">;
+type RequestRow = Pick<
+  MeteredRequests,
+  "door" | "failures" | "latencies" | "namespace" | "operation"
+>;
 
 export class RequestGauges {
   readonly #meter: RequestMeter;
@@ -25,21 +28,21 @@ export class RequestGauges {
     const failures = Array.from(this.#rows(), (row) => {
       return { labels: labelsOf(row), value: row.failures };
     });
-    metrics.show({ name: "holdfast_request_failures_total", kind: "counter" }, failures);
+    metrics.setRows({ name: "holdfast_request_failures_total", kind: "counter" }, failures);
   }
 
-  #rows(): Iterable<Counted> {
-    return this.#byNamespace ? this.#meter.rows() : summed(this.#meter.rows());
+  #rows(): Iterable<RequestRow> {
+    return this.#byNamespace ? this.#meter.rows() : sumNamespaces(this.#meter.rows());
   }
 }
 
-function labelsOf({ door, operation, namespace }: Counted) {
+function labelsOf({ door, operation, namespace }: RequestRow) {
   return { door, operation, namespace };
 }
 
 /** The rows of all namespaces together. */
-function summed(rows: Iterable<Counted>): Iterable<Counted> {
-  const sums = new Map<string, Counted & { failures: number }>();
+function sumNamespaces(rows: Iterable<RequestRow>): Iterable<RequestRow> {
+  const sums = new Map<string, RequestRow & { failures: number }>();
   for (const { door, operation, failures, latencies } of rows) {
     const key = `${door} ${operation}`;
     let sum = sums.get(key);

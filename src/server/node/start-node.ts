@@ -6,9 +6,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { AccessGuard } from "../../api/admission/guard.js";
 import { RateLimiters } from "../../api/admission/rate-limiter.js";
 import { RequestQueue } from "../../api/admission/request-queue.js";
-import { TurnShare } from "../../api/admission/turn-share.js";
+import { TurnBudget } from "../../api/admission/turn-budget.js";
 import type { Console } from "../../api/console/console.js";
-import { consoleOf } from "../../api/console/console-of.js";
+import { createConsole } from "../../api/console/create-console.js";
 import { ApiCalls } from "../../api/grpc/api-calls.js";
 import type { RelayBackend } from "../../api/grpc/node-relay.js";
 import { GrpcServer } from "../../api/grpc/server.js";
@@ -26,7 +26,6 @@ import type { cache as messages } from "../../gen/messages.js";
 import { supportedVersions } from "../../model/cluster-version.js";
 import type { LinkHealth } from "../../model/links.js";
 import { settingsForLease } from "../../model/settings.js";
-import { busyShare } from "../../platform/busy-share.js";
 import { openCheckpoints } from "../../platform/checkpoint-file.js";
 import { watchDescriptors } from "../../platform/descriptor-watch.js";
 import { AddressInUseError, busyAddresses } from "../../platform/free-ports.js";
@@ -41,6 +40,7 @@ import { releaseVersion } from "../../platform/release.js";
 import { Reload } from "../../platform/reload.js";
 import { systemClock } from "../../platform/system-clock.js";
 import { timedLogStore } from "../../platform/timed-log-store.js";
+import { utilizationMeter } from "../../platform/utilization-meter.js";
 import { defaultRaftConfig, timingForLease } from "../../raft/config.js";
 import type { DelayMeter } from "../../service/admin/delay-meter.js";
 import { ShardExports } from "../../service/admin/shard-exports.js";
@@ -50,14 +50,14 @@ import type { Flushes } from "../../service/origin/flushes.js";
 import type { RequestMeter } from "../../service/traffic/request-meter.js";
 import { advertisedListener } from "../config/address.js";
 import type { NodeConfig } from "../config/node-config.js";
-import { guardOf, insecurityOf, openTls } from "../config/node-security.js";
+import { createGuard, openTls, securityWarning } from "../config/node-security.js";
 import { StepEngine } from "../step-engine.js";
 import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
 import { ExclusionDetector } from "./exclusion-detector.js";
 import { measureFlushes, measureLinks, measureNode } from "./node-gauges.js";
 import { openRedisListeners } from "./open-redis-listeners.js";
-import { notReady, unhealthy } from "./readiness.js";
+import { notReadyReason, unhealthyReason } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
 import { StartUp } from "./start-up.js";
 
@@ -104,7 +104,7 @@ export async function startNode(
   });
   const opened = await openLogStore(config.data);
   try {
-    await requireFree([config.listen, config.http].filter((address) => address !== ""));
+    await requireFreePorts([config.listen, config.http].filter((address) => address !== ""));
     const reload = new Reload(fields, logger);
     return await compose(config, opened, { logger, metrics, reload }, onFatal);
   } catch (error) {
@@ -114,7 +114,7 @@ export async function startNode(
 }
 
 /** Checked first, so that one error names all addresses that are taken. */
-async function requireFree(addresses: readonly string[]): Promise<void> {
+async function requireFreePorts(addresses: readonly string[]): Promise<void> {
   const busy = await busyAddresses(addresses);
   if (busy.length === 0) return;
   const text = `cannot listen on ${busy.join(", ")}: in use, or not a local address`;
@@ -144,7 +144,7 @@ async function compose(
   const tls = await openTls(config, { logger, metrics });
   const transport = new TcpPeerTransport({ self, address, facts, logger, metrics, tls });
   const syncs = new Latencies();
-  const disk = await diskOf(config, opened, syncs);
+  const disk = await openDiskPorts(config, opened, syncs);
   const ports = { ...machinePorts, ...disk, transport, logger, metrics };
   const steps = new StepEngine(config.memoryBytes);
   const options = nodeOptions(config, opened, { ports, steps }, onFatal);
@@ -152,7 +152,7 @@ async function compose(
   const serviceOptions = { pid: ownPid, splitAbove: config.splitAbove };
   const services = createNodeServices<messages.v1.OriginWorker>(node, serviceOptions);
   const { shards: cache, origins, backend, meter, data } = services;
-  const guard = guardOf(tls, node, { logger, metrics });
+  const guard = createGuard(tls, node, { logger, metrics });
   const limiters = new RateLimiters(config.rates, systemClock);
   const startUp = new StartUp(node);
   const redis = redisListener(config, services, { node, startUp, guard, limiters, tls, logger });
@@ -171,17 +171,17 @@ async function compose(
     relay: relayOf(node, config, tls?.material),
   });
   const items = { ...data, inspector };
-  const shown = consoleOf({ node, backend, meter, guard, items, redis, isSecure: !!tls });
-  const counted = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
+  const webUi = createConsole({ node, backend, meter, guard, items, redis, isSecure: !!tls });
+  const meters = { transport, metrics, meter, syncs, byNamespace: config.namespaceMetrics };
   const links = services.linkHealth;
-  const measured = { cache, flushes: origins.flushes, links, admin: backend.admin, ...counted };
+  const sources = { cache, flushes: origins.flushes, links, admin: backend.admin, ...meters };
   const commands = restApiOf(node, grpc, backend.admin, { redis, guard, limiters });
-  const http = httpServer(node, { ...measured, guard, console: shown, commands, startUp });
+  const http = httpServer(node, { ...sources, guard, console: webUi, commands, startUp });
   await grpc.listen(config.listen, tls?.tlsListener);
   if (config.http !== "")
-    await http.listen(config.http, tls && ((listener) => tls.tlsListener.secured(listener)));
-  const endRetries = await openRedisListeners(redis, config, logger);
-  node.onTick(() => grpc.health.set(notReady(node, startUp) ? "NOT_SERVING" : "SERVING"));
+    await http.listen(config.http, tls && ((listener) => tls.tlsListener.wrap(listener)));
+  const stopRetries = await openRedisListeners(redis, config, logger);
+  node.onTick(() => grpc.health.set(notReadyReason(node, startUp) ? "NOT_SERVING" : "SERVING"));
   node.start();
   const unwatch = watchDescriptors(logger);
   const stopAdaptingLeases = adaptLeases(node, backend.admin, systemClock);
@@ -189,7 +189,7 @@ async function compose(
   const stop = async (): Promise<void> => {
     unwatch();
     stopAdaptingLeases();
-    endRetries();
+    stopRetries();
     // Close the listeners first, while the node can still forward their requests.
     await Promise.all([grpc.close(), http.close(), redis.close()]);
     node.stop();
@@ -199,18 +199,18 @@ async function compose(
     logger.info("node stopped");
     logger.flush();
   };
-  return { node, logger, leave: leaving(node, grpc, redis), ...shutdown(node, stop) };
+  return { node, logger, leave: handover(node, grpc, redis), ...shutdown(node, stop) };
 }
 
 function logStart(config: NodeConfig, logger: NodeParts["logger"]): void {
-  const insecurity = insecurityOf(config);
-  if (insecurity !== undefined) logger.warn(insecurity);
+  const warning = securityWarning(config);
+  if (warning !== undefined) logger.warn(warning);
   logger.info("node started", { listen: config.listen, http: config.http });
 }
 
 function queueOf(
   { delays }: { readonly delays: DelayMeter },
-  share = new TurnShare(),
+  share = new TurnBudget(),
 ): RequestQueue {
   return new RequestQueue({ share, delays, clock: systemClock });
 }
@@ -227,7 +227,7 @@ function restApiOf(
 ): RestApi {
   const nodes = () => [...node.state.nodes.values()].filter(({ state }) => state !== "GONE");
   const queue = queueOf(admin, parts.redis.share);
-  return new RestApi({ ...parts, nodes, queue, calls: new ApiCalls(grpc.overHttp) });
+  return new RestApi({ ...parts, nodes, queue, calls: new ApiCalls(grpc.httpServices) });
 }
 
 function relayOf(
@@ -253,7 +253,7 @@ const handOverMs = 3000;
 /** The assumed throughput of a slow disk, for reserving time to write the checkpoint. */
 const diskBytesPerMs = 50_000;
 
-function leaving(node: NodeDriver, grpc: GrpcServer, redis: RedisListener): RunningNode["leave"] {
+function handover(node: NodeDriver, grpc: GrpcServer, redis: RedisListener): RunningNode["leave"] {
   return async (stopMsMax) => {
     grpc.health.set("NOT_SERVING");
     const now = systemClock.now();
@@ -261,16 +261,16 @@ function leaving(node: NodeDriver, grpc: GrpcServer, redis: RedisListener): Runn
     const spareMs = stopMsMax - writeMs - syncMs;
     const copyMs = Math.max(handOverMs, spareMs);
     const until = after(now, Math.min(handOverMs, stopMsMax));
-    const untilCopied = after(now, Math.min(copyMs, stopMsMax));
-    await new Promise<void>((done) => node.leave({ until, untilCopied }, done));
+    const untilReplicated = after(now, Math.min(copyMs, stopMsMax));
+    await new Promise<void>((done) => node.leave({ until, untilReplicated }, done));
     // A sealed node could only return errors, which Redis clients do not retry. However, they must
     // not use up the time reserved for the checkpoint.
-    const leftMs = Math.max(0, now + spareMs - systemClock.now());
-    await Promise.race([redis.close(), delay(leftMs, undefined, { ref: false })]);
+    const remainingMs = Math.max(0, now + spareMs - systemClock.now());
+    await Promise.race([redis.close(), delay(remainingMs, undefined, { ref: false })]);
   };
 }
 
-async function diskOf({ data }: NodeConfig, { store }: OpenLogStore, syncs: Latencies) {
+async function openDiskPorts({ data }: NodeConfig, { store }: OpenLogStore, syncs: Latencies) {
   const checkpoints = await openCheckpoints(data);
   const journalFiles = new JournalDirectory(data);
   return { logStore: timedLogStore(store, systemClock, syncs), checkpoints, journalFiles };
@@ -320,8 +320,8 @@ function httpServer(
     guard,
     console,
     commands,
-    notReady: () => notReady(node, startUp),
-    unhealthy: (isLate) => unhealthy(node, isLate),
+    notReady: () => notReadyReason(node, startUp),
+    unhealthy: (isLate) => unhealthyReason(node, isLate),
     metricsType: metrics.contentType,
     isOutside: () => exclusion.isExcluded,
     metrics: async (seen) => {
@@ -331,7 +331,7 @@ function httpServer(
       transport.measure();
       cluster.measure(metrics);
       requests.measure(metrics);
-      return metrics.page(seen);
+      return metrics.render(seen);
     },
   });
 }
@@ -356,7 +356,7 @@ function redisListener(
     forwarder,
     statistics: backend.statistics,
     admin: backend.admin,
-    secured: tls && ((listener) => tls.tlsListener.secured(listener)),
+    secured: tls && ((listener) => tls.tlsListener.wrap(listener)),
     clock: systemClock,
     version: releaseVersion(),
     advertised: config.redis === "" ? "" : advertisedListener(config.redis, config.advertise),
@@ -405,7 +405,7 @@ function nodeOptions(
   onFatal: (reason: string) => void,
 ): NodeOptions {
   const self = { id: config.id, storeId: opened.storeId };
-  const isNamed = config.voters.length > 0;
+  const hasVoters = config.voters.length > 0;
   return {
     self,
     address: config.advertise,
@@ -415,7 +415,7 @@ function nodeOptions(
     zone: config.zone,
     memoryBytes: config.witness ? 0 : config.memoryBytes,
     trustsOutages: config.trustsOutages,
-    voters: isNamed ? config.voters : config.founders.length > 0 ? [] : [self],
+    voters: hasVoters ? config.voters : config.founders.length > 0 ? [] : [self],
     joined: config.join !== undefined,
     founders: config.founders.map(({ id }) => id),
     peers: config.peers,
@@ -428,7 +428,7 @@ function nodeOptions(
     shardCount: config.shards,
     raftConfig: { ...defaultRaftConfig, ...timingForLease(config.leaseMs) },
     seed: randomBytes(4).readUInt32LE(),
-    busyShare: busyShare(),
+    busyShare: utilizationMeter(),
     engine: createCacheEngine({
       memory: memoryFor(config),
       steps: steps.program,

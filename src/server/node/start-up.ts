@@ -2,7 +2,7 @@
 // commands meanwhile, so this never includes a wait for absent nodes, which may not end.
 
 import { after, type Instant } from "../../base/time.js";
-import { sourceOf } from "../../control/state/recovery-source.js";
+import { recoverySourceOf } from "../../control/state/recovery-source.js";
 import { isEligible, memberOf } from "../../control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { type Shard, sameMember } from "../../model/shard-map.js";
@@ -15,13 +15,13 @@ const joinMs = 3000;
 
 export class StartUp {
   readonly #node: NodeDriver;
-  readonly #joinedBy: Instant;
+  readonly #joinDeadline: Instant;
   #isDone = false;
 
   constructor(node: NodeDriver) {
     const { ports, settings } = node.options;
     this.#node = node;
-    this.#joinedBy = after(ports.clock.now(), joinMs + 2 * settings.leaseMs);
+    this.#joinDeadline = after(ports.clock.now(), joinMs + 2 * settings.leaseMs);
   }
 
   /** For `INFO`. Like Redis, a single node does not finish loading a damaged journal. */
@@ -31,7 +31,7 @@ export class StartUp {
     const node = this.#node;
     const { voters } = node.raftStatus().membership;
     if (voters.length === 1 && voters[0]?.id === node.self) return true;
-    return phase === "joining" && node.options.ports.clock.now() < this.#joinedBy;
+    return phase === "joining" && node.options.ports.clock.now() < this.#joinDeadline;
   }
 
   /** For `/readyz`. A stuck node is ready, since the operator has to reach it. */
@@ -65,7 +65,7 @@ export class StartUp {
 
   #phaseOfClosed(shard: Shard): Phase {
     const { state } = this.#node;
-    const source = sourceOf(state, shard);
+    const source = recoverySourceOf(state, shard);
     for (const id of source.kind === "wait" ? source.nodes : []) {
       const record = state.nodes.get(id);
       if (record === undefined || !isEligible(state.nodes, memberOf(record))) return "done";

@@ -15,7 +15,7 @@ export class StartupServer implements AsyncDisposable {
    * later
    * @param tls wraps connections in TLS; by default they are plaintext
    */
-  static async open(address: string, tls?: Pick<TlsListener, "secured">): Promise<StartupServer> {
+  static async open(address: string, tls?: Pick<TlsListener, "wrap">): Promise<StartupServer> {
     const server = new StartupServer();
     if (address === "" || (await busyAddresses([address])).length > 0) return server;
     server.#server = new HttpServer({
@@ -23,7 +23,7 @@ export class StartupServer implements AsyncDisposable {
       metricsType: "text/plain",
       metrics: () => Promise.resolve(""),
     });
-    await server.#server.listen(address, tls && ((receive) => tls.secured(receive)));
+    await server.#server.listen(address, tls && ((receive) => tls.wrap(receive)));
     return server;
   }
 

@@ -4,7 +4,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { onEndSignal } from "../../platform/end-signals.js";
+import { onTerminationSignal } from "../../platform/end-signals.js";
 import type { Flags } from "../config/flags.js";
 import type { NodeNotice } from "../local/notices.js";
 
@@ -39,7 +39,7 @@ export class ProcessGroup {
 
   /** Starts all nodes. This process exits once they have exited. */
   run(): void {
-    onEndSignal(() => this.#stop(0));
+    onTerminationSignal(() => this.#stop(0));
     for (const child of this.#children) this.#start(child);
   }
 
@@ -50,31 +50,31 @@ export class ProcessGroup {
       if (notice.kind === "started") child.hasStarted = true;
       else child.storeIsLost = notice.storeIsLost;
     });
-    const ended = (why: string, code: number): void => {
+    const onExit = (reason: string, code: number): void => {
       if (child.process !== started) return;
       child.process = undefined;
-      this.#ended(child, why, code);
+      this.#onExit(child, reason, code);
     };
-    started.once("error", (error) => ended(error.message, 1));
-    started.once("exit", (code, signal) => ended(signal ?? `exit code ${code}`, code ?? 1));
+    started.once("error", (error) => onExit(error.message, 1));
+    started.once("exit", (code, signal) => onExit(signal ?? `exit code ${code}`, code ?? 1));
   }
 
-  #ended(child: Child, why: string, code: number): void {
+  #onExit(child: Child, reason: string, code: number): void {
     if (this.#isStopping) {
       this.#exitWhenAllEnded();
       return;
     }
-    const what = `${child.flags.get("id")} exited (${why})`;
+    const message = `${child.flags.get("id")} exited (${reason})`;
     const now = performance.now();
     child.exits = [...child.exits.filter((at) => now - at < exitWindowMs), now];
     if (!child.hasStarted || child.exits.length >= exitsMax) {
-      this.#print(`${what}; stopping all nodes on this machine`);
+      this.#print(`${message}; stopping all nodes on this machine`);
       this.#stop(code === 0 ? 1 : code);
     } else if (child.storeIsLost) {
-      this.#print(`${what} and cannot restart with this data directory`);
+      this.#print(`${message} and cannot restart with this data directory`);
       if (this.#children.every((one) => one.process === undefined)) this.#stop(1);
     } else {
-      this.#print(`${what}; restarting it`);
+      this.#print(`${message}; restarting it`);
       setTimeout(() => {
         if (!this.#isStopping) this.#start(child);
       }, restartMs);

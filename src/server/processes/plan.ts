@@ -7,7 +7,7 @@ import { availableParallelism } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { isNodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { type Flags, UsageError, wholeNumberFlag } from "../config/flags.js";
+import { type Flags, integerFlag, UsageError } from "../config/flags.js";
 import { type NodeConfig, requireAddressable } from "../config/node-config.js";
 
 /** HTTP ports are usually 100 above those of gRPC. */
@@ -15,9 +15,9 @@ const { processesMax } = limits;
 const memoryMin = 16 * 1024 * 1024;
 
 /** Parses the node count, "N" or "auto". @throws {UsageError} when it is neither */
-export function processesOf(text: string): number {
+export function parseProcessCount(text: string): number {
   if (text === "auto") return Math.min(availableParallelism(), processesMax);
-  return wholeNumberFlag("--processes", text, 1, processesMax);
+  return integerFlag("--processes", text, 1, processesMax);
 }
 
 /**
@@ -37,8 +37,8 @@ export function planProcesses(
     throw new UsageError(`--memory is too small for ${processes} processes of at least 16mb each`);
   }
   requireAddressable(memory);
-  const first = voters.length + founders.length;
-  const isStandalone = joined === undefined && first === 0;
+  const voterCount = voters.length + founders.length;
+  const isStandalone = joined === undefined && voterCount === 0;
   const all = Array.from({ length: processes }, (_, at) => {
     const flags = new Map(given);
     // The shared configuration file may also request several processes.
@@ -46,11 +46,12 @@ export function planProcesses(
     else flags.delete("processes");
     flags.set("zone", zone).set("memory", `${memory}`);
     // By default, assume that the other listed machines run the same number of nodes.
-    if (config.nodes === Math.max(1, first)) flags.set("nodes", `${config.nodes * processes}`);
+    if (config.nodes === Math.max(1, voterCount)) flags.set("nodes", `${config.nodes * processes}`);
     if (at === 0) return flags;
-    const own = `${id}-${at + 1}`;
-    if (!isNodeId(own)) throw new UsageError(`derived node ID "${own}" is too long; shorten --id`);
-    flags.set("id", own).set("data", join(config.data, own));
+    const childId = `${id}-${at + 1}`;
+    if (!isNodeId(childId))
+      throw new UsageError(`derived node ID "${childId}" is too long; shorten --id`);
+    flags.set("id", childId).set("data", join(config.data, childId));
     for (const name of ["listen", "advertise", "http", "redis"] as const) {
       if (config[name] !== "") flags.set(name, withPortOffset(config[name], at));
     }
@@ -59,40 +60,42 @@ export function planProcesses(
     // A node without its own certificate uses the first node's.
     if (
       config.tls !== undefined &&
-      exists(ownFile(config.tls.cert, id, own)) &&
+      exists(childFile(config.tls.cert, id, childId)) &&
       basename(config.tls.cert).includes(id)
     ) {
-      flags.set("tls-cert", ownFile(config.tls.cert, id, own));
-      flags.set("tls-key", ownFile(config.tls.key, id, own));
+      flags.set("tls-cert", childFile(config.tls.cert, id, childId));
+      flags.set("tls-key", childFile(config.tls.key, id, childId));
     }
     return flags;
   });
-  requireDistinct(all, config);
+  requireDistinctPorts(all, config);
   return all;
 }
 
 /** The address with its port increased by an offset. */
-function withPortOffset(address: string, by: number): string {
+function withPortOffset(address: string, offset: number): string {
   const colon = address.lastIndexOf(":");
-  const port = Number(address.slice(colon + 1)) + by;
+  const port = Number(address.slice(colon + 1)) + offset;
   if (port <= 65_535) return `${address.slice(0, colon)}:${port}`;
-  throw new UsageError(`process ${by + 1} would need a port above 65535; lower that of ${address}`);
+  throw new UsageError(
+    `process ${offset + 1} would need a port above 65535; lower that of ${address}`,
+  );
 }
 
 /** The path of a node's own certificate or key, next to the first node's file. */
-function ownFile(path: string, id: string, own: string): string {
-  return join(dirname(path), basename(path).replace(id, own));
+function childFile(path: string, id: string, childId: string): string {
+  return join(dirname(path), basename(path).replace(id, childId));
 }
 
-function requireDistinct(all: readonly Flags[], first: NodeConfig): void {
+function requireDistinctPorts(all: readonly Flags[], first: NodeConfig): void {
   const addresses = [first.listen, first.http, first.redis, first.redisProxy];
   const names = ["listen", "http", "redis", "redis-proxy"];
   const more = all.slice(1).flatMap((flags) => names.flatMap((name) => flags.get(name) ?? []));
   const ports = [...addresses, ...more].filter((one) => one !== "" && one !== "none");
   const numbers = ports.map((one) => one.slice(one.lastIndexOf(":") + 1));
-  const twice = numbers.find((port, at) => numbers.indexOf(port) !== at);
-  if (twice === undefined) return;
+  const duplicate = numbers.find((port, at) => numbers.indexOf(port) !== at);
+  if (duplicate === undefined) return;
   throw new UsageError(
-    `two of these ${all.length} nodes would use port ${twice}; choose ports further apart`,
+    `two of these ${all.length} nodes would use port ${duplicate}; choose ports further apart`,
   );
 }

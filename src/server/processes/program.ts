@@ -2,10 +2,10 @@
 // few modules.
 
 import { printFailure } from "../config/failure.js";
-import { exitCodeOfStart, type Flags, parseFlags, UsageError } from "../config/flags.js";
+import { type Flags, parseFlags, startupExitCode, UsageError } from "../config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../config/node-config.js";
 import { ProcessGroup } from "./group.js";
-import { planProcesses, processesOf } from "./plan.js";
+import { parseProcessCount, planProcesses } from "./plan.js";
 
 /** Flags that make `holdfast` do one thing and exit. */
 const oneShotFlags = ["help", "version", "format", "recover-from"];
@@ -25,10 +25,10 @@ function configOf(flags: Flags): NodeConfig | undefined {
 try {
   const flags = parseFlags(process.argv.slice(2), nodeFlags);
   const config = oneShotFlags.some((name) => flags.has(name)) ? undefined : configOf(flags);
-  const processes = processesOf(config?.processes ?? flags.get("processes") ?? "1");
+  const processes = parseProcessCount(config?.processes ?? flags.get("processes") ?? "1");
   if (config === undefined || processes === 1) await import("../program.js");
   else new ProcessGroup(planProcesses(flags, config, processes), print).run();
 } catch (error) {
   printFailure(error);
-  process.exitCode = exitCodeOfStart(error);
+  process.exitCode = startupExitCode(error);
 }

@@ -7,31 +7,31 @@ import { budgetSites, largestFittingSize } from "../../control/commands/budget.j
 import type { Command, CommandResult, SetNamespace } from "../../control/commands/command.js";
 import { firstVersionOf } from "../../control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
-import { replicasAt } from "../../control/state/sites.js";
+import { totalReplicas } from "../../control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { ControlPlaneRequest } from "../../driver/raft/voter-changes.js";
 import { CacheError } from "../../model/cache-error.js";
-import { needsVersion } from "../../model/cluster-version.js";
+import { versionRequiredError } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId } from "../../model/ids.js";
 import type { LinkHealth } from "../../model/links.js";
 import {
+  findUnsupportedSetting,
   type NamespaceConfig,
   newNamespaceConfigAt,
-  tooNewIn,
 } from "../../model/namespace-config.js";
 import {
-  namesField,
+  includesField,
   namespaceNameProblem,
   parseNamespaceAssignments,
 } from "../../model/namespace-schema.js";
-import { ControlReader, refusalAsOf, type StateAge } from "./control-reader.js";
+import { ControlReader, flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { DelayMeter } from "./delay-meter.js";
 import { fullNodeReport, fullReportsSince, type NodeReport, nodeReport } from "./node-report.js";
 import { queryNodes } from "./query-nodes.js";
 import { Waiters } from "./waiters.js";
 
 /** The result of a change: committed, or failed with an error. */
-export type Changed =
+export type ChangeResult =
   | { readonly ok: true; readonly result: Extract<CommandResult, { ok: true }> }
   | { readonly ok: false; readonly error: CacheError };
 
@@ -59,7 +59,7 @@ type SetRequest = {
 /** `answered` is final under any leader; `refused` is final only if the state is current. */
 type PlannedSet =
   | { readonly kind: "change"; readonly command: SetNamespace }
-  | { readonly kind: "answered"; readonly changed: Changed }
+  | { readonly kind: "answered"; readonly changed: ChangeResult }
   | { readonly kind: "refused"; readonly error: CacheError };
 
 /** The cluster's status as collected by one node. */
@@ -95,7 +95,7 @@ export type AdminServiceOptions = {
 
 const emptyPayload = new Uint8Array(0);
 /** The timeout for other nodes' reports. */
-const reportMs = 1000;
+const reportTimeoutMs = 1000;
 
 export class AdminService {
   readonly delays = new DelayMeter();
@@ -112,7 +112,7 @@ export class AdminService {
     this.#links = options.links;
     this.#pid = options.pid;
     this.#node.calls.serve("status", ({ payload, reply }) => {
-      reply((payload.length === 0 ? nodeReport : fullNodeReport).encode(this.ownReport()));
+      reply((payload.length === 0 ? nodeReport : fullNodeReport).encode(this.localReport()));
     });
     this.#reader = new ControlReader(this.#node, this.#waiters);
     this.#node.onProgress(() => this.#waiters.check());
@@ -121,12 +121,12 @@ export class AdminService {
       () => !this.#waiters.isEmpty,
     );
     this.#node.onTick((now, lateMs) => {
-      this.delays.tick(now, lateMs, this.#node.leased(now, 0)?.throttles.delayMs(now) ?? 0);
+      this.delays.tick(now, lateMs, this.#node.leasedShards(now, 0)?.throttles.delayMs(now) ?? 0);
     });
     this.#node.onStop(() => this.#waiters.stop());
   }
 
-  ownReport(): NodeReport {
+  localReport(): NodeReport {
     const { role, term, leader } = this.#node.raftStatus();
     const bytesUsed = this.#node.options.engine.bytesUsed();
     const { problem, journalFiles } = this.#node.disk;
@@ -145,8 +145,8 @@ export class AdminService {
 
   /** Combines the control state with reports from all nodes. Responds within about a second. */
   status(respond: (status: StatusReport) => void): void {
-    const deadline = after(this.#node.options.ports.clock.now(), reportMs);
-    const reports = new Map<NodeId, NodeReport>([[this.#node.self, this.ownReport()]]);
+    const deadline = after(this.#node.options.ports.clock.now(), reportTimeoutMs);
+    const reports = new Map<NodeId, NodeReport>([[this.#node.self, this.localReport()]]);
     const others = this.#knownNodes().filter((id) => id !== this.#node.self);
     const isFull = this.#node.state.clusterVersion >= fullReportsSince;
     const request = {
@@ -157,19 +157,19 @@ export class AdminService {
     } as const;
     let asOf: StateAge | undefined;
     let hasResponded = false;
-    const end = (): void => {
+    const finish = (): void => {
       if (hasResponded && asOf !== undefined) respond(this.#statusOf(reports, asOf));
     };
     queryNodes(this.#node.calls, others, request, {
-      take: (from, report) => reports.set(from, report),
+      onResponse: (from, report) => reports.set(from, report),
       done: () => {
         hasResponded = true;
-        end();
+        finish();
       },
     });
     this.#reader.read(deadline, (_state, stateAge) => {
       asOf = stateAge;
-      end();
+      finish();
     });
   }
 
@@ -184,11 +184,15 @@ export class AdminService {
   }
 
   /** Proposes a command and waits until it is applied here. */
-  change(command: Command, options: AdminChangeOptions, respond: (changed: Changed) => void): void {
+  change(
+    command: Command,
+    options: AdminChangeOptions,
+    respond: (changed: ChangeResult) => void,
+  ): void {
     const needed = firstVersionOf(command.kind);
     const current = this.#node.state.clusterVersion;
     if (current < needed) {
-      respond({ ok: false, error: needsVersion("this", { needed, present: current }) });
+      respond({ ok: false, error: versionRequiredError("this", { needed, present: current }) });
       return;
     }
     if (options.dryRun === true) {
@@ -225,7 +229,7 @@ export class AdminService {
   createNamespace(
     request: { readonly name: string; readonly config: Readonly<Record<string, string>> },
     options: AdminChangeOptions,
-    respond: (changed: Changed) => void,
+    respond: (changed: ChangeResult) => void,
   ): void {
     const problem = namespaceNameProblem(request.name);
     const defaults = newNamespaceConfigAt(this.#node.state.clusterVersion);
@@ -242,7 +246,7 @@ export class AdminService {
   setNamespace(
     request: SetRequest,
     options: AdminChangeOptions,
-    respond: (changed: Changed) => void,
+    respond: (changed: ChangeResult) => void,
   ): void {
     // A leader that has applied its whole log needs no read barrier: any entry that it lacks would
     // precede this change in the log, and make its version check fail.
@@ -257,7 +261,7 @@ export class AdminService {
       const planned = this.#planOf(request, options.requestId, state);
       if (planned.kind === "change") this.#setIfAllowed(planned.command, options, respond);
       else if (planned.kind === "answered") respond(planned.changed);
-      else respond({ ok: false, error: refusalAsOf(planned.error, asOf) });
+      else respond({ ok: false, error: flagIfUnconfirmed(planned.error, asOf) });
     });
   }
 
@@ -265,7 +269,7 @@ export class AdminService {
   #setIfAllowed(
     command: SetNamespace,
     options: AdminChangeOptions,
-    respond: (changed: Changed) => void,
+    respond: (changed: ChangeResult) => void,
   ): void {
     const { name, config } = command;
     const current = this.#node.state.namespaces.get(name)?.config.oneSlot;
@@ -308,7 +312,7 @@ export class AdminService {
       return { kind: "refused", error };
     }
     const { config } = parsed;
-    const setsReadMode = namesField("read_mode", Object.keys(request.config));
+    const setsReadMode = includesField("read_mode", Object.keys(request.config));
     const command = { kind: "set-namespace", name, config, expectVersion, setsReadMode } as const;
     return { kind: "change", command };
   }
@@ -322,11 +326,11 @@ export class AdminService {
     const parsed = parseNamespaceAssignments(list, base);
     if (!parsed.ok) return refusedChange("INVALID_ARGUMENT", parsed.problems.join("; "));
     const current = this.#node.state.clusterVersion;
-    const tooNew = tooNewIn(parsed.config, current);
+    const tooNew = findUnsupportedSetting(parsed.config, current);
     if (tooNew === undefined) return parsed;
     return {
       ok: false,
-      error: needsVersion(tooNew.what, { needed: tooNew.needed, present: current }),
+      error: versionRequiredError(tooNew.what, { needed: tooNew.needed, present: current }),
     };
   }
 
@@ -340,7 +344,7 @@ export class AdminService {
       readonly relieves?: boolean;
     },
     options: AdminChangeOptions,
-    respond: (changed: Changed) => void,
+    respond: (changed: ChangeResult) => void,
   ): void {
     const { shard, to, reason, relieves } = request;
     if (to !== "" && !isNodeId(to)) {
@@ -383,25 +387,27 @@ export class AdminService {
   }
 
   /** Applies the command to a copy of the state, to see its result. */
-  #dryRun(command: Command, deadline: Instant, respond: (changed: Changed) => void): void {
+  #dryRun(command: Command, deadline: Instant, respond: (changed: ChangeResult) => void): void {
     this.read(deadline, (state, asOf) => {
       const after = dryRunResult(state, command);
-      if (after instanceof CacheError) respond({ ok: false, error: refusalAsOf(after, asOf) });
+      if (after instanceof CacheError)
+        respond({ ok: false, error: flagIfUnconfirmed(after, asOf) });
       else respond({ ok: true, result: { ...after.result, index: 0, value: 0 } });
     });
   }
 
   #awaitOperation(
-    changed: Extract<Changed, { ok: true }>,
+    changed: Extract<ChangeResult, { ok: true }>,
     deadline: Instant,
-    respond: (changed: Changed) => void,
+    respond: (changed: ChangeResult) => void,
   ): void {
     const phase = (): string | undefined =>
       this.#node.state.operations.get(changed.result.value)?.phase;
     // An unknown operation has ended long ago, or has not started on this node yet.
     const { index } = changed.result;
-    const ended = (): boolean => this.#node.state.appliedIndex >= index && phase() !== "releasing";
-    this.#waiters.wait(ended, deadline, (inTime) => {
+    const isFinished = (): boolean =>
+      this.#node.state.appliedIndex >= index && phase() !== "releasing";
+    this.#waiters.wait(isFinished, deadline, (inTime) => {
       const last = phase();
       if (inTime && (last === "done" || last === undefined)) respond(changed);
       else if (inTime) respond(refusedChange("CONFLICT", `the handover was ${last}`));
@@ -430,8 +436,8 @@ export class AdminService {
     }
     const { term, leader, membership } = this.#node.raftStatus();
     const voters = membership.voters.map(({ id }) => id);
-    const alive = leader !== undefined && reports.has(leader) ? leader : undefined;
-    return { state, leader: alive, term, reports, serving, voters, lostVotes, asOf };
+    const liveLeader = leader !== undefined && reports.has(leader) ? leader : undefined;
+    return { state, leader: liveLeader, term, reports, serving, voters, lostVotes, asOf };
   }
 }
 
@@ -439,7 +445,7 @@ export class AdminService {
  * The result of a request that was applied before. A change that depends on what it reads must
  * check this first, since the state may already contain its own effect.
  */
-export function earlierResultOf(state: ControlState, requestId: string): Changed | undefined {
+export function earlierResultOf(state: ControlState, requestId: string): ChangeResult | undefined {
   const result = state.requests.get(requestId)?.result;
   if (result === undefined) return undefined;
   return result.ok ? { ok: true, result } : refusedChange(result.code, result.message);
@@ -458,9 +464,12 @@ function withHint(
   if (!isBudget || message.startsWith("one_slot"))
     return message.replace(sizes, (_, verb, bytes) => `${verb} ${mibText(+bytes)}`);
   const { name, config } = command;
-  const replicas = `the replication factor is ${replicasAt(budgetSites(state))}`;
-  const room = largestFittingSize(name, state);
-  const max = room === 0 ? "no memory is left" : `at most max_bytes=${mibText(room)} fits`;
+  const replicas = `the replication factor is ${totalReplicas(budgetSites(state))}`;
+  const availableBytes = largestFittingSize(name, state);
+  const max =
+    availableBytes === 0
+      ? "no memory is left"
+      : `at most max_bytes=${mibText(availableBytes)} fits`;
   const requested = `max_bytes=${mibText(config.maxBytes)} of ${name}`;
   const why = "does not fit into the memory that the other namespaces leave";
   return `${requested} ${why}: ${max} (${replicas})`;

@@ -1,7 +1,7 @@
 // Splits hot or large shards automatically, and merges them again. Every few seconds the Raft
 // leader collects the load of all primaries and starts at most one operation.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { holdsItems } from "../../control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
@@ -34,14 +34,14 @@ type NodeLoads = Pick<ClusterHotKeys, "busy" | "keys">;
 type Reports = {
   readonly at: Instant;
   readonly shards: ReadonlyMap<ShardId, ShardReport>;
-  readonly work: NodeLoads;
+  readonly nodeLoads: NodeLoads;
 };
 
 /** Runs on every node, but acts only on the leader. */
 export class AutoSplit {
   readonly #options: AutoSplitOptions;
   #policies: { readonly split: SplitPolicy; readonly merge: MergePolicy } | undefined;
-  #nextAt: Instant = longAgo;
+  #nextPollAt: Instant = distantPast;
   readonly #samples = new Map<ShardId, Sample>();
   /** The new half of a hot shard, while both primaries are on the same node. */
   #hotHalf: ShardId | undefined;
@@ -53,9 +53,9 @@ export class AutoSplit {
 
   #tick(at: Instant): void {
     const { node, resharding, hotKeys, above, everyMs = defaultIntervalMs } = this.#options;
-    if (at < this.#nextAt) return;
+    if (at < this.#nextPollAt) return;
     const deadline = after(at, everyMs);
-    this.#nextAt = deadline;
+    this.#nextPollAt = deadline;
     const isEnabled = above !== undefined || node.state.settings.autoSplit;
     if (node.leader !== node.self || !isEnabled) {
       this.#samples.clear();
@@ -64,9 +64,9 @@ export class AutoSplit {
       return;
     }
     hotKeys.query(deadline, (response) => {
-      const work = response instanceof CacheError ? { busy: new Map(), keys: [] } : response;
+      const nodeLoads = response instanceof CacheError ? { busy: new Map(), keys: [] } : response;
       resharding.reports(deadline, (state, shards) => {
-        if (node.leader === node.self) this.#evaluate(state, { at, shards, work });
+        if (node.leader === node.self) this.#evaluate(state, { at, shards, nodeLoads });
       });
     });
   }
@@ -75,7 +75,7 @@ export class AutoSplit {
     const loads = state.shards.flatMap((shard) => this.#loadOf(shard, reports) ?? []);
     // Skip the check while operations are running, or if missing reports would skew the mean.
     if (state.inProgress.size > 0 || loads.length < state.shards.length) return;
-    if (this.#handOverHalf(state, reports.work)) return;
+    if (this.#handOverHalf(state, reports.nodeLoads)) return;
     const memories = [...state.nodes.values()]
       .filter((node) => node.state === "ACTIVE" && holdsItems(node))
       .map(({ memoryBytes }) => memoryBytes);
@@ -128,7 +128,7 @@ export class AutoSplit {
     return { requestId: "", basisIndex: 0, deadline: after(now, defaultIntervalMs) };
   }
 
-  #loadOf(shard: Shard, { at, shards, work }: Reports): LoadedShard | undefined {
+  #loadOf(shard: Shard, { at, shards, nodeLoads }: Reports): LoadedShard | undefined {
     const report = shards.get(shard.id);
     if (report === undefined || shard.primary === undefined) return undefined;
     const { requests, bytes } = report;
@@ -137,8 +137,8 @@ export class AutoSplit {
     // Counters of another primary or a new stream cannot be compared.
     const isSame = before?.epoch === shard.epoch && at > before.at;
     const requestsPerSecond = isSame ? ((requests - before.requests) * 1000) / (at - before.at) : 0;
-    const isBusy = (work.busy.get(shard.primary.node) ?? 0) >= utilizationMin;
-    const isOverloaded = isBusy && !work.keys.some((key) => key.shard === shard.id);
+    const isBusy = (nodeLoads.busy.get(shard.primary.node) ?? 0) >= utilizationMin;
+    const isOverloaded = isBusy && !nodeLoads.keys.some((key) => key.shard === shard.id);
     return { shard, bytes, requestsPerSecond, isOverloaded };
   }
 }

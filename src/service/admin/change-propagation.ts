@@ -5,7 +5,7 @@ import { counter, message, struct } from "../../base/shape.js";
 import { after, earlier } from "../../base/time.js";
 import type { Command } from "../../control/commands/command.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { AdminChangeOptions, AdminService, Changed } from "./admin-service.js";
+import type { AdminChangeOptions, AdminService, ChangeResult } from "./admin-service.js";
 import { queryNodes } from "./query-nodes.js";
 
 /**
@@ -36,7 +36,11 @@ export class ChangePropagation {
   }
 
   /** Makes a change, and waits for the other nodes. */
-  change(command: Command, options: AdminChangeOptions, respond: (changed: Changed) => void): void {
+  change(
+    command: Command,
+    options: AdminChangeOptions,
+    respond: (changed: ChangeResult) => void,
+  ): void {
     this.#admin.change(command, options, (changed) => {
       if (!changed.ok) {
         respond(changed);
@@ -50,7 +54,10 @@ export class ChangePropagation {
       const deadline = earlier(options.deadline, after(now, propagationMsMax));
       const payload = appliedRequest.encode({ index: changed.result.index });
       const request = { method: "applied", payload, deadline, decode: () => true } as const;
-      queryNodes(calls, others, request, { take: () => undefined, done: () => respond(changed) });
+      queryNodes(calls, others, request, {
+        onResponse: () => undefined,
+        done: () => respond(changed),
+      });
     });
   }
 }

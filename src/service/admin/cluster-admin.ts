@@ -1,18 +1,18 @@
 // Cluster-wide administration: settings, cluster version and backup.
 
 import { blockerText, type UpgradeBlocker } from "../../control/leader/upgrade.js";
-import { nextSwap, spreadProblem } from "../../control/leader/vote-spread.js";
-import { decisiveRegion } from "../../control/leader/voters.js";
+import { nextSwap, voterSpreadProblem } from "../../control/leader/vote-spread.js";
+import { quorumCriticalRegion } from "../../control/leader/voters.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { encodeBackup } from "../../driver/raft/cluster-backup.js";
 import { CacheError } from "../../model/cache-error.js";
 import { parseClusterSettings, type SettingsChange } from "../../model/cluster-settings.js";
-import { type ClusterVersion, needsVersion } from "../../model/cluster-version.js";
+import { type ClusterVersion, versionRequiredError } from "../../model/cluster-version.js";
 import {
   type AdminChangeOptions,
   type AdminService,
-  type Changed,
+  type ChangeResult,
   earlierResultOf,
   refusedChange,
 } from "./admin-service.js";
@@ -28,7 +28,7 @@ export type VersionStatus = {
 };
 
 /** The cluster versions that introduced settings. */
-const laterSettings = {
+const settingMinVersions = {
   return_wait: 3,
   auto_balance: 3,
   auto_split: 3,
@@ -40,12 +40,12 @@ const laterSettings = {
 export class ClusterAdmin {
   readonly #node: NodeDriver;
   readonly #admin: AdminService;
-  readonly #votes: VoterPlacementWait;
+  readonly #voterPlacement: VoterPlacementWait;
 
   constructor(options: { readonly node: NodeDriver; readonly admin: AdminService }) {
     this.#node = options.node;
     this.#admin = options.admin;
-    this.#votes = new VoterPlacementWait(options.node);
+    this.#voterPlacement = new VoterPlacementWait(options.node);
   }
 
   versionStatus(): VersionStatus {
@@ -61,17 +61,20 @@ export class ClusterAdmin {
   set(
     settings: Readonly<Record<string, string>>,
     options: AdminChangeOptions,
-    respond: (changed: Changed) => void,
+    respond: (changed: ChangeResult) => void,
   ): void {
     const parsed = parseClusterSettings(settings);
     const { clusterVersion: present } = this.#node.state;
-    const late = Object.entries(laterSettings).find(
+    const unsupported = Object.entries(settingMinVersions).find(
       ([name, needed]) => Object.hasOwn(settings, name) && present < needed,
     );
     if ("problems" in parsed)
       respond(refusedChange("INVALID_ARGUMENT", parsed.problems.join("; ")));
-    else if (late !== undefined) {
-      respond({ ok: false, error: needsVersion(late[0], { needed: late[1], present }) });
+    else if (unsupported !== undefined) {
+      respond({
+        ok: false,
+        error: versionRequiredError(unsupported[0], { needed: unsupported[1], present }),
+      });
     } else {
       this.change(parsed.change, options, respond);
     }
@@ -81,7 +84,7 @@ export class ClusterAdmin {
   change(
     change: SettingsChange,
     options: AdminChangeOptions,
-    respond: (changed: Changed) => void,
+    respond: (changed: ChangeResult) => void,
   ): void {
     this.prepare(change, options, (error) => {
       if (error !== undefined) respond({ ok: false, error });
@@ -97,18 +100,18 @@ export class ClusterAdmin {
   ): void {
     const { clusterVersion: present } = this.#node.state;
     if (change.links && present < 4) {
-      done(needsVersion("links", { needed: 4, present }));
+      done(versionRequiredError("links", { needed: 4, present }));
       return;
     }
-    const misplaced = this.#misplacedVotes(change);
+    const misplaced = this.#voterPlacementProblem(change);
     if (misplaced !== undefined) {
       done(new CacheError("CONFLICT", misplaced));
       return;
     }
-    const decisive = this.#decisiveRegion(change);
-    if (decisive !== undefined) {
+    const critical = this.#quorumCriticalRegion(change);
+    if (critical !== undefined) {
       const text =
-        `survive=region needs voters in three regions: losing ${decisive} would lose the ` +
+        `survive=region needs voters in three regions: losing ${critical} would lose the ` +
         "quorum. Add a voter in another region; it may be a witness, which stores no items";
       done(new CacheError("CONFLICT", text));
       return;
@@ -120,7 +123,7 @@ export class ClusterAdmin {
       done(undefined);
       return;
     }
-    this.#votes.moved(home, options.deadline, (missing) => {
+    this.#voterPlacement.awaitPlacement(home, options.deadline, (missing) => {
       if (missing === "") done(undefined);
       else
         done(
@@ -139,12 +142,12 @@ export class ClusterAdmin {
   }
 
   /** Why the leader cannot place the voters as the new home region requires. */
-  #misplacedVotes(change: SettingsChange): string | undefined {
+  #voterPlacementProblem(change: SettingsChange): string | undefined {
     if (!this.#movesHome(change)) return undefined;
     const { home = "", autoVoters } = change;
     const { nodes, settings } = this.#node.state;
     const voters = this.#node.raftStatus().membership.voters.map(({ id }) => id);
-    const problem = spreadProblem(nodes, home, voters);
+    const problem = voterSpreadProblem(nodes, home, voters);
     if (problem === undefined) return undefined;
     const others = [...nodes.keys()].filter((id) => !voters.includes(id));
     const isAutomatic = autoVoters ?? settings.autoVoters !== false;
@@ -158,17 +161,21 @@ export class ClusterAdmin {
   }
 
   /** A region whose loss the cluster would not survive, although the new settings promise that. */
-  #decisiveRegion(change: SettingsChange): string | undefined {
+  #quorumCriticalRegion(change: SettingsChange): string | undefined {
     const { settings, nodes } = this.#node.state;
     const { home = settings.home, survive = settings.survive, givenUp = "" } = change;
     const isRequested = change.home !== undefined || change.survive !== undefined;
     if (!isRequested || home === "" || survive !== "region" || givenUp !== "") return undefined;
     const voters = this.#node.raftStatus().membership.voters.map(({ id }) => id);
-    return decisiveRegion({ nodes }, voters);
+    return quorumCriticalRegion({ nodes }, voters);
   }
 
   /** Raises the cluster version by one, unless a node does not support the next one. */
-  upgrade(reason: string, options: AdminChangeOptions, respond: (changed: Changed) => void): void {
+  upgrade(
+    reason: string,
+    options: AdminChangeOptions,
+    respond: (changed: ChangeResult) => void,
+  ): void {
     const { self, upgrade, state } = this.#node;
     const previous = earlierResultOf(state, options.requestId);
     if (previous !== undefined) {

@@ -1,6 +1,6 @@
 // Polls cluster-wide state for the web console, only while a console is open.
 
-import { after, earlier, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";
@@ -26,7 +26,7 @@ export type WatchedState = {
   readonly reports: ReadonlyMap<ShardId, ShardReport>;
 };
 
-export type ClusterWatchParts = {
+export type ClusterWatchDeps = {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "status">;
   readonly resharding: Pick<Resharding, "reports">;
@@ -38,21 +38,21 @@ export type ClusterWatchParts = {
 const statusMs = 1000;
 const trafficMs = 2000;
 /** The response timeout for other nodes. */
-const responseMs = 1000;
+const responseTimeoutMs = 1000;
 /** The first cluster version that supports traffic queries. */
 const neededVersion = 2;
 
 export class ClusterWatch {
-  readonly #parts: ClusterWatchParts;
+  readonly #deps: ClusterWatchDeps;
   readonly #listeners = new Set<() => void>();
   #watched: WatchedState = initialState();
-  #statusAt: Instant = longAgo;
-  #trafficAt: Instant = longAgo;
+  #nextStatusAt: Instant = distantPast;
+  #nextTrafficAt: Instant = distantPast;
   #isQuerying = false;
 
-  constructor(parts: ClusterWatchParts) {
-    this.#parts = parts;
-    parts.node.onTick((now) => {
+  constructor(deps: ClusterWatchDeps) {
+    this.#deps = deps;
+    deps.node.onTick((now) => {
       if (this.#listeners.size > 0) this.#check(now);
       return this.#listeners.size > 0 && "again";
     });
@@ -75,49 +75,49 @@ export class ClusterWatch {
   }
 
   #check(now: Instant): void {
-    if (now >= this.#statusAt && !this.#isQuerying) {
-      this.#statusAt = after(now, statusMs);
+    if (now >= this.#nextStatusAt && !this.#isQuerying) {
+      this.#nextStatusAt = after(now, statusMs);
       this.#isQuerying = true;
-      this.#parts.admin.status((status) => {
+      this.#deps.admin.status((status) => {
         this.#isQuerying = false;
         this.#update({ status });
       });
-      if (this.#parts.node.state.inProgress.size > 0) this.#requestProgress(now);
+      if (this.#deps.node.state.inProgress.size > 0) this.#requestProgress(now);
     }
-    if (now < this.#trafficAt) return;
-    this.#trafficAt = after(now, trafficMs);
+    if (now < this.#nextTrafficAt) return;
+    this.#nextTrafficAt = after(now, trafficMs);
     this.#requestTraffic(now);
-    this.#parts.hotKeys.query(after(now, responseMs), (response) => {
+    this.#deps.hotKeys.query(after(now, responseTimeoutMs), (response) => {
       this.#update({ hotKeys: response instanceof CacheError ? [] : response.keys });
     });
   }
 
   #requestProgress(now: Instant): void {
-    this.#parts.resharding.reports(after(now, responseMs), (_state, reports) => {
+    this.#deps.resharding.reports(after(now, responseTimeoutMs), (_state, reports) => {
       this.#update({ reports });
     });
   }
 
   #requestTraffic(now: Instant): void {
-    const { node, history } = this.#parts;
+    const { node, history } = this.#deps;
     const { traffic } = this.#watched;
-    const own = history.since(traffic.firstOpenSlot(node.self));
-    traffic.take(node.self, own);
-    traffic.forget(own.present - slotsMax);
+    const local = history.since(traffic.firstOpenSlot(node.self));
+    traffic.addReport(node.self, local);
+    traffic.dropBefore(local.present - slotsMax);
     const { nodes, shards, clusterVersion } = node.state;
     if (clusterVersion < neededVersion) return;
-    const { method, answer } = trafficCallOf(clusterVersion);
+    const { method, responseCodec } = trafficCallOf(clusterVersion);
     traffic.countItemsOf(new Set(shards.map(({ primary }) => primary?.node)));
     for (const { id, state } of nodes.values()) {
       if (id === node.self || state === "GONE") continue;
       const request = {
         method,
         payload: trafficRequest.encode({ from: traffic.firstOpenSlot(id) }),
-        deadline: earlier(after(now, responseMs), this.#trafficAt),
-        decode: answer.decode,
+        deadline: earlier(after(now, responseTimeoutMs), this.#nextTrafficAt),
+        decode: responseCodec.decode,
       } as const;
-      const take = traffic.take.bind(traffic);
-      queryNodes(node.calls, [id], request, { take, done: () => undefined });
+      const onResponse = traffic.addReport.bind(traffic);
+      queryNodes(node.calls, [id], request, { onResponse, done: () => undefined });
     }
   }
 

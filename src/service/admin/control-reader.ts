@@ -17,7 +17,7 @@ export type StateAge = {
 };
 
 /** Refusals that depend on the state of the cluster. All others depend only on the request. */
-const dependsOnState: ReadonlySet<ErrorCode> = new Set([
+const stateDependentCodes: ReadonlySet<ErrorCode> = new Set([
   "BUDGET_EXCEEDED",
   "CONFLICT",
   "NAMESPACE_EXISTS",
@@ -26,8 +26,8 @@ const dependsOnState: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** Marks a refusal as not final if no leader confirmed the state behind it. */
-export function refusalAsOf(error: CacheError, { confirmed }: StateAge): CacheError {
-  if (confirmed || !dependsOnState.has(error.code)) return error;
+export function flagIfUnconfirmed(error: CacheError, { confirmed }: StateAge): CacheError {
+  if (confirmed || !stateDependentCodes.has(error.code)) return error;
   return new CacheError(
     "NO_LEADER",
     `${error.message} (may be out of date: no Raft leader has confirmed this node's state)`,
@@ -85,13 +85,13 @@ export class ControlReader {
     const { leader, self } = this.#node;
     if (leader === self) {
       let index: number | undefined;
-      let ended = false;
+      let isDone = false;
       this.#node.readIndex((confirmed) => {
         index = confirmed;
-        ended = true;
+        isDone = true;
       });
       this.#waiters.wait(
-        () => ended,
+        () => isDone,
         deadline,
         () => done(index),
       );

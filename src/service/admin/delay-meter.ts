@@ -1,7 +1,7 @@
 // Measures a node's delays for the health report. It reports medians over seconds, so that a single
 // pause or burst raises no alarm.
 
-import { type Duration, type Instant, longAgo } from "../../base/time.js";
+import { type Duration, distantPast, type Instant } from "../../base/time.js";
 import type { NodeDelays } from "../../model/slow-nodes.js";
 
 /** A busy machine delays timers all the time, so they are watched for longer than queues. */
@@ -9,7 +9,7 @@ const windowSeconds = { eventLoop: 15, queues: 5 };
 /** Caps the values that clients report. */
 const queueMsMax: Duration = 600_000;
 
-class Second {
+class SecondBucket {
   ticks = 0;
   lateMs = 0;
   queueMs = 0;
@@ -19,11 +19,11 @@ class Second {
 
 export class DelayMeter {
   /** The newest first. */
-  readonly #seconds = Array.from({ length: windowSeconds.eventLoop }, () => new Second());
-  #current = new Second();
-  #startedAt: Instant = longAgo;
+  readonly #seconds = Array.from({ length: windowSeconds.eventLoop }, () => new SecondBucket());
+  #current = new SecondBucket();
+  #startedAt: Instant = distantPast;
 
-  queued(ms: Duration): void {
+  recordQueueTime(ms: Duration): void {
     this.#current.queueMs = Math.max(this.#current.queueMs, Math.min(ms, queueMsMax));
   }
 
@@ -39,7 +39,7 @@ export class DelayMeter {
     if (now - this.#startedAt < 1000) return;
     this.#seconds.pop();
     this.#seconds.unshift(current);
-    this.#current = new Second();
+    this.#current = new SecondBucket();
     this.#startedAt = now;
   }
 
@@ -53,7 +53,7 @@ export class DelayMeter {
     };
   }
 
-  #median(seconds: number, measure: (second: Second) => number): number {
+  #median(seconds: number, measure: (second: SecondBucket) => number): number {
     const values = this.#seconds.slice(0, seconds).map(measure);
     return Math.round(values.sort((a, b) => a - b)[seconds >> 1] ?? 0);
   }

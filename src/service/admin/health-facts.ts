@@ -4,10 +4,10 @@
 import type { ControlState } from "../../control/state/control-state.js";
 import { recoveringNamespaces } from "../../control/state/recovery-source.js";
 import { holdsItems } from "../../control/state/registry.js";
-import type { HealthFacts } from "../../model/cluster-health.js";
+import type { HealthInput } from "../../model/cluster-health.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { linkProblems } from "../../model/links.js";
-import { leftOutOf } from "../../model/settings.js";
+import { excludedRegionsOf } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { NodeReport } from "./node-report.js";
 
@@ -20,14 +20,14 @@ export type HealthSources = {
   /**
    * The results of a fresh poll of all nodes. If absent, the leader's logged assessment is used.
    */
-  readonly asked?: {
+  readonly polled?: {
     readonly reports: ReadonlyMap<NodeId, NodeReport>;
     readonly serving: ReadonlySet<ShardId>;
   };
 };
 
 /** Whether the shard's replicas are all in one region although writes must survive its loss. */
-function isRefusing(
+function isRefusingWrites(
   { inSync, epoch }: ControlState["shards"][number],
   { nodes, settings }: ControlState,
 ): boolean {
@@ -36,37 +36,39 @@ function isRefusing(
   return new Set(inSync.map(({ node }) => nodes.get(node)?.region)).size < 2;
 }
 
-export function healthFacts(sources: HealthSources): HealthFacts {
-  const { state, leader, voters, lostVotes, asked } = sources;
+export function healthFacts(sources: HealthSources): HealthInput {
+  const { state, leader, voters, lostVotes, polled } = sources;
   const { nodes, shards, settings } = state;
   const members = [...nodes.values()].filter((node) => node.state !== "GONE");
   const isResponsive = (id: NodeId): boolean => {
     const record = nodes.get(id);
     // A fenced node may still respond, but its data does not count.
     if (record === undefined || record.state === "GONE" || record.state === "FENCED") return false;
-    return asked === undefined || asked.reports.has(id);
+    return polled === undefined || polled.reports.has(id);
   };
   const isAvailable = ({ node, incarnation }: Member): boolean =>
     isResponsive(node) && nodes.get(node)?.incarnation === incarnation;
   const serves = ({ id, primary }: (typeof shards)[number]): boolean =>
-    asked === undefined ? primary !== undefined && isAvailable(primary) : asked.serving.has(id);
+    polled === undefined ? primary !== undefined && isAvailable(primary) : polled.serving.has(id);
   // A single node also counts as lacking a second replica, since it has no redundancy.
-  const possible = Math.max(2, members.filter(holdsItems).length);
-  const wanted = Math.min(settings.copies, possible);
+  const maxReplicas = Math.max(2, members.filter(holdsItems).length);
+  const targetReplicas = Math.min(settings.copies, maxReplicas);
   const unserved = shards.filter((shard) => !serves(shard)).map(({ id }) => id);
-  const short = shards.filter(({ inSync }) => inSync.filter(isAvailable).length < wanted);
+  const degraded = shards.filter(
+    ({ inSync }) => inSync.filter(isAvailable).length < targetReplicas,
+  );
   return {
     shards: {
       total: shards.length,
       serving: shards.length - unserved.length,
-      underReplicated: short.length,
+      underReplicated: degraded.length,
       unserved,
-      shortOfCopies: short.map(({ id }) => id),
-      refusing: shards.filter((shard) => isRefusing(shard, state)).length,
+      shortOfCopies: degraded.map(({ id }) => id),
+      refusing: shards.filter((shard) => isRefusingWrites(shard, state)).length,
     },
-    leftOut: leftOutOf(settings),
+    leftOut: excludedRegionsOf(settings),
     recovering: recoveringNamespaces(state),
-    disks: [...(asked?.reports ?? [])]
+    disks: [...(polled?.reports ?? [])]
       .map(([node, { disk }]) => ({
         node,
         problem: disk?.problem ?? "",
@@ -74,7 +76,7 @@ export function healthFacts(sources: HealthSources): HealthFacts {
       }))
       .filter(({ problem, setAside }) => problem !== "" || setAside.length > 0),
     linkProblems: linkProblems(
-      [...(asked?.reports.values() ?? [])].flatMap(({ links }) => links ?? []),
+      [...(polled?.reports.values() ?? [])].flatMap(({ links }) => links ?? []),
     ),
     members: members.map(({ id }) => id),
     silent: members.filter(({ id }) => !isResponsive(id)).map(({ id }) => id),
@@ -83,7 +85,7 @@ export function healthFacts(sources: HealthSources): HealthFacts {
     voters,
     silentVoters: voters.filter((id) => !isResponsive(id)),
     lostVotes,
-    delays: [...(asked?.reports ?? [])].flatMap(([node, { delays }]) =>
+    delays: [...(polled?.reports ?? [])].flatMap(([node, { delays }]) =>
       delays ? { node, ...delays } : [],
     ),
     copies: settings.copies,

@@ -13,12 +13,12 @@ import {
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { CacheError } from "../../model/cache-error.js";
-import { needsVersion } from "../../model/cluster-version.js";
+import { versionRequiredError } from "../../model/cluster-version.js";
 import { type NodeId, nodeName, type ShardId } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
 import { OneSlots } from "../one-slots.js";
 import type { AdminService } from "./admin-service.js";
-import { refusalAsOf, type StateAge } from "./control-reader.js";
+import { flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";
 
 /** Mirrors HotKey in admin.proto. */
@@ -56,9 +56,9 @@ export type ClusterHotKeys = {
 };
 
 /** The response timeout for other nodes. */
-const responseMs = 1000;
+const responseTimeoutMs = 1000;
 /** The first cluster version in which all nodes support this query. */
-const neededVersion = 2;
+const minClusterVersion = 2;
 
 export class HotKeyReports {
   readonly #node: NodeDriver;
@@ -84,9 +84,9 @@ export class HotKeyReports {
         .filter((node) => node.id !== self && node.state !== "GONE")
         .map((node) => node.id);
       const { clusterVersion: present } = state;
-      if (others.length > 0 && present < neededVersion) {
-        const error = needsVersion("hotkeys", { needed: neededVersion, present });
-        respond(refusalAsOf(error, asOf));
+      if (others.length > 0 && present < minClusterVersion) {
+        const error = versionRequiredError("hotkeys", { needed: minClusterVersion, present });
+        respond(flagIfUnconfirmed(error, asOf));
         return;
       }
       const keys = [...this.#localReport()];
@@ -94,11 +94,11 @@ export class HotKeyReports {
       const request = {
         method: "hot-keys",
         payload: new Uint8Array(0),
-        deadline: earlier(deadline, after(options.ports.clock.now(), responseMs)),
+        deadline: earlier(deadline, after(options.ports.clock.now(), responseTimeoutMs)),
         decode: hotKeysResponse.decode,
       } as const;
       queryNodes(calls, others, request, {
-        take: (from, response) => {
+        onResponse: (from, response) => {
           keys.push(...response.keys);
           busy.set(from, response.busyPermille / 1000);
         },
@@ -117,7 +117,7 @@ export class HotKeyReports {
     const slots = new OneSlots(() => this.#node.state.namespaces);
     return hotKeys.list.map((one) => ({
       namespace: one.namespace,
-      key: slots.shown(one.namespace, one.key),
+      key: slots.clientKey(one.namespace, one.key),
       shard: map.shards[map.slotTable[slotOf(one.key)] ?? -1]?.id ?? (0 as ShardId),
       node: self,
       weightPermille: Math.round(1000 * one.weight),

@@ -2,7 +2,7 @@
 // spread over replicas. The leader hands the node's other shards to less busy replicas, one at a
 // time, and returns them once the key is no longer hot.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
@@ -12,7 +12,7 @@ import type { ClusterHotKeys, HotKeyReports } from "./hot-key-reports.js";
 import type { Resharding } from "./resharding.js";
 
 /** The load of a node. */
-export type NodeWork = {
+export type NodeUtilization = {
   /** The node's utilization over the last second. */
   readonly busy: number;
   /** The fraction of the node's capacity used by hot keys, and their shards. */
@@ -44,7 +44,7 @@ const targetShare = 0.5;
 /** A node gets its shards back once hot keys use less than this fraction of its capacity. */
 const restoreThreshold = 0.05;
 
-export function needsOffload({ busy, hot }: NodeWork): boolean {
+export function needsOffload({ busy, hot }: NodeUtilization): boolean {
   return busy >= utilizationMin && hot >= hotShareMin;
 }
 
@@ -52,20 +52,20 @@ export function needsOffload({ busy, hot }: NodeWork): boolean {
  * The best handover that relieves a node, if any.
  * @param requests the request count of each shard
  */
-export function offloadOf(
+export function planOffload(
   from: NodeId,
   state: Pick<ControlState, "shards" | "nodes">,
-  work: ReadonlyMap<NodeId, NodeWork>,
+  loads: ReadonlyMap<NodeId, NodeUtilization>,
   requests: ReadonlyMap<ShardId, number>,
 ): Offload | undefined {
-  const own = work.get(from);
+  const own = loads.get(from);
   if (own === undefined) return undefined;
   let best: (Offload & { readonly requests: number }) | undefined;
   for (const { id: shard, primary, inSync } of state.shards) {
     if (primary?.node !== from || own.hotShards.has(shard)) continue;
     const targets = inSync
       .filter(({ node }) => node !== from && state.nodes.get(node)?.state === "ACTIVE")
-      .map(({ node }) => ({ node, busy: work.get(node)?.busy ?? 1 }))
+      .map(({ node }) => ({ node, busy: loads.get(node)?.busy ?? 1 }))
       .filter(({ busy }) => busy <= own.busy * targetShare)
       .sort((a, b) => a.busy - b.busy);
     const [target] = targets;
@@ -79,7 +79,7 @@ export function offloadOf(
 /** Runs on every node, but acts only on the leader. */
 export class HotNodeOffload {
   readonly #options: HotNodeOffloadOptions;
-  #nextAt: Instant = longAgo;
+  #nextAt: Instant = distantPast;
   /** The number of consecutive checks at which each node was overloaded. */
   readonly #overloadedChecks = new Map<NodeId, number>();
   /** Offloaded shards, with their epoch after the handover and their original node. */
@@ -109,9 +109,9 @@ export class HotNodeOffload {
   }
 
   #evaluate(response: ClusterHotKeys, now: Instant): void {
-    const work = workOf(response);
+    const loads = utilizationByNode(response);
     let overloaded: NodeId | undefined;
-    for (const [id, one] of work) {
+    for (const [id, one] of loads) {
       const checks = needsOffload(one) ? (this.#overloadedChecks.get(id) ?? 0) + 1 : 0;
       this.#overloadedChecks.set(id, checks);
       if (checks >= checksNeeded) overloaded ??= id;
@@ -119,15 +119,15 @@ export class HotNodeOffload {
     const { state } = this.#options.node;
     if (state.inProgress.size > 0) return;
     this.#adopt(state);
-    const back = this.#moveBack(state, work);
-    if (back !== undefined) this.#handOver(back, true, now);
-    else if (overloaded !== undefined) this.#offloadFrom(overloaded, work, now);
+    const restore = this.#planRestore(state, loads);
+    if (restore !== undefined) this.#handOver(restore, true, now);
+    else if (overloaded !== undefined) this.#offloadFrom(overloaded, loads, now);
   }
 
-  #offloadFrom(from: NodeId, work: ReadonlyMap<NodeId, NodeWork>, now: Instant): void {
+  #offloadFrom(from: NodeId, loads: ReadonlyMap<NodeId, NodeUtilization>, now: Instant): void {
     this.#options.resharding.reports(after(now, intervalMs), (state, reports) => {
       const requests = new Map([...reports].map(([shard, one]) => [shard, one.requests]));
-      const offload = offloadOf(from, state, work, requests);
+      const offload = planOffload(from, state, loads, requests);
       if (offload !== undefined) this.#handOver(offload, false, now);
     });
   }
@@ -143,16 +143,19 @@ export class HotNodeOffload {
    * An offloaded shard whose original node is no longer busy. Shards moved for other reasons are no
    * longer tracked.
    */
-  #moveBack(state: ControlState, work: ReadonlyMap<NodeId, NodeWork>): Offload | undefined {
+  #planRestore(
+    state: ControlState,
+    loads: ReadonlyMap<NodeId, NodeUtilization>,
+  ): Offload | undefined {
     for (const [id, { home, epoch }] of this.#offloaded) {
       const shard = state.shards[id];
-      const isOurs = shard?.epoch === epoch && state.nodes.get(home)?.state === "ACTIVE";
-      if (!isOurs || shard.primary === undefined) {
+      const isStillOffloaded = shard?.epoch === epoch && state.nodes.get(home)?.state === "ACTIVE";
+      if (!isStillOffloaded || shard.primary === undefined) {
         this.#offloaded.delete(id);
         continue;
       }
       const isReady = shard.inSync.some(({ node }) => node === home);
-      const own = work.get(home);
+      const own = loads.get(home);
       if (!isReady || own === undefined || own.hot >= restoreThreshold) continue;
       this.#offloaded.delete(id);
       return { shard: id, from: shard.primary.node, to: home };
@@ -160,9 +163,9 @@ export class HotNodeOffload {
     return undefined;
   }
 
-  #handOver({ shard, from, to }: Offload, isBack: boolean, now: Instant): void {
+  #handOver({ shard, from, to }: Offload, isRestore: boolean, now: Instant): void {
     const { node, admin } = this.#options;
-    const reason = isBack ? `${to} no longer has a hot key` : `${from} has a hot key`;
+    const reason = isRestore ? `${to} no longer has a hot key` : `${from} has a hot key`;
     const options = { requestId: "", basisIndex: 0, deadline: after(now, 2 * intervalMs) };
     admin.failoverShard({ shard, to, reason, relieves: true }, options, ({ ok }) => {
       node.options.ports.logger.info("transferred a primary to balance hot key load", {
@@ -173,13 +176,13 @@ export class HotNodeOffload {
         done: ok,
       });
       const record = node.state.shards[shard];
-      if (!ok || isBack || record?.primary?.node !== to) return;
+      if (!ok || isRestore || record?.primary?.node !== to) return;
       this.#offloaded.set(shard, { home: from, epoch: record.epoch });
     });
   }
 }
 
-function workOf({ keys, busy }: ClusterHotKeys): ReadonlyMap<NodeId, NodeWork> {
+function utilizationByNode({ keys, busy }: ClusterHotKeys): ReadonlyMap<NodeId, NodeUtilization> {
   return new Map(
     [...busy].map(([node, share]) => {
       const own = keys.filter((key) => key.node === node);

@@ -60,12 +60,14 @@ export class MergePolicy {
       const isSmall = (["bytes", "requestsPerSecond"] as const).every((measure) => {
         return lower[measure] + upper[measure] <= mergeLoadRatio * limits[measure];
       });
-      return isSmall && !isPlaced(lower) && !isPlaced(upper) ? [[lower, upper] as const] : [];
+      return isSmall && !isManuallyPlaced(lower) && !isManuallyPlaced(upper)
+        ? [[lower, upper] as const]
+        : [];
     });
   }
 }
 
 /** Whether an operator has placed these replicas. A merge would move them. */
-function isPlaced({ shard }: LoadedShard): boolean {
+function isManuallyPlaced({ shard }: LoadedShard): boolean {
   return shard.chosen !== undefined || shard.pinned !== undefined;
 }

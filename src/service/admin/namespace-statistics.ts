@@ -23,7 +23,7 @@ import {
   sumOfCounts,
 } from "../../model/statistics/namespace-stats.js";
 import type { AdminService } from "./admin-service.js";
-import { refusalAsOf, type StateAge } from "./control-reader.js";
+import { flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";
 
 const requestShape = struct({
@@ -52,7 +52,7 @@ export type Statistics = {
 };
 
 /** The response timeout for other nodes. */
-const responseMs = 1000;
+const responseTimeoutMs = 1000;
 
 export class NamespaceStatistics {
   readonly #node: NodeDriver;
@@ -85,7 +85,7 @@ export class NamespaceStatistics {
           "UNKNOWN_NAMESPACE",
           `namespace "${namespace}" does not exist`,
         );
-        respond(refusalAsOf(error, asOf));
+        respond(flagIfUnconfirmed(error, asOf));
         return;
       }
       const { self, calls, options } = this.#node;
@@ -100,11 +100,11 @@ export class NamespaceStatistics {
       const call = {
         method: "namespace-stats",
         payload: statsRequest.encode(request),
-        deadline: earlier(deadline, after(options.ports.clock.now(), responseMs)),
+        deadline: earlier(deadline, after(options.ports.clock.now(), responseTimeoutMs)),
         decode: statsResponse.decode,
       } as const;
       queryNodes(calls, others, call, {
-        take: (_from, rows) => take(rows),
+        onResponse: (_from, rows) => take(rows),
         done: (silent) => {
           respond({ rows: [...sums.values()].sort(byNamespaceAndShard), silent, asOf });
         },
@@ -114,23 +114,24 @@ export class NamespaceStatistics {
 }
 
 /** The counters of a node since it started, including those of replicas that it no longer has. */
-export function* countedBy(
+export function* replicaStats(
   node: NodeDriver,
   isExact = false,
 ): Iterable<{
   readonly shard: ShardId;
-  readonly leads: boolean;
+  readonly isPrimary: boolean;
   readonly stats: NamespaceStats;
 }> {
   for (const { shard, store, replica } of node.copies()) {
-    const leads = replica.role() === "primary";
-    for (const stats of store.stats(isExact)) yield { shard, leads, stats };
+    const isPrimary = replica.role() === "primary";
+    for (const stats of store.stats(isExact)) yield { shard, isPrimary, stats };
   }
   const { namespaces } = node.state;
   for (const { shard, stats } of node.options.engine.retiredCounters()) {
     for (const one of stats) {
       // The counters of a deleted namespace do not count any more.
-      if (namespaces.get(one.name)?.id === one.namespace) yield { shard, leads: false, stats: one };
+      if (namespaces.get(one.name)?.id === one.namespace)
+        yield { shard, isPrimary: false, stats: one };
     }
   }
 }
@@ -138,11 +139,11 @@ export function* countedBy(
 /**
  * A node's counters, summed over shards: `times` replicas with the same role have equal counters.
  */
-export function* countedByRole(
+export function* statsByRole(
   node: NodeDriver,
   isExact = false,
 ): Iterable<{
-  readonly leads: boolean;
+  readonly isPrimary: boolean;
   readonly stats: NamespaceStats;
   readonly times: number;
 }> {
@@ -150,36 +151,36 @@ export function* countedByRole(
     new Map<NamespaceStats, number>(),
     new Map<NamespaceStats, number>(),
   ];
-  for (const { leads, stats } of countedBy(node, isExact)) {
+  for (const { isPrimary, stats } of replicaStats(node, isExact)) {
     // All replicas of an unused namespace share one object, and most replicas are unused.
-    const seen = leads ? primaries : others;
+    const seen = isPrimary ? primaries : others;
     seen.set(stats, (seen.get(stats) ?? 0) + 1);
   }
-  for (const [stats, times] of primaries) yield { leads: true, stats, times };
-  for (const [stats, times] of others) yield { leads: false, stats, times };
+  for (const [stats, times] of primaries) yield { isPrimary: true, stats, times };
+  for (const [stats, times] of others) yield { isPrimary: false, stats, times };
 }
 
 /** This node's part of the sums. Items count only at their primary. */
 function rowsOf(node: NodeDriver, request: StatsRequest): readonly StatsRow[] {
   const sums = new Map<string, StatsRow>();
-  const isWanted = ({ name }: NamespaceStats): boolean =>
+  const isSelected = ({ name }: NamespaceStats): boolean =>
     request.namespace === "" || request.namespace === name;
   // DBSIZE must count all keys of an atomic operation.
-  for (const { leads, stats, times } of countedByRole(node, true)) {
-    if (!isWanted(stats)) continue;
-    const row = { namespace: stats.name, shard: undefined, counts: countsOf(stats, leads) };
+  for (const { isPrimary, stats, times } of statsByRole(node, true)) {
+    if (!isSelected(stats)) continue;
+    const row = { namespace: stats.name, shard: undefined, counts: countsOf(stats, isPrimary) };
     add(sums, row, times);
   }
   if (!request.byShard) return [...sums.values()];
-  for (const { shard, leads, stats } of countedBy(node)) {
-    if (isWanted(stats))
-      add(sums, { namespace: stats.name, shard, counts: countsOf(stats, leads) });
+  for (const { shard, isPrimary, stats } of replicaStats(node)) {
+    if (isSelected(stats))
+      add(sums, { namespace: stats.name, shard, counts: countsOf(stats, isPrimary) });
   }
   return [...sums.values()];
 }
 
-function countsOf(stats: NamespaceStats, leads: boolean): NamespaceCounts {
-  return leads ? stats : { ...stats, items: 0, bytes: 0, shareBytes: 0 };
+function countsOf(stats: NamespaceStats, isPrimary: boolean): NamespaceCounts {
+  return isPrimary ? stats : { ...stats, items: 0, bytes: 0, shareBytes: 0 };
 }
 
 function add(sums: Map<string, StatsRow>, row: StatsRow, times = 1): void {

@@ -2,6 +2,7 @@
 
 import {
   counter,
+  enumOf,
   flag,
   list,
   message,
@@ -11,7 +12,6 @@ import {
   struct,
   text,
   type ValueOf,
-  word,
 } from "../../base/shape.js";
 import { nodeNameOrNone, type ShardId } from "../../model/ids.js";
 import { linkHealth } from "../../model/links.js";
@@ -34,7 +34,7 @@ const disk = struct({
 
 const report = struct({
   pid: counter(),
-  role: word<Role>(["follower", "preCandidate", "candidate", "leader", "learner"]),
+  role: enumOf<Role>(["follower", "preCandidate", "candidate", "leader", "learner"]),
   term: counter(),
   leader: nodeNameOrNone,
   bytesUsed: counter(),

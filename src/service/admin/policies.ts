@@ -5,12 +5,12 @@
 import type { Instant } from "../../base/time.js";
 import { type ApplyPolicy, firstVersionOf } from "../../control/commands/command.js";
 import { linksAfterPolicy } from "../../control/commands/links.js";
-import { differingSettings, discardedBy } from "../../control/commands/policy.js";
+import { differingSettings, discardedNamespaces } from "../../control/commands/policy.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { policyChanges, policyOf } from "../../control/state/policy-view.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { SettingsChange } from "../../model/cluster-settings.js";
-import { needsVersion } from "../../model/cluster-version.js";
+import { versionRequiredError } from "../../model/cluster-version.js";
 import { limits } from "../../model/limits.js";
 import { checkNamespaceConfig } from "../../model/namespace-schema.js";
 import { type Policy, type PolicyChange, parsePolicy } from "../../model/policy.js";
@@ -18,7 +18,7 @@ import {
   type AdminChangeOptions,
   type AdminService,
   type AdminServiceOptions,
-  type Changed,
+  type ChangeResult,
   dryRunResult,
   earlierResultOf,
 } from "./admin-service.js";
@@ -80,7 +80,7 @@ export class Policies {
   apply(
     request: PolicyRequest,
     options: AdminChangeOptions,
-    respond: (changed: Changed) => void,
+    respond: (changed: ChangeResult) => void,
   ): void {
     const fail = (error: CacheError): void => respond({ ok: false, error });
     this.#read(options.deadline, fail, (state) => {
@@ -116,7 +116,7 @@ export class Policies {
       return;
     }
     this.#requireEmpty(
-      mustBeEmpty(plan.command, state, request.force),
+      emptinessChecks(plan.command, state, request.force),
       options.deadline,
       (error) => {
         if (error !== undefined) respond(error);
@@ -144,8 +144,8 @@ export class Policies {
 /** A namespace, and the error message if it holds items. */
 type EmptyCheck = { readonly name: string; readonly message: string };
 
-function mustBeEmpty(command: ApplyPolicy, state: ControlState, force: boolean): EmptyCheck[] {
-  return discardedBy(command, state.namespaces).flatMap(({ name }) => {
+function emptinessChecks(command: ApplyPolicy, state: ControlState, force: boolean): EmptyCheck[] {
+  return discardedNamespaces(command, state.namespaces).flatMap(({ name }) => {
     const isPruned = !command.namespaces.some((declared) => declared.name === name);
     const message = isPruned
       ? `namespace ${name} holds items that cannot be evicted; use --force to prune it`
@@ -157,19 +157,20 @@ function mustBeEmpty(command: ApplyPolicy, state: ControlState, force: boolean):
 function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError {
   const { policy, prunesNamespaces, prunesUsers } = request;
   const versions = { needed: firstVersionOf("apply-policy"), present: state.clusterVersion };
-  if (versions.present < versions.needed) return needsVersion("applying a policy", versions);
+  if (versions.present < versions.needed)
+    return versionRequiredError("applying a policy", versions);
   const { namespacesMax, usersMax } = limits;
   if ((policy.namespaces?.length ?? 0) > namespacesMax || (policy.users?.length ?? 0) > usersMax) {
     return invalid([`a policy can have at most ${namespacesMax} namespaces and ${usersMax} users`]);
   }
   const { namespaces = [], users = [] } = policy;
   const retained = request.force ? undefined : keepRiskySettings(namespaces, state.namespaces);
-  const spared = prunesUsers ? keepAccess(users, state.users, request.caller) : undefined;
-  const warnings = [...(retained?.warnings ?? []), ...(spared?.warnings ?? [])];
+  const retainedUsers = prunesUsers ? keepAccess(users, state.users, request.caller) : undefined;
+  const warnings = [...(retained?.warnings ?? []), ...(retainedUsers?.warnings ?? [])];
   const { problems, ...parsed } = parsePolicy({
     ...policy,
     namespaces: retained?.entries ?? namespaces,
-    users: spared?.entries ?? users,
+    users: retainedUsers?.entries ?? users,
   });
   // A retained setting may conflict with one that the policy changes.
   if (problems.length > 0) return invalid([...problems, ...warnings]);
@@ -180,7 +181,7 @@ function planOf(request: PolicyRequest, state: ControlState): Plan | CacheError 
   };
   warnings.push(...ownershipWarnings(parsed, state));
   const declared: ApplyPolicy = { kind: "apply-policy", ...parsed, settings: wanted, ...pruning };
-  const discards = discardedBy(declared, state.namespaces).map(({ id }) => id);
+  const discards = discardedNamespaces(declared, state.namespaces).map(({ id }) => id);
   const command = { ...declared, discards };
   const after = dryRunResult(state, command);
   if (after instanceof CacheError) {

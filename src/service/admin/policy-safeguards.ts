@@ -2,7 +2,7 @@
 // data nor locks the administrators out.
 
 import type { ApplyPolicy } from "../../control/commands/command.js";
-import { overridingValues, withOverridesUnder } from "../../control/commands/overrides.js";
+import { overridingValues, pruneOverrides } from "../../control/commands/overrides.js";
 import { isIrreplaceable, isUnevictable } from "../../control/commands/policy.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import {
@@ -35,19 +35,19 @@ export function keepRiskySettings(
       .flatMap(([field, text]) => (canonicalName(field) === "redis_db" ? text : [])),
   );
   const entries = declared.map(({ name, settings }) => {
-    const present = namespaces.get(name)?.config;
-    if (present === undefined) return { name, settings };
-    const texts = configTexts(present);
+    const current = namespaces.get(name)?.config;
+    if (current === undefined) return { name, settings };
+    const texts = configTexts(current);
     const completed = { ...settings };
     const given = givenSettings(settings);
     // The policy moves its database to another namespace.
     if (databases.has(texts["redis_db"] ?? "")) given.add("redis_db");
-    const linking = present.link === "none" || given.has("link") ? [] : ["link", "ttl_max"];
-    for (const field of [...riskySettings(name, present), ...linking]) {
+    const linkSettings = current.link === "none" || given.has("link") ? [] : ["link", "ttl_max"];
+    for (const field of [...riskySettings(name, current), ...linkSettings]) {
       const text = texts[field] ?? "";
       if (given.has(field) || text === defaults[field]) continue;
       completed[field] = text;
-      const lost = linking.includes(field) ? "invalidations" : "data";
+      const lost = linkSettings.includes(field) ? "invalidations" : "data";
       warnings.push(
         `namespaces.${name}: keeping ${field}=${text}, since resetting it could lose ${lost}; ` +
           "set it in the policy, or use --force",
@@ -67,9 +67,9 @@ export function ownershipWarnings(
   const unlisted = linksOf(settings).filter((name) => !listed.includes(name));
   const removed = settings.removedLinks.filter((name) => listed.includes(name));
   const overridden = policy.namespaces.flatMap(({ name, config }) => {
-    const present = namespaces.get(name);
-    if (present?.overridden === undefined) return [];
-    const retained = { ...config, ...overridingValues(withOverridesUnder(present, config)) };
+    const current = namespaces.get(name);
+    if (current?.overridden === undefined) return [];
+    const retained = { ...config, ...overridingValues(pruneOverrides(current, config)) };
     const declared = configTexts(config);
     return Object.entries(configTexts(retained))
       .filter(([field, text]) => text !== declared[field])

@@ -22,19 +22,19 @@ export function queryNodes<Reply>(
   nodes: readonly NodeId[],
   request: BroadcastRequest<Reply>,
   handlers: {
-    readonly take: (from: NodeId, response: Reply) => void;
+    readonly onResponse: (from: NodeId, response: Reply) => void;
     readonly done: (silent: readonly NodeId[]) => void;
   },
 ): void {
-  let open = nodes.length;
+  let pending = nodes.length;
   const silent: NodeId[] = [];
-  if (open === 0) handlers.done(silent);
+  if (pending === 0) handlers.done(silent);
   for (const to of nodes) {
     calls.call({ ...request, to }, (outcome) => {
-      if (outcome.kind === "answered") handlers.take(to, outcome.answer);
+      if (outcome.kind === "answered") handlers.onResponse(to, outcome.answer);
       else silent.push(to);
-      open--;
-      if (open === 0) handlers.done(silent);
+      pending--;
+      if (pending === 0) handlers.done(silent);
     });
   }
 }

@@ -21,18 +21,18 @@ const regionResponse = message(nodeCounts);
 export type RegionRow = RegionCounts & { readonly region: string; readonly nodes: number };
 
 /** The first cluster version whose nodes support the request. */
-const version = 2;
+const minClusterVersion = 2;
 /** The response timeout for other nodes. */
-const responseMs = 1000;
+const responseTimeoutMs = 1000;
 
 /** The counters of this node. */
 export function regionCountsOf(node: NodeDriver): RegionCounts {
   const { nodes } = node.state;
-  const own = nodes.get(node.self)?.region;
+  const localRegion = nodes.get(node.self)?.region;
   const { transport } = node.options.ports;
   let sentBytes = 0;
   for (const { id, region } of nodes.values()) {
-    if (region !== own) sentBytes += transport.sentBytesTo?.(id) ?? 0;
+    if (region !== localRegion) sentBytes += transport.sentBytesTo?.(id) ?? 0;
   }
   let [copies, oldest, unproven] = [0, 0, 0];
   for (const { shard, replica } of node.copies()) {
@@ -59,26 +59,26 @@ export class RegionStatistics {
     const { self, calls, options, state } = this.#node;
     const members = [...state.nodes.values()].filter((node) => node.state !== "GONE");
     const regions = new Map<NodeId, string>(members.map(({ id, region }) => [id, region]));
-    if (state.clusterVersion < version || new Set(regions.values()).size < 2) {
+    if (state.clusterVersion < minClusterVersion || new Set(regions.values()).size < 2) {
       respond([]);
       return;
     }
     const rows = new Map<string, RegionRow>();
-    const take = (id: NodeId, counts: RegionCounts): void => {
+    const onResponse = (id: NodeId, counts: RegionCounts): void => {
       const region = regions.get(id) ?? "";
       rows.set(region, sumOf(rows.get(region), { ...counts, region, nodes: 1 }));
     };
-    take(self, regionCountsOf(this.#node));
+    onResponse(self, regionCountsOf(this.#node));
     const others = [...regions.keys()].filter((id) => id !== self);
     const call = {
       method: "regions",
       payload: regionRequest.encode({}),
-      deadline: earlier(deadline, after(options.ports.clock.now(), responseMs)),
+      deadline: earlier(deadline, after(options.ports.clock.now(), responseTimeoutMs)),
       decode: regionResponse.decode,
     } as const;
     const sorted = (): RegionRow[] =>
       [...rows.values()].sort((a, b) => (a.region < b.region ? -1 : 1));
-    queryNodes(calls, others, call, { take, done: () => respond(sorted()) });
+    queryNodes(calls, others, call, { onResponse, done: () => respond(sorted()) });
   }
 }
 

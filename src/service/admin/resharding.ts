@@ -10,7 +10,7 @@ import { type OperationRecord, splitSlotOf } from "../../control/state/operation
 import { memberOf } from "../../control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
-import { needsVersion } from "../../model/cluster-version.js";
+import { versionRequiredError } from "../../model/cluster-version.js";
 import { isNodeId, type NodeId, type ShardId, type Slot, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { type Member, replicasOf, type Shard } from "../../model/shard-map.js";
@@ -18,11 +18,11 @@ import { DrainCheck } from "../memory/drain-check.js";
 import {
   type AdminChangeOptions,
   type AdminService,
-  type Changed,
+  type ChangeResult,
   dryRunResult,
   earlierResultOf,
 } from "./admin-service.js";
-import { refusalAsOf, type StateAge } from "./control-reader.js";
+import { flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { queryNodes } from "./query-nodes.js";
 import {
   type ShardReport,
@@ -47,10 +47,10 @@ type MoveRequest = {
   readonly reason: string;
 };
 
-type Respond = (changed: Changed) => void;
+type Respond = (changed: ChangeResult) => void;
 
 /** The timeout for other nodes' reports. */
-const reportMs = 1000;
+const reportTimeoutMs = 1000;
 const emptyPayload = new Uint8Array(0);
 
 export class Resharding {
@@ -114,7 +114,7 @@ export class Resharding {
   ): void {
     this.#propose(options, respond, (state) => {
       const [needed, present] = [firstVersionOf("begin-merge"), state.clusterVersion];
-      if (present < needed) throw needsVersion("merging shards", { needed, present });
+      if (present < needed) throw versionRequiredError("merging shards", { needed, present });
       const at = boundaryOf(shardOf(state, request.shard), shardOf(state, request.other), state);
       return { kind: "begin-merge", at, reason: request.reason };
     });
@@ -172,21 +172,22 @@ export class Resharding {
   #plan(
     deadline: Instant,
     respond: (plan: RebalancePlan | CacheError) => void,
-    movesIn: (state: ControlState) => readonly PlannedMove[],
+    planMoves: (state: ControlState) => readonly PlannedMove[],
   ): void {
     this.reports(deadline, (state, reports, asOf) => {
       try {
-        respond({ state, moves: movesIn(state), reports, asOf });
+        respond({ state, moves: planMoves(state), reports, asOf });
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
-        respond(refusalAsOf(error, asOf));
+        respond(flagIfUnconfirmed(error, asOf));
       }
     });
   }
 
   /**
    * The control state, and the primaries' reports of their shards.
-   * @param shardsIn the only shards that matter, so that other nodes are not queried; default: all
+   * @param selectShards the only shards that matter, so that other nodes are not queried; default:
+   * all
    */
   reports(
     deadline: Instant,
@@ -195,10 +196,10 @@ export class Resharding {
       reports: ReadonlyMap<ShardId, ShardReport>,
       asOf: StateAge,
     ) => void,
-    shardsIn?: (state: ControlState) => ReadonlySet<ShardId>,
+    selectShards?: (state: ControlState) => ReadonlySet<ShardId>,
   ): void {
     this.#admin.read(deadline, (state, asOf) => {
-      const only = shardsIn?.(state);
+      const only = selectShards?.(state);
       const reports = new Map<ShardId, ShardReport>();
       const take = (all: readonly ShardReport[]): void => {
         for (const one of all) reports.set(one.shard, one);
@@ -212,11 +213,11 @@ export class Resharding {
       const request = {
         method: "transfers",
         payload: only === undefined ? emptyPayload : transferRequest.encode([...only]),
-        deadline: after(this.#node.options.ports.clock.now(), reportMs),
+        deadline: after(this.#node.options.ports.clock.now(), reportTimeoutMs),
         decode: transferResponse.decode,
       } as const;
       queryNodes(this.#node.calls, [...others], request, {
-        take: (_from, response) => take(response),
+        onResponse: (_from, response) => take(response),
         done: () => respond(state, reports, asOf),
       });
     });
@@ -239,7 +240,7 @@ export class Resharding {
         command = build(state);
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
-        respond({ ok: false, error: refusalAsOf(error, asOf) });
+        respond({ ok: false, error: flagIfUnconfirmed(error, asOf) });
         return;
       }
       this.#admin.change(command, options, respond);
@@ -271,9 +272,12 @@ function moveCommand(state: ControlState, request: MoveRequest): Command {
   const from =
     request.from === "" ? shard.primary : replicas.find(({ node }) => node === request.from);
   if (from === undefined) {
-    const who = request.from === "" ? "no primary" : `no replica on "${request.from}"`;
-    const have = replicas.map(({ node }) => node).join(", ") || "nobody";
-    throw new CacheError("CONFLICT", `shard ${number} has ${who}; its replicas are on ${have}`);
+    const problem = request.from === "" ? "no primary" : `no replica on "${request.from}"`;
+    const holders = replicas.map(({ node }) => node).join(", ") || "nobody";
+    throw new CacheError(
+      "CONFLICT",
+      `shard ${number} has ${problem}; its replicas are on ${holders}`,
+    );
   }
   const items = [{ shard: shard.id, from, to: memberOf(nodeOf(state, request.to)) }];
   return { kind: "begin-moves", items, together: false, parent: 0, reason };
@@ -288,10 +292,10 @@ function shardOf(state: ControlState, number: number): Shard {
 
 /** The first slot of the higher of two adjacent shards. */
 function boundaryOf(shard: Shard, other: Shard, { shards }: ControlState): Slot {
-  const touches = ({ slots }: Shard) =>
+  const isAdjacent = ({ slots }: Shard) =>
     slots.lo === shard.slots.hi + 1 || slots.hi + 1 === shard.slots.lo;
-  if (touches(other)) return slot(Math.max(shard.slots.lo, other.slots.lo));
-  const neighbours = shards.filter(touches).map(({ id }) => id);
+  if (isAdjacent(other)) return slot(Math.max(shard.slots.lo, other.slots.lo));
+  const neighbours = shards.filter(isAdjacent).map(({ id }) => id);
   const text = `shard ${shard.id} is not adjacent to shard ${other.id}`;
   throw new CacheError(
     "INVALID_ARGUMENT",

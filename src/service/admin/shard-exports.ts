@@ -15,7 +15,7 @@ import type { NamespaceId } from "../../model/ids.js";
 import { itemRun } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
 import type { Shard } from "../../model/shard-map.js";
-import { walkEnd } from "../../model/shard-store.js";
+import { scanEnd } from "../../model/shard-store.js";
 import type { StreamRecord } from "../../replication/message.js";
 import { encodeStreamRecord, estimatedSize } from "../../replication/stream-record.js";
 
@@ -94,7 +94,7 @@ export class ShardExports {
     // Otherwise the export could contain writes that a failover rolls back.
     const done = session.end !== undefined && replica.acked() >= position.last;
     if (done) this.#close(session);
-    const progress = session.cursor / walkEnd;
+    const progress = session.cursor / scanEnd;
     return { session: session.id, frames, lastSlot: shard.slots.hi, progress, done, ...position };
   }
 
@@ -109,12 +109,12 @@ export class ShardExports {
     const shard = state.shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
     if (shard === undefined) throw new CacheError("INVALID_ARGUMENT", `no shard has slot ${slot}`);
     const driver = this.#node.shard(shard.id);
-    if (driver === undefined || !driver.mayServe()) throw notServed(shard);
-    const ids = namespaces.flatMap((name) => this.#idIn(shard, name) ?? []);
+    if (driver === undefined || !driver.mayServe()) throw noPrimaryError(shard);
+    const ids = namespaces.flatMap((name) => this.#namespaceIdIn(shard, name) ?? []);
     if (this.#sessions.size >= sessionsMax) {
       throw new CacheError("OVERLOADED", `a node exports at most ${sessionsMax} shards at a time`);
     }
-    const populated = new Set(driver.store.populated());
+    const populated = new Set(driver.store.populatedNamespaces());
     const session: Session = {
       id: options.ports.identity.unique(),
       names: namespaces.join(),
@@ -124,7 +124,7 @@ export class ShardExports {
       stopObserving: driver.replica.observe((entry) => this.#buffer(session, entry)),
       records: new Writer(),
       part: 0,
-      cursor: ids.some((id) => populated.has(id)) ? 0 : walkEnd,
+      cursor: ids.some((id) => populated.has(id)) ? 0 : scanEnd,
       end: undefined,
       expiresAt: options.ports.clock.now(),
     };
@@ -133,7 +133,7 @@ export class ShardExports {
   }
 
   /** Returns undefined if the namespace has no items in the shard. */
-  #idIn({ slots, recovery }: Shard, name: string): NamespaceId | undefined {
+  #namespaceIdIn({ slots, recovery }: Shard, name: string): NamespaceId | undefined {
     const namespace = this.#node.state.namespaces.get(name);
     if (namespace === undefined) {
       throw new CacheError("UNKNOWN_NAMESPACE", `namespace "${name}" does not exist`);
@@ -154,7 +154,7 @@ export class ShardExports {
     const isSame = this.#node.shard(shard.id) === driver && driver.record?.epoch === shard.epoch;
     if (isSame && driver.mayServe()) return session;
     this.#close(session);
-    throw notServed(shard);
+    throw noPrimaryError(shard);
   }
 
   #buffer(session: Session, entry: StreamRecord): void {
@@ -180,21 +180,25 @@ function* scan(session: Session, position: Position): Iterable<ExportFrame> {
   yield { kind: frameKinds.records, body: session.records.finish() };
   session.records = new Writer();
   const { driver, ids } = session;
-  let room = partBytes;
-  for (let chunks = 0; chunks < chunksPerPart && room > 0 && session.cursor < walkEnd; chunks++) {
-    const { items, to } = driver.store.walkAll(session.cursor, room, undefined, ids);
+  let remainingBytes = partBytes;
+  for (
+    let chunks = 0;
+    chunks < chunksPerPart && remainingBytes > 0 && session.cursor < scanEnd;
+    chunks++
+  ) {
+    const { items, to } = driver.store.walkAll(session.cursor, remainingBytes, undefined, ids);
     const writer = new Writer(items.bytes.length + 8);
     itemRun.write(writer, items);
     yield { kind: frameKinds.items, body: writer.finish() };
-    room -= items.bytes.length;
-    session.cursor = Math.min(to, walkEnd);
+    remainingBytes -= items.bytes.length;
+    session.cursor = Math.min(to, scanEnd);
   }
-  if (session.cursor < walkEnd) return;
+  if (session.cursor < scanEnd) return;
   session.end = position;
   session.stopObserving();
   yield { kind: frameKinds.baseEnd, body: emptyBytes };
 }
 
-function notServed({ id }: Shard): CacheError {
+function noPrimaryError({ id }: Shard): CacheError {
   return new CacheError("NO_PRIMARY", `shard ${id} has no primary, or another one by now`);
 }

@@ -52,7 +52,7 @@ const shardsMax = { perNode: 32, atLeast: 128 };
 const oneSlotShare = 0.8;
 
 /** A reason to split. `excess` is the shard's load as a multiple of the limit. */
-type Need = SplitChoice & { readonly excess: number };
+type SplitCandidate = SplitChoice & { readonly excess: number };
 
 /** One leader's observations of the shards. */
 export class SplitPolicy {
@@ -70,19 +70,19 @@ export class SplitPolicy {
 
   /** The shard to split now. The new shard is expected to get the next free id. */
   next(sample: LoadSample): SplitChoice | undefined {
-    this.#forgetMerged(sample);
-    const needs = [
+    this.#resetAfterMerge(sample);
+    const candidates = [
       ...this.#aboveMean(sample),
-      ...this.#hot(sample),
+      ...this.#hotShards(sample),
       ...this.#tooFewShards(sample),
-      ...this.#large(sample),
+      ...this.#largeShards(sample),
     ]
-      .filter((need) => this.#canHelp(need, sample))
+      .filter((candidate) => this.#canHelp(candidate, sample))
       .sort((a, b) => b.excess - a.excess);
     this.#consecutiveChecks = new Map(
-      needs.map(({ shard }) => [shard, (this.#consecutiveChecks.get(shard) ?? 0) + 1]),
+      candidates.map(({ shard }) => [shard, (this.#consecutiveChecks.get(shard) ?? 0) + 1]),
     );
-    const due = needs.find(
+    const due = candidates.find(
       ({ shard }) => (this.#consecutiveChecks.get(shard) ?? 0) >= checksNeeded,
     );
     if (due === undefined) return undefined;
@@ -96,7 +96,7 @@ export class SplitPolicy {
   }
 
   /** After a merge, shard ids refer to different slots. */
-  #forgetMerged({ loads }: LoadSample): void {
+  #resetAfterMerge({ loads }: LoadSample): void {
     const isMerged = loads.length < this.#shards;
     this.#shards = loads.length;
     if (!isMerged) return;
@@ -104,15 +104,16 @@ export class SplitPolicy {
     this.#rateBefore.clear();
   }
 
-  #canHelp({ shard, measure }: Need, { loads }: LoadSample): boolean {
+  #canHelp({ shard, measure }: SplitCandidate, { loads }: LoadSample): boolean {
     const load = loads[shard];
-    if (load === undefined || widthOf(load) === 1 || loads.length >= limits.shardsMax) return false;
+    if (load === undefined || slotCountOf(load) === 1 || loads.length >= limits.shardsMax)
+      return false;
     if (load[measure] < this.#floor[measure]) return false;
     const before = this.#rateBefore.get(shard) ?? Number.POSITIVE_INFINITY;
     return measure === "bytes" || load.requestsPerSecond <= before * oneSlotShare;
   }
 
-  #aboveMean({ loads }: LoadSample): readonly Need[] {
+  #aboveMean({ loads }: LoadSample): readonly SplitCandidate[] {
     const times = this.#above;
     if (times === undefined) return [];
     return (["bytes", "requestsPerSecond"] as const).flatMap((measure) => {
@@ -122,8 +123,8 @@ export class SplitPolicy {
     });
   }
 
-  #hot(sample: LoadSample): readonly Need[] {
-    if (!hasRoom(sample)) return [];
+  #hotShards(sample: LoadSample): readonly SplitCandidate[] {
+    if (!mayAddShards(sample)) return [];
     const measure = "requestsPerSecond";
     const limit = hotFactor * meanOf(sample.loads, measure);
     const reason = `it has at least ${hotFactor} times the mean requests, on a busy node`;
@@ -131,7 +132,7 @@ export class SplitPolicy {
     return overLimit(overloaded, { measure, limit, reason });
   }
 
-  #tooFewShards({ isAutomatic, loads, memories }: LoadSample): readonly Need[] {
+  #tooFewShards({ isAutomatic, loads, memories }: LoadSample): readonly SplitCandidate[] {
     if (!isAutomatic || loads.length >= shardsPerNodeMin * memories.length) return [];
     const measure = "requestsPerSecond";
     const reason = `its node is busy, and there are fewer than ${shardsPerNodeMin} shards per node`;
@@ -139,15 +140,15 @@ export class SplitPolicy {
     return overLimit(overloaded, { measure, limit: meanOf(loads, measure), reason });
   }
 
-  #large(sample: LoadSample): readonly Need[] {
-    if (!hasRoom(sample)) return [];
+  #largeShards(sample: LoadSample): readonly SplitCandidate[] {
+    if (!mayAddShards(sample)) return [];
     const { loads, memories } = sample;
     const limit = Math.min(...memories) / shardsPerMemory;
     // Keys spread evenly, so far more bytes per slot than usual indicate one large, indivisible
     // slot.
-    const densities = loads.map((one) => one.bytes / widthOf(one)).sort((a, b) => a - b);
+    const densities = loads.map((one) => one.bytes / slotCountOf(one)).sort((a, b) => a - b);
     const median = densities[densities.length >> 1] ?? 0;
-    const spread = loads.filter((one) => median * widthOf(one) >= limit / 2);
+    const spread = loads.filter((one) => median * slotCountOf(one) >= limit / 2);
     const reason = "it fills more than an eighth of a node";
     return overLimit(spread, { measure: "bytes", limit, reason });
   }
@@ -163,7 +164,7 @@ export function splitLimits(
   return { ...floor, bytes: Math.max(floor.bytes, large) };
 }
 
-function hasRoom({ isAutomatic, loads, memories }: LoadSample): boolean {
+function mayAddShards({ isAutomatic, loads, memories }: LoadSample): boolean {
   const max = Math.max(shardsMax.atLeast, shardsMax.perNode * memories.length);
   return isAutomatic && loads.length < max;
 }
@@ -171,7 +172,7 @@ function hasRoom({ isAutomatic, loads, memories }: LoadSample): boolean {
 function overLimit(
   loads: readonly LoadedShard[],
   { limit, ...why }: Omit<SplitChoice, "shard"> & { readonly limit: number },
-): readonly Need[] {
+): readonly SplitCandidate[] {
   return loads
     .map((one) => ({ shard: one.shard.id, excess: one[why.measure] / limit, ...why }))
     .filter(({ excess }) => excess >= 1);
@@ -181,6 +182,6 @@ function meanOf(loads: readonly Load[], measure: keyof Load): number {
   return loads.reduce((sum, one) => sum + one[measure], 0) / loads.length;
 }
 
-function widthOf({ shard: { slots } }: LoadedShard): number {
+function slotCountOf({ shard: { slots } }: LoadedShard): number {
   return slots.hi - slots.lo + 1;
 }

@@ -44,8 +44,8 @@ export function shardReports(
     }
     const transfers = copies
       .filter((peer) => peer.state === "walking")
-      .map(({ member, itemsWalked, bytesWalked }) => {
-        return { to: member.node, items: itemsWalked, bytes: bytesWalked };
+      .map(({ member, itemsScanned, bytesScanned }) => {
+        return { to: member.node, items: itemsScanned, bytes: bytesScanned };
       });
     reports.push({ shard, items, bytes, requests, transfers });
   }

@@ -9,15 +9,15 @@ import type { NodeDriver } from "../../driver/node.js";
 const pollMs = 50;
 const requestMs = 1000;
 /** The part of the caller's timeout reserved for the change itself. */
-const pauseMs = 500;
+const reservedMs = 500;
 
 type Wait = {
   readonly home: string;
   readonly until: Instant;
-  readonly done: (missing: string) => void;
+  readonly done: (blocker: string) => void;
   nextAt: Instant;
   isQuerying: boolean;
-  missing: string;
+  blocker: string;
 };
 
 export class VoterPlacementWait {
@@ -29,7 +29,7 @@ export class VoterPlacementWait {
     const isWaiting = () => this.#waits.size > 0;
     node.onTick((now) => this.#check(now), isWaiting);
     node.onStop(() => {
-      for (const wait of this.#waits) this.#end(wait, "this node is stopping");
+      for (const wait of this.#waits) this.#finish(wait, "this node is stopping");
     });
   }
 
@@ -37,17 +37,18 @@ export class VoterPlacementWait {
    * Calls `done` once, with an empty string if the voters suit the new home, or else the unmet
    * requirement.
    */
-  moved(home: string, deadline: Instant, done: Wait["done"]): void {
+  awaitPlacement(home: string, deadline: Instant, done: Wait["done"]): void {
     const now = this.#node.options.ports.clock.now();
-    const until = after(deadline, -pauseMs);
-    const wait = { home, until, done, nextAt: now, isQuerying: false, missing: "" };
+    const until = after(deadline, -reservedMs);
+    const wait = { home, until, done, nextAt: now, isQuerying: false, blocker: "" };
     this.#waits.add(wait);
     this.#check(now);
   }
 
   #check(now: Instant): void {
     for (const wait of this.#waits) {
-      if (now >= wait.until) this.#end(wait, wait.missing || "the Raft leader is not responding");
+      if (now >= wait.until)
+        this.#finish(wait, wait.blocker || "the Raft leader is not responding");
       else if (!wait.isQuerying && now >= wait.nextAt) this.#query(wait, now);
     }
   }
@@ -56,14 +57,14 @@ export class VoterPlacementWait {
     wait.isQuerying = true;
     wait.nextAt = after(now, pollMs);
     const deadline = earlier(wait.until, after(now, requestMs));
-    this.#node.voters.home.request(wait.home, deadline, (missing) => {
+    this.#node.voters.home.request(wait.home, deadline, (blocker) => {
       wait.isQuerying = false;
-      wait.missing = missing;
-      if (missing === "") this.#end(wait, missing);
+      wait.blocker = blocker;
+      if (blocker === "") this.#finish(wait, blocker);
     });
   }
 
-  #end(wait: Wait, missing: string): void {
-    if (this.#waits.delete(wait)) wait.done(missing);
+  #finish(wait: Wait, blocker: string): void {
+    if (this.#waits.delete(wait)) wait.done(blocker);
   }
 }

@@ -1,9 +1,9 @@
 // Callers that wait for a condition of the node's state, each with a deadline.
 
-import { type Instant, never } from "../../base/time.js";
+import { distantFuture, type Instant } from "../../base/time.js";
 
 type Waiter = {
-  readonly holds: () => boolean;
+  readonly condition: () => boolean;
   readonly deadline: Instant;
   readonly done: (inTime: boolean) => void;
 };
@@ -17,15 +17,15 @@ export class Waiters {
   }
 
   /** Calls `done` once: with true as soon as the condition holds, or with false at the deadline. */
-  wait(holds: () => boolean, deadline: Instant, done: (inTime: boolean) => void): void {
-    if (holds()) done(true);
-    else this.#waiting.add({ holds, deadline, done });
+  wait(condition: () => boolean, deadline: Instant, done: (inTime: boolean) => void): void {
+    if (condition()) done(true);
+    else this.#waiting.add({ condition, deadline, done });
   }
 
   /** Ends the waits whose condition holds now. */
   check(): void {
     for (const waiter of this.#waiting) {
-      if (!waiter.holds()) continue;
+      if (!waiter.condition()) continue;
       this.#waiting.delete(waiter);
       waiter.done(true);
     }
@@ -33,7 +33,7 @@ export class Waiters {
 
   /** Ends all waits, since the node is stopping. */
   stop(): void {
-    this.expire(never);
+    this.expire(distantFuture);
   }
 
   /** Ends the waits whose deadline has passed. */
@@ -41,7 +41,7 @@ export class Waiters {
     for (const waiter of this.#waiting) {
       if (waiter.deadline > now) continue;
       this.#waiting.delete(waiter);
-      waiter.done(waiter.holds());
+      waiter.done(waiter.condition());
     }
   }
 }

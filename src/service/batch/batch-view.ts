@@ -6,7 +6,7 @@ import { copyBytes } from "../../base/byte-pool.js";
 import { viewOf } from "../../base/byte-ranges.js";
 import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
 import { checkTtl } from "../../cache/write/request-check.js";
-import { expiresAt, isSooner } from "../../cache/write/ttl.js";
+import { computeExpiry, isSooner } from "../../cache/write/ttl.js";
 import type { BatchChange, ShardFastPath } from "../../driver/shard/fast-path.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { RequestIdentity, TtlChoice } from "../../model/data-request.js";
@@ -20,11 +20,11 @@ const keyBytesMax = 512;
 const valueBytesMax = 16 * 1024;
 const clientAt = keyBytesMax + valueBytesMax;
 /** Shared, since capturing a stack trace costs more than the step. */
-const needsStep = new CacheError("UNIMPLEMENTED", "the operation cannot run in a batch");
+const declinedError = new CacheError("UNIMPLEMENTED", "the operation cannot run in a batch");
 
 /** Leaves the current operation to the general path. */
 export function decline(): never {
-  throw needsStep;
+  throw declinedError;
 }
 
 /** The keys that an operation may use after its first. Only a read may use several. */
@@ -98,7 +98,7 @@ export class BatchView implements StepItems, StepItem {
     const { item, now } = this.#batch;
     item.clientId = noClient;
     item.replyCode = replyCode;
-    if (identity !== undefined) this.#identify(identity);
+    if (identity !== undefined) this.#setIdentity(identity);
     const isSet = this.change === "set";
     item.valueAt = item.keyEnd;
     item.valueEnd = item.keyEnd + (isSet ? this.value.length : 0);
@@ -106,14 +106,14 @@ export class BatchView implements StepItems, StepItem {
     return this.shard.change(this.change, item, this.#expiry, now);
   }
 
-  #identify(identity: RequestIdentity): void {
+  #setIdentity(identity: RequestIdentity): void {
     if (identity.clientId !== this.#client) {
       const bytes = utf8(identity.clientId);
       this.#client = identity.clientId;
       this.#clientEnd = clientAt + bytes.length;
       this.#scratch.set(bytes, clientAt);
     }
-    this.#batch.item.identify(identity, clientAt, this.#clientEnd);
+    this.#batch.item.setIdentity(identity, clientAt, this.#clientEnd);
   }
 
   /** Removes the operation's lookups from the hit ratio. */
@@ -140,10 +140,10 @@ export class BatchView implements StepItems, StepItem {
   }
 
   get(key: Uint8Array): StepItem | undefined {
-    if (key !== this.key) this.#use(key);
+    if (key !== this.key) this.#switchToKey(key);
     this.#exists ??= this.#lookUp();
     if (this.#isCounting && !this.#isCounted) {
-      this.shard.store.countAgain(this.#route.id, this.#exists);
+      this.shard.store.countRepeatLookup(this.#route.id, this.#exists);
       this.#recordCounted(this.#exists);
     }
     return this.#exists ? this : undefined;
@@ -158,7 +158,7 @@ export class BatchView implements StepItems, StepItem {
     if (this.#isRead || tags.length > 0 || value.length > valueBytesMax) decline();
     // The record must show that the key was invalidated.
     if (this.change === "delete") decline();
-    if (key !== this.key) this.#use(key);
+    if (key !== this.key) this.#switchToKey(key);
     if (ttl !== "keep") this.#expireIn(ttl);
     else if (this.get(key) === undefined) this.#expireIn("default");
     this.value = value;
@@ -212,7 +212,7 @@ export class BatchView implements StepItems, StepItem {
   readonly allowManyKeys = decline;
   readonly allowOverLimit = decline;
 
-  #use(key: Uint8Array): void {
+  #switchToKey(key: Uint8Array): void {
     if (bytesEqual(key, this.key)) return;
     const { slot } = this.#batch;
     if (this.#scope === "key" || !this.#select(key)) decline();
@@ -225,7 +225,7 @@ export class BatchView implements StepItems, StepItem {
     if (key.length === 0 || length > keyBytesMax) return false;
     copyBytes(this.#scratch, 0, prefix);
     copyBytes(this.#scratch, prefix.length, key);
-    this.#batch.item.point(this.#scratchView, 0, length);
+    this.#batch.item.setKeyRange(this.#scratchView, 0, length);
     this.primary = this.#batch.primary(this.#route, 0);
     this.key = key;
     this.#exists = undefined;
@@ -260,7 +260,7 @@ export class BatchView implements StepItems, StepItem {
 
   #expireIn(ttl: TtlChoice): void {
     if (checkTtl(ttl) !== undefined) decline();
-    this.#expiry = expiresAt({
+    this.#expiry = computeExpiry({
       ttl,
       // An explicit TTL is exact.
       jitterPct: ttl === "default" ? undefined : 0,

@@ -29,7 +29,7 @@ const olderFrameDeclined = new Uint8Array(512);
 type Frame = {
   readonly to: NodeId;
   readonly map: ShardMap;
-  readonly begun: Instant;
+  readonly startedAt: Instant;
   readonly commands: RemoteCommand[];
   bytes: number;
 };
@@ -50,7 +50,7 @@ export class RunForwarder {
     this.identities = new IdentitySource(clientId(`commands-${node.bootId}`));
     node.calls.serve("runs", ({ payload, reply }) => reply(serveFrame(this.executor, payload)));
     node.calls.serve("data-commands", ({ reply }) => reply(olderFrameDeclined));
-    node.onProgress(() => this.#followMap());
+    node.onProgress(() => this.#onMapChange());
   }
 
   get isAvailable(): boolean {
@@ -93,7 +93,7 @@ export class RunForwarder {
       if (hasRoom && frame.map === node.map()) return frame;
       break;
     }
-    const frame = { to, map: node.map(), begun: node.clock.now(), commands: [], bytes: 0 };
+    const frame = { to, map: node.map(), startedAt: node.clock.now(), commands: [], bytes: 0 };
     if (unsent.push(frame) === 1) node.timers.soon(this.#sendAll);
     return frame;
   }
@@ -106,43 +106,45 @@ export class RunForwarder {
 
   #call(frame: Frame): void {
     const { calls, metrics } = this.#node;
-    const { to, begun, commands } = frame;
+    const { to, startedAt, commands } = frame;
     const payload = encodeFrame(commands, this.identities);
-    const deadline = after(begun, limits.defaultDeadlineMs);
+    const deadline = after(startedAt, limits.defaultDeadlineMs);
     this.#pending.add(frame);
     this.#inFlight.set(to, (this.#inFlight.get(to) ?? 0) + commands.length);
     if (hasMoved(frame, this.#node.map())) {
-      this.#end(frame, "declined");
+      this.#completeFrame(frame, "declined");
       return;
     }
     metrics.count("holdfast_forwards_total", commands.length);
-    const onResend = (): void => this.#end(frame, "unknown");
+    const onResend = (): void => this.#completeFrame(frame, "unknown");
     const decode = (response: Uint8Array): boolean => decodeResponse(response, commands);
     calls.call({ to, method: "runs", payload, deadline, decode, onResend }, (outcome) => {
-      if (outcome.kind === "answered") this.#end(frame, outcome.answer ? "answered" : "unknown");
-      else this.#end(frame, outcome.kind === "unsent" ? "declined" : "timed-out");
+      if (outcome.kind === "answered")
+        this.#completeFrame(frame, outcome.answer ? "answered" : "unknown");
+      else this.#completeFrame(frame, outcome.kind === "unsent" ? "declined" : "timed-out");
     });
   }
 
   /** After a failover, commands need not wait for the former primary. */
-  #followMap(): void {
+  #onMapChange(): void {
     const map = this.#node.map();
     if (map === this.#lastMap) return;
     this.#lastMap = map;
-    for (const frame of this.#pending) if (hasMoved(frame, map)) this.#end(frame, "unknown");
+    for (const frame of this.#pending)
+      if (hasMoved(frame, map)) this.#completeFrame(frame, "unknown");
   }
 
-  #end(frame: Frame, outcome: RemoteCommand["outcome"]): void {
+  #completeFrame(frame: Frame, outcome: RemoteCommand["outcome"]): void {
     if (!this.#pending.delete(frame)) return;
-    const { to, commands, begun } = frame;
-    const ms = this.#node.clock.now() - begun;
+    const { to, commands, startedAt } = frame;
+    const ms = this.#node.clock.now() - startedAt;
     this.#inFlight.set(to, (this.#inFlight.get(to) ?? 0) - commands.length);
     for (const command of commands) {
       // ⚑ unanswered-command-keeps-identity
       const mayHaveRun = !command.isRead;
       if (outcome === "unknown") command.outcome = mayHaveRun ? "unknown" : "declined";
       else if (outcome !== "answered") command.outcome = outcome;
-      if (command.outcome !== "unknown") this.identities.conclude(command.requestSeq);
+      if (command.outcome !== "unknown") this.identities.complete(command.requestSeq);
       if (--command.run.awaited === 0) command.run.ended(ms);
     }
     // A late response must change nothing, and the Set's discarded tables still reference the

@@ -18,7 +18,7 @@ import { ReplyWriter, type RespVersion } from "../../resp/reply-writer.js";
 
 /** Bytes of replies after which the remaining commands of a frame are declined. */
 const responseBytesMax = 1024 * 1024;
-const getHead = viewOf(utf8("*2\r\n$3\r\nGET\r\n"));
+const getPrefix = viewOf(utf8("*2\r\n$3\r\nGET\r\n"));
 const names = new InternedTexts();
 const replies = new ReplyWriter();
 
@@ -91,10 +91,10 @@ export function encodeFrame(commands: readonly RemoteCommand[], from: IdentitySo
   const frame = new Writer().string(namespace).u8(version);
   frame.string(from.clientId).varint(from.ackedUpTo);
   for (const { run, slot, shard, requestSeq, isKey, at, end } of commands) {
-    const headBytes = isKey ? getHead.byteLength : 0;
+    const headBytes = isKey ? getPrefix.byteLength : 0;
     frame.varint(slot).varint(shard.epoch).varint(requestSeq);
     frame.varint(headBytes + end - at);
-    frame.range(getHead, 0, headBytes).range(run.input, at, end);
+    frame.range(getPrefix, 0, headBytes).range(run.input, at, end);
   }
   return frame.finishPooled();
 }
@@ -102,10 +102,10 @@ export function encodeFrame(commands: readonly RemoteCommand[], from: IdentitySo
 /** Runs a frame and returns its response. @throws {DecodeError} when it is malformed */
 export function serveFrame(executor: FrameExecutor | undefined, payload: Uint8Array): Uint8Array {
   const reader = new Reader(payload);
-  const namespace = reader.repeatedText(names);
-  replies.cut(0);
+  const namespace = reader.internedString(names);
+  replies.truncate(0);
   replies.version = reader.u8() === 3 ? 3 : 2;
-  const command = senderOf(reader, viewOf(payload));
+  const command = readSender(reader, viewOf(payload));
   const outcomes = new Writer();
   const isServing = executor?.begin(namespace) === true;
   let declinedSlots: Set<number> | undefined;
@@ -118,8 +118,8 @@ export function serveFrame(executor: FrameExecutor | undefined, payload: Uint8Ar
     reader.skipTo(command.end);
     const before = replies.length;
     // ⚑ decline-ends-its-slot
-    const isNext = declinedSlots?.has(slot) !== true;
-    const mayRun = isServing && isNext && before < responseBytesMax;
+    const isSlotOpen = declinedSlots?.has(slot) !== true;
+    const mayRun = isServing && isSlotOpen && before < responseBytesMax;
     const sequence = mayRun ? executor.serve(command, replies) : undefined;
     if (sequence === undefined) declinedSlots = (declinedSlots ?? new Set<number>()).add(slot);
     outcomes.varint(replies.length - before).varint(sequence ?? noSequence);
@@ -129,8 +129,8 @@ export function serveFrame(executor: FrameExecutor | undefined, payload: Uint8Ar
   return new Writer().bytes(replies.takeFrom(0)).raw(tail).finishPooled();
 }
 
-function senderOf(reader: Reader, view: DataView): ReceivedCommand {
-  const clientId = reader.repeatedText(names) as ClientId;
+function readSender(reader: Reader, view: DataView): ReceivedCommand {
+  const clientId = reader.internedString(names) as ClientId;
   // A node's ID is ASCII.
   const [clientAt, clientEnd] = [reader.offset - clientId.length, reader.offset];
   const ackedUpTo = reader.varint();

@@ -7,9 +7,9 @@ import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ImportPhase, NamespaceConfig } from "../../model/namespace-config.js";
 import {
-  type ImportNote,
+  type ImportMarker,
+  importMarkerKey,
   importsNamespace,
-  noteKey,
   type RelayRequest,
   type RelayResponse,
   relayRequest,
@@ -18,14 +18,14 @@ import {
 import type { Clock } from "../../ports/clock.js";
 import type { Timers } from "../../ports/timers.js";
 import type { ClientCache } from "../client-cache.js";
-import type { OriginWorkers, TaskEnd } from "../origin/origin-workers.js";
+import type { OriginWorkers, TaskOutcome } from "../origin/origin-workers.js";
 
 type Namespaces = ReadonlyMap<
   string,
   { readonly config: NamespaceConfig; readonly version: number }
 >;
 
-export type ImportGateParts = {
+export type ImportGateDeps = {
   /** Returns the same object until a namespace changes. */
   readonly namespaces: () => Namespaces;
   readonly workers: Pick<OriginWorkers, "submit" | "views">;
@@ -41,7 +41,7 @@ export type RelayOptions = {
 };
 
 /** The source server's reply. */
-export type Relayed = Extract<RelayResponse, { kind: "replies" | "item" | "keys" }>;
+export type RelayedReply = Extract<RelayResponse, { kind: "replies" | "item" | "keys" }>;
 
 /** The polling interval, in milliseconds, for conditions that have no event. */
 const pauseMs = 10;
@@ -49,21 +49,21 @@ const pauseMs = 10;
 const resendMsMin = 300;
 
 export class ImportGate {
-  readonly #parts: ImportGateParts;
+  readonly #deps: ImportGateDeps;
   /** In-flight local writes to namespaces that are being imported. */
   readonly #writes = new Set<{ readonly namespace: string }>();
-  #seen: Namespaces | undefined;
+  #lastNamespaces: Namespaces | undefined;
   #phases: ReadonlyMap<string, ImportPhase> = new Map();
 
-  constructor(parts: ImportGateParts) {
-    this.#parts = parts;
+  constructor(deps: ImportGateDeps) {
+    this.#deps = deps;
   }
 
   /** Returns undefined if no import is in progress in the namespace. */
   phaseOf(namespace: string): ImportPhase | undefined {
-    const namespaces = this.#parts.namespaces();
-    if (this.#seen !== namespaces) {
-      this.#seen = namespaces;
+    const namespaces = this.#deps.namespaces();
+    if (this.#lastNamespaces !== namespaces) {
+      this.#lastNamespaces = namespaces;
       const phases = [...namespaces].map(([name, { config }]) => [name, config.import] as const);
       this.#phases = new Map(phases.filter(([, one]) => one !== "none" && one !== "finished"));
     }
@@ -78,7 +78,7 @@ export class ImportGate {
    */
   #isReserved(namespace: string): boolean {
     if (![...this.#phases.values()].includes("following")) return false;
-    const views = this.#parts.workers.views();
+    const views = this.#deps.workers.views();
     return views.some(({ relaysFor = {} }) => Object.hasOwn(relaysFor, namespace));
   }
 
@@ -86,8 +86,8 @@ export class ImportGate {
    * Stores a marker for the importer. A failure is ignored, because the client's request has
    * already succeeded.
    */
-  note(
-    note: ImportNote,
+  storeMarker(
+    note: ImportMarker,
     text: string,
     { namespace, deadline }: Omit<RelayOptions, "isRead">,
     done: () => void,
@@ -95,7 +95,7 @@ export class ImportGate {
     const request = {
       kind: "set",
       namespace: importsNamespace,
-      key: utf8(noteKey(note, namespace)),
+      key: utf8(importMarkerKey(note, namespace)),
       value: utf8(JSON.stringify(text)),
       ttl: "none",
       ttlJitterPct: 0,
@@ -106,7 +106,7 @@ export class ImportGate {
       loadStamp: undefined,
       identity: undefined,
     } as const;
-    this.#parts.cache.execute(request, { deadline, mayForward: true, epoch: 0 }, () => done());
+    this.#deps.cache.execute(request, { deadline, mayForward: true, epoch: 0 }, () => done());
   }
 
   /** Whether requests go to the importer. */
@@ -123,16 +123,17 @@ export class ImportGate {
   relay(
     request: RelayRequest,
     options: RelayOptions,
-    respond: (response: Relayed | CacheError | undefined) => void,
+    respond: (response: RelayedReply | CacheError | undefined) => void,
   ): void {
     const { namespace, deadline, isRead } = options;
-    const { workers, clock, timers } = this.#parts;
-    const task = { kind: "relay", question: relayRequest.encode(request), isRead } as const;
+    const { workers, clock, timers } = this.#deps;
+    const task = { kind: "relay", payload: relayRequest.encode(request), isRead } as const;
     const attempt = (): void => {
       if (!this.relays(namespace)) respond(undefined);
-      else workers.submit(task, { namespace, deadline }, (end) => take(responseOf(end)));
+      else
+        workers.submit(task, { namespace, deadline }, (outcome) => onResponse(responseOf(outcome)));
     };
-    const take = (response: RelayResponse): void => {
+    const onResponse = (response: RelayResponse): void => {
       if (response.kind === "failed") respond(new CacheError(response.code, response.message));
       else if (response.kind === "switched") {
         if (this.#versionOf(namespace) <= response.configVersion) respond(undefined);
@@ -164,34 +165,34 @@ export class ImportGate {
     deadline: Instant,
     respond: (isSettled: boolean) => void,
   ): void {
-    const { clock, timers } = this.#parts;
-    const until = (holds: () => boolean, then: () => void): void => {
-      if (holds()) then();
+    const { clock, timers } = this.#deps;
+    const pollUntil = (condition: () => boolean, then: () => void): void => {
+      if (condition()) then();
       else if (clock.now() >= deadline) respond(false);
-      else timers.after(pauseMs, () => until(holds, then));
+      else timers.after(pauseMs, () => pollUntil(condition, then));
     };
     const awaitWrites = (): void => {
       const earlier = [...this.#writes].filter((write) => write.namespace === namespace);
       const haveEnded = (): boolean => !earlier.some((write) => this.#writes.has(write));
-      until(haveEnded, () => respond(true));
+      pollUntil(haveEnded, () => respond(true));
     };
-    until(() => this.#versionOf(namespace) >= configVersion, awaitWrites);
+    pollUntil(() => this.#versionOf(namespace) >= configVersion, awaitWrites);
   }
 
   #versionOf(namespace: string): number {
-    return this.#parts.namespaces().get(namespace)?.version ?? 0;
+    return this.#deps.namespaces().get(namespace)?.version ?? 0;
   }
 }
 
-function responseOf(end: TaskEnd): RelayResponse {
-  if (end.kind === "failed") {
-    const { code, message } = end.error;
-    if (end.isUnused !== true) return { kind: "failed", code, message };
+function responseOf(outcome: TaskOutcome): RelayResponse {
+  if (outcome.kind === "failed") {
+    const { code, message } = outcome.error;
+    if (outcome.isUnused !== true) return { kind: "failed", code, message };
     const reason = code === "OVERLOADED" ? message : "no importer is connected to this node";
     return { kind: "again", reason };
   }
   try {
-    if (end.kind === "item") return relayResponse.decode(end.value);
+    if (outcome.kind === "item") return relayResponse.decode(outcome.value);
   } catch {
     // Treat it like any other unexpected response.
   }

@@ -19,14 +19,14 @@ import type { InvalidationService } from "../invalidation/invalidation.js";
 import { cursorEnd, type KeyScan, type KeyScanRequest, type ScannedKeys } from "../key-scan.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { shardOf } from "../request-shard.js";
-import type { ImportGate, Relayed } from "./import-gate.js";
+import type { ImportGate, RelayedReply } from "./import-gate.js";
 
 type Invalidations = Pick<
   InvalidationService,
   "invalidate" | "subscriptions" | "polls" | "receipts"
 >;
 
-export type ImportedParts = {
+export type ImportedDeps = {
   readonly gate: ImportGate;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -41,15 +41,15 @@ const loadPauseMs = 15;
 
 export class ImportedCache implements ClientCache {
   readonly #cache: ClientCache;
-  readonly #parts: ImportedParts;
+  readonly #deps: ImportedDeps;
 
-  constructor(cache: ClientCache, parts: ImportedParts) {
+  constructor(cache: ClientCache, deps: ImportedDeps) {
     this.#cache = cache;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
-    const { gate } = this.#parts;
+    const { gate } = this.#deps;
     const { namespace } = request;
     if (gate.phaseOf(namespace) === undefined) {
       this.#cache.execute(request, options, respond);
@@ -70,20 +70,20 @@ export class ImportedCache implements ClientCache {
       this.#cache.execute(request, options, respond);
       return;
     }
-    const ended = this.#parts.gate.beginWrite(request.namespace);
+    const endWrite = this.#deps.gate.beginWrite(request.namespace);
     const isLong = request.kind === "step" && waitMsOf(request) > blockMsMax;
     this.#cache.execute(
       isLong ? { ...request, waitMs: blockMsMax } : request,
       options,
       (executed) => {
-        ended();
+        endWrite();
         respond(executed);
       },
     );
   }
 
   #relay(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
-    const { gate, clock, timers } = this.#parts;
+    const { gate, clock, timers } = this.#deps;
     const { deadline } = options;
     const callOptions = { namespace: request.namespace, deadline, isRead: isRead(request) };
     const waitUntil = Math.min(clock.now() + waitMsOf(request), deadline - 2 * loadPauseMs);
@@ -91,10 +91,11 @@ export class ImportedCache implements ClientCache {
       gate.relay({ kind: "item", request }, callOptions, (response) => {
         if (response === undefined) return this.#runLocally(request, options, respond);
         if (response instanceof CacheError) return respond({ ok: false, error: response });
-        if (response.kind !== "item") return respond({ ok: false, error: unexpected() });
+        if (response.kind !== "item")
+          return respond({ ok: false, error: unexpectedResponseError() });
         const { reply } = response;
         const isLoading = reply.kind === "get" && reply.status === "LOADING";
-        if (!isLoading || clock.now() >= waitUntil || options.isWanted?.() === false) {
+        if (!isLoading || clock.now() >= waitUntil || options.isAwaited?.() === false) {
           return respond({ ok: true, reply: this.#withShard(request, reply) });
         }
         timers.after(loadPauseMs, attempt);
@@ -104,7 +105,7 @@ export class ImportedCache implements ClientCache {
 
   /** The importer is unaware of shards, so its replies reveal no shard records. */
   #withShard(request: DataRequest, reply: DataReply): DataReply {
-    const map = this.#parts.map();
+    const map = this.#deps.map();
     const shard = shardOf(map, request);
     if (shard === undefined) return reply;
     const fence = { shard: shard.id, epoch: shard.epoch, mapVersion: map.mapVersion, sequence: 0 };
@@ -120,12 +121,12 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
     const isLocalOnly = gate.phaseOf(namespace) === undefined || invalidation.local === "gap";
     if (isLocalOnly) return service.invalidate(invalidation, respond);
     const isRelayed = gate.relays(namespace);
-    const ended = gate.beginWrite(namespace);
+    const endWrite = gate.beginWrite(namespace);
     service.invalidate(invalidation, (result) => {
-      ended();
+      endWrite();
       // Change tracking reports a flush like a loss of data, which must not reach the source.
       if (!isRelayed && result.ok && invalidation.wholeNamespace) {
-        return gate.note("flush", "", invalidation, () => respond(result));
+        return gate.storeMarker("flush", "", invalidation, () => respond(result));
       }
       // No item of the source server has tags.
       if (!isRelayed || !result.ok || tags.length > 0) return respond(result);
@@ -145,23 +146,25 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
  * Lists the source server's keys while it is authoritative. Its cursors are above the cluster's
  * own. A scan that spans the cutover restarts, so keys may repeat but none is missed.
  */
-export function importedKeys(keys: Pick<KeyScan, "scan">, parts: ImportedParts): typeof keys {
+export function importedKeys(keys: Pick<KeyScan, "scan">, deps: ImportedDeps): typeof keys {
   const local: KeyScan["scan"] = (request, deadline, respond) => {
     const cursor = request.cursor < cursorEnd ? request.cursor : 0;
     keys.scan({ ...request, cursor }, deadline, respond);
   };
   return {
     scan: (request, deadline, respond) => {
-      if (request.isImporter === true || !parts.gate.relays(request.namespace)) {
+      if (request.isImporter === true || !deps.gate.relays(request.namespace)) {
         return local(request, deadline, respond);
       }
       const options = { namespace: request.namespace, deadline, isRead: true };
-      parts.gate.relay(scanRequest(request), options, (response) => {
+      deps.gate.relay(scanRequest(request), options, (response) => {
         if (response === undefined) local(request, deadline, respond);
         else if (response instanceof CacheError) respond(response);
         else
           respond(
-            response.kind === "keys" ? scanned(request, response, parts.map()) : unexpected(),
+            response.kind === "keys"
+              ? toScannedKeys(request, response, deps.map())
+              : unexpectedResponseError(),
           );
       });
     },
@@ -175,18 +178,18 @@ function scanRequest(request: KeyScanRequest): RelayRequest {
   return { kind: "scan", cursor, count, pattern, type };
 }
 
-function scanned(
+function toScannedKeys(
   { prefix, includes }: KeyScanRequest,
-  response: Extract<Relayed, { kind: "keys" }>,
+  response: Extract<RelayedReply, { kind: "keys" }>,
   { shards, slotTable }: ShardMap,
 ): ScannedKeys {
-  const wanted = response.keys.filter((key) => {
+  const matching = response.keys.filter((key) => {
     const shard = shards[slotTable[slotOf(key)] ?? -1];
     const isIncluded = includes === undefined || (shard !== undefined && includes(shard.id));
     return isIncluded && (prefix.length === 0 || matchesGlob(globOf(prefix), key));
   });
   return {
-    entries: wanted.map((key) => ({ key, head: emptyBytes })),
+    entries: matching.map((key) => ({ key, head: emptyBytes })),
     cursor: response.cursor === 0 ? 0 : cursorEnd + response.cursor,
     isOfType: true,
   };
@@ -199,6 +202,6 @@ function globOf(prefix: Uint8Array): Uint8Array {
   return concatBytes([escaped, Uint8Array.of(star)]);
 }
 
-function unexpected(): CacheError {
+function unexpectedResponseError(): CacheError {
   return new CacheError("INTERNAL", "unexpected response from the importer");
 }

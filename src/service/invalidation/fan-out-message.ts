@@ -6,14 +6,14 @@ import {
   bits8,
   bytes,
   counter,
+  encodedAs,
+  enumOf,
   flag,
   list,
   message,
-  sentAs,
   struct,
   text,
   type ValueOf,
-  word,
 } from "../../base/shape.js";
 import type { CallMethod } from "../../driver/peer-calls.js";
 import { type InvalidateShardRequest, slotRange } from "../../model/data-request.js";
@@ -36,17 +36,17 @@ export type FanOutRequest = {
   readonly parts: readonly Pick<Shard, "epoch" | "slots">[];
 };
 
-const sentRequest = struct({
+const wireRequest = struct({
   namespace: text(),
   tags: list(text()),
   /** Bit 0 = soft. From cluster version 4, 1 = local. From 5, 2 = gap, 3 = skip, 4 = barrier. */
   flags: bits8,
-  wait: word(["PRIMARY", "IN_SYNC"]),
+  wait: enumOf(["PRIMARY", "IN_SYNC"]),
   parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
 });
 
 export const invalidateRequest = message(
-  sentAs<FanOutRequest, ValueOf<typeof sentRequest>>(sentRequest, {
+  encodedAs<FanOutRequest, ValueOf<typeof wireRequest>>(wireRequest, {
     to({ request: { namespace, tags, soft, wait, local }, maySkip, isBarrier, parts }) {
       const skips = maySkip ? 8 | (isBarrier ? 16 : 0) : 0;
       const flags = (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | skips;
@@ -108,7 +108,7 @@ const currentFormat: ResponseFormat = {
 
 export const invalidateResponse = message(
   list(
-    sentAs<ForwardResponse, Uint8Array>(bytes, {
+    encodedAs<ForwardResponse, Uint8Array>(bytes, {
       to: forwardResponse.encode,
       from: forwardResponse.decode,
     }),

@@ -9,11 +9,11 @@ import { skipTags, type TagProbe } from "../../driver/shard/tag-skipping.js";
 import { type NodeId, type ShardId, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard, SlotRange } from "../../model/shard-map.js";
-import { hashedTag, tagHomeOf, tagSkipsSince } from "../../model/tag-skips.js";
+import { hashedTag, tagLogSlotOf, tagSkipsSince } from "../../model/tag-skips.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import type { ExecuteOptions } from "../request-context.js";
-import { hasFailed, resendTimer } from "../resends.js";
+import { hasPrimaryFailed, resendTimer } from "../resends.js";
 import {
   type FanOutRequest,
   invalidateRequest,
@@ -22,22 +22,22 @@ import {
   responseFormats,
   type SharedRequest,
 } from "./fan-out-message.js";
-import { awaitedLinks, type ReachObserver } from "./reach.js";
+import { awaitedLinks, type DeliveryObserver } from "./reach.js";
 import { confirmedPart, partOf, type ReceiptPart } from "./receipt-part.js";
 
 /** Called with the result for the slots at an index of the request. */
 type OnResponse = (part: ReceiptPart, requested: SlotRange, at: number) => void;
 
-type Observer = Pick<ReachObserver, "concernsOthers" | "isDelivered">;
+type Observer = Pick<DeliveryObserver, "hasOtherRecipients" | "isDelivered">;
 
 const anyEpoch = 0;
 
 /** The timeout for one node's parts. Failed parts are retried individually. */
-const responseMs = 1000;
+const responseTimeoutMs = 1000;
 /**
  * The fraction of the caller's timeout that the node may use: a stuck shard must not hide others.
  */
-const servedShare = 0.9;
+const serveTimeFraction = 0.9;
 
 export class FanOut {
   readonly #node: DataNode;
@@ -51,7 +51,7 @@ export class FanOut {
     this.#observer = observer;
     for (const { method, encode } of responseFormats) {
       node.calls.serve(method, ({ payload, remaining, reply }) => {
-        const deadline = after(node.clock.now(), remaining * servedShare);
+        const deadline = after(node.clock.now(), remaining * serveTimeFraction);
         const request = invalidateRequest.decode(payload);
         const { mapVersion } = node.map();
         let pending = request.parts.length;
@@ -83,7 +83,7 @@ export class FanOut {
       results.push(part);
       // The shard was split in the meantime. The missing slots belong to another shard now ⚑.
       // ⚑ invalidate-both-halves
-      const rest = restOf(requested, part.slots);
+      const rest = remainingSlots(requested, part.slots);
       if (rest !== undefined) this.#route(request, rest, options, onResponse);
       else if (--pending === 0) done(results);
     };
@@ -111,14 +111,14 @@ export class FanOut {
   ): void {
     const { request, parts } = query;
     const { clock, calls, state } = this.#node;
-    const serveBy = earlier(deadline, after(clock.now(), responseMs));
+    const serveBy = earlier(deadline, after(clock.now(), responseTimeoutMs));
     const payload = invalidateRequest.encode(query);
     const { method, decode: read } = responseFormatOf(state.clusterVersion);
     const { mapVersion } = this.#node.map();
     const decode = (response: Uint8Array): PartResult[] => read(response, parts, mapVersion);
     const timer = resendTimer(this.#node, deadline);
     const isOverdue = (now: Instant): boolean =>
-      timer.isOverdue?.(now) === true || parts.some((shard) => hasFailed(this.#node, shard));
+      timer.isOverdue?.(now) === true || parts.some((shard) => hasPrimaryFailed(this.#node, shard));
     let isConcluded = false;
     const conclude = (outcome: CallOutcome<readonly PartResult[]>): void => {
       if (isConcluded) return;
@@ -160,7 +160,7 @@ export class FanOut {
     const now = node.clock.now();
     const map = node.map();
     const mayStart = now < deadline && !this.#isStopped;
-    const concernsOthers = this.#observer.concernsOthers(request, now);
+    const concernsOthers = this.#observer.hasOtherRecipients(request, now);
     const isDelivered = (shard: ShardId, achieved: number): boolean =>
       !concernsOthers && this.#observer.isDelivered(shard, achieved, now);
     const log = (slots: SlotRange, epoch: number, tags: readonly string[], at: number): void => {
@@ -193,9 +193,9 @@ export class FanOut {
     const probe = mayStart && maySkip ? this.#probeOf(request, isBarrier, now) : undefined;
     parts.forEach(({ epoch, slots }, at) => {
       const driver = node.shard(map.slotTable[slots.lo] as ShardId);
-      const held = probe && driver && skipTags(driver, epoch, probe);
-      if (driver?.record === undefined || held?.length !== 0) {
-        log(slots, epoch, held ?? request.tags, at);
+      const presentTags = probe && driver && skipTags(driver, epoch, probe);
+      if (driver?.record === undefined || presentTags?.length !== 0) {
+        log(slots, epoch, presentTags ?? request.tags, at);
         return;
       }
       // The filter's base would cover the tags, but clients also use a receipt as a read barrier.
@@ -219,16 +219,16 @@ export class FanOut {
     if (tags.length === 0 || id === undefined) return undefined;
     // A skip is a read: without a lease, a successor may have stored the tag.
     // ⚑ skip-needs-lease
-    if (this.#node.leased(now, 0) === undefined) return undefined;
+    if (this.#node.leasedShards(now, 0) === undefined) return undefined;
     const scope = { namespace, isLocal: Boolean(local), region: undefined };
     // Only a record makes a link confirm the shard's earlier invalidations.
     // ⚑ barrier-logs-for-links
     if (isBarrier && awaitedLinks(this.#node, scope).length > 0) return undefined;
-    return { id, home: tagHomeOf(namespace), tags: tags.map(hashedTag), isBarrier, now };
+    return { id, home: tagLogSlotOf(namespace), tags: tags.map(hashedTag), isBarrier, now };
   }
 }
 
 /** The requested slots that the responding shard does not own. */
-function restOf(requested: SlotRange, reached: SlotRange): SlotRange | undefined {
-  return reached.hi >= requested.hi ? undefined : { lo: slot(reached.hi + 1), hi: requested.hi };
+function remainingSlots(requested: SlotRange, covered: SlotRange): SlotRange | undefined {
+  return covered.hi >= requested.hi ? undefined : { lo: slot(covered.hi + 1), hi: requested.hi };
 }

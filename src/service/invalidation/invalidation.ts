@@ -15,7 +15,7 @@ import type { DataNode } from "../data-node.js";
 import { OneSlots } from "../one-slots.js";
 import { FanOut } from "./fan-out.js";
 import { PeerPolls } from "./peer-polls.js";
-import { ReachObserver } from "./reach.js";
+import { DeliveryObserver } from "./reach.js";
 import { partOf, type ReceiptPart } from "./receipt-part.js";
 import { appliedMsOf, Receipts } from "./receipts.js";
 import { Rounds } from "./rounds.js";
@@ -54,24 +54,24 @@ export type InvalidationReceipt = {
 };
 
 /** An incomplete invalidation returns a receipt. An invalid request returns an error. */
-export type Invalidated =
+export type InvalidationResult =
   | { readonly ok: true; readonly receipt: InvalidationReceipt }
   | { readonly ok: false; readonly error: CacheError };
 
 /** How long an invalidation is tracked for tracing when no caller waits for it. */
 const traceMs = 10_000;
 /** Milliseconds of the caller's time that are reserved for the response. */
-const responseMs = 50;
+const responseReserveMs = 50;
 
 export class InvalidationService {
   readonly #node: DataNode;
   readonly #cache: CacheService;
   readonly #fanOut: FanOut;
-  readonly #rounds: Rounds<Invalidation, Invalidated>;
+  readonly #rounds: Rounds<Invalidation, InvalidationResult>;
   /**
    * Invalidations that wait for more than the in-sync replicas, which must not delay the others.
    */
-  readonly #slowRounds: Rounds<Invalidation, Invalidated>;
+  readonly #slowRounds: Rounds<Invalidation, InvalidationResult>;
   #isStopped = false;
   readonly #slots: OneSlots;
   /** The near caches that subscribe to this node's shards. */
@@ -86,7 +86,7 @@ export class InvalidationService {
     this.#slots = new OneSlots(() => node.state.namespaces);
     this.subscriptions = new Subscriptions(node);
     this.polls = new PeerPolls(node);
-    const observer = new ReachObserver(node, this.subscriptions);
+    const observer = new DeliveryObserver(node, this.subscriptions);
     this.#fanOut = new FanOut(node, cache, observer);
     this.receipts = new Receipts(node, observer);
     this.#rounds = new Rounds(node.timers, (round, respond) => this.#run(round, respond));
@@ -99,7 +99,7 @@ export class InvalidationService {
   }
 
   /** Invalidates the targets. Calls `respond` once, by the deadline at the latest. */
-  invalidate(invalidation: Invalidation, respond: (result: Invalidated) => void): void {
+  invalidate(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
     const { trace } = invalidation;
     this.#begin(
       invalidation,
@@ -111,18 +111,23 @@ export class InvalidationService {
   #withTraceLog(
     trace: TraceContext,
     { namespace, keys, tags }: Invalidation,
-    respond: (result: Invalidated) => void,
-  ): (result: Invalidated) => void {
+    respond: (result: InvalidationResult) => void,
+  ): (result: InvalidationResult) => void {
     const startedAt = this.#node.clock.now();
     return (result) => {
-      const about = { operation: "invalidate", namespace, keys: keys.length, tags: tags.length };
+      const requestFields = {
+        operation: "invalidate",
+        namespace,
+        keys: keys.length,
+        tags: tags.length,
+      };
       const failed = result.ok ? result.receipt.parts.find((part) => part.error) : result;
-      this.#node.traced.log({ trace, begun: startedAt, error: failed?.error, about });
+      this.#node.traced.log({ trace, startedAt, error: failed?.error, requestFields });
       respond(result);
     };
   }
 
-  #begin(invalidation: Invalidation, respond: (result: Invalidated) => void): void {
+  #begin(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
     const problem = problemOf(invalidation);
     if (problem !== undefined) {
       respond({ ok: false, error: new CacheError(problem.code, problem.message) });
@@ -133,16 +138,16 @@ export class InvalidationService {
     }
   }
 
-  #run(invalidation: Invalidation, respond: (result: Invalidated) => void): void {
+  #run(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
     const { namespace, keys, tags, soft, deadline } = invalidation;
     const startedAt = this.#node.clock.now();
     const { shards } = this.#node.map();
-    const waits = waitsBeyondInSync(invalidation);
+    const isAwaited = waitsBeyondInSync(invalidation);
     const finish = (parts: readonly ReceiptPart[]): void => {
-      if (waits || parts.some(({ isDelivered }) => !isDelivered)) {
+      if (isAwaited || parts.some(({ isDelivered }) => !isDelivered)) {
         this.#finish(invalidation, startedAt, parts, respond);
       } else {
-        const id = this.receipts.addDelivered({ namespace, began: startedAt, parts }, shards);
+        const id = this.receipts.addDelivered({ namespace, startedAt, parts }, shards);
         respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
       }
     };
@@ -153,7 +158,7 @@ export class InvalidationService {
       const wait = invalidation.wait === "PRIMARY" ? "PRIMARY" : "IN_SYNC";
       const scope = this.#scope(invalidation);
       const request = { kind: "invalidate", namespace, tags, wait, soft, ...scope } as const;
-      this.#fanOut.execute(request, { deadline, isBarrier: waits }, finish);
+      this.#fanOut.execute(request, { deadline, isBarrier: isAwaited }, finish);
     }
   }
 
@@ -162,8 +167,8 @@ export class InvalidationService {
     const options = { deadline, mayForward: true, epoch: 0 };
     const scope = this.#scope(invalidation);
     const parts: ReceiptPart[] = [];
-    for (const named of keys) {
-      const key = this.#slots.stored(namespace, named);
+    for (const clientKey of keys) {
+      const key = this.#slots.storedKey(namespace, clientKey);
       const request = { kind: "delete", namespace, key, soft, ...scope } as const;
       this.#cache.execute(request, options, (executed) => {
         parts.push(partOf(this.#node.map(), slotsOfKey(key), executed));
@@ -177,9 +182,9 @@ export class InvalidationService {
    */
   #finish(
     invalidation: Invalidation,
-    began: Instant,
+    startedAt: Instant,
     parts: readonly ReceiptPart[],
-    respond: (result: Invalidated) => void,
+    respond: (result: InvalidationResult) => void,
   ): void {
     // One shard's refusal says nothing about other shards, which may have applied the invalidation.
     const errors = parts.flatMap(({ error }) => error ?? []);
@@ -188,31 +193,31 @@ export class InvalidationService {
       errors.find(({ outcome }) => outcome === "indeterminate") ??
       errors.find(({ code }) => code !== "UNKNOWN_NAMESPACE") ??
       errors[0];
-    const reached = parts.filter((part) => part.error === undefined);
-    if (failed !== undefined && reached.length === 0) {
+    const applied = parts.filter((part) => part.error === undefined);
+    if (failed !== undefined && applied.length === 0) {
       respond({ ok: false, error: failed });
       return;
     }
     const { namespace, wait, deadline } = invalidation;
-    const waits = waitsBeyondInSync(invalidation);
+    const isAwaited = waitsBeyondInSync(invalidation);
     const region = wait === "REGION" ? this.#regionOf(invalidation) : undefined;
-    const until = after(waits ? deadline : began, waits ? -responseMs : traceMs);
+    const until = after(isAwaited ? deadline : startedAt, isAwaited ? -responseReserveMs : traceMs);
     const isKeysOnly = invalidation.tags.length === 0 && !invalidation.wholeNamespace;
     const details = {
       namespace,
       isKeysOnly,
       isLocal: Boolean(invalidation.local),
-      began,
-      parts: reached,
+      startedAt,
+      parts: applied,
       region,
     };
-    const tracked = { ...details, isAwaited: waits, deadline: until };
-    const id = this.receipts.follow(tracked, (receiptId, missing, trace) => {
-      if (!waits) return;
+    const tracked = { ...details, isAwaited, deadline: until };
+    const id = this.receipts.track(tracked, (receiptId, missing, trace) => {
+      if (!isAwaited) return;
       const confirmed = parts.map((part) => withMissing(part, missing.get(part.shard)));
       respond({ ok: true, receipt: receiptOf(receiptId, confirmed, appliedMsOf(trace)) });
     });
-    if (!waits) respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
+    if (!isAwaited) respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
   }
 
   /** Prefers the caller's region, since the caller may be connected to a node in another one. */

@@ -21,7 +21,7 @@ import type { DataNode } from "../data-node.js";
 import { ShardReader, type ShardUpdate } from "./shard-updates.js";
 import { type Notification, type ReadPosition, Subscription } from "./subscription.js";
 
-const named = { namespace: text(), sequence: counter<Sequence>() };
+const eventFields = { namespace: text(), sequence: counter<Sequence>() };
 
 /** The events of one shard in a response. */
 const shardUpdate = struct({
@@ -30,9 +30,9 @@ const shardUpdate = struct({
   sequence: counter<Sequence>(),
   events: list(
     union({
-      key: struct({ ...named, key: bytes }),
-      tag: struct({ ...named, tag: text() }),
-      namespace: struct(named),
+      key: struct({ ...eventFields, key: bytes }),
+      tag: struct({ ...eventFields, tag: text() }),
+      namespace: struct(eventFields),
       lost: struct({ after: counter<Sequence>(), sequence: counter<Sequence>() }),
     }),
   ),
@@ -40,7 +40,7 @@ const shardUpdate = struct({
   slots: optional(slotRange),
   ended: flag,
 });
-export type SentUpdate = ValueOf<typeof shardUpdate>;
+export type PolledUpdate = ValueOf<typeof shardUpdate>;
 
 const pollRequest = message(
   list(
@@ -55,13 +55,13 @@ export type Poll = {
   readonly isLong: boolean;
 };
 
-type Respond = (updates: readonly SentUpdate[]) => void;
+type Respond = (updates: readonly PolledUpdate[]) => void;
 type HeldPoll = Pick<Poll, "positions"> & { readonly until: Instant; readonly respond: Respond };
 
 const timeoutMs = 1000;
 const holdMs = 500;
 /** The cluster versions that introduced polls and long polls. */
-const since = { poll: 2, longPoll: 4 };
+const minVersions = { poll: 2, longPoll: 4 };
 
 export class PeerPolls {
   readonly #node: DataNode;
@@ -87,17 +87,17 @@ export class PeerPolls {
   }
 
   get hasLongPolls(): boolean {
-    return this.#node.state.clusterVersion >= since.longPoll;
+    return this.#node.state.clusterVersion >= minVersions.longPoll;
   }
 
   /**
    * Polls a node, which may be this one. The response omits the shards that it does not serve.
    * `done` is called once, with undefined if there was no response.
    */
-  send(to: NodeId, poll: Poll, done: (updates: readonly SentUpdate[] | undefined) => void): void {
+  send(to: NodeId, poll: Poll, done: (updates: readonly PolledUpdate[] | undefined) => void): void {
     const { self, calls, clock, state } = this.#node;
     if (to === self) this.#serve(to, poll, done);
-    else if (state.clusterVersion < since.poll) done(undefined);
+    else if (state.clusterVersion < minVersions.poll) done(undefined);
     else {
       const payload = pollRequest.encode(poll.positions);
       const deadline = after(clock.now(), timeoutMs + (poll.isLong ? holdMs : 0));

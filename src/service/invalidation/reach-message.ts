@@ -16,8 +16,8 @@ import {
 import type { Sequence, ShardId } from "../../model/ids.js";
 
 /** A node or near cache, and the milliseconds until it confirmed; undefined means not in time. */
-export const reached = struct({ name: text(), ms: optional(counter()) });
-export type Reached = ValueOf<typeof reached>;
+export const deliveryAck = struct({ name: text(), ms: optional(counter()) });
+export type DeliveryAck = ValueOf<typeof deliveryAck>;
 
 /** Asks a primary which replicas have its shards' records up to these sequences. */
 const requestShape = struct({
@@ -29,14 +29,14 @@ const requestShape = struct({
   /** The invalidated namespace; empty means unknown. */
   namespace: omittable(since(3, text(), ""), ""),
 });
-export type ReachRequest = ValueOf<typeof requestShape> & {
+export type DeliveryRequest = ValueOf<typeof requestShape> & {
   /** Whether no tag and no whole namespace was invalidated. Sent from cluster version 4. */
   readonly isKeysOnly?: boolean;
   /** Whether it was withheld from linked clusters. Sent from cluster version 4. */
   readonly isLocal?: boolean;
 };
-export type InvalidationScope = Pick<ReachRequest, "namespace" | "isKeysOnly">;
-export const reachRequest = message(requestShape);
+export type InvalidationScope = Pick<DeliveryRequest, "namespace" | "isKeysOnly">;
+export const deliveryRequest = message(requestShape);
 /** Older formats begin with the position count, which is never 0. */
 const newestRequest = message(
   requestShape,
@@ -45,28 +45,28 @@ const newestRequest = message(
 );
 
 /** @param clusterVersion selects a format that all nodes can read */
-export function encodeRequest(request: ReachRequest, clusterVersion: number): Uint8Array {
-  const bytes = (clusterVersion < 3 ? reachRequest : newestRequest).encode(request);
+export function encodeRequest(request: DeliveryRequest, clusterVersion: number): Uint8Array {
+  const bytes = (clusterVersion < 3 ? deliveryRequest : newestRequest).encode(request);
   const flags = (request.isKeysOnly ? 1 : 0) | (request.isLocal ? 2 : 0);
   if (clusterVersion < 4 || flags === 0) return bytes;
   // A second leading 0 announces the flags.
   return concatBytes([Uint8Array.of(0, 0, flags), bytes]);
 }
 
-export function decodeRequest(bytes: Uint8Array): ReachRequest {
+export function decodeRequest(bytes: Uint8Array): DeliveryRequest {
   if (bytes[0] === 0 && bytes[1] === 0) {
     const [, , flags = 0] = bytes;
     const scope = { isKeysOnly: (flags & 1) !== 0, isLocal: (flags & 2) !== 0 };
     return { ...scope, ...newestRequest.decode(bytes.subarray(3)) };
   }
-  return (bytes[0] === 0 ? newestRequest : reachRequest).decode(bytes);
+  return (bytes[0] === 0 ? newestRequest : deliveryRequest).decode(bytes);
 }
 
 /** A primary's response, once all have confirmed, or at the deadline. */
 const responseShape = struct({
   /** The requested shards that it serves. */
-  shards: list(struct({ shard: counter<ShardId>(), copies: list(reached) })),
-  nearCaches: list(reached),
+  shards: list(struct({ shard: counter<ShardId>(), copies: list(deliveryAck) })),
+  nearCaches: list(deliveryAck),
 });
-export type Reach = ValueOf<typeof responseShape>;
-export const reachResponse = message(responseShape);
+export type DeliveryReport = ValueOf<typeof responseShape>;
+export const deliveryResponse = message(responseShape);

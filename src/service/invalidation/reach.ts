@@ -9,9 +9,14 @@ import { followersOf, hasMember, type Member, sameMember } from "../../model/sha
 import type { DataNode } from "../data-node.js";
 import type { LinkProgress } from "../link/link-progress.js";
 import type { SharedRequest } from "./fan-out-message.js";
-import { decodeRequest, type Reach, type ReachRequest, reachResponse } from "./reach-message.js";
-import { lapseMs } from "./subscription.js";
-import type { Listener, Subscriptions } from "./subscriptions.js";
+import {
+  type DeliveryReport,
+  type DeliveryRequest,
+  decodeRequest,
+  deliveryResponse,
+} from "./reach-message.js";
+import { nearExpiryMs } from "./subscription.js";
+import type { NearCacheListener, Subscriptions } from "./subscriptions.js";
 
 type Replica = { readonly member: Member; ms: number | undefined };
 type ObservedShard = {
@@ -21,18 +26,18 @@ type ObservedShard = {
   readonly copies: readonly Replica[];
   readonly links: readonly { readonly name: string; ms: number | undefined }[];
 };
-type Near = { readonly listener: Listener; ms: number | undefined };
+type NearCacheAck = { readonly listener: NearCacheListener; ms: number | undefined };
 
 /** The maximum number of pending requests. Further ones get a partial result immediately. */
-const openMax = 1024;
+const pendingMax = 1024;
 /** The fraction of the caller's timeout that this node may use. */
 const waitShare = 0.8;
 
 /** Reports on the shards that this node serves. */
-export class ReachObserver {
+export class DeliveryObserver {
   readonly #node: DataNode;
   readonly #subscriptions: Subscriptions;
-  readonly #open = new Set<Observation>();
+  readonly #pending = new Set<Observation>();
 
   constructor(node: DataNode, subscriptions: Subscriptions) {
     this.#node = node;
@@ -40,34 +45,39 @@ export class ReachObserver {
     node.calls.serve("reach", ({ payload, remaining, reply }) => {
       const deadline = after(node.clock.now(), remaining * waitShare);
       const request = decodeRequest(payload);
-      this.observe(request, deadline, (reach) => reply(reachResponse.encode(reach)));
+      this.observe(request, deadline, (report) => reply(deliveryResponse.encode(report)));
     });
     // Requests without a waiting caller need no exact times.
     node.onProgress(() => this.#check(({ isAwaited }) => isAwaited, false));
     subscriptions.links.onReport(() => this.#check(({ isAwaited }) => isAwaited, false));
-    const isWaiting = () => this.#open.size > 0;
+    const isWaiting = () => this.#pending.size > 0;
     node.onTick(() => this.#check(() => true, false), isWaiting);
     node.onStop(() => this.#check(() => true, true));
   }
 
   /** Calls `done` once all have confirmed, or at the deadline. */
-  observe(request: ReachRequest, deadline: Instant, done: (reach: Reach) => void): void {
+  observe(
+    request: DeliveryRequest,
+    deadline: Instant,
+    done: (report: DeliveryReport) => void,
+  ): void {
     const listeners = request.region === undefined ? this.#listeners(request) : [];
     const observation = new Observation(this.#node, this.#subscriptions.links, request, {
       deadline,
       done,
     });
     observation.subscribe(listeners, () => {
-      if (this.#open.has(observation) && observation.check(false)) this.#open.delete(observation);
+      if (this.#pending.has(observation) && observation.check(false))
+        this.#pending.delete(observation);
     });
-    if (!observation.check(this.#open.size >= openMax)) this.#open.add(observation);
+    if (!observation.check(this.#pending.size >= pendingMax)) this.#pending.add(observation);
   }
 
   /** Whether {@link observe} might report a near cache, a link or a fenced node. */
-  concernsOthers({ namespace, local = false }: SharedRequest, now: Instant): boolean {
+  hasOtherRecipients({ namespace, local = false }: SharedRequest, now: Instant): boolean {
     const scope = { namespace, isKeysOnly: false, isLocal: local !== false, region: undefined };
     return (
-      this.#subscriptions.audience(now, scope).length > 0 ||
+      this.#subscriptions.awaitedListeners(now, scope).length > 0 ||
       awaitedLinks(this.#node, scope).length > 0 ||
       [...this.#node.state.nodes.values()].some(({ state }) => state === "FENCED")
     );
@@ -82,22 +92,22 @@ export class ReachObserver {
     if (followersOf(record).length > 0) return false;
     const replicas = 1 + record.backups.length;
     // ⚑ delivered-to-all-replicas
-    return achieved === replicas && after(predecessorGoneAt, lapseMs) <= now;
+    return achieved === replicas && after(predecessorGoneAt, nearExpiryMs) <= now;
   }
 
-  #check(filter: (open: Observation) => boolean, isFinal: boolean): void {
-    for (const open of this.#open) {
-      if (filter(open) && open.check(isFinal)) this.#open.delete(open);
+  #check(filter: (pending: Observation) => boolean, isFinal: boolean): void {
+    for (const pending of this.#pending) {
+      if (filter(pending) && pending.check(isFinal)) this.#pending.delete(pending);
     }
   }
 
   /** This node's near caches, and those that may still trust a former primary. */
-  #listeners({ positions, ...scope }: ReachRequest): Listener[] {
+  #listeners({ positions, ...scope }: DeliveryRequest): NearCacheListener[] {
     const now = this.#node.clock.now();
-    const listeners = this.#subscriptions.audience(now, scope);
+    const listeners = this.#subscriptions.awaitedListeners(now, scope);
     for (const { shard } of positions) {
       const driver = this.#node.shard(shard);
-      const lapsesAt = driver && after(driver.predecessorGoneAt, lapseMs);
+      const lapsesAt = driver && after(driver.predecessorGoneAt, nearExpiryMs);
       // ⚑ former-near-caches-awaited
       if (lapsesAt === undefined || lapsesAt <= now) continue;
       listeners.push({ name: `near caches of shard ${shard}'s former primary`, lapsesAt });
@@ -115,31 +125,34 @@ class Observation {
   readonly #shards: readonly ObservedShard[];
   /** Whether all replicas are awaited, including partitioned ones. */
   readonly #awaitsAll: boolean;
-  #near: readonly Near[] = [];
-  readonly #end: { readonly deadline: Instant; readonly done: (reach: Reach) => void };
+  #nearCaches: readonly NearCacheAck[] = [];
+  readonly #completion: {
+    readonly deadline: Instant;
+    readonly done: (report: DeliveryReport) => void;
+  };
 
   constructor(
     node: DataNode,
     links: LinkProgress,
-    request: ReachRequest,
-    end: { readonly deadline: Instant; readonly done: (reach: Reach) => void },
+    request: DeliveryRequest,
+    completion: { readonly deadline: Instant; readonly done: (report: DeliveryReport) => void },
   ) {
     this.isAwaited = request.isAwaited;
     this.#node = node;
     this.#links = links;
     this.#namespace = request.namespace ?? "";
     this.#startedAt = node.clock.now();
-    this.#end = end;
+    this.#completion = completion;
     const includesAll = request.region === undefined || isPartitioned(node, request.region);
     this.#awaitsAll = includesAll && mayServeStale(node, request.namespace);
     this.#shards = observedShardsOf(node, request, this.#awaitsAll);
   }
 
   /** Also waits for near caches. Calls `onChange` whenever one confirms. */
-  subscribe(listeners: readonly Listener[], onChange: () => void): void {
-    this.#near = listeners.map((listener) => ({ listener, ms: undefined }));
-    for (const near of this.#near) {
-      near.listener.whenReached?.(() => {
+  subscribe(listeners: readonly NearCacheListener[], onChange: () => void): void {
+    this.#nearCaches = listeners.map((listener) => ({ listener, ms: undefined }));
+    for (const near of this.#nearCaches) {
+      near.listener.whenApplied?.(() => {
         near.ms ??= this.#elapsed();
         onChange();
       }, this.isAwaited);
@@ -149,27 +162,27 @@ class Observation {
   /** Checks for confirmations. If none is missing or time is up, calls `done` and returns true. */
   check(isFinal: boolean): boolean {
     const now = this.#node.clock.now();
-    let open = 0;
+    let pending = 0;
     for (const observed of this.#shards) {
       // Another node serves the shard now, or none does.
       if (!observed.driver.mayServe()) continue;
       for (const replica of observed.copies) {
         if (replica.ms === undefined && hasApplied(this.#node, observed, replica.member))
           replica.ms = this.#elapsed();
-        if (replica.ms === undefined && !this.#isExempt(replica.member)) open++;
+        if (replica.ms === undefined && !this.#isExempt(replica.member)) pending++;
       }
-      open += this.#openLinks(observed);
+      pending += this.#countPendingLinks(observed);
     }
-    for (const near of this.#near) {
+    for (const near of this.#nearCaches) {
       if (now >= near.listener.lapsesAt) near.ms ??= this.#elapsed();
-      if (near.ms === undefined) open++;
+      if (near.ms === undefined) pending++;
     }
-    if (open > 0 && !isFinal && now < this.#end.deadline) return false;
-    this.#end.done(this.#reach());
+    if (pending > 0 && !isFinal && now < this.#completion.deadline) return false;
+    this.#completion.done(this.#buildReport());
     return true;
   }
 
-  #openLinks({ driver, sequence, links }: ObservedShard): number {
+  #countPendingLinks({ driver, sequence, links }: ObservedShard): number {
     for (const link of links) {
       if (this.#links.hasDelivered(link.name, this.#namespace, driver, sequence)) {
         link.ms ??= this.#elapsed();
@@ -194,7 +207,7 @@ class Observation {
     return Math.ceil(this.#node.clock.now() - this.#startedAt);
   }
 
-  #reach(): Reach {
+  #buildReport(): DeliveryReport {
     const shards = this.#shards
       .filter(({ driver }) => driver.mayServe())
       .map(({ shard, copies, links }) => ({
@@ -206,7 +219,7 @@ class Observation {
           ...links.map(({ name, ms }) => ({ name: `link ${name}`, ms })),
         ],
       }));
-    const nearCaches = this.#near.map(({ listener, ms }) => ({ name: listener.name, ms }));
+    const nearCaches = this.#nearCaches.map(({ listener, ms }) => ({ name: listener.name, ms }));
     return { shards, nearCaches };
   }
 }
@@ -231,19 +244,19 @@ function mayServeStale({ state }: DataNode, namespace = ""): boolean {
 /** The links that must confirm, whether or not their workers are running. */
 export function awaitedLinks(
   { state }: DataNode,
-  request: Pick<ReachRequest, "namespace" | "isLocal" | "region">,
+  request: Pick<DeliveryRequest, "namespace" | "isLocal" | "region">,
 ): string[] {
   const { link = "none" } = state.namespaces.get(request.namespace ?? "")?.config ?? {};
   if (link === "none" || request.isLocal) return [];
   const all = linksOf(state.settings);
   // ⚑ link-region-awaits-self
-  const own = all.filter((name) => name === selfLink);
-  return request.region === undefined ? all : own;
+  const selfLinks = all.filter((name) => name === selfLink);
+  return request.region === undefined ? all : selfLinks;
 }
 
 function observedShardsOf(
   node: DataNode,
-  request: ReachRequest,
+  request: DeliveryRequest,
   awaitsAll: boolean,
 ): ObservedShard[] {
   const { positions, region } = request;

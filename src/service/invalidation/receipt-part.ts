@@ -1,6 +1,6 @@
 // The result of an invalidation in one shard.
 
-import type { Executed } from "../../driver/shard/shard-call.js";
+import type { ShardResult } from "../../driver/shard/shard-call.js";
 import type { CacheError } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";
 import type { Shard, ShardMap, SlotRange } from "../../model/shard-map.js";
@@ -32,7 +32,7 @@ export function confirmedPart(
 }
 
 /** The part for the result of a delete or invalidation of these slots. */
-export function partOf(map: ShardMap, slots: SlotRange, executed: Executed): ReceiptPart {
+export function partOf(map: ShardMap, slots: SlotRange, executed: ShardResult): ReceiptPart {
   if (!executed.ok) {
     const shard = (map.slotTable[slots.lo] ?? 0) as ShardId;
     const { error } = executed;
@@ -40,6 +40,6 @@ export function partOf(map: ShardMap, slots: SlotRange, executed: Executed): Rec
   }
   const { reply } = executed;
   const { shard: id, epoch, sequence } = reply.fence;
-  const reached = { id, epoch, slots: reply.kind === "invalidate" ? reply.slots : slots };
-  return confirmedPart(reached, sequence, "achieved" in reply ? reply.achieved : 1, false);
+  const target = { id, epoch, slots: reply.kind === "invalidate" ? reply.slots : slots };
+  return confirmedPart(target, sequence, "achieved" in reply ? reply.achieved : 1, false);
 }

@@ -2,23 +2,23 @@
 // that operators can check on any node whether a purge is complete.
 
 import { counter, list, message, optional, struct, text, type ValueOf } from "../../base/shape.js";
-import { after, earlier, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import { isNodeId, type NodeId, type ShardId, sequence } from "../../model/ids.js";
 import {
-  isReplaced,
+  isShardIdReused,
   isWithin,
   lastRenumbering,
   type ShardMap,
   type SlotRange,
 } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
-import type { ReachObserver } from "./reach.js";
+import type { DeliveryObserver } from "./reach.js";
 import {
+  type DeliveryAck,
+  type DeliveryReport,
+  deliveryAck,
+  deliveryResponse,
   encodeRequest,
-  type Reach,
-  type Reached,
-  reached,
-  reachResponse,
 } from "./reach-message.js";
 
 /** One shard's part of an invalidation. */
@@ -26,7 +26,7 @@ const tracedPart = struct({
   shard: counter<ShardId>(),
   epoch: counter(),
   sequence: counter(),
-  copies: list(reached),
+  copies: list(deliveryAck),
 });
 export type TracedPart = ValueOf<typeof tracedPart>;
 
@@ -34,7 +34,7 @@ const trace = struct({
   namespace: text(),
   ageMs: counter(),
   parts: list(tracedPart),
-  nearCaches: list(reached),
+  nearCaches: list(deliveryAck),
 });
 export type Trace = ValueOf<typeof trace>;
 
@@ -48,7 +48,7 @@ export type TrackedInvalidation = {
   readonly namespace: string;
   readonly isKeysOnly: boolean;
   readonly isLocal: boolean;
-  readonly began: Instant;
+  readonly startedAt: Instant;
   readonly parts: readonly (Pick<TracedPart, "shard" | "epoch" | "sequence"> & {
     readonly slots: SlotRange;
   })[];
@@ -78,12 +78,12 @@ const retryMs = 100;
 
 export class Receipts {
   readonly #node: DataNode;
-  readonly #observer: ReachObserver;
+  readonly #observer: DeliveryObserver;
   readonly #receipts = new Map<string, Pick<Receipt, "trace">>();
-  readonly #open = new Set<Receipt>();
+  readonly #pending = new Set<Receipt>();
   #count = 0;
 
-  constructor(node: DataNode, observer: ReachObserver) {
+  constructor(node: DataNode, observer: DeliveryObserver) {
     this.#node = node;
     this.#observer = observer;
     node.calls.serve("receipt", ({ payload, reply }) => {
@@ -91,8 +91,8 @@ export class Receipts {
       reply(traceResponse.encode(trace));
     });
     node.onTick((now) => {
-      for (const receipt of this.#open) this.#check(receipt, now);
-      return this.#open.size > 0 && "again";
+      for (const receipt of this.#pending) this.#check(receipt, now);
+      return this.#pending.size > 0 && "again";
     });
   }
 
@@ -100,15 +100,15 @@ export class Receipts {
    * Records and tracks an invalidation, and returns its id. Calls `done` once, with the replicas
    * and near caches of each shard that did not confirm by the deadline.
    */
-  follow(tracked: TrackedInvalidation, done: ReceiptListener): string {
+  track(tracked: TrackedInvalidation, done: ReceiptListener): string {
     const id = this.#nextId();
     const receipt = new Receipt(id, tracked, done);
     this.#store(id, receipt);
     // ⚑ callers-before-traces
-    if (this.#open.size >= trackedMax && tracked.isAwaited) this.#evictTrace(tracked.began);
-    if (this.#open.size >= trackedMax) receipt.end(tracked.began);
+    if (this.#pending.size >= trackedMax && tracked.isAwaited) this.#evictTrace(tracked.startedAt);
+    if (this.#pending.size >= trackedMax) receipt.end(tracked.startedAt);
     else {
-      this.#open.add(receipt);
+      this.#pending.add(receipt);
       this.#check(receipt, this.#node.clock.now());
     }
     return id;
@@ -163,9 +163,9 @@ export class Receipts {
 
   /** Stops tracking one invalidation without a waiting caller, to make room for another. */
   #evictTrace(now: Instant): void {
-    for (const receipt of this.#open) {
+    for (const receipt of this.#pending) {
       if (receipt.tracked.isAwaited) continue;
-      this.#open.delete(receipt);
+      this.#pending.delete(receipt);
       receipt.end(now);
       return;
     }
@@ -174,11 +174,11 @@ export class Receipts {
   /** Queries the primaries for missing parts, and ends receipts that are complete or timed out. */
   #check(receipt: Receipt, now: Instant): void {
     // A response may arrive after the receipt has finished.
-    if (!this.#open.has(receipt)) return;
+    if (!this.#pending.has(receipt)) return;
     // ⚑ receipt-follows-splits
     receipt.followSplits(this.#node.map(), now);
     if (receipt.isComplete || now >= receipt.tracked.deadline) {
-      this.#open.delete(receipt);
+      this.#pending.delete(receipt);
       receipt.end(now);
       return;
     }
@@ -210,9 +210,9 @@ export class Receipts {
       isLocal,
     };
     receipt.inFlight++;
-    const onResponse = (reach: Reach | undefined): void => {
+    const onResponse = (report: DeliveryReport | undefined): void => {
       receipt.inFlight--;
-      if (reach !== undefined) receipt.addReach(to, reach, requestedAt);
+      if (report !== undefined) receipt.addReport(to, report, requestedAt);
       this.#check(receipt, clock.now());
     };
     if (to === self) {
@@ -220,14 +220,20 @@ export class Receipts {
       return;
     }
     const payload = encodeRequest(request, this.#node.state.clusterVersion);
-    const call = { to, method: "reach", payload, deadline, decode: reachResponse.decode } as const;
+    const call = {
+      to,
+      method: "reach",
+      payload,
+      deadline,
+      decode: deliveryResponse.decode,
+    } as const;
     calls.call(call, (outcome) =>
       onResponse(outcome.kind === "answered" ? outcome.answer : undefined),
     );
   }
 }
 
-type Delivered = Pick<TrackedInvalidation, "namespace" | "began" | "parts">;
+type Delivered = Pick<TrackedInvalidation, "namespace" | "startedAt" | "parts">;
 
 /** Holds one number per shard, and builds the trace on demand: few traces are ever read. */
 class DeliveredReceipt {
@@ -237,10 +243,14 @@ class DeliveredReceipt {
   readonly #shards: ShardMap["shards"];
   readonly #sequences: number[];
 
-  constructor({ namespace, began, parts }: Delivered, shards: ShardMap["shards"], now: Instant) {
+  constructor(
+    { namespace, startedAt, parts }: Delivered,
+    shards: ShardMap["shards"],
+    now: Instant,
+  ) {
     this.#namespace = namespace;
-    this.#startedAt = began;
-    this.#tookMs = Math.ceil(now - began);
+    this.#startedAt = startedAt;
+    this.#tookMs = Math.ceil(now - startedAt);
     this.#shards = shards;
     this.#sequences = new Array(shards.length);
     for (const part of parts) this.#sequences[part.shard] = part.sequence;
@@ -260,7 +270,7 @@ class DeliveredReceipt {
 type Part = {
   readonly epoch: number;
   readonly sequence: number;
-  copies: readonly Reached[];
+  copies: readonly DeliveryAck[];
   missing: string[] | undefined;
 };
 
@@ -277,13 +287,13 @@ class Receipt {
   readonly #nearCaches = new Map<string, Map<NodeId, number | undefined>>();
   /** The last merge that was handled, and when. Responses to earlier requests are ignored. */
   #renumbering = 0;
-  #resubscribedAt: Instant = longAgo;
+  #resubscribedAt: Instant = distantPast;
   #done: ReceiptListener | undefined;
 
   constructor(id: string, tracked: TrackedInvalidation, done: ReceiptListener) {
     this.#id = id;
     this.tracked = tracked;
-    this.nextAt = tracked.began;
+    this.nextAt = tracked.startedAt;
     this.#done = done;
     for (const part of tracked.parts) this.#trackPart(part.shard, part);
   }
@@ -294,8 +304,8 @@ class Receipt {
     this.#followMerges(map, now);
     for (const part of this.tracked.parts) {
       const { lo, hi } = part.slots;
-      const own = shards[part.shard]?.slots;
-      if (part.epoch > mapVersion || (own !== undefined && isWithin(part.slots, own))) {
+      const current = shards[part.shard]?.slots;
+      if (part.epoch > mapVersion || (current !== undefined && isWithin(part.slots, current))) {
         this.#trackPart(part.shard, part);
         continue;
       }
@@ -309,7 +319,7 @@ class Receipt {
   /** A merge renumbers the shards, so all parts must be tracked again. */
   #followMerges({ shards, mapVersion }: ShardMap, now: Instant): void {
     const isOutdated = ([id, { epoch }]: [ShardId, Part]) =>
-      epoch <= mapVersion && isReplaced(Math.max(epoch, this.#renumbering), shards[id]);
+      epoch <= mapVersion && isShardIdReused(Math.max(epoch, this.#renumbering), shards[id]);
     // ⚑ receipt-follows-merges
     if (![...this.#parts].some(isOutdated)) return;
     this.#renumbering = lastRenumbering(shards);
@@ -349,14 +359,14 @@ class Receipt {
   }
 
   /** Adds a primary's response. Its times are relative to the request. */
-  addReach(from: NodeId, { shards, nearCaches }: Reach, requestedAt: Instant): void {
+  addReport(from: NodeId, { shards, nearCaches }: DeliveryReport, requestedAt: Instant): void {
     if (requestedAt < this.#resubscribedAt) return;
-    const late = Math.max(0, Math.ceil(requestedAt - this.tracked.began));
-    const since = ({ name, ms }: Reached): Reached => ({
+    const offsetMs = Math.max(0, Math.ceil(requestedAt - this.tracked.startedAt));
+    const withOffset = ({ name, ms }: DeliveryAck): DeliveryAck => ({
       name,
-      ms: ms === undefined ? undefined : ms + late,
+      ms: ms === undefined ? undefined : ms + offsetMs,
     });
-    for (const { name, ms } of nearCaches.map(since)) this.#recordNear(name, from, ms);
+    for (const { name, ms } of nearCaches.map(withOffset)) this.#recordNear(name, from, ms);
     const absent = nearCaches
       .filter(({ ms }) => ms === undefined)
       .map(({ name }) => `near cache ${name}`);
@@ -364,7 +374,9 @@ class Receipt {
       const part = this.#parts.get(shard);
       if (part === undefined) continue;
       const before = new Map(part.copies.map(({ name, ms }) => [name, ms]));
-      part.copies = copies.map(since).map(({ name, ms }) => ({ name, ms: before.get(name) ?? ms }));
+      part.copies = copies
+        .map(withOffset)
+        .map(({ name, ms }) => ({ name, ms: before.get(name) ?? ms }));
       const behind = part.copies.filter(({ ms }) => ms === undefined).map(({ name }) => name);
       part.missing = [...behind, ...absent];
     }
@@ -395,7 +407,7 @@ class Receipt {
   trace(now: Instant): Trace {
     return {
       namespace: this.tracked.namespace,
-      ageMs: Math.max(0, Math.floor(now - this.tracked.began)),
+      ageMs: Math.max(0, Math.floor(now - this.tracked.startedAt)),
       parts: [...this.#parts].map(([shard, { epoch: at, sequence: last, copies }]) => {
         return { shard, epoch: at, sequence: last, copies };
       }),

@@ -23,7 +23,7 @@ const delayMsMax = 15;
  * callers, the second waits briefly for them, or the two groups would alternate forever.
  */
 const lingerCallersMin = 4;
-const gatherMs = 1;
+const lingerMs = 1;
 /** A round ends at its callers' earliest deadline, so theirs must be this close to the first. */
 const deadlineSpreadMs = 25;
 
@@ -78,18 +78,18 @@ export class Rounds<Request extends Call, Result> {
     this.#running = running;
     for (const { first, tags, deadline, callers } of rounds) {
       this.#run({ ...first, tags: [...tags], deadline }, (result) => {
-        if (--running.count === 0 && running === this.#running) this.#ended(calls);
+        if (--running.count === 0 && running === this.#running) this.#onRoundsDone(calls);
         for (const respond of callers) respond(result);
       });
     }
   };
 
-  #ended(calls: number): void {
+  #onRoundsDone(calls: number): void {
     if (this.#timer === undefined) return;
     this.#timer.cancel();
     this.#expected = this.#calls + calls;
     if (this.#expected < lingerCallersMin) this.#timers.soon(this.flush);
-    else this.#timer = this.#timers.after(gatherMs, this.flush);
+    else this.#timer = this.#timers.after(lingerMs, this.flush);
   }
 
   #schedule(): void {

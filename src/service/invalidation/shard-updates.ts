@@ -2,9 +2,9 @@
 // need no separate buffer.
 
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
-import type { NamespaceView } from "../../model/access.js";
+import type { AllowedNamespaces } from "../../model/access.js";
 import type { DataRecord } from "../../model/data-record.js";
-import { recordsIn } from "../../model/data-record.js";
+import { flattenRecord } from "../../model/data-record.js";
 import type { Epoch, NamespaceId, Sequence, ShardId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { StreamEntry } from "../../replication/replication-log.js";
@@ -12,14 +12,14 @@ import type { StreamEntry } from "../../replication/replication-log.js";
 /** One invalidation. It affects values that were read before its sequence. */
 export type InvalidationEvent =
   /** The item, if its version is lower than the sequence. */
-  | (Named & { readonly kind: "key"; readonly key: Uint8Array })
+  | (EventFields & { readonly kind: "key"; readonly key: Uint8Array })
   /** Every item with the tag. */
-  | (Named & { readonly kind: "tag"; readonly tag: string })
-  | (Named & { readonly kind: "namespace" })
+  | (EventFields & { readonly kind: "tag"; readonly tag: string })
+  | (EventFields & { readonly kind: "namespace" })
   /** Every item with a version above `after` and below the sequence: a failover lost its write. */
   | { readonly kind: "lost"; readonly after: Sequence; readonly sequence: Sequence };
 
-type Named = {
+type EventFields = {
   readonly namespace: string;
   readonly sequence: Sequence;
   /** Only for links: whether the items become stale instead of being removed. */
@@ -44,10 +44,10 @@ export type ShardUpdate = {
 };
 
 /** The namespaces that a subscriber follows; undefined means all. */
-export type NamespaceFilter = NamespaceView | undefined;
+export type NamespaceFilter = AllowedNamespaces | undefined;
 
 /** A part of the log that was read. `next` is where the following part begins. */
-export type Part = {
+export type LogBatch = {
   readonly from: number;
   readonly next: number;
   readonly filter: NamespaceFilter;
@@ -60,17 +60,17 @@ export type Part = {
 const recordsPerPartMax = 4096;
 const bytesPerPartMax = 64 * 1024;
 
-type NamespaceFacts = { readonly name: string; readonly isCached: boolean };
+type NamespaceInfo = { readonly name: string; readonly isCached: boolean };
 
 /** Reads one shard's records for all its subscribers. */
 export class ShardReader {
   readonly #shard: ShardId;
   readonly #reportsAll: boolean;
-  readonly #namespaces = new Map<NamespaceId, NamespaceFacts>();
+  readonly #namespaces = new Map<NamespaceId, NamespaceInfo>();
   /** When the names of the namespaces were last read. */
   #namesReadAt: { driver: ShardDriver; epoch: Epoch; configsLoggedTo: number } | undefined;
   /** The last part that was read. Most subscribers are at the same position. */
-  #last: Part | undefined;
+  #last: LogBatch | undefined;
   /** The replica at the last check: its driver, epoch, end of log, and whether it served. */
   #seen: ShardDriver | undefined;
   #seenEpoch: Epoch | undefined;
@@ -87,16 +87,16 @@ export class ShardReader {
 
   /**
    * Whether there may be updates since the last call.
-   * @param isThorough also checks whether a lease began or expired, which reads the clock
+   * @param checksLease also checks whether a lease began or expired, which reads the clock
    */
-  moved(driver: ShardDriver | undefined, isThorough: boolean): boolean {
+  pollChanged(driver: ShardDriver | undefined, checksLease: boolean): boolean {
     const epoch = driver?.replica.epoch();
     const end = driver?.replica.records.end;
     const newestLink = driver?.store.links.newest ?? 0;
     const links = newestLink === 0 ? 0 : Math.min(newestLink, driver?.replica.acked() ?? 0);
     const isSame = driver === this.#seen && epoch === this.#seenEpoch && end === this.#seenEnd;
     const isNew = !isSame || links !== this.#seenLinks;
-    if (!isNew && !isThorough) return false;
+    if (!isNew && !checksLease) return false;
     const serving = driver?.mayServe() === true;
     if (!isNew && serving === this.#seenServing) return false;
     this.#seen = driver;
@@ -124,7 +124,7 @@ export class ShardReader {
   }
 
   /** Reads from an index of the log. Returns undefined when the window no longer has it. */
-  read(driver: ShardDriver, from: number, filter: NamespaceFilter): Part | undefined {
+  read(driver: ShardDriver, from: number, filter: NamespaceFilter): LogBatch | undefined {
     const last = this.#last;
     const { records } = driver.replica;
     if (last?.from === from && last.filter === filter && last.next === records.end) return last;
@@ -140,7 +140,7 @@ export class ShardReader {
       const { record, unnamed } = entry;
       // All changes of a step are in one message.
       // ⚑ near-cache-gets-whole-step
-      const changes = recordsIn(evictionAsDelete(record));
+      const changes = flattenRecord(evictionAsDelete(record));
       for (const change of changes) {
         const event = this.#eventOf({ record: change, sequence, unnamed }, previous);
         if (event === undefined) continue;
@@ -149,9 +149,9 @@ export class ShardReader {
         if (event.kind === "key") bytes += event.key.length;
       }
     }
-    const where = { shard: this.#shard, epoch: driver.replica.epoch(), sequence };
+    const position = { shard: this.#shard, epoch: driver.replica.epoch(), sequence };
     const updateDefaults = { gap: false, slots: undefined, ended: false };
-    const update = events.length === 0 ? undefined : { events, ...where, ...updateDefaults };
+    const update = events.length === 0 ? undefined : { events, ...position, ...updateDefaults };
     const part = { from, next, filter, sequence, update };
     this.#last = part;
     return part;
@@ -170,27 +170,27 @@ export class ShardReader {
       const { name, config } = record;
       const isCached = this.#reportsAll || config.nearAllowed;
       this.#namespaces.set(record.namespace, { name, isCached });
-      const isVoid = unnamed || !isCached;
-      return isVoid ? { kind: "namespace", namespace: name, sequence } : undefined;
+      const invalidatesAll = unnamed || !isCached;
+      return invalidatesAll ? { kind: "namespace", namespace: name, sequence } : undefined;
     }
-    const facts = this.#namespaces.get(record.namespace);
-    if (facts === undefined) return undefined;
-    const named = { namespace: facts.name, sequence };
+    const info = this.#namespaces.get(record.namespace);
+    if (info === undefined) return undefined;
+    const fields = { namespace: info.name, sequence };
     switch (record.kind) {
       case "set":
       case "delete":
       case "soften-key":
       case "touch":
-        return facts.isCached ? { kind: "key", ...named, key: record.key } : undefined;
+        return info.isCached ? { kind: "key", ...fields, key: record.key } : undefined;
       case "invalidate-tag":
-        return facts.isCached ? { kind: "tag", ...named, tag: record.tag } : undefined;
+        return info.isCached ? { kind: "tag", ...fields, tag: record.tag } : undefined;
       case "soften": {
         const target = record.tag === "" ? { kind: "namespace" } : { kind: "tag", tag: record.tag };
-        return facts.isCached ? ({ ...target, ...named } as InvalidationEvent) : undefined;
+        return info.isCached ? ({ ...target, ...fields } as InvalidationEvent) : undefined;
       }
       case "invalidate-namespace":
       case "drop":
-        return { kind: "namespace", ...named };
+        return { kind: "namespace", ...fields };
       default:
         return undefined;
     }

@@ -1,12 +1,12 @@
 // One subscriber's position in each shard. Events are not queued, but read from the replication log
 // when the stream is writable. Events that have left the log are reported as a gap.
 
-import { after, type Instant, longAgo, never } from "../../base/time.js";
+import { after, distantFuture, distantPast, type Instant } from "../../base/time.js";
 import { type Listable, WorkList } from "../../base/work-list.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { Epoch, Sequence, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { isReplaced } from "../../model/shard-map.js";
+import { isShardIdReused } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import { type LinkReader, linkUpdate } from "../link/link-updates.js";
 import type { InvalidationScope } from "./reach-message.js";
@@ -78,7 +78,7 @@ const markIntervalMs = 200;
  * How long after an answered probe the subscriber may still use its values. It allows for a slow
  * clock and a long event-loop turn.
  */
-export const lapseMs = limits.nearStalenessMs * 1.05 + 100;
+export const nearExpiryMs = limits.nearStalenessMs * 1.05 + 100;
 
 export class Subscription {
   /** The namespaces that it follows. Subscribers with equal filters share one set. */
@@ -92,11 +92,11 @@ export class Subscription {
   #probe = 0;
   #mark = 0;
   #markSent = 0;
-  #markDueAt: Instant = longAgo;
+  #markDueAt: Instant = distantPast;
   #awaited: { readonly mark: number; readonly done: () => void }[] = [];
   #following = 0;
-  #sentAt: Instant = longAgo;
-  #confirmedAt: Instant = longAgo;
+  #sentAt: Instant = distantPast;
+  #confirmedAt: Instant = distantPast;
 
   constructor(
     node: Pick<DataNode, "shard" | "clock" | "state">,
@@ -115,18 +115,20 @@ export class Subscription {
   /** The time until which a receipt waits for this subscriber's confirmation. */
   awaitedUntil({ namespace = "", isKeysOnly }: InvalidationScope): Instant {
     const { unawaited, neverLapses, ignoresKeys, link } = this.#subscriber;
-    if (link !== undefined) return longAgo;
-    if (unawaited?.has(namespace) || (ignoresKeys && isKeysOnly)) return longAgo;
+    if (link !== undefined) return distantPast;
+    if (unawaited?.has(namespace) || (ignoresKeys && isKeysOnly)) return distantPast;
     // It confirms in order, so a stalled CDN would block namespaces that it does not even follow.
     if (neverLapses && namespace !== "" && this.namespaces?.has(namespace) === false)
-      return longAgo;
+      return distantPast;
     // ⚑ pages-never-expire
-    return neverLapses ? never : this.lapsesAt;
+    return neverLapses ? distantFuture : this.lapsesAt;
   }
 
   /** When the subscriber's cached values expire, unless another probe is answered. */
   get lapsesAt(): Instant {
-    return this.#subscriber.link === undefined ? after(this.#confirmedAt, lapseMs) : longAgo;
+    return this.#subscriber.link === undefined
+      ? after(this.#confirmedAt, nearExpiryMs)
+      : distantPast;
   }
 
   /** Subscribes to a shard from a position, replacing any earlier position. */
@@ -150,13 +152,13 @@ export class Subscription {
    * Confirms a follow request. Later updates refer to the new positions and earlier ones do not, so
    * the subscriber must be able to tell them apart ⚑.
    */
-  followed(request: number): void {
+  confirmFollow(request: number): void {
     this.#following = request;
     this.flush();
   }
 
   /** Marks a shard as having updates. False if the subscriber does not follow it. */
-  note(shard: ShardId): boolean {
+  markDirty(shard: ShardId): boolean {
     const cursor = this.#cursors.get(shard);
     if (cursor !== undefined) this.#due.add(cursor);
     return cursor !== undefined;
@@ -189,19 +191,19 @@ export class Subscription {
    * that never happens, and {@link lapsesAt} applies. Without a waiting caller, the request is sent
    * with the next updates, or at a tick.
    */
-  whenReached(done: () => void, isAwaited: boolean): void {
+  whenApplied(done: () => void, isAwaited: boolean): void {
     if (this.#awaited.length >= awaitedMax) this.#awaited.shift();
     this.#awaited.push({ mark: ++this.#mark, done });
     if (!isAwaited) return;
-    this.#markDueAt = longAgo;
+    this.#markDueAt = distantPast;
     this.flush();
   }
 
   /** Records that the subscriber has applied everything before a mark. */
   reached(mark: number): void {
-    const ended = this.#awaited.filter((one) => one.mark <= mark);
+    const confirmed = this.#awaited.filter((one) => one.mark <= mark);
     this.#awaited = this.#awaited.filter((one) => one.mark > mark);
-    for (const { done } of ended) done();
+    for (const { done } of confirmed) done();
   }
 
   /** Called when the subscriber's stream is writable again. */
@@ -215,7 +217,11 @@ export class Subscription {
     if (this.#isMarkDue(now)) this.flush();
     if (this.#isFull || now - this.#sentAt < keepaliveMs) return;
     this.#checkAll();
-    this.#send({ shards: [...this.#gather(), ...this.#cursorUpdate()], answers: 0, mark: 0 });
+    this.#send({
+      shards: [...this.#collectUpdates(), ...this.#cursorUpdate()],
+      answers: 0,
+      mark: 0,
+    });
   }
 
   /** Sends pending updates while the stream is writable. */
@@ -226,7 +232,7 @@ export class Subscription {
       // Include records logged in this very turn, which have not been reported yet ⚑.
       // ⚑ response-after-events
       if (this.#probe !== 0 || isMarkDue) this.#checkAll();
-      const shards = this.#gather();
+      const shards = this.#collectUpdates();
       // A response must not be sent before the last of the updates that it covers ⚑.
       const isDrained = this.#due.length === 0;
       const answers = isDrained && !this.#awaitsReplication() ? this.#probe : 0;
@@ -260,7 +266,7 @@ export class Subscription {
     for (const cursor of this.#cursors.values()) this.#due.add(cursor);
   }
 
-  #gather(): ShardUpdate[] {
+  #collectUpdates(): ShardUpdate[] {
     const updates: ShardUpdate[] = [];
     this.#due.run((cursor) => {
       for (let part = this.#next(cursor); part !== undefined; part = this.#next(cursor)) {
@@ -278,17 +284,17 @@ export class Subscription {
     // Without a lease, this node proves nothing ⚑: a successor may have logged newer records.
     // ⚑ proof-needs-lease
     if (driver === undefined || !driver.mayServe()) {
-      return cursor.driver === undefined ? undefined : this.#end(cursor);
+      return cursor.driver === undefined ? undefined : this.#closeCursor(cursor);
     }
     const { link } = this.#subscriber;
     if (link !== undefined) return this.#nextLinked(link, cursor, driver);
     const { replica } = driver;
     if (cursor.driver !== driver || cursor.epoch !== replica.epoch()) {
-      return this.#begin(cursor, driver);
+      return this.#openCursor(cursor, driver);
     }
     while (cursor.next < replica.records.end) {
       const part = cursor.reader.read(driver, cursor.next, this.namespaces);
-      if (part === undefined) return this.#begin(cursor, driver);
+      if (part === undefined) return this.#openCursor(cursor, driver);
       cursor.next = part.next;
       cursor.sequence = part.sequence;
       if (part.update === undefined) continue;
@@ -302,7 +308,7 @@ export class Subscription {
     const epoch = driver.replica.epoch();
     const isFirst = cursor.driver !== driver || cursor.epoch !== epoch;
     const update = linkUpdate(driver, link, cursor, this.#node.state);
-    if (update === undefined) return cursor.driver && this.#end(cursor);
+    if (update === undefined) return cursor.driver && this.#closeCursor(cursor);
     const { sequence, events, gap } = update;
     cursor.driver = driver;
     cursor.epoch = epoch;
@@ -317,13 +323,14 @@ export class Subscription {
   }
 
   /** Starts to read a shard that is served here, after the subscriber's position if possible. */
-  #begin(cursor: ShardCursor, driver: ShardDriver): ShardUpdate {
+  #openCursor(cursor: ShardCursor, driver: ShardDriver): ShardUpdate {
     const { replica } = driver;
     const isNew = cursor.epoch === 0;
     // After a merge, the subscriber may associate this shard ID with other slots, and vice versa.
     // ⚑ merge-is-a-gap
-    const isOther = isReplaced(cursor.epoch, driver.record);
-    const shared = isNew || isOther ? undefined : replica.sharedWith(cursor.epoch, cursor.sequence);
+    const isRenumbered = isShardIdReused(cursor.epoch, driver.record);
+    const shared =
+      isNew || isRenumbered ? undefined : replica.lastCommonWith(cursor.epoch, cursor.sequence);
     const next = shared === undefined ? undefined : replica.records.indexAfter(shared);
     cursor.reader.begin(driver);
     cursor.driver = driver;
@@ -331,11 +338,11 @@ export class Subscription {
     cursor.next = next ?? replica.records.end;
     cursor.sequence = next === undefined || shared === undefined ? replica.last() : shared;
     cursor.sent = cursor.sequence;
-    const gap = isOther || (next === undefined && !isNew);
+    const gap = isRenumbered || (next === undefined && !isNew);
     return updateOf(cursor, { gap, slots: driver.record?.slots });
   }
 
-  #end(cursor: ShardCursor): ShardUpdate {
+  #closeCursor(cursor: ShardCursor): ShardUpdate {
     this.#cursors.delete(cursor.shard);
     this.#due.delete(cursor);
     cursor.driver = undefined;
@@ -354,8 +361,8 @@ export class Subscription {
   }
 }
 
-function updateOf(cursor: ShardCursor, more: Partial<ShardUpdate>): ShardUpdate {
+function updateOf(cursor: ShardCursor, overrides: Partial<ShardUpdate>): ShardUpdate {
   const { shard, epoch, sequence } = cursor;
   const defaults = { events: [], gap: false, slots: undefined, ended: false };
-  return { shard, epoch, sequence, ...defaults, ...more };
+  return { shard, epoch, sequence, ...defaults, ...overrides };
 }

@@ -15,7 +15,7 @@ import { type ReadPosition, type Subscriber, Subscription } from "./subscription
 const keepaliveMs = 400;
 
 /** The requests of one subscriber. */
-export type Subscribed = Pick<Subscription, "probe" | "reached" | "drained"> & {
+export type SubscriptionHandle = Pick<Subscription, "probe" | "reached" | "drained"> & {
   /** Follows shards from these positions. `request` numbers the follow requests. */
   follow(positions: readonly ReadPosition[], request: number): void;
   /** Ignored unless the subscriber is a link worker. */
@@ -24,12 +24,12 @@ export type Subscribed = Pick<Subscription, "probe" | "reached" | "drained"> & {
 };
 
 /** A near cache that may still serve its cached values. */
-export type Listener = {
+export type NearCacheListener = {
   readonly name: string;
   /** When those values expire, unless renewed. */
   readonly lapsesAt: Instant;
   /** Calls back when it has applied everything logged so far. Absent means it is disconnected. */
-  readonly whenReached?: Subscription["whenReached"];
+  readonly whenApplied?: Subscription["whenApplied"];
 };
 
 export class Subscriptions {
@@ -37,21 +37,21 @@ export class Subscriptions {
   readonly #node: DataNode;
   readonly #open = new Set<Subscription>();
   readonly #readers = new Map<ShardId, ShardReader>();
-  #departed: Listener[] = [];
+  #disconnected: NearCacheListener[] = [];
 
   constructor(node: DataNode) {
     this.links = new LinkProgress(node);
     this.#node = node;
-    node.onProgress(() => this.#progress(false));
+    node.onProgress(() => this.#publishChanges(false));
     node.onTick((now) => {
-      this.#progress(true);
+      this.#publishChanges(true);
       for (const subscription of this.#open) subscription.tick(now, keepaliveMs);
       return this.#open.size > 0 && "again";
     });
   }
 
   /** Adds a subscriber. @throws {CacheError} OVERLOADED when there are too many */
-  open(subscriber: Subscriber): Subscribed {
+  open(subscriber: Subscriber): SubscriptionHandle {
     if (this.#open.size >= limits.subscriptionsMax) {
       const text = `too many invalidation subscriptions (limit: ${limits.subscriptionsMax})`;
       throw new CacheError("OVERLOADED", text);
@@ -69,7 +69,7 @@ export class Subscriptions {
         for (const position of positions) {
           subscription.follow(this.#readerOf(position.shard), position);
         }
-        subscription.followed(request);
+        subscription.confirmFollow(request);
       },
       probe: (number) => subscription.probe(number),
       reached: (mark) => subscription.reached(mark),
@@ -79,43 +79,45 @@ export class Subscriptions {
       },
       close: () => {
         if (!this.#open.delete(subscription)) return;
-        if (link !== undefined) this.links.leave(link);
-        this.#recordDeparted(subscription);
+        if (link !== undefined) this.links.removeWorker(link);
+        this.#recordDisconnect(subscription);
         if (this.#open.size === 0) this.#readers.clear();
       },
     };
   }
 
   /** All near caches that may still use their values. */
-  audience(now: Instant, scope: InvalidationScope): Listener[] {
-    const listeners: Listener[] = this.#departed.filter(({ lapsesAt }) => lapsesAt > now);
+  awaitedListeners(now: Instant, scope: InvalidationScope): NearCacheListener[] {
+    const listeners: NearCacheListener[] = this.#disconnected.filter(
+      ({ lapsesAt }) => lapsesAt > now,
+    );
     for (const subscription of this.#open) {
       const { name } = subscription;
       const lapsesAt = subscription.awaitedUntil(scope);
       // ⚑ silent-near-cache-awaited
       if (lapsesAt <= now) continue;
-      const whenReached: Listener["whenReached"] = (done, isAwaited) =>
-        subscription.whenReached(done, isAwaited);
-      listeners.push({ name, lapsesAt, whenReached });
+      const whenApplied: NearCacheListener["whenApplied"] = (done, isAwaited) =>
+        subscription.whenApplied(done, isAwaited);
+      listeners.push({ name, lapsesAt, whenApplied });
     }
     return listeners;
   }
 
   /** A disconnected near cache may use its values a little longer. */
-  #recordDeparted({ name, lapsesAt }: Subscription): void {
+  #recordDisconnect({ name, lapsesAt }: Subscription): void {
     const now = this.#node.clock.now();
-    this.#departed = this.#departed.filter((one) => one.lapsesAt > now);
-    if (lapsesAt > now) this.#departed.push({ name, lapsesAt });
+    this.#disconnected = this.#disconnected.filter((one) => one.lapsesAt > now);
+    if (lapsesAt > now) this.#disconnected.push({ name, lapsesAt });
   }
 
   /** One shared set for equal filters, so that parts read for one subscriber serve others. */
-  #sharedFilter(wanted: NamespaceFilter): NamespaceFilter {
-    if (!(wanted instanceof Set)) return wanted;
+  #sharedFilter(filter: NamespaceFilter): NamespaceFilter {
+    if (!(filter instanceof Set)) return filter;
     const isSame = ({ namespaces: subscribed }: Subscription): boolean =>
       subscribed instanceof Set &&
-      subscribed.size === wanted.size &&
-      [...wanted].every((name) => subscribed.has(name));
-    return [...this.#open].find(isSame)?.namespaces ?? wanted;
+      subscribed.size === filter.size &&
+      [...filter].every((name) => subscribed.has(name));
+    return [...this.#open].find(isSame)?.namespaces ?? filter;
   }
 
   #readerOf(shard: ShardId): ShardReader {
@@ -128,14 +130,14 @@ export class Subscriptions {
   }
 
   /** Runs in every event loop turn with changes, and performs a full check once per tick. */
-  #progress(isThorough: boolean): void {
+  #publishChanges(checksLease: boolean): void {
     if (this.#open.size === 0) return;
     let notified: Set<Subscription> | undefined;
     for (const [shard, reader] of this.#readers) {
-      if (!reader.moved(this.#node.shard(shard), isThorough)) continue;
+      if (!reader.pollChanged(this.#node.shard(shard), checksLease)) continue;
       notified ??= new Set();
       for (const subscription of this.#open)
-        if (subscription.note(shard)) notified.add(subscription);
+        if (subscription.markDirty(shard)) notified.add(subscription);
     }
     if (notified !== undefined) for (const subscription of notified) subscription.flush();
   }

@@ -4,14 +4,14 @@
 
 import { double, list, message, pair, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
-import { linkedIn } from "../../driver/shard/link-records.js";
-import type { NamespaceView } from "../../model/access.js";
+import { linkedNamespaces } from "../../driver/shard/link-records.js";
+import type { AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import {
-  covers,
+  coversNamespace,
   type IncomingLink,
-  incomingName,
+  incomingLinkName,
   type LinkHealth,
   linkStateSince,
 } from "../../model/links.js";
@@ -22,7 +22,7 @@ import type { DataNode } from "../data-node.js";
 type Sender = {
   readonly by: string | undefined;
   /** The namespaces that the sender may write; undefined means all. */
-  readonly writable: NamespaceView | undefined;
+  readonly writable: AllowedNamespaces | undefined;
   readonly deadline: Instant;
 };
 
@@ -56,7 +56,7 @@ const readingMessage = message(clockReading);
 /** Workers send a heartbeat every second. After this long, one is considered disconnected. */
 const workerTimeoutMs = 5000;
 /** How long a heartbeat waits for the other nodes. */
-const noticeMs = 500;
+const broadcastTimeoutMs = 500;
 
 export class IncomingLinks {
   readonly #node: DataNode;
@@ -71,7 +71,7 @@ export class IncomingLinks {
     node.calls.serve("link-heartbeat", ({ payload, reply }) => {
       reply(readingMessage.encode(this.#record(noticeMessage.decode(payload))));
     });
-    node.onTick(() => void this.#links());
+    node.onTick(() => void this.#syncLinks());
   }
 
   /** Whether a user who may write these namespaces can be a link's worker. */
@@ -86,7 +86,7 @@ export class IncomingLinks {
   ): void {
     const { state } = this.#node;
     const { writable, by, deadline } = sender;
-    const namespaces = this.#linked().filter((name) => writable?.has(name) ?? true);
+    const namespaces = this.#linkedNamespaces().filter((name) => writable?.has(name) ?? true);
     const scope = writable === undefined ? ["*"] : namespaces;
     const plan = state.clusterVersion < linkStateSince ? "ignore" : this.#plan(beat, scope);
     if (plan === "ignore") respond({ clocks: {}, missed: [] });
@@ -109,13 +109,13 @@ export class IncomingLinks {
 
   /** See {@link LinkLag}. Infinite while this process has no proof. */
   lagMs(namespace: string): number {
-    const links = this.#links();
+    const links = this.#syncLinks();
     if (links.length === 0) return 0;
     const { state, clock } = this.#node;
     if ((state.namespaces.get(namespace)?.config.link ?? "none") === "none") return 0;
     let lagMs = 0;
     for (const link of links) {
-      if (!covers(link, namespace)) continue;
+      if (!coversNamespace(link, namespace)) continue;
       const at = this.#progress.get(link.clusterId)?.caughtUpAt.get(namespace);
       // ⚑ link-unknown-lag-is-infinite
       if (at === undefined) return Number.POSITIVE_INFINITY;
@@ -126,12 +126,12 @@ export class IncomingLinks {
 
   list(): IncomingStatus[] {
     const now = this.#node.clock.now();
-    return this.#links().map((link) => {
+    return this.#syncLinks().map((link) => {
       const { clusterId, address } = link;
       const progress = this.#progress.get(clusterId);
       const lastContactAt = progress?.lastContactAt ?? progress?.since ?? now;
-      const times = this.#linked()
-        .filter((name) => covers(link, name))
+      const times = this.#linkedNamespaces()
+        .filter((name) => coversNamespace(link, name))
         .map(
           (name) => progress?.caughtUpAt.get(name) ?? progress?.linkedAt.get(name) ?? lastContactAt,
         );
@@ -140,7 +140,7 @@ export class IncomingLinks {
         Math.ceil(now - at),
       ]);
       return {
-        name: incomingName(link),
+        name: incomingLinkName(link),
         clusterId,
         address,
         isConnected: this.#isConnected(link),
@@ -159,7 +159,7 @@ export class IncomingLinks {
 
   /** The control state changes needed to register the sender of a heartbeat. */
   #plan({ clusterId, name, address, replaces }: Heartbeat, namespaces: readonly string[]) {
-    const links = this.#links();
+    const links = this.#syncLinks();
     const known = links.find((one) => one.clusterId === clusterId);
     const link = {
       clusterId,
@@ -168,7 +168,8 @@ export class IncomingLinks {
       address,
       namespaces: [...new Set([...(known?.namespaces ?? []), ...namespaces])],
     };
-    if (known?.name === link.name && namespaces.every((one) => covers(known, one))) return "known";
+    if (known?.name === link.name && namespaces.every((one) => coversNamespace(known, one)))
+      return "known";
     const others = links.filter((one) => one !== known);
     const hasSameName = (one: IncomingLink): boolean => name !== "" && one.name === name;
     if (
@@ -184,10 +185,10 @@ export class IncomingLinks {
     // ⚑ link-rebuilt-source-is-gap
     const isGap = replaced.length > 0 || (known === undefined && mayReplace);
     // A sender cannot end the link of namespaces that it has no role on.
-    const ended = replaced.filter((one) =>
-      one.namespaces.every((name) => covers({ namespaces }, name)),
+    const removable = replaced.filter((one) =>
+      one.namespaces.every((name) => coversNamespace({ namespaces }, name)),
     );
-    return { link, isGap, replaces: ended.map((one) => one.clusterId) };
+    return { link, isGap, replaces: removable.map((one) => one.clusterId) };
   }
 
   #broadcast(
@@ -209,7 +210,7 @@ export class IncomingLinks {
     const request = {
       method: "link-heartbeat",
       payload: noticeMessage.encode(sent),
-      deadline: earlier(deadline, after(clock.now(), noticeMs)),
+      deadline: earlier(deadline, after(clock.now(), broadcastTimeoutMs)),
       decode: readingMessage.decode,
     } as const;
     queryNodes(
@@ -217,7 +218,7 @@ export class IncomingLinks {
       others.map(({ id }) => id),
       request,
       {
-        take: (_from, reading) => readings.push(reading),
+        onResponse: (_from, reading) => readings.push(reading),
         done: () => respond({ clocks: Object.fromEntries(readings), missed: [] }),
       },
     );
@@ -230,12 +231,12 @@ export class IncomingLinks {
   }: ValueOf<typeof notice>): ValueOf<typeof clockReading> {
     const { bootId, clock } = this.#node;
     const now = clock.now();
-    this.#links();
+    this.#syncLinks();
     const progress = this.#progress.get(clusterId);
     if (progress === undefined) return [bootId, now];
     const { caughtUpAt, linkedAt } = progress;
     progress.lastContactAt = now;
-    const linked = new Set(this.#linked());
+    const linked = new Set(this.#linkedNamespaces());
     for (const name of linked) if (!linkedAt.has(name)) linkedAt.set(name, now);
     const [, at] = caughtUp.find(([id]) => id === bootId) ?? [];
     if (at !== undefined && at <= now) {
@@ -257,12 +258,12 @@ export class IncomingLinks {
     return progress ? this.#node.clock.now() - (progress.lastContactAt ?? progress.since) : 0;
   }
 
-  #linked(): string[] {
-    return Array.from(linkedIn(this.#node.state.namespaces).values(), ({ name }) => name);
+  #linkedNamespaces(): string[] {
+    return Array.from(linkedNamespaces(this.#node.state.namespaces).values(), ({ name }) => name);
   }
 
   /** The registered links. Afterwards, exactly these have a progress entry. */
-  #links(): readonly IncomingLink[] {
+  #syncLinks(): readonly IncomingLink[] {
     const links = this.#node.state.settings.incomingLinks;
     if (links === this.#lastLinks) return links;
     const before = this.#progress;
@@ -270,8 +271,13 @@ export class IncomingLinks {
     this.#progress = new Map();
     for (const { clusterId } of links) {
       const since = this.#node.clock.now();
-      const none = { since, lastContactAt: undefined, caughtUpAt: new Map(), linkedAt: new Map() };
-      this.#progress.set(clusterId, before.get(clusterId) ?? none);
+      const initial = {
+        since,
+        lastContactAt: undefined,
+        caughtUpAt: new Map(),
+        linkedAt: new Map(),
+      };
+      this.#progress.set(clusterId, before.get(clusterId) ?? initial);
     }
     return links;
   }

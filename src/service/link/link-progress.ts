@@ -3,10 +3,15 @@
 // are also stored in the shards, for the next worker. A link may have several workers.
 
 import { counter, flag, list, message, struct, text, type ValueOf } from "../../base/shape.js";
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
-import { advanced, linkStateSince, positionIn, type StoredPosition } from "../../model/links.js";
+import {
+  advancePosition,
+  linkStateSince,
+  positionIn,
+  type StoredPosition,
+} from "../../model/links.js";
 import { linksOf } from "../../model/settings.js";
 import type { LinkLogView } from "../../model/shard-store.js";
 import { queryNodes } from "../admin/query-nodes.js";
@@ -57,17 +62,17 @@ type Link = {
 /** Workers report five times a second. After this long, one is considered disconnected. */
 const workerTimeoutMs = 2000;
 /** A replacement worker redelivers about this much of its predecessor's most recent work. */
-const storeMs = 150;
+const storeIntervalMs = 150;
 
 export class LinkProgress {
   readonly #node: DataNode;
   readonly #links = new Map<string, Link>();
-  #storeAt: Instant = longAgo;
+  #nextStoreAt: Instant = distantPast;
   #onReport = (): void => undefined;
 
   constructor(node: DataNode) {
     this.#node = node;
-    node.calls.serve("links", ({ reply }) => reply(statusMessage.encode(this.local())));
+    node.calls.serve("links", ({ reply }) => reply(statusMessage.encode(this.localStatus())));
     node.onTick(() => this.#syncLinks());
   }
 
@@ -94,13 +99,13 @@ export class LinkProgress {
       delivered.set(position.shard, { rejected, ...position });
     link.last = { report, lastContactAt };
     link.workers.set(reader, { report, lastContactAt, delivered });
-    if (lastContactAt >= this.#storeAt) this.#store();
+    if (lastContactAt >= this.#nextStoreAt) this.#storePositions();
     this.#onReport();
   }
 
   /** Removes a worker whose stream has ended. */
-  leave(reader: LinkReader): void {
-    this.#store();
+  removeWorker(reader: LinkReader): void {
+    this.#storePositions();
     this.#links.get(reader.name)?.workers.delete(reader);
   }
 
@@ -121,7 +126,7 @@ export class LinkProgress {
   }
 
   /** The status of each link's best worker. Workers connect only to nodes with primaries. */
-  local(): LinkStatus[] {
+  localStatus(): LinkStatus[] {
     this.#syncLinks();
     return [...this.#links].map(([name, { workers, last }]) => {
       const all = Array.from(workers.values(), (worker) => this.#statusOf(name, worker));
@@ -138,17 +143,17 @@ export class LinkProgress {
     return { name, isConnected, lagMs, pending: report?.pending ?? 0, error };
   }
 
-  #store(): void {
+  #storePositions(): void {
     const node = this.#node;
     const now = node.clock.now();
-    this.#storeAt = after(now, storeMs);
+    this.#nextStoreAt = after(now, storeIntervalMs);
     if (node.state.clusterVersion < linkStateSince) return;
     const names = linksOf(node.state.settings);
     for (const { id } of node.map().shards) {
       const driver = node.shard(id);
       if (!driver?.replica.isPrimary()) continue;
       const positions = names.flatMap((name) => this.#positionOf(name, driver) ?? []);
-      const isDue = positions.some((position) => isNew(position, driver.store.links));
+      const isDue = positions.some((position) => hasAdvanced(position, driver.store.links));
       // ⚑ link-stores-positions
       if (isDue && driver.mayServe()) driver.logLinkPositions(positions, now);
     }
@@ -159,7 +164,7 @@ export class LinkProgress {
     for (const [{ clusterId }, { delivered }] of this.#links.get(link)?.workers ?? []) {
       const reported = delivered.get(driver.shard);
       if (clusterId === "" || reported === undefined || !isInHistory(driver, reported)) continue;
-      position = advanced(position, { link, ...reported });
+      position = advancePosition(position, { link, ...reported });
     }
     return position;
   }
@@ -167,15 +172,15 @@ export class LinkProgress {
   /** The worst state of each link at any primary. */
   clusterStatus(deadline: Instant, done: (links: readonly LinkStatus[]) => void): void {
     const { calls, self, state } = this.#node;
-    const seen = this.local();
+    const statuses = this.localStatus();
     const primaries = new Set(this.#node.map().shards.flatMap((one) => one.primary?.node ?? []));
     primaries.delete(self);
     const { decode } = statusMessage;
     const request = { method: "links", payload: new Uint8Array(), deadline, decode } as const;
     const names = linksOf(state.settings);
     queryNodes(calls, names.length === 0 ? [] : [...primaries], request, {
-      take: (_from, links) => seen.push(...links),
-      done: () => done(names.map((name) => worstOf(name, seen))),
+      onResponse: (_from, links) => statuses.push(...links),
+      done: () => done(names.map((name) => worstOf(name, statuses))),
     });
   }
 
@@ -200,7 +205,7 @@ export class LinkProgress {
  * Whether a position has advanced past a log entry. The record that stores a position does not
  * count, or each write would trigger another.
  */
-function isNew(position: StoredPosition, { positions, newest }: LinkLogView): boolean {
+function hasAdvanced(position: StoredPosition, { positions, newest }: LinkLogView): boolean {
   const stored = positions?.find(({ link }) => link === position.link);
   if (stored === undefined || stored.sequence < Math.min(newest, position.sequence)) return true;
   return stored.held.some(({ namespace, sequence }) => positionIn(position, namespace) > sequence);

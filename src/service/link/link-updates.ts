@@ -3,13 +3,13 @@
 // primary unless the shard has lost data.
 
 import type { NamespaceRecord } from "../../control/state/control-state.js";
-import { linkedIn } from "../../driver/shard/link-records.js";
+import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
-import type { LinkedNames } from "../../model/data-record.js";
+import type { LinkInvalidation } from "../../model/data-record.js";
 import type { Epoch, Sequence } from "../../model/ids.js";
 import { gapTag, positionIn, type StoredPosition } from "../../model/links.js";
 import { firstSequence, ordinalOf } from "../../model/sequence.js";
-import { isReplaced } from "../../model/shard-map.js";
+import { isShardIdReused } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import type { InvalidationEvent } from "../invalidation/shard-updates.js";
 
@@ -41,10 +41,10 @@ export function isInHistory(driver: ShardDriver, { epoch, sequence }: LinkPositi
   if (epoch === 0) return false;
   // A shard that is split off may get an id that a merge freed, but has its parent's history.
   // ⚑ link-split-keeps-history
-  const isInherited = driver.replica.sharedWith(epoch, sequence) !== undefined;
-  if (isReplaced(epoch, driver.record) && !isInherited) return false;
+  const isInherited = driver.replica.lastCommonWith(epoch, sequence) !== undefined;
+  if (isShardIdReused(epoch, driver.record) && !isInherited) return false;
   // ⚑ link-lost-history-is-gap
-  return sequence <= driver.replica.last() && !driver.replica.lost(sequence);
+  return sequence <= driver.replica.last() && !driver.replica.isLost(sequence);
 }
 
 /**
@@ -62,22 +62,27 @@ export function linkUpdate(
   // ⚑ link-reads-acknowledged
   const end = replica.acked();
   if (ordinalOf(end) < ordinalOf(replica.last())) return undefined;
-  const read = (isInHistory(driver, position) ? position.sequence : 0) as Sequence;
+  const readThrough = (isInHistory(driver, position) ? position.sequence : 0) as Sequence;
   // ⚑ link-resumes-stored
   const stored = links.positions?.find(({ link }) => link === reader.name);
   const isMissed = ({ name }: { readonly name: string }): boolean => {
-    const lost = read === 0 ? lostThrough(driver, reader, position, state.namespaces.get(name)) : 0;
-    return Math.max(lost, links.floorOf(name)) > Math.max(read, positionIn(stored, name));
+    const lost =
+      readThrough === 0 ? lostThrough(driver, reader, position, state.namespaces.get(name)) : 0;
+    return Math.max(lost, links.floorOf(name)) > Math.max(readThrough, positionIn(stored, name));
   };
-  const mayHaveMissed = read === 0 || read < links.floor;
+  const mayHaveMissed = readThrough === 0 || readThrough < links.floor;
   // ⚑ link-gap-is-whole
-  const missed = mayHaveMissed ? [...linkedIn(state.namespaces).values()].filter(isMissed) : [];
+  const missed = mayHaveMissed
+    ? [...linkedNamespaces(state.namespaces).values()].filter(isMissed)
+    : [];
   const gap = missed.length > 0;
   const events = missed.map(
     ({ name }): InvalidationEvent => ({ kind: "namespace", namespace: name, sequence: end, gap }),
   );
   let bytes = 0;
-  for (const { sequence, names } of links.after(Math.max(read, lowest(stored)) as Sequence)) {
+  for (const { sequence, names } of links.after(
+    Math.max(readThrough, lowestSequence(stored)) as Sequence,
+  )) {
     if (sequence > end) break;
     if (sequence <= positionIn(stored, names.name)) continue;
     for (const event of eventsOf(names, sequence)) {
@@ -86,10 +91,10 @@ export function linkUpdate(
     }
     if (bytes >= bytesPerReadMax) return { sequence, events, gap };
   }
-  return { sequence: Math.max(end, read, links.floor) as Sequence, events, gap };
+  return { sequence: Math.max(end, readThrough, links.floor) as Sequence, events, gap };
 }
 
-function lowest(stored: StoredPosition | undefined): number {
+function lowestSequence(stored: StoredPosition | undefined): number {
   return Math.min(stored?.sequence ?? 0, ...(stored?.held ?? []).map(({ sequence }) => sequence));
 }
 
@@ -106,12 +111,12 @@ function lostThrough(
   if (position.epoch !== 0) return position.sequence + 1;
   const wasLinked = (namespace?.linkedAt ?? 0) <= (record?.coldEpoch ?? 0);
   // ⚑ link-log-proves-completeness
-  const isComplete = isFromStart && !(wasLinked && replica.lost(firstSequence(1)));
+  const isComplete = isFromStart && !(wasLinked && replica.isLost(firstSequence(1)));
   return isComplete ? 0 : 1;
 }
 
 function eventsOf(
-  { name, soft, keys, tags }: LinkedNames,
+  { name, soft, keys, tags }: LinkInvalidation,
   sequence: Sequence,
 ): InvalidationEvent[] {
   const common = { namespace: name, sequence, soft };

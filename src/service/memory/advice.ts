@@ -11,7 +11,7 @@ export type MemoryCandidate = {
   /** Undefined if there are too few samples. */
   readonly curve: MissCurve | undefined;
   /** The minimum size. At `maxBytes` or above, the namespace donates nothing. */
-  readonly keptBytes: number;
+  readonly minBytes: number;
 };
 
 /** A move must save this fraction of the loads of both namespaces. */
@@ -27,7 +27,7 @@ const goodEnoughRatio = 0.95;
 /** Without a curve, a namespace keeps this multiple of its current usage. */
 const headroom = 1.5;
 /** The candidate sizes, as fractions of the largest possible move. */
-const tries = 20;
+const sizeSteps = 20;
 const adviceMax = 5;
 
 /** Moves that share no namespace, the best first. */
@@ -47,7 +47,7 @@ export function adviceFor(
         from !== to && isAllowed(from.name, to.name) ? (bestMove(from, to) ?? []) : [],
       ),
     )
-    .sort((a, b) => savedBy(b) - savedBy(a));
+    .sort((a, b) => missesSaved(b) - missesSaved(a));
   const involved = new Set<string>();
   const advice: MemoryAdvice[] = [];
   for (const move of moves) {
@@ -73,8 +73,8 @@ function bestMove(from: MemoryCandidate, to: MemoryCandidate): MemoryAdvice | un
   const missesPerSecond = missesOf(from, 0) + missesOf(to, 0);
   const gainMin = (gainedReadsMin / curve.sampledReads) * curve.readsPerSecond;
   const moves: MemoryAdvice[] = [];
-  for (let part = 1; part <= tries; part++) {
-    const bytes = roundBytes((max * part) / tries);
+  for (let part = 1; part <= sizeSteps; part++) {
+    const bytes = roundBytes((max * part) / sizeSteps);
     const gain = missesOf(to, 0) - missesOf(to, bytes);
     const loss = Math.max(0, missesOf(from, -bytes) - missesOf(from, 0));
     const isWorthwhile =
@@ -83,12 +83,12 @@ function bestMove(from: MemoryCandidate, to: MemoryCandidate): MemoryAdvice | un
     const missesPerSecondAfter = missesPerSecond - gain + loss;
     moves.push({ from: from.name, to: to.name, bytes, missesPerSecond, missesPerSecondAfter });
   }
-  const best = Math.max(...moves.map(savedBy));
-  return moves.find((move) => savedBy(move) >= goodEnoughRatio * best);
+  const best = Math.max(...moves.map(missesSaved));
+  return moves.find((move) => missesSaved(move) >= goodEnoughRatio * best);
 }
 
-function spareBytesOf({ maxBytes, bytes, curve, keptBytes }: MemoryCandidate): number {
-  return maxBytes - Math.max(keptBytes, maxBytes / 2, curve === undefined ? headroom * bytes : 0);
+function spareBytesOf({ maxBytes, bytes, curve, minBytes }: MemoryCandidate): number {
+  return maxBytes - Math.max(minBytes, maxBytes / 2, curve === undefined ? headroom * bytes : 0);
 }
 
 /** The namespace's misses per second with this many additional bytes. */
@@ -100,6 +100,6 @@ function gainOf(candidate: MemoryCandidate): number {
   return missesOf(candidate, 0) - missesOf(candidate, 3 * candidate.maxBytes);
 }
 
-function savedBy({ missesPerSecond, missesPerSecondAfter }: MemoryAdvice): number {
+function missesSaved({ missesPerSecond, missesPerSecondAfter }: MemoryAdvice): number {
   return missesPerSecond - missesPerSecondAfter;
 }

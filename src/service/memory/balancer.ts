@@ -11,15 +11,15 @@ const defaultSettledMs = 5 * 60_000;
 const shrinkRatioMax = 0.1;
 const growthRatioMax = 0.5;
 /** The cooldown before a move may be reversed. It doubles with each reversal, up to the maximum. */
-const holdMsMin = 30 * 60_000;
-const holdMsMax = 7 * 24 * 60 * 60_000;
+const cooldownMsMin = 30 * 60_000;
+const cooldownMsMax = 7 * 24 * 60 * 60_000;
 
 export class Balancer {
   readonly #settledMs: number;
   /** The direction that the previous check recommended. */
-  #advised: string | undefined;
+  #lastDirection: string | undefined;
   /** For each direction, the end and duration of its cooldown. */
-  readonly #holds = new Map<string, { readonly until: Instant; readonly ms: number }>();
+  readonly #cooldowns = new Map<string, { readonly until: Instant; readonly ms: number }>();
 
   constructor(settledMs = defaultSettledMs) {
     this.#settledMs = settledMs;
@@ -30,17 +30,17 @@ export class Balancer {
    * agree.
    */
   check(candidates: readonly MemoryCandidate[], now: Instant): MemoryAdvice | undefined {
-    for (const [direction, { until }] of this.#holds) {
-      if (now > until + holdMsMax) this.#holds.delete(direction);
+    for (const [direction, { until }] of this.#cooldowns) {
+      if (now > until + cooldownMsMax) this.#cooldowns.delete(direction);
     }
     const settledMs = this.#settledMs;
     const settled = candidates.filter(({ curve }) => (curve?.observedMs ?? settledMs) >= settledMs);
-    const isOpen = (from: string, to: string): boolean =>
-      (this.#holds.get(directionOf(from, to))?.until ?? now) <= now;
-    const [move] = adviceFor(settled, isOpen);
-    const before = this.#advised;
-    this.#advised = move && directionOf(move.from, move.to);
-    if (move === undefined || before !== this.#advised) return undefined;
+    const isAllowed = (from: string, to: string): boolean =>
+      (this.#cooldowns.get(directionOf(from, to))?.until ?? now) <= now;
+    const [move] = adviceFor(settled, isAllowed);
+    const before = this.#lastDirection;
+    this.#lastDirection = move && directionOf(move.from, move.to);
+    if (move === undefined || before !== this.#lastDirection) return undefined;
     const sizeOf = (name: string) => settled.find((one) => one.name === name)?.maxBytes ?? 0;
     const max = Math.min(shrinkRatioMax * sizeOf(move.from), growthRatioMax * sizeOf(move.to));
     const bytes = roundBytes(Math.min(move.bytes, max));
@@ -48,11 +48,11 @@ export class Balancer {
   }
 
   /** Records a completed move. */
-  moved({ from, to }: MemoryAdvice, now: Instant): void {
-    const heldMs = this.#holds.get(directionOf(from, to))?.ms ?? 0;
-    const ms = Math.min(holdMsMax, Math.max(holdMsMin, 2 * heldMs));
-    this.#holds.set(directionOf(to, from), { until: after(now, ms), ms });
-    this.#advised = undefined;
+  recordMove({ from, to }: MemoryAdvice, now: Instant): void {
+    const previousMs = this.#cooldowns.get(directionOf(from, to))?.ms ?? 0;
+    const ms = Math.min(cooldownMsMax, Math.max(cooldownMsMin, 2 * previousMs));
+    this.#cooldowns.set(directionOf(to, from), { until: after(now, ms), ms });
+    this.#lastDirection = undefined;
   }
 }
 

@@ -13,7 +13,7 @@ import { NamePatterns } from "./name-patterns.js";
 
 const minuteMs = 60_000;
 /** The upper bounds of the age buckets, in minutes; 0 means unbounded. */
-const ageEnds = [1, 10, 60, 24 * 60, 7 * 24 * 60, 0].map((minutes) => minutes * minuteMs);
+const ageBounds = [1, 10, 60, 24 * 60, 7 * 24 * 60, 0].map((minutes) => minutes * minuteMs);
 const patternsMax = 20;
 const itemsPerStep = 32;
 
@@ -64,16 +64,16 @@ export function* contentsOf(
     request[field] / (sample.reduce((sum, item) => sum + item[field], 0) || 1);
   const factors = { items: factorOf("items"), bytes: factorOf("bytes") };
   const [live, dead] = [new Tally(), new Tally()];
-  const ages = ageEnds.map((belowMs) => ({ belowMs, tally: new Tally() }));
+  const ages = ageBounds.map((belowMs) => ({ belowMs, tally: new Tally() }));
   const items: SampledItem[] = [];
   const largest: SampledItem[] = [];
   let sampledItems = 0;
-  for (const [at, drawn] of sample.entries()) {
+  for (const [at, sampled] of sample.entries()) {
     if (at % itemsPerStep === 0) yield;
-    if (!prefix.every((byte, index) => drawn.key[index] === byte)) continue;
+    if (!prefix.every((byte, index) => sampled.key[index] === byte)) continue;
     sampledItems++;
-    const weights = { items: drawn.items * factors.items, bytes: drawn.bytes * factors.bytes };
-    const item = { ...drawn, ...weights };
+    const weights = { items: sampled.items * factors.items, bytes: sampled.bytes * factors.bytes };
+    const item = { ...sampled, ...weights };
     (item.use === "dead" ? dead : live).add(item);
     if (item.use === "dead") continue;
     items.push(item);

@@ -6,22 +6,22 @@ import { after } from "../../base/time.js";
 import { budgetSites, withReserve } from "../../control/commands/budget.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { holdsItems } from "../../control/state/registry.js";
-import { isAt } from "../../control/state/sites.js";
+import { isAtSite } from "../../control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { NodeId } from "../../model/ids.js";
 import {
   grantsSince,
-  pinnedOf,
   poolFraction,
   type ShardUsage,
   shardUsage,
+  unevictableBytesOf,
 } from "../../model/memory/room.js";
 import { isVolatile } from "../../model/namespace-config.js";
 import { queryNodes } from "../admin/query-nodes.js";
 
 /** The response timeout for other nodes. */
-const responseMs = 1000;
+const responseTimeoutMs = 1000;
 const usages = message(list(shardUsage));
 
 export class DrainCheck {
@@ -52,15 +52,15 @@ export class DrainCheck {
     const all = this.#localReport();
     const others = new Set(state.shards.flatMap(({ primary }) => primary?.node ?? []));
     others.delete(self);
-    const deadline = after(options.ports.clock.now(), responseMs);
+    const deadline = after(options.ports.clock.now(), responseTimeoutMs);
     const request = { payload: new Uint8Array(0), deadline, decode: usages.decode };
     queryNodes(
       calls,
       [...others],
       { method: "shard-usage", ...request },
       {
-        take: (_from, response) => all.push(...response),
-        done: () => respond(refusalOf(state, leaving, all)),
+        onResponse: (_from, response) => all.push(...response),
+        done: () => respond(capacityError(state, leaving, all)),
       },
     );
   }
@@ -73,18 +73,20 @@ export class DrainCheck {
   }
 }
 
-function refusalOf(
+function capacityError(
   state: ControlState,
   leaving: NodeId,
   shards: readonly ShardUsage[],
 ): CacheError | undefined {
-  const sizes = shards.map((one) => pinnedOf(one) + one.poolPinned * (1 / poolFraction - 1));
+  const sizes = shards.map(
+    (one) => unevictableBytesOf(one) + one.poolPinned * (1 / poolFraction - 1),
+  );
   const total = sizes.reduce((sum, bytes) => sum + bytes, 0);
   for (const site of budgetSites(state)) {
-    if (!isAt(site, state.nodes.get(leaving))) continue;
+    if (!isAtSite(site, state.nodes.get(leaving))) continue;
     const memory = [...state.nodes.values()]
       .filter((node) => node.id !== leaving && node.state === "ACTIVE")
-      .filter((node) => holdsItems(node) && isAt(site, node))
+      .filter((node) => holdsItems(node) && isAtSite(site, node))
       .map(({ memoryBytes }) => memoryBytes);
     // The control plane rejects a drain that leaves too few nodes.
     if (memory.length < site.copies) continue;

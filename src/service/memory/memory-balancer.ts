@@ -1,7 +1,7 @@
 // Runs the `balance=auto` policy on the Raft leader. It is idle unless at least two namespaces have
 // that setting.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { savedPartOf } from "../../model/statistics/memory-report.js";
@@ -10,7 +10,7 @@ import type { MemoryCandidate } from "./advice.js";
 import { Balancer } from "./balancer.js";
 import type { MemoryReports } from "./memory-reports.js";
 
-export type MemoryBalancerParts = {
+export type MemoryBalancerDeps = {
   readonly node: NodeDriver;
   readonly admin: Pick<AdminService, "change">;
   readonly memory: Pick<MemoryReports, "candidates">;
@@ -21,21 +21,21 @@ export type MemoryBalancerParts = {
 
 /** Milliseconds between checks, and for each request or change. */
 const defaultPollMs = 60_000;
-const responseMs = 10_000;
+const timeoutMs = 10_000;
 
 export class MemoryBalancer {
-  readonly #parts: MemoryBalancerParts;
+  readonly #deps: MemoryBalancerDeps;
   readonly #balancer: Balancer;
-  #checkAt: Instant = longAgo;
+  #checkAt: Instant = distantPast;
 
-  constructor(parts: MemoryBalancerParts) {
-    this.#parts = parts;
-    this.#balancer = new Balancer(parts.settledMs);
-    parts.node.onTick((now) => this.#tick(now));
+  constructor(deps: MemoryBalancerDeps) {
+    this.#deps = deps;
+    this.#balancer = new Balancer(deps.settledMs);
+    deps.node.onTick((now) => this.#tick(now));
   }
 
   #tick(now: Instant): void {
-    const { node, memory, pollMs = defaultPollMs } = this.#parts;
+    const { node, memory, pollMs = defaultPollMs } = this.#deps;
     if (now < this.#checkAt) return;
     this.#checkAt = after(now, pollMs);
     const balanced = [...node.state.namespaces.values()].filter(
@@ -43,18 +43,18 @@ export class MemoryBalancer {
     );
     // While shards move, their requests are counted at two nodes or at none.
     if (node.leader !== node.self || balanced.length < 2 || node.state.inProgress.size > 0) return;
-    memory.candidates(after(now, responseMs), (candidates, state) => {
+    memory.candidates(after(now, timeoutMs), (candidates, state) => {
       if (node.leader === node.self) this.#step(candidates, state);
     });
   }
 
   #step(candidates: readonly MemoryCandidate[], { namespaces }: ControlState): void {
-    const { node, admin } = this.#parts;
+    const { node, admin } = this.#deps;
     const { clock, logger } = node.options.ports;
     const balanced = candidates.flatMap((one) => {
       const config = namespaces.get(one.name)?.config;
       if (config?.balance !== "auto") return [];
-      return { ...one, keptBytes: Math.max(one.keptBytes, config.balanceMinBytes) };
+      return { ...one, minBytes: Math.max(one.minBytes, config.balanceMinBytes) };
     });
     const step = this.#balancer.check(balanced, clock.now());
     if (step === undefined) return;
@@ -62,9 +62,9 @@ export class MemoryBalancer {
     const reason = `balance=auto, expecting ${Math.round(100 * savedPartOf(step))} % fewer loads`;
     const expectVersions = [from, to].map((name) => namespaces.get(name)?.version ?? 0);
     const command = { kind: "move-memory", from, to, bytes, expectVersions, reason } as const;
-    const options = { requestId: "", basisIndex: 0, deadline: after(clock.now(), responseMs) };
+    const options = { requestId: "", basisIndex: 0, deadline: after(clock.now(), timeoutMs) };
     admin.change(command, options, (changed) => {
-      if (changed.ok) this.#balancer.moved(step, clock.now());
+      if (changed.ok) this.#balancer.recordMove(step, clock.now());
       logger.info("moved memory between namespaces (balance=auto)", {
         from,
         to,

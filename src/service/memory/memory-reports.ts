@@ -8,7 +8,7 @@ import { retainedBytesOf, sizeRefusal } from "../../control/commands/move-memory
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
-import { needsVersion } from "../../model/cluster-version.js";
+import { versionRequiredError } from "../../model/cluster-version.js";
 import type { NamespaceId, NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { SampledItem, Steps } from "../../model/statistics/item-sample.js";
@@ -25,7 +25,7 @@ import {
   sampledReadsMin,
 } from "../../model/statistics/miss-curve.js";
 import type { AdminService } from "../admin/admin-service.js";
-import { refusalAsOf, type StateAge } from "../admin/control-reader.js";
+import { flagIfUnconfirmed, type StateAge } from "../admin/control-reader.js";
 import { queryNodes } from "../admin/query-nodes.js";
 import { adviceFor, type MemoryCandidate } from "./advice.js";
 import { contentsOf } from "./contents.js";
@@ -51,7 +51,7 @@ export type MemoryResponse = MemoryReport & { readonly asOf: StateAge };
 type Surveys = { readonly byNode: ReadonlyMap<NodeId, Survey>; readonly silent: readonly NodeId[] };
 
 /** A namespace's totals across all nodes. `curve` may be based on too few reads. */
-type Measured = {
+type NamespaceTotals = {
   readonly record: NamespaceRecord;
   readonly items: number;
   readonly bytes: number;
@@ -63,7 +63,7 @@ type Contents = ReadonlyMap<NamespaceId, MemoryContents>;
 /** The total sample size across all nodes, which makes shares accurate to one percentage point. */
 const sampleSize = 10_000;
 /** The response timeout for other nodes. */
-const responseMs = 10_000;
+const timeoutMs = 10_000;
 /** The first cluster version in which all nodes support this query. */
 const requiredVersion = 3;
 
@@ -88,27 +88,28 @@ export class MemoryReports {
     respond: (response: MemoryResponse | CacheError) => void,
   ): void {
     this.#admin.read(deadline, (state, asOf) => {
-      const refusal = refusalOf(request, state);
+      const refusal = requestError(request, state);
       if (refusal !== undefined) {
-        respond(refusalAsOf(refusal, asOf));
+        respond(flagIfUnconfirmed(refusal, asOf));
         return;
       }
       const { namespace, prefix } = request;
       const name = `${namespace} ${toHex(prefix)}`;
-      const recent = this.#work.recent(name);
+      const recent = this.#work.cachedResult(name);
       const size = recent === undefined ? Math.ceil(sampleSize / state.nodes.size) : 0;
       this.#queryAll(state, { namespace, sampleSize: size }, deadline, (surveys) => {
         const measured = measure(state, surveys);
-        const end = (contents: Contents | CacheError): void => {
+        const finish = (contents: Contents | CacheError): void => {
           if (contents instanceof CacheError) respond(contents);
           else respond({ asOf, ...reportOf({ state, surveys, measured, contents, namespace }) });
         };
         const busy = [...surveys.byNode].find(([, { sample }]) => sample === undefined)?.[0];
-        if (recent !== undefined) end(recent);
-        else if (busy === undefined) this.#work.run(name, group(surveys, measured, prefix), end);
+        if (recent !== undefined) finish(recent);
+        else if (busy === undefined)
+          this.#work.run(name, groupSamples(surveys, measured, prefix), finish);
         else {
           const text = `memory sampling on ${busy} is rate limited; retry in a few minutes`;
-          end(new CacheError("OVERLOADED", text));
+          finish(new CacheError("OVERLOADED", text));
         }
       });
     });
@@ -133,41 +134,44 @@ export class MemoryReports {
     respond: (surveys: Surveys) => void,
   ): void {
     const { self, calls, options } = this.#node;
-    const leading = new Set(state.shards.map(({ primary }) => primary?.node));
+    const primaries = new Set(state.shards.map(({ primary }) => primary?.node));
     // A node that is down and has no primaries would only delay the report.
     const others = [...state.nodes.values()]
-      .filter(({ id, state }) => id !== self && (state === "ACTIVE" || leading.has(id)))
+      .filter(({ id, state }) => id !== self && (state === "ACTIVE" || primaries.has(id)))
       .map(({ id }) => id);
     const now = options.ports.clock.now();
     const call = {
       method: "memory",
       payload: surveyRequest.encode(request),
-      deadline: earlier(after(now, (deadline - now) / 2), after(now, responseMs)),
+      deadline: earlier(after(now, (deadline - now) / 2), after(now, timeoutMs)),
       decode: surveyResponse.decode,
     } as const;
     const byNode = new Map<NodeId, Survey>();
     let silent: readonly NodeId[] | undefined;
-    const end = (): void => {
+    const finish = (): void => {
       if (silent !== undefined && byNode.has(self)) respond({ byNode, silent });
     };
     queryNodes(calls, others, call, {
-      take: (from, survey) => byNode.set(from, survey),
+      onResponse: (from, survey) => byNode.set(from, survey),
       done: (nodes) => {
         silent = nodes;
-        end();
+        finish();
       },
     });
-    this.#survey.take(request, (survey) => {
+    this.#survey.collect(request, (survey) => {
       byNode.set(self, survey);
-      end();
+      finish();
     });
   }
 }
 
-function refusalOf(request: MemoryRequest, state: ControlState): CacheError | undefined {
+function requestError(request: MemoryRequest, state: ControlState): CacheError | undefined {
   const { namespace, prefix } = request;
   if (state.clusterVersion < requiredVersion) {
-    return needsVersion("memory", { needed: requiredVersion, present: state.clusterVersion });
+    return versionRequiredError("memory", {
+      needed: requiredVersion,
+      present: state.clusterVersion,
+    });
   }
   if (namespace !== "" && !state.namespaces.has(namespace)) {
     return new CacheError(
@@ -183,7 +187,7 @@ function refusalOf(request: MemoryRequest, state: ControlState): CacheError | un
   return new CacheError("INVALID_ARGUMENT", text);
 }
 
-function measure(state: ControlState, { byNode }: Surveys): Measured[] {
+function measure(state: ControlState, { byNode }: Surveys): NamespaceTotals[] {
   const rows = new Map<NamespaceId, Survey["namespaces"][number][]>();
   for (const { namespaces } of byNode.values()) {
     for (const row of namespaces) rows.set(row.id, [...(rows.get(row.id) ?? []), row]);
@@ -203,27 +207,33 @@ function measure(state: ControlState, { byNode }: Surveys): Measured[] {
   });
 }
 
-function reliable(curve: MissCurve | undefined): MissCurve | undefined {
+function reliableCurve(curve: MissCurve | undefined): MissCurve | undefined {
   return curve !== undefined && curve.sampledReads >= sampledReadsMin ? curve : undefined;
 }
 
 function candidatesOf(
   state: ControlState,
   { silent }: Surveys,
-  measured: readonly Measured[],
+  measured: readonly NamespaceTotals[],
 ): MemoryCandidate[] {
   if (silent.length > 0) return [];
   return measured
     .filter(({ record }) => sizeRefusal(record, state.namespaces) === undefined)
     .map(({ record: { name, config }, bytes, curve }) => {
       const { maxBytes } = config;
-      return { name, maxBytes, bytes, curve: reliable(curve), keptBytes: retainedBytesOf(config) };
+      return {
+        name,
+        maxBytes,
+        bytes,
+        curve: reliableCurve(curve),
+        minBytes: retainedBytesOf(config),
+      };
     });
 }
 
-function* group(
+function* groupSamples(
   { byNode }: Surveys,
-  measured: readonly Measured[],
+  measured: readonly NamespaceTotals[],
   prefix: Uint8Array,
 ): Steps<Contents> {
   const samples = new Map<NamespaceId, SampledItem[]>();
@@ -253,38 +263,43 @@ function* group(
 function reportOf(parts: {
   readonly state: ControlState;
   readonly surveys: Surveys;
-  readonly measured: readonly Measured[];
+  readonly measured: readonly NamespaceTotals[];
   readonly contents: Contents;
   readonly namespace: string;
 }): MemoryReport {
   const { state, surveys, measured, contents, namespace } = parts;
-  const isWanted = (name: string): boolean => namespace === "" || name === namespace;
+  const isSelected = (name: string): boolean => namespace === "" || name === namespace;
   const nodes = [...surveys.byNode].map(([node, { usedBytes, heldBytes }]) => {
     return { node, usedBytes, heldBytes, memoryBytes: state.nodes.get(node)?.memoryBytes ?? 0 };
   });
   return {
     namespaces: measured
-      .filter(({ record }) => isWanted(record.name))
+      .filter(({ record }) => isSelected(record.name))
       .sort((a, b) => b.bytes - a.bytes)
       .map((one) => memoryOf(one, one.items === 0 ? undefined : contents.get(one.record.id))),
     advice: adviceFor(
       candidatesOf(state, surveys, measured),
-      (from, to) => isWanted(from) || isWanted(to),
+      (from, to) => isSelected(from) || isSelected(to),
     ),
     nodes: nodes.sort((a, b) => (a.node < b.node ? -1 : 1)),
     silentNodes: surveys.silent,
   };
 }
 
-function memoryOf(measured: Measured, contents: MemoryContents | undefined): NamespaceMemory {
+function memoryOf(
+  measured: NamespaceTotals,
+  contents: MemoryContents | undefined,
+): NamespaceMemory {
   const { record, items, bytes } = measured;
   const { maxBytes } = record.config;
   const { observedMs = 0, sampledReads = 0, readsPerSecond = 0 } = measured.curve ?? {};
-  const curve = (reliable(measured.curve)?.missesPerSecond ?? []).map((missesPerSecond, at) => ({
-    maxBytes: Math.round(maxBytes * (curveScales[at] ?? 0)),
-    hitRatio: 1 - missesPerSecond / readsPerSecond,
-    missesPerSecond,
-  }));
+  const curve = (reliableCurve(measured.curve)?.missesPerSecond ?? []).map(
+    (missesPerSecond, at) => ({
+      maxBytes: Math.round(maxBytes * (curveScales[at] ?? 0)),
+      hitRatio: 1 - missesPerSecond / readsPerSecond,
+      missesPerSecond,
+    }),
+  );
   const basis = { observedMs: Math.round(observedMs), sampledReads: Math.max(0, sampledReads) };
   return { namespace: record.name, maxBytes, items, bytes, contents, curve, ...basis };
 }

@@ -48,14 +48,14 @@ export class NamePatterns {
       const token = parts[at] ?? "";
       const stem = stemOf(token) ?? "*";
       const isRetained = token === "" || vocabulary.has(token);
-      const shown = isRetained ? token : vocabulary.has(stem) ? stem : "*";
-      const isSameRun = (shown === "*" || shown === "") && pattern.endsWith("*");
+      const segment = isRetained ? token : vocabulary.has(stem) ? stem : "*";
+      const isSameRun = (segment === "*" || segment === "") && pattern.endsWith("*");
       if (isSameRun) continue;
       let separator = parts[at - 1] ?? "";
       // Identifiers in base64url may begin or end with what looks like a separator.
       if (pattern.endsWith("*")) separator = separator.replace(/^[-_]+(?=.)/, "");
-      if (shown === "*") separator = separator.replace(/(?<=.)[-_]+$/, "");
-      pattern += separator + shown;
+      if (segment === "*") separator = separator.replace(/(?<=.)[-_]+$/, "");
+      pattern += separator + segment;
     }
     return pattern;
   }
@@ -63,9 +63,11 @@ export class NamePatterns {
   #frequentTokens(): ReadonlySet<string> {
     const frequent: (readonly [word: string, bytes: number])[] = [];
     for (const [token, { bytes, largest, isFirst }] of this.#usages) {
-      const part = /\d/.test(token) ? sharesMin.numbered : sharesMin[isFirst ? "first" : "later"];
+      const minShare = /\d/.test(token)
+        ? sharesMin.numbered
+        : sharesMin[isFirst ? "first" : "later"];
       // One large item does not make its tokens frequent.
-      if (bytes - largest >= part * this.#bytes) frequent.push([token, bytes]);
+      if (bytes - largest >= minShare * this.#bytes) frequent.push([token, bytes]);
     }
     frequent.sort((a, b) => b[1] - a[1]);
     return new Set(frequent.slice(0, vocabularyMax).map(([token]) => token));

@@ -56,7 +56,7 @@ export const surveyResponse = message(survey);
 type Totals = { items: number; bytes: number };
 
 /** The update interval of the miss ratio curves. */
-const passMs = 1000;
+const curveUpdateMs = 1000;
 const itemsPerPart = 128;
 /** The size limit of a sample, however long its keys and tags are. */
 const sampleBytesMax = limits.messageBytesMax / 4;
@@ -66,29 +66,29 @@ const visitsPerItem = 32;
 export class NodeSurvey {
   readonly #node: NodeDriver;
   readonly #work: PacedWork<readonly Uint8Array[]>;
-  #passedAt: Instant;
+  #curvesUpdatedAt: Instant;
 
   constructor(node: NodeDriver) {
     const { ports, engine } = node.options;
     this.#node = node;
     this.#work = new PacedWork(ports);
-    this.#passedAt = ports.clock.now();
+    this.#curvesUpdatedAt = ports.clock.now();
     engine.curves.advance(0);
     node.onTick((now) => {
-      if (now - this.#passedAt < passMs) return;
-      engine.curves.advance(now - this.#passedAt);
-      this.#passedAt = now;
+      if (now - this.#curvesUpdatedAt < curveUpdateMs) return;
+      engine.curves.advance(now - this.#curvesUpdatedAt);
+      this.#curvesUpdatedAt = now;
       this.#work.expire();
     });
     node.onStop(() => this.#work.stop());
     node.calls.serve("memory", ({ payload, reply }) => {
-      this.take(surveyRequest.decode(payload), (response) =>
+      this.collect(surveyRequest.decode(payload), (response) =>
         reply(surveyResponse.encode(response)),
       );
     });
   }
 
-  take(request: SurveyRequest, respond: (survey: Survey) => void): void {
+  collect(request: SurveyRequest, respond: (survey: Survey) => void): void {
     if (request.sampleSize === 0) {
       respond(this.#surveyWith([]));
       return;
@@ -133,9 +133,9 @@ export class NodeSurvey {
    * memory.
    */
   #samplingRates({ namespace, sampleSize }: SurveyRequest): Map<NamespaceId, number> {
-    const wanted = this.#node.state.namespaces.get(namespace)?.id;
+    const selected = this.#node.state.namespaces.get(namespace)?.id;
     const largest = [...this.#totals()]
-      .filter(([id]) => namespace === "" || id === wanted)
+      .filter(([id]) => namespace === "" || id === selected)
       .sort((a, b) => b[1].bytes - a[1].bytes)
       .slice(0, limits.sampledNamespacesMax);
     const all = largest.reduce((sum, [, { bytes }]) => sum + bytes, 0);
@@ -163,11 +163,11 @@ export class NodeSurvey {
         quotas.set(namespace, { small, large: small, largest: limits.largestItemsMax });
       }
       const now = replica.shardTime(options.ports.clock.now());
-      for (const [namespace, sample] of yield* store.sample({ quotas, looksMax: visitsMax, now })) {
+      for (const [namespace, sample] of yield* store.sample({ quotas, visitsMax, now })) {
         const name = store.configOf(namespace)?.name ?? "";
         for (let at = 0; at < sample.length && partBytes < sampleBytesMax; at += itemsPerPart) {
           const items = sample.slice(at, at + itemsPerPart).map((item) => {
-            const key = slots.shown(name, item.key);
+            const key = slots.clientKey(name, item.key);
             return { ...item, key, keyLength: item.keyLength - (item.key.length - key.length) };
           });
           const part = samplePart.encode({ namespace, items });

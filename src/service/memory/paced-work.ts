@@ -40,7 +40,7 @@ export class PacedWork<Result> {
   }
 
   /** The result for a request, if it is recent enough. */
-  recent(request: string): Result | undefined {
+  cachedResult(request: string): Result | undefined {
     this.expire();
     return this.#jobs.get(request)?.done?.result;
   }
@@ -60,7 +60,7 @@ export class PacedWork<Result> {
     } else {
       const job = { waiters: [respond] };
       this.#jobs.set(request, job);
-      this.#slice(job, work, 0);
+      this.#runSlice(job, work, 0);
     }
   }
 
@@ -84,7 +84,7 @@ export class PacedWork<Result> {
     return oldest !== undefined && this.#jobs.delete(oldest[0]);
   }
 
-  #slice(job: Job<Result>, work: Steps<Result>, spentMs: number): void {
+  #runSlice(job: Job<Result>, work: Steps<Result>, spentMs: number): void {
     if (this.#isStopped) {
       const error = new CacheError("OVERLOADED", "the node is stopping");
       for (const respond of job.waiters.splice(0)) respond(error);
@@ -97,7 +97,7 @@ export class PacedWork<Result> {
     const totalMs = spentMs + (now - startedAt);
     this.#creditMs -= now - startedAt;
     if (step.done !== true) {
-      this.#timers.after(pauseMs, () => this.#slice(job, work, totalMs));
+      this.#timers.after(pauseMs, () => this.#runSlice(job, work, totalMs));
       return;
     }
     const until = after(now, Math.min(reuseMsMax, totalMs * reuseFactor));

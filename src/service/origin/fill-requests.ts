@@ -32,16 +32,16 @@ type FillFields = Partial<Pick<SetRequest, "ttl" | "ttlJitterPct" | "graceMs" | 
  * A load's outcome; undefined if the origin has no such item. `failed` counts against the origin's
  * health, as it does for client loads, and `unused` does not.
  */
-export type LoadEnd = OriginItem | undefined | "failed" | "unused";
+export type LoadOutcome = OriginItem | undefined | "failed" | "unused";
 
 /** Builds the fill request that completes a lease. */
 export function fillRequest(
   { namespace, key }: ItemName,
   lease: number,
-  end: LoadEnd,
+  outcome: LoadOutcome,
   fields: FillFields = {},
 ): FillRequest {
-  const item = typeof end === "string" ? undefined : end;
+  const item = typeof outcome === "string" ? undefined : outcome;
   const tags = [...new Set([...(fields.tags ?? []), ...(item?.tags ?? [])])];
   return {
     kind: "fill",
@@ -49,8 +49,8 @@ export function fillRequest(
     key,
     lease,
     loaded:
-      typeof end === "string"
-        ? { kind: "failed", isUnused: end === "unused" || undefined }
+      typeof outcome === "string"
+        ? { kind: "failed", isUnused: outcome === "unused" || undefined }
         : item === undefined
           ? { kind: "not-found" }
           : { kind: "value", value: item.value },

@@ -1,14 +1,14 @@
 // Flushes this node's write-behind items to their origins (PROTOCOL §14). The batches of all shards
 // share one transaction, to reduce the load on the database.
 
-import { after, type Instant, longAgo } from "../../base/time.js";
-import type { FlushEnd } from "../../control/origin/flush-queue.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
+import type { FlushOutcome } from "../../control/origin/flush-queue.js";
 import type { FlushStats, ReadyFlush } from "../../driver/shard/shard-flushes.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { Clock } from "../../ports/clock.js";
-import type { OriginWorkers, TaskEnd } from "./origin-workers.js";
+import type { OriginWorkers, TaskOutcome } from "./origin-workers.js";
 
 type Namespaces = ReadonlyMap<
   string,
@@ -17,11 +17,11 @@ type Namespaces = ReadonlyMap<
 
 /** A shard's replica on this node. */
 type Replica = {
-  takeFlushes(behind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[];
+  takeFlushes(writeBehind: ReadonlySet<NamespaceId>, now: Instant): readonly ReadyFlush[];
   flushStats(now: Instant): readonly FlushStats[];
 };
 
-export type FlushesParts = {
+export type FlushesDeps = {
   readonly workers: Pick<OriginWorkers, "submit">;
   readonly clock: Clock;
   readonly copies: () => Iterable<Replica>;
@@ -36,7 +36,7 @@ export type FlushesParts = {
 };
 
 /** The batches of one namespace. */
-type Lane = {
+type FlushQueue = {
   waiting: ReadyFlush[];
   isBusy: boolean;
   nextAt: Instant;
@@ -47,26 +47,26 @@ type Lane = {
 /** The interval between transactions. A key's changes within it are coalesced. */
 const intervalMs = 1000;
 /** The timeout for an origin transaction. */
-const flushMs = 30_000;
+const flushTimeoutMs = 30_000;
 
 export class Flushes {
-  readonly #parts: FlushesParts;
-  readonly #lanes = new Map<string, Lane>();
-  #seen: Namespaces | undefined;
-  #behind: ReadonlySet<NamespaceId> = new Set();
+  readonly #deps: FlushesDeps;
+  readonly #queues = new Map<string, FlushQueue>();
+  #lastNamespaces: Namespaces | undefined;
+  #writeBehindIds: ReadonlySet<NamespaceId> = new Set();
   /** Successful transactions, and those that failed or have an unknown outcome. */
   readonly counts = { done: 0, failed: 0 };
 
-  constructor(parts: FlushesParts) {
-    this.#parts = parts;
-    parts.onTick((now) => this.#tick(now));
+  constructor(deps: FlushesDeps) {
+    this.#deps = deps;
+    deps.onTick((now) => this.#tick(now));
   }
 
   /** Reports unflushed writes by namespace. */
   stats(): readonly FlushStats[] {
-    const now = this.#parts.clock.now();
+    const now = this.#deps.clock.now();
     const sums = new Map<string, FlushStats>();
-    for (const replica of this.#parts.copies()) {
+    for (const replica of this.#deps.copies()) {
       for (const one of replica.flushStats(now)) {
         const sum = sums.get(one.namespace);
         sums.set(one.namespace, {
@@ -81,53 +81,54 @@ export class Flushes {
   }
 
   #tick(now: Instant): void {
-    const behind = this.#writeBehindNamespaces();
+    const writeBehind = this.#writeBehindNamespaces();
     // A replica with dirty items is never idle.
-    if (behind.size > 0 || !this.#parts.areReplicasIdle()) {
-      for (const replica of this.#parts.copies()) {
-        for (const flush of replica.takeFlushes(behind, now))
-          this.#laneOf(flush).waiting.push(flush);
+    if (writeBehind.size > 0 || !this.#deps.areReplicasIdle()) {
+      for (const replica of this.#deps.copies()) {
+        for (const flush of replica.takeFlushes(writeBehind, now))
+          this.#queueOf(flush).waiting.push(flush);
       }
     }
-    for (const [namespace, lane] of this.#lanes) {
-      const isDue = !lane.isBusy && lane.waiting.length > 0 && now >= lane.nextAt;
-      if (isDue) this.#send(namespace, lane, now);
+    for (const [namespace, queue] of this.#queues) {
+      const isDue = !queue.isBusy && queue.waiting.length > 0 && now >= queue.nextAt;
+      if (isDue) this.#send(namespace, queue, now);
     }
   }
 
   #writeBehindNamespaces(): ReadonlySet<NamespaceId> {
-    const namespaces = this.#parts.namespaces();
-    if (this.#seen !== namespaces) {
-      this.#seen = namespaces;
-      const behind = [...namespaces.values()].filter(
+    const namespaces = this.#deps.namespaces();
+    if (this.#lastNamespaces !== namespaces) {
+      this.#lastNamespaces = namespaces;
+      const writeBehind = [...namespaces.values()].filter(
         ({ config }) => config.writePolicy === "write_behind",
       );
-      this.#behind = new Set(behind.map(({ id }) => id));
+      this.#writeBehindIds = new Set(writeBehind.map(({ id }) => id));
     }
-    return this.#behind;
+    return this.#writeBehindIds;
   }
 
-  #laneOf({ namespace }: ReadyFlush): Lane {
-    const idle = { waiting: [], isBusy: false, nextAt: longAgo, problem: undefined };
-    const lane: Lane = this.#lanes.get(namespace) ?? idle;
-    this.#lanes.set(namespace, lane);
-    return lane;
+  #queueOf({ namespace }: ReadyFlush): FlushQueue {
+    const idle = { waiting: [], isBusy: false, nextAt: distantPast, problem: undefined };
+    const queue: FlushQueue = this.#queues.get(namespace) ?? idle;
+    this.#queues.set(namespace, queue);
+    return queue;
   }
 
-  #send(namespace: string, lane: Lane, now: Instant): void {
-    const parts = batchesWithinLimit(lane.waiting);
-    lane.waiting = lane.waiting.slice(parts.length);
-    lane.isBusy = true;
-    lane.nextAt = after(now, intervalMs);
-    const { workers, clock } = this.#parts;
-    const scope = { namespace, deadline: after(now, flushMs) };
-    workers.submit({ kind: "flush", parts }, scope, (end) => {
-      lane.isBusy = false;
-      const problem = errorOf(end);
+  #send(namespace: string, queue: FlushQueue, now: Instant): void {
+    const parts = batchesWithinLimit(queue.waiting);
+    queue.waiting = queue.waiting.slice(parts.length);
+    queue.isBusy = true;
+    queue.nextAt = after(now, intervalMs);
+    const { workers, clock } = this.#deps;
+    const scope = { namespace, deadline: after(now, flushTimeoutMs) };
+    workers.submit({ kind: "flush", parts }, scope, (outcome) => {
+      queue.isBusy = false;
+      const problem = errorOf(outcome);
       this.counts[problem === undefined ? "done" : "failed"]++;
-      if (problem !== lane.problem) this.#parts.onProblem?.(namespace, problem);
-      lane.problem = problem;
-      for (const [at, part] of parts.entries()) part.ended(endOf(end, at), clock.now());
+      if (problem !== queue.problem) this.#deps.onProblem?.(namespace, problem);
+      queue.problem = problem;
+      for (const [at, part] of parts.entries())
+        part.onComplete(outcomeOf(outcome, at), clock.now());
     });
   }
 }
@@ -143,20 +144,20 @@ function batchesWithinLimit(waiting: readonly ReadyFlush[]): readonly ReadyFlush
 }
 
 /** Why the flush wrote nothing; undefined if it succeeded. */
-function errorOf(end: TaskEnd): string | undefined {
-  if (end.kind === "failed") return end.error.message;
-  if (end.kind !== "flushed") return "unexpected response from the origin worker";
-  if (end.outdated.length === 0) return undefined;
+function errorOf(outcome: TaskOutcome): string | undefined {
+  if (outcome.kind === "failed") return outcome.error.message;
+  if (outcome.kind !== "flushed") return "unexpected response from the origin worker";
+  if (outcome.outdated.length === 0) return undefined;
   return "the origin has a newer batch for these slots; check whether another cluster writes to it";
 }
 
 /** Derives one batch's outcome from the transaction's outcome. */
-function endOf(end: TaskEnd, part: number): FlushEnd {
-  if (end.kind !== "flushed" || end.outdated.includes(part)) return { kind: "failed" };
+function outcomeOf(outcome: TaskOutcome, part: number): FlushOutcome {
+  if (outcome.kind !== "flushed" || outcome.outdated.includes(part)) return { kind: "failed" };
   // Another batch was outdated, so nothing was written.
-  if (end.outdated.length > 0) return { kind: "again" };
-  const refused = end.refused.filter((one) => one.part === part);
-  const delayed = end.delayed.filter((one) => one.part === part);
+  if (outcome.outdated.length > 0) return { kind: "again" };
+  const refused = outcome.refused.filter((one) => one.part === part);
+  const delayed = outcome.delayed.filter((one) => one.part === part);
   return {
     kind: "written",
     refused: new Map(refused.map(({ row, message }) => [row, message])),

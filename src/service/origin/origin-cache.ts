@@ -7,7 +7,7 @@ import type { DataRequest } from "../../model/data-request.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { ClientCache } from "../client-cache.js";
 import type { ExecuteOptions } from "../request-context.js";
-import { type OriginParts, ReadThrough } from "./read-through.js";
+import { type OriginDeps, ReadThrough } from "./read-through.js";
 import { WriteBehind } from "./write-behind.js";
 import { WriteThrough } from "./write-through.js";
 
@@ -16,28 +16,28 @@ type Namespaces = ReadonlyMap<string, { readonly config: NamespaceConfig }>;
 export class OriginCache implements ClientCache {
   readonly #cache: ClientCache;
   readonly #namespaces: () => Namespaces;
-  readonly #reads: ReadThrough;
-  readonly #writes: WriteThrough;
-  readonly #behind: WriteBehind;
+  readonly #readThrough: ReadThrough;
+  readonly #writeThrough: WriteThrough;
+  readonly #writeBehind: WriteBehind;
   /** The namespace snapshot from which `#origins` was computed. */
   #snapshot: Namespaces | undefined;
   #origins: ReadonlyMap<string, NamespaceConfig> = new Map();
 
   /** @param namespaces returns the current namespaces, as the same object until they change */
   constructor(
-    parts: Omit<OriginParts, "cache"> & { readonly cache: ClientCache },
+    deps: Omit<OriginDeps, "cache"> & { readonly cache: ClientCache },
     namespaces: () => Namespaces,
   ) {
-    this.#cache = parts.cache;
+    this.#cache = deps.cache;
     this.#namespaces = namespaces;
-    this.#reads = new ReadThrough(parts);
-    this.#writes = new WriteThrough(parts);
-    this.#behind = new WriteBehind(parts, this.#reads);
+    this.#readThrough = new ReadThrough(deps);
+    this.#writeThrough = new WriteThrough(deps);
+    this.#writeBehind = new WriteBehind(deps, this.#readThrough);
   }
 
   /** Call this periodically to retry waiting writes. */
   tick(): void {
-    this.#behind.tick();
+    this.#writeBehind.tick();
   }
 
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
@@ -48,14 +48,14 @@ export class OriginCache implements ClientCache {
     }
     const { kind } = request;
     if (kind === "get" && config.origin === "read_through" && isLinearizable(request.readMode)) {
-      this.#reads.read(request, options, respond);
+      this.#readThrough.read(request, options, respond);
     } else if (config.writePolicy === "cache") {
       this.#cache.execute(request, options, respond);
     } else if (kind === "set" || kind === "delete") {
-      const writer = config.writePolicy === "write_behind" ? this.#behind : this.#writes;
+      const writer = config.writePolicy === "write_behind" ? this.#writeBehind : this.#writeThrough;
       writer.write(request, options, respond);
     } else if (kind === "increment" && config.writePolicy === "write_behind") {
-      this.#behind.write(request, options, respond);
+      this.#writeBehind.write(request, options, respond);
     } else if (kind === "increment" || (kind === "step" && !request.isRead)) {
       const text = `namespace ${request.namespace} has write_policy ${config.writePolicy}`;
       const supported = { write_through: "sets", write_behind: "sets, increments" };

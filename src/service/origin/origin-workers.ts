@@ -15,7 +15,7 @@ export type OriginTask =
   | { readonly kind: "inspect"; readonly sample: number }
   | { readonly kind: "flush"; readonly parts: readonly FlushPart[] }
   /** For the source Redis of an import; see model/relay. */
-  | { readonly kind: "relay"; readonly question: Uint8Array; readonly isRead: boolean };
+  | { readonly kind: "relay"; readonly payload: Uint8Array; readonly isRead: boolean };
 
 /** An item as stored in the origin. */
 export type OriginItem = {
@@ -33,7 +33,7 @@ export type Inspection = {
 };
 
 /** The outcome of a task. */
-export type TaskEnd =
+export type TaskOutcome =
   | ({ readonly kind: "item" } & OriginItem)
   /** The origin has no such item. */
   | { readonly kind: "not-found" }
@@ -70,14 +70,14 @@ type PendingTask = {
   readonly task: OriginTask;
   readonly deadline: Instant;
   /** The deadline for finding a worker. */
-  readonly workerBy: Instant;
-  readonly done: (end: TaskEnd) => void;
+  readonly assignDeadline: Instant;
+  readonly done: (outcome: TaskOutcome) => void;
 };
 
 /** A write that waits for a capable worker. */
 type PendingRequest = {
   readonly namespace: string;
-  readonly workerBy: Instant;
+  readonly assignDeadline: Instant;
   readonly done: (refusal: CacheError | undefined) => void;
 };
 
@@ -90,8 +90,8 @@ type Worker<View extends WorkerView> = {
 /** A worker's connection. */
 export type WorkerLink<View extends WorkerView> = {
   /** Updates the worker's self-reported status. */
-  readonly show: (view: View) => void;
-  readonly ended: (id: number, end: TaskEnd) => void;
+  readonly updateView: (view: View) => void;
+  readonly complete: (id: number, outcome: TaskOutcome) => void;
   /** The connection has ended. */
   readonly close: () => void;
 };
@@ -100,14 +100,14 @@ export type WorkerLink<View extends WorkerView> = {
  * How long a write waits for a worker. Clients soon retry on another node, after which a rejection
  * no longer proves that nothing was written.
  */
-const writableMs = 400;
+const workerWaitMs = 400;
 
 export class OriginWorkers<View extends WorkerView = WorkerView> {
   readonly #clock: Clock;
   readonly #workers = new Set<Worker<View>>();
   #waiting: PendingTask[] = [];
   #pendingRequests: PendingRequest[] = [];
-  #ids = 0;
+  #lastId = 0;
 
   /** @param onTick calls the listener regularly */
   constructor(clock: Clock, onTick: (listener: (now: Instant) => void) => void) {
@@ -130,15 +130,15 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     const worker: Worker<View> = { view: undefined, send, tasks: new Map() };
     this.#workers.add(worker);
     return {
-      show: (view) => {
+      updateView: (view) => {
         worker.view = view;
         for (const pending of this.#waiting.splice(0)) this.#assign(pending);
         for (const pending of this.#pendingRequests.splice(0)) this.#awaitWorker(pending);
       },
-      ended: (id, end) => {
+      complete: (id, outcome) => {
         const pending = worker.tasks.get(id);
         worker.tasks.delete(id);
-        pending?.done(end);
+        pending?.done(outcome);
       },
       close: () => {
         if (!this.#workers.delete(worker)) return;
@@ -159,41 +159,41 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     { namespace, deadline }: { readonly namespace: string; readonly deadline: Instant },
     done: PendingRequest["done"],
   ): void {
-    const workerBy = earlier(deadline, after(this.#clock.now(), writableMs));
-    this.#awaitWorker({ namespace, workerBy, done });
+    const assignDeadline = earlier(deadline, after(this.#clock.now(), workerWaitMs));
+    this.#awaitWorker({ namespace, assignDeadline, done });
   }
 
   #awaitWorker(pending: PendingRequest): void {
-    const { namespace, workerBy, done } = pending;
+    const { namespace, assignDeadline, done } = pending;
     if (this.#workerFor("write", namespace) !== undefined) done(undefined);
-    else if (this.#clock.now() >= workerBy) done(noWorker("write", namespace));
+    else if (this.#clock.now() >= assignDeadline) done(noWorkerError("write", namespace));
     else if (this.#pendingRequests.length < limits.originTasksMax)
       this.#pendingRequests.push(pending);
-    else done(new CacheError("OVERLOADED", tooMany));
+    else done(new CacheError("OVERLOADED", queueFullText));
   }
 
   /** Assigns a task to a worker. Calls `done` once, by the deadline at the latest. */
   submit(
     task: OriginTask,
     { namespace, deadline }: { readonly namespace: string; readonly deadline: Instant },
-    done: (end: TaskEnd) => void,
+    done: (outcome: TaskOutcome) => void,
   ): void {
-    const workerBy = earlier(deadline, after(this.#clock.now(), limits.ownerWaitMs));
-    this.#assign({ id: ++this.#ids, namespace, task, deadline, workerBy, done });
+    const assignDeadline = earlier(deadline, after(this.#clock.now(), limits.ownerWaitMs));
+    this.#assign({ id: ++this.#lastId, namespace, task, deadline, assignDeadline, done });
   }
 
   #assign(pending: PendingTask): void {
     const { id, namespace, task, deadline } = pending;
     const worker = this.#workerFor(task.kind, namespace);
     const now = this.#clock.now();
-    if (worker === undefined && now < pending.workerBy) {
+    if (worker === undefined && now < pending.assignDeadline) {
       if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(pending);
-      else pending.done(refused(new CacheError("OVERLOADED", tooMany)));
+      else pending.done(unassigned(new CacheError("OVERLOADED", queueFullText)));
     } else if (worker === undefined) {
-      pending.done(refused(noWorker(task.kind, namespace)));
+      pending.done(unassigned(noWorkerError(task.kind, namespace)));
     } else if (worker.tasks.size >= limits.originTasksMax) {
       const text = `origin worker ${worker.view?.name} has too many tasks`;
-      pending.done(refused(new CacheError("OVERLOADED", text)));
+      pending.done(unassigned(new CacheError("OVERLOADED", text)));
     } else {
       worker.tasks.set(id, pending);
       worker.send({ id, namespace, task, waitMs: Math.max(1, Math.floor(deadline - now)) });
@@ -223,12 +223,12 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 
   #tick(now: Instant): void {
-    const late = this.#waiting.filter(({ workerBy }) => workerBy <= now);
-    if (late.length > 0) {
-      this.#waiting = this.#waiting.filter(({ workerBy }) => workerBy > now);
-      for (const pending of late) this.#assign(pending);
+    const overdue = this.#waiting.filter(({ assignDeadline }) => assignDeadline <= now);
+    if (overdue.length > 0) {
+      this.#waiting = this.#waiting.filter(({ assignDeadline }) => assignDeadline > now);
+      for (const pending of overdue) this.#assign(pending);
     }
-    if (this.#pendingRequests.some(({ workerBy }) => workerBy <= now)) {
+    if (this.#pendingRequests.some(({ assignDeadline }) => assignDeadline <= now)) {
       for (const pending of this.#pendingRequests.splice(0)) this.#awaitWorker(pending);
     }
     for (const { tasks } of this.#workers) {
@@ -243,9 +243,9 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 }
 
-const tooMany = "no origin worker is available, and too many tasks are waiting for one";
+const queueFullText = "no origin worker is available, and too many tasks are waiting for one";
 
-function noWorker(kind: OriginTask["kind"], namespace: string): CacheError {
+function noWorkerError(kind: OriginTask["kind"], namespace: string): CacheError {
   const text = `no origin worker that can ${kind} items of ${namespace} is connected to this node`;
   return new CacheError("ORIGIN_FAILED", text);
 }
@@ -260,10 +260,10 @@ function mayHaveWritten(task: OriginTask): boolean {
 }
 
 /** The outcome of a task that no worker received. */
-function refused(error: CacheError): TaskEnd {
+function unassigned(error: CacheError): TaskOutcome {
   return { kind: "failed", error, isUnused: true };
 }
 
-function indeterminate(message: string): TaskEnd {
+function indeterminate(message: string): TaskOutcome {
   return { kind: "failed", error: new CacheError("INDETERMINATE", message) };
 }

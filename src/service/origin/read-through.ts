@@ -2,50 +2,50 @@
 // so each item is loaded once, however many callers wait for it across the cluster.
 
 import { after } from "../../base/time.js";
-import type { Executed, Respond } from "../../driver/shard/shard-call.js";
+import type { Respond, ShardResult } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { GetReply, GetRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { CacheService } from "../cache-service.js";
 import { releaseLease } from "../release-lease.js";
 import type { ExecuteOptions } from "../request-context.js";
-import { fillRequest, type LoadEnd, leaseRequest } from "./fill-requests.js";
+import { fillRequest, type LoadOutcome, leaseRequest } from "./fill-requests.js";
 import type { OriginItem, OriginWorkers } from "./origin-workers.js";
 
-export type OriginParts = {
+export type OriginDeps = {
   readonly cache: Pick<CacheService, "execute">;
   readonly workers: Pick<OriginWorkers, "submit" | "whenWritable">;
   readonly clock: Clock;
 };
 
 /** The part of the caller's timeout reserved for storing the item and responding. */
-const responseMs = 50;
+const responseReserveMs = 50;
 /** The timeout for a fill, regardless of the caller's deadline. */
-export const fillMs = 1000;
+export const fillTimeoutMs = 1000;
 
 export class ReadThrough {
-  readonly #parts: OriginParts;
+  readonly #deps: OriginDeps;
 
-  constructor(parts: OriginParts) {
-    this.#parts = parts;
+  constructor(deps: OriginDeps) {
+    this.#deps = deps;
   }
 
   /** Responds with the item, loading it if necessary. */
   read(request: GetRequest, options: ExecuteOptions, respond: Respond): void {
-    const { cache, clock } = this.#parts;
-    const leaseMs = options.deadline - clock.now() - responseMs;
+    const { cache, clock } = this.#deps;
+    const leaseMs = options.deadline - clock.now() - responseReserveMs;
     const query = { ...leaseRequest(request, leaseMs), near: request.near ?? false };
     cache.execute(query, options, (executed) => {
       if (!executed.ok || executed.reply.kind !== "get") {
         respond(executed);
         return;
       }
-      const { lease, ...more } = executed.reply;
-      const reply: GetReply = { ...more, lease: undefined };
+      const { lease, ...fields } = executed.reply;
+      const reply: GetReply = { ...fields, lease: undefined };
       if (reply.status === "MISS") {
         this.#load(request, options, { reply, lease: lease?.stamp }, respond);
       } else if (reply.status === "LOADING") {
-        respond({ ok: false, error: reply.originBusy ? busy() : timeoutError() });
+        respond({ ok: false, error: reply.originBusy ? originBusyError() : timeoutError() });
       } else {
         const isNegative = reply.status === "NEGATIVE";
         respond({ ok: true, reply: isNegative ? { ...reply, status: "MISS" } : reply });
@@ -61,16 +61,16 @@ export class ReadThrough {
     { reply, lease }: { readonly reply: GetReply; readonly lease: number | undefined },
     respond: Respond = () => undefined,
   ): void {
-    const { workers } = this.#parts;
+    const { workers } = this.#deps;
     const { namespace, key } = request;
     const scope = { namespace, deadline: options.deadline };
-    workers.submit({ kind: "load", key }, scope, (end) => {
-      if (end.kind === "failed") {
-        this.#fill(request, lease, end.isUnused ? "unused" : "failed", () => undefined);
-        respond({ ok: false, error: end.error });
+    workers.submit({ kind: "load", key }, scope, (outcome) => {
+      if (outcome.kind === "failed") {
+        this.#fill(request, lease, outcome.isUnused ? "unused" : "failed", () => undefined);
+        respond({ ok: false, error: outcome.error });
         return;
       }
-      const item = end.kind === "item" ? end : undefined;
+      const item = outcome.kind === "item" ? outcome : undefined;
       const isRetained = lease !== undefined && item?.ttlMs !== 0;
       this.#fill(request, lease, isRetained ? item : "unused", (filled) => {
         const status = filled?.ok && filled.reply.kind === "fill" ? filled.reply.status : undefined;
@@ -86,15 +86,15 @@ export class ReadThrough {
   #fill(
     request: GetRequest,
     lease: number | undefined,
-    loaded: LoadEnd,
-    done: (filled: Executed | undefined) => void,
+    loaded: LoadOutcome,
+    done: (filled: ShardResult | undefined) => void,
   ): void {
     if (lease === undefined) {
       done(undefined);
       return;
     }
-    const { cache, clock } = this.#parts;
-    const options = { deadline: after(clock.now(), fillMs), mayForward: true, epoch: 0 };
+    const { cache, clock } = this.#deps;
+    const options = { deadline: after(clock.now(), fillTimeoutMs), mayForward: true, epoch: 0 };
     cache.execute(fillRequest(request, lease, loaded), options, (filled) => {
       // Others would wait for a value that is not stored.
       if (!filled.ok) releaseLease(cache, clock, { ...request, lease });
@@ -103,7 +103,7 @@ export class ReadThrough {
   }
 }
 
-function busy(): CacheError {
+function originBusyError(): CacheError {
   const text =
     "timed out waiting for the origin's load limit; see origin_concurrency and origin_rate";
   return new CacheError("ORIGIN_BUSY", text);
@@ -118,7 +118,7 @@ function timeoutError(): CacheError {
 function loadedReply(
   missed: GetReply,
   item: OriginItem | undefined,
-  filled: Executed | undefined,
+  filled: ShardResult | undefined,
 ): GetReply {
   const stored = filled?.ok && filled.reply.kind === "fill" ? filled.reply : undefined;
   const fence = stored?.fence ?? missed.fence;

@@ -2,44 +2,44 @@
 
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import { needsVersion } from "../../model/cluster-version.js";
-import type { RefusedReply, RefusedRequest } from "../../model/data-request.js";
+import { versionRequiredError } from "../../model/cluster-version.js";
+import type { RejectedWritesReply, RejectedWritesRequest } from "../../model/data-request.js";
 import { slot } from "../../model/ids.js";
 import { slotCount, slotOf } from "../../model/slot.js";
 import type { CacheService } from "../cache-service.js";
 
-export type RefusedItems = RefusedReply["items"];
+export type RefusedItems = RejectedWritesReply["items"];
 
 export type RefusedParts = {
   readonly cache: Pick<CacheService, "execute">;
   readonly clusterVersion: () => number;
 };
 
-const versionNeeded = 2;
+const minClusterVersion = 2;
 
 /**
  * Lists and resolves rejected items, shard by shard.
- * @param wanted `keys` selects the items; empty means all
+ * @param options `keys` selects the items; empty means all
  * @param done called once, by the deadline at the latest, with the items as they were before
  */
 export function settleRefused(
   { cache, clusterVersion }: RefusedParts,
-  wanted: Pick<RefusedRequest, "namespace" | "action"> & {
+  options: Pick<RejectedWritesRequest, "namespace" | "action"> & {
     readonly keys: readonly Uint8Array[];
     readonly deadline: Instant;
   },
   done: (items: RefusedItems | CacheError) => void,
 ): void {
-  const { namespace, action, keys, deadline } = wanted;
+  const { namespace, action, keys, deadline } = options;
   const present = clusterVersion();
-  if (present < versionNeeded) {
-    done(needsVersion("listing rejected changes", { needed: versionNeeded, present }));
+  if (present < minClusterVersion) {
+    done(versionRequiredError("listing rejected changes", { needed: minClusterVersion, present }));
     return;
   }
   const items: RefusedItems[number][] = [];
   const query = (
-    target: Pick<RefusedRequest, "key" | "slot">,
-    next: (reply: RefusedReply) => void,
+    target: Pick<RejectedWritesRequest, "key" | "slot">,
+    next: (reply: RejectedWritesReply) => void,
   ): void => {
     const request = { kind: "refused", namespace, action, ...target } as const;
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (executed) => {

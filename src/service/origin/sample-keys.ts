@@ -5,7 +5,7 @@ import type { Random } from "../../base/random.js";
 import type { Instant } from "../../base/time.js";
 import type { CacheError } from "../../model/cache-error.js";
 import type { ShardMap } from "../../model/shard-map.js";
-import { walkEnd } from "../../model/shard-store.js";
+import { scanEnd } from "../../model/shard-store.js";
 import type { CacheService } from "../cache-service.js";
 
 /** The maximum number of concurrent shard scans. */
@@ -22,10 +22,10 @@ export type SampleParts = {
 /** Calls `done` once, with at most `count` keys. */
 export function sampleKeys(
   { cache, map, random }: SampleParts,
-  wanted: { readonly namespace: string; readonly count: number; readonly deadline: Instant },
+  options: { readonly namespace: string; readonly count: number; readonly deadline: Instant },
   done: (keys: readonly Uint8Array[] | CacheError) => void,
 ): void {
-  const { namespace, count, deadline } = wanted;
+  const { namespace, count, deadline } = options;
   const shards = [...map().shards];
   const share = Math.max(1, Math.ceil(count / Math.max(1, shards.length)));
   /** Deduplicate keys, since a restarted scan may return some twice. */
@@ -48,19 +48,19 @@ export function sampleKeys(
   const scan = (
     slot: (typeof shards)[0]["slots"]["lo"],
     cursor: number,
-    left: number,
+    remaining: number,
     mayWrap: boolean,
   ): void => {
     const query = { prefix: emptyBytes, pattern: emptyBytes, headBytes: 0 };
-    const visits = left * visitsPerKey;
+    const visits = remaining * visitsPerKey;
     const request = { kind: "scan", namespace, slot, cursor, looks: visits, ...query } as const;
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (executed) => {
       const reply = executed.ok && executed.reply.kind === "scan" ? executed.reply : undefined;
       if (!executed.ok) failure ??= executed.error;
-      const entries = reply?.entries.slice(0, left) ?? [];
+      const entries = reply?.entries.slice(0, remaining) ?? [];
       for (const { key } of entries) keys.set(toHex(key), key);
-      const missing = left - entries.length;
-      if (mayWrap && missing > 0 && reply !== undefined && reply.cursor >= walkEnd) {
+      const missing = remaining - entries.length;
+      if (mayWrap && missing > 0 && reply !== undefined && reply.cursor >= scanEnd) {
         scan(slot, 0, missing, false);
         return;
       }

@@ -4,35 +4,35 @@
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type {
-  BehindRequest,
   DeleteRequest,
   GetRequest,
   IncrementRequest,
   SetRequest,
+  WriteBehindRequest,
 } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { ExecuteOptions } from "../request-context.js";
-import type { OriginParts, ReadThrough } from "./read-through.js";
+import type { OriginDeps, ReadThrough } from "./read-through.js";
 
 type WriteRequest = SetRequest | DeleteRequest | IncrementRequest;
 
 type Write = {
-  readonly request: BehindRequest;
+  readonly request: WriteBehindRequest;
   readonly options: ExecuteOptions;
   readonly respond: Respond;
 };
 
 /** Time reserved for the response, so that the caller gets a reason instead of a timeout. */
-const responseMs = 100;
+const responseReserveMs = 100;
 
 export class WriteBehind {
-  readonly #parts: OriginParts;
+  readonly #deps: OriginDeps;
   readonly #reads: Pick<ReadThrough, "read">;
   /** Writes to retry on the next tick. */
   #waiting: Write[] = [];
 
-  constructor(parts: OriginParts, reads: Pick<ReadThrough, "read">) {
-    this.#parts = parts;
+  constructor(deps: OriginDeps, reads: Pick<ReadThrough, "read">) {
+    this.#deps = deps;
     this.#reads = reads;
   }
 
@@ -40,7 +40,7 @@ export class WriteBehind {
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
     // Storing a loaded value does not change the origin.
     if (request.kind === "set" && request.loadStamp !== undefined) {
-      this.#parts.cache.execute(request, options, respond);
+      this.#deps.cache.execute(request, options, respond);
       return;
     }
     const behind = writeBehindRequest(request);
@@ -54,19 +54,19 @@ export class WriteBehind {
   }
 
   #attempt(write: Write, isFirst: boolean): void {
-    const { cache, clock } = this.#parts;
+    const { cache, clock } = this.#deps;
     const { request, options, respond } = write;
     cache.execute(request, options, (executed) => {
       if (!executed.ok || executed.reply.kind !== "behind") {
         respond(executed);
         return;
       }
-      if (clock.now() >= options.deadline - responseMs) {
+      if (clock.now() >= options.deadline - responseReserveMs) {
         respond({ ok: false, error: noLoaderError(request.namespace) });
         return;
       }
       const retry = { request, options: { ...options, epoch: 0 }, respond };
-      this.#reads.read(readOf(request), retry.options, (read) => {
+      this.#reads.read(readRequestFor(request), retry.options, (read) => {
         if (!read.ok) respond(read);
         else if (isFirst) this.#attempt(retry, false);
         else if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(retry);
@@ -76,7 +76,7 @@ export class WriteBehind {
   }
 }
 
-function readOf({ namespace, key }: BehindRequest): GetRequest {
+function readRequestFor({ namespace, key }: WriteBehindRequest): GetRequest {
   return {
     ...{ kind: "get", namespace, key, readMode: undefined, maxStalenessMs: undefined },
     ...{ seen: [], atLeast: undefined, near: false },
@@ -84,11 +84,11 @@ function readOf({ namespace, key }: BehindRequest): GetRequest {
 }
 
 /** Builds the request for the key's primary, or an error if the namespace rejects the write. */
-function writeBehindRequest(request: WriteRequest): BehindRequest | CacheError {
+function writeBehindRequest(request: WriteRequest): WriteBehindRequest | CacheError {
   const { namespace, key } = request;
   if (request.kind === "delete") {
-    const nothing = { ttl: "default", writeConcern: undefined, identity: undefined } as const;
-    return { kind: "behind", namespace, key, change: { kind: "delete" }, ...nothing };
+    const defaults = { ttl: "default", writeConcern: undefined, identity: undefined } as const;
+    return { kind: "behind", namespace, key, change: { kind: "delete" }, ...defaults };
   }
   const { ttl, writeConcern, identity } = request;
   const common = { kind: "behind", namespace, key, ttl, writeConcern, identity } as const;
@@ -97,15 +97,17 @@ function writeBehindRequest(request: WriteRequest): BehindRequest | CacheError {
     return { ...common, change: { kind: "increment", delta, initial } };
   }
   const { value, condition, tags } = request;
-  if (tags.length > 0) return refusal("tags are not supported");
+  if (tags.length > 0) return unsupportedError("tags are not supported");
   if (condition.kind === "source-version") {
-    return refusal("source versions are not supported, because the cache is ahead of the origin");
+    return unsupportedError(
+      "source versions are not supported, because the cache is ahead of the origin",
+    );
   }
   return { ...common, change: { kind: "set", value, condition } };
 }
 
-function refusal(why: string): CacheError {
-  return new CacheError("INVALID_ARGUMENT", `write_policy is write_behind: ${why}`);
+function unsupportedError(reason: string): CacheError {
+  return new CacheError("INVALID_ARGUMENT", `write_policy is write_behind: ${reason}`);
 }
 
 function noLoaderError(namespace: string): CacheError {

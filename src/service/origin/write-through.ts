@@ -2,14 +2,14 @@
 // has a worker write to the origin, and caches the resulting row.
 
 import { after } from "../../base/time.js";
-import type { Executed, Respond } from "../../driver/shard/shard-call.js";
+import type { Respond, ShardResult } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DeleteRequest, SetRequest } from "../../model/data-request.js";
 import { releaseLease } from "../release-lease.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, leaseIn, leaseRequest } from "./fill-requests.js";
-import type { TaskEnd } from "./origin-workers.js";
-import { fillMs, type OriginParts } from "./read-through.js";
+import type { TaskOutcome } from "./origin-workers.js";
+import { fillTimeoutMs, type OriginDeps } from "./read-through.js";
 
 type WriteRequest = SetRequest | DeleteRequest;
 type DeleteReply = Extract<DataReply, { kind: "delete" }>;
@@ -21,10 +21,10 @@ type Write = {
 };
 
 export class WriteThrough {
-  readonly #parts: OriginParts;
+  readonly #deps: OriginDeps;
 
-  constructor(parts: OriginParts) {
-    this.#parts = parts;
+  constructor(deps: OriginDeps) {
+    this.#deps = deps;
   }
 
   /** Responds once the origin has the change and no reader can get the old item. */
@@ -39,7 +39,7 @@ export class WriteThrough {
     const write = { request, options, respond };
     const { namespace } = request;
     // If no worker is available, the item is unchanged and the write has certainly failed.
-    this.#parts.workers.whenWritable({ namespace, deadline: options.deadline }, (refusal) => {
+    this.#deps.workers.whenWritable({ namespace, deadline: options.deadline }, (refusal) => {
       if (refusal !== undefined) respond({ ok: false, error: refusal });
       else this.#begin(write);
     });
@@ -50,12 +50,12 @@ export class WriteThrough {
     this.#invalidate(write, options.epoch, (invalidated) => {
       if (invalidated instanceof CacheError)
         respond({ ok: false, error: notWrittenError(invalidated) });
-      else this.#mark(write, invalidated);
+      else this.#markStarted(write, invalidated);
     });
   }
 
   /** Records on all replicas that the write has started, so that a retry cannot write twice. */
-  #mark(write: Write, invalidated: DeleteReply): void {
+  #markStarted(write: Write, invalidated: DeleteReply): void {
     const { request, options, respond } = write;
     const identity = request.kind === "set" ? request.identity : undefined;
     if (identity === undefined) {
@@ -65,7 +65,7 @@ export class WriteThrough {
     const { namespace, key } = request;
     const mark = { kind: "touch", namespace, key, ttl: "default", identity } as const;
     const insync = { ...mark, writeConcern: "insync" } as const;
-    this.#parts.cache.execute(insync, { ...options, epoch: 0 }, (marked) => {
+    this.#deps.cache.execute(insync, { ...options, epoch: 0 }, (marked) => {
       if (!marked.ok) respond({ ok: false, error: notWrittenError(marked.error) });
       // A response that predates the invalidation belongs to an earlier attempt ⚑.
       // ⚑ write-once
@@ -78,12 +78,12 @@ export class WriteThrough {
 
   #takeLease(write: Write, invalidated: DeleteReply): void {
     const { options, request } = write;
-    const { cache, clock } = this.#parts;
+    const { cache, clock } = this.#deps;
     const leaseMs = options.deadline - clock.now();
     const query = { ...leaseRequest(request, leaseMs), waitMs: 0 };
-    cache.execute(query, { ...options, epoch: 0 }, (requested) => {
+    cache.execute(query, { ...options, epoch: 0 }, (result) => {
       // Without the lease, the item is invalidated again after the write.
-      this.#writeOrigin(write, invalidated, requested.ok ? leaseIn(requested.reply) : undefined);
+      this.#writeOrigin(write, invalidated, result.ok ? leaseIn(result.reply) : undefined);
     });
   }
 
@@ -92,23 +92,23 @@ export class WriteThrough {
     const { namespace, key } = request;
     const value = request.kind === "set" ? request.value : undefined;
     const scope = { namespace, deadline: options.deadline };
-    this.#parts.workers.submit({ kind: "write", key, value }, scope, (end) => {
-      if (end.kind === "failed") {
+    this.#deps.workers.submit({ kind: "write", key, value }, scope, (outcome) => {
+      if (outcome.kind === "failed") {
         // If the write happened anyway, change data capture invalidates the item.
-        if (lease !== undefined) this.#execute(fillRequest(request, lease, "unused"));
-        respond({ ok: false, error: end.error });
+        if (lease !== undefined) this.#sendFill(fillRequest(request, lease, "unused"));
+        respond({ ok: false, error: outcome.error });
       } else if (lease === undefined) this.#invalidateAgain(write);
-      else this.#fill(write, invalidated, lease, end);
+      else this.#fill(write, invalidated, lease, outcome);
     });
   }
 
-  #fill(write: Write, invalidated: DeleteReply, lease: number, end: TaskEnd): void {
+  #fill(write: Write, invalidated: DeleteReply, lease: number, outcome: TaskOutcome): void {
     const { request, respond } = write;
     const fields = request.kind === "set" ? request : {};
-    const item = end.kind === "item" && end.ttlMs !== 0 ? end : undefined;
-    const loaded = end.kind === "item" && item === undefined ? "unused" : item;
+    const item = outcome.kind === "item" && outcome.ttlMs !== 0 ? outcome : undefined;
+    const loaded = outcome.kind === "item" && item === undefined ? "unused" : item;
     const fill = { ...fillRequest(request, lease, loaded, fields), isWrite: true };
-    this.#execute(fill, (filled) => {
+    this.#sendFill(fill, (filled) => {
       const reply = filled.ok && filled.reply.kind === "fill" ? filled.reply : undefined;
       // The lease has ended, so another caller may have loaded and stored the old row ⚑.
       // ⚑ refused-fill-kills
@@ -151,8 +151,8 @@ export class WriteThrough {
     done: (invalidated: DeleteReply | CacheError) => void,
   ): void {
     const { namespace, key } = request;
-    const kill = { kind: "delete", namespace, key } as const;
-    this.#parts.cache.execute(kill, { ...options, epoch }, (invalidated) => {
+    const deletion = { kind: "delete", namespace, key } as const;
+    this.#deps.cache.execute(deletion, { ...options, epoch }, (invalidated) => {
       if (!invalidated.ok) done(invalidated.error);
       else if (invalidated.reply.kind === "delete") done(invalidated.reply);
       else
@@ -163,12 +163,12 @@ export class WriteThrough {
   }
 
   /** Ends a lease, regardless of the caller's deadline. */
-  #execute(
+  #sendFill(
     request: ReturnType<typeof fillRequest>,
-    done: (executed: Executed) => void = () => undefined,
+    done: (executed: ShardResult) => void = () => undefined,
   ): void {
-    const { cache, clock } = this.#parts;
-    const deadline = after(clock.now(), fillMs);
+    const { cache, clock } = this.#deps;
+    const deadline = after(clock.now(), fillTimeoutMs);
     cache.execute(request, { deadline, mayForward: true, epoch: 0 }, (filled) => {
       if (!filled.ok) releaseLease(cache, clock, request);
       done(filled);

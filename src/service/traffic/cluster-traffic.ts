@@ -1,6 +1,6 @@
 // Aggregates the last hour of traffic from all nodes while a console is open.
 
-import { latencyAt, latencyBuckets } from "../../base/latencies.js";
+import { latencyBuckets, latencyQuantile } from "../../base/latencies.js";
 import type { NodeId } from "../../model/ids.js";
 import type { TrafficResponse, TrafficRow, TrafficSlot } from "./traffic-history.js";
 
@@ -30,7 +30,7 @@ export class ClusterTraffic {
   readonly #current = new Map<NodeId, TrafficSlot>();
   #revision = 0;
 
-  /** Counts responses; see {@link since}. */
+  /** Counts responses; see {@link changedSince}. */
   get revision(): number {
     return this.#revision;
   }
@@ -40,7 +40,7 @@ export class ClusterTraffic {
     return this.#current.get(node)?.at ?? 0;
   }
 
-  take(node: NodeId, { present, slots }: TrafficResponse): void {
+  addReport(node: NodeId, { present, slots }: TrafficResponse): void {
     this.#revision++;
     for (const slot of slots) {
       if (slot.at === present) this.#current.set(node, slot);
@@ -57,7 +57,7 @@ export class ClusterTraffic {
   }
 
   /** Drops slots older than `before`. */
-  forget(before: number): void {
+  dropBefore(before: number): void {
     for (const at of this.#completed.keys()) if (at < before) this.#completed.delete(at);
   }
 
@@ -65,18 +65,18 @@ export class ClusterTraffic {
    * The slots that changed after a revision, the oldest first.
    * @param isVisible whether to include a namespace
    */
-  since(
+  changedSince(
     revision: number,
     isVisible: (namespace: string) => boolean,
   ): { at: number; all: TrafficPoint; rows: ReadonlyMap<string, TrafficPoint> }[] {
-    const present = new Set([...this.#current.values()].map(({ at }) => at));
+    const open = new Set([...this.#current.values()].map(({ at }) => at));
     const changed = [...this.#completed].filter(([, slot]) => slot.revision > revision);
-    const wanted = new Set([...changed.map(([at]) => at), ...present]);
-    return [...wanted]
+    const selected = new Set([...changed.map(([at]) => at), ...open]);
+    return [...selected]
       .sort((a, b) => a - b)
       .map((at) => {
         const sums = [...this.#sumsAt(at)].filter(([namespace]) => isVisible(namespace));
-        const all = sums.reduce((sum, [, one]) => added(sum, one), emptySum());
+        const all = sums.reduce((sum, [, one]) => addSums(sum, one), emptySum());
         return {
           at,
           all: pointOf(all),
@@ -114,11 +114,11 @@ function addRows(sums: ByNamespace, rows: readonly TrafficRow[]): void {
       const bucket = Math.min(row.latencies[at] ?? 0, latencyBuckets - 1);
       latencies[bucket] = (latencies[bucket] ?? 0) + (row.latencies[at + 1] ?? 0);
     }
-    sums.set(row.namespace, added(sums.get(row.namespace) ?? emptySum(), { ...row, latencies }));
+    sums.set(row.namespace, addSums(sums.get(row.namespace) ?? emptySum(), { ...row, latencies }));
   }
 }
 
-function added(a: Sum, b: Sum): Sum {
+function addSums(a: Sum, b: Sum): Sum {
   return {
     latencies: a.latencies.map((count, at) => count + (b.latencies[at] ?? 0)),
     failures: a.failures + b.failures,
@@ -132,6 +132,9 @@ function added(a: Sum, b: Sum): Sum {
 
 function pointOf({ latencies, ...sums }: Sum): TrafficPoint {
   const requests = latencies.reduce((sum, count) => sum + count, 0);
-  const [p50, p99] = [latencyAt(0.5, latencies) ?? null, latencyAt(0.99, latencies) ?? null];
+  const [p50, p99] = [
+    latencyQuantile(0.5, latencies) ?? null,
+    latencyQuantile(0.99, latencies) ?? null,
+  ];
   return { requests, p50, p99, ...sums };
 }

@@ -25,7 +25,7 @@ export class MeteredCache implements ClientCache {
     const { kind, namespace } = request;
     this.#cache.execute(request, options, (executed) => {
       const code = executed.ok ? undefined : executed.error.code;
-      this.#meter.of(kind, namespace).add(this.#clock.now() - startedAt, code);
+      this.#meter.rowFor(kind, namespace).add(this.#clock.now() - startedAt, code);
       respond(executed);
     });
   }
@@ -52,7 +52,7 @@ export function meteredInvalidations(
       inner.invalidate(invalidation, (result) => {
         const isPartial = result.ok && !result.receipt.complete;
         const code = result.ok ? (isPartial ? "INDETERMINATE" : undefined) : result.error.code;
-        meter.of("invalidate", invalidation.namespace).add(clock.now() - startedAt, code);
+        meter.rowFor("invalidate", invalidation.namespace).add(clock.now() - startedAt, code);
         respond(result);
       });
     },

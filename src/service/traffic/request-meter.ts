@@ -51,7 +51,7 @@ export class RequestMeter {
   }
 
   /** Returns the meter of one listener, such as `session`. */
-  door(name: string): ListenerMeter {
+  forListener(name: string): ListenerMeter {
     let protocol = this.#listeners.get(name);
     if (protocol === undefined) {
       const mayAdd = (namespace: string): boolean =>
@@ -86,7 +86,7 @@ export class ListenerMeter {
   }
 
   /** The row to count a request in. */
-  of(operation: string, namespace: string): MeteredRequests {
+  rowFor(operation: string, namespace: string): MeteredRequests {
     const existing = this.#rows.get(operation)?.get(namespace);
     return existing ?? this.#add(operation, this.#mayAdd(namespace) ? namespace : "");
   }

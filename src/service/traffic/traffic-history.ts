@@ -3,7 +3,7 @@
 
 import { latencyBuckets } from "../../base/latencies.js";
 import { counter, list, message, since, struct, text, type ValueOf } from "../../base/shape.js";
-import { type Instant, longAgo } from "../../base/time.js";
+import { distantPast, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { limits } from "../../model/limits.js";
 import {
@@ -11,7 +11,7 @@ import {
   noCounts,
   sumOfCounts,
 } from "../../model/statistics/namespace-stats.js";
-import { countedByRole } from "../admin/namespace-statistics.js";
+import { statsByRole } from "../admin/namespace-statistics.js";
 import type { MeteredRequests, RequestMeter } from "./request-meter.js";
 
 /** The length of an interval (slot). Intervals are numbered by wall time. */
@@ -48,8 +48,8 @@ export function trafficCallOf(clusterVersion: number) {
   return clusterVersion < 3 ? calls[0] : calls[1];
 }
 const calls = [
-  { method: "traffic", answer: message(responseShape) },
-  { method: "traffic-with-codes", answer: message(responseShape, undefined, 3) },
+  { method: "traffic", responseCodec: message(responseShape) },
+  { method: "traffic-with-codes", responseCodec: message(responseShape, undefined, 3) },
 ] as const;
 
 /** Totals of a namespace since the node started. */
@@ -68,14 +68,14 @@ export class TrafficHistory {
   /** The totals when the current slot began. */
   #baseline: ReadonlyMap<string, Totals>;
   #current: number;
-  #checkAt: Instant = longAgo;
+  #checkAt: Instant = distantPast;
 
   constructor(node: NodeDriver, meter: RequestMeter) {
     this.#node = node;
     this.#meter = meter;
     this.#current = this.#slotNow();
     this.#baseline = this.#totals();
-    for (const { method, answer: format } of calls) {
+    for (const { method, responseCodec: format } of calls) {
       node.calls.serve(method, ({ payload, reply }) => {
         reply(format.encode(this.since(trafficRequest.decode(payload).from)));
       });
@@ -118,10 +118,10 @@ export class TrafficHistory {
       const { items, bytes } = counts;
       const sparse: number[] = [];
       for (const [bucket, count] of latencies.entries()) {
-        const more = count - (before?.latencies[bucket] ?? 0);
-        if (more > 0) sparse.push(bucket, more);
+        const delta = count - (before?.latencies[bucket] ?? 0);
+        if (delta > 0) sparse.push(bucket, delta);
       }
-      const hits = readsOf(counts) - readsOf(before?.counts ?? noCounts);
+      const hits = totalHits(counts) - totalHits(before?.counts ?? noCounts);
       const misses = counts.misses - (before?.counts.misses ?? 0);
       if (sparse.length + items === 0 && hits <= 0 && misses <= 0) continue;
       const [failing] =
@@ -145,8 +145,8 @@ export class TrafficHistory {
 
   #totals(): ReadonlyMap<string, Totals> {
     const totals = new Map<string, Totals>();
-    for (const { leads, stats, times } of countedByRole(this.#node)) {
-      const counts = leads ? stats : { ...stats, items: 0, bytes: 0 };
+    for (const { isPrimary, stats, times } of statsByRole(this.#node)) {
+      const counts = isPrimary ? stats : { ...stats, items: 0, bytes: 0 };
       const existing = totals.get(stats.name);
       totals.set(stats.name, {
         latencies: existing?.latencies ?? new Float64Array(latencyBuckets),
@@ -170,6 +170,6 @@ export class TrafficHistory {
 }
 
 /** Counts stale values and negative entries as hits. */
-function readsOf({ hits, stale, negative }: NamespaceCounts): number {
+function totalHits({ hits, stale, negative }: NamespaceCounts): number {
   return hits + stale + negative;
 }

@@ -164,14 +164,14 @@ describe("the page and data cache handler", () => {
 });
 
 describe('the handler of "use cache"', () => {
-  const entryOf = (body: string, more: object = {}) => ({
+  const entryOf = (body: string, overrides: object = {}) => ({
     value: new Blob([body]).stream(),
     tags: ["posts"],
     stale: 30,
     timestamp: performance.timeOrigin + performance.now(),
     expire: 3600,
     revalidate: 60,
-    ...more,
+    ...overrides,
   });
   const instances = () => {
     const cache = new FakeCache();

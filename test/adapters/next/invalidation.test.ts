@@ -44,7 +44,7 @@ type Instance = {
   revalidate(tags: string[], durations?: Durations): Promise<void>;
 };
 
-function routes(cache: Cache, serverDistDir: string, kind: string): Instance {
+function routeHandler(cache: Cache, serverDistDir: string, kind: string): Instance {
   const Handler = createCacheHandler(cache);
   return {
     async visit(key, softTags = []) {
@@ -65,7 +65,7 @@ function routes(cache: Cache, serverDistDir: string, kind: string): Instance {
   };
 }
 
-function functions(cache: Cache): Instance {
+function useCacheHandler(cache: Cache): Instance {
   const handler = createUseCacheHandler(cache);
   return {
     async visit(key, softTags = []) {
@@ -86,19 +86,19 @@ function functions(cache: Cache): Instance {
 }
 
 const handlers: [string, (cache: Cache, build: string) => Instance][] = [
-  ["pages", (cache, build) => routes(cache, build, "APP_PAGE")],
-  ["data", (cache, build) => routes(cache, build, "FETCH")],
-  ["use cache", functions],
+  ["pages", (cache, build) => routeHandler(cache, build, "APP_PAGE")],
+  ["data", (cache, build) => routeHandler(cache, build, "FETCH")],
+  ["use cache", useCacheHandler],
 ];
 
 const overlong = "é".repeat(200);
-const many = Array.from({ length: 40 }, (_, at) => `tag-${at}`);
+const manyTags = Array.from({ length: 40 }, (_, at) => `tag-${at}`);
 const itemsOf = (cache: Cache) => cache.namespace("default", { codec: anyValue });
 const stateOf = async (instance: Instance, key = "key", softTags: string[] = []) =>
   (await instance.visit(key, softTags)).state;
 
 /** Revalidates a tag as an earlier release does. */
-async function revalidateAsReleased(cache: Cache, tag: string, durations?: Durations) {
+async function legacyRevalidate(cache: Cache, tag: string, durations?: Durations) {
   await itemsOf(cache).set(`next:${durations ? "stale" : "expired"}:${tag}`, durations ?? {});
   if (durations === undefined && tag !== overlong) await cache.invalidateTags([tag]);
 }
@@ -110,7 +110,7 @@ describe.each(handlers)("the handler of %s", (name, create) => {
   }
 
   it.each([
-    ["one of more than 16 tags", many, "tag-39"],
+    ["one of more than 16 tags", manyTags, "tag-39"],
     ["an overlong tag", [overlong], overlong],
     ["a tag that only the reader names", ["posts"], "_N_T_/blog"],
   ])("honours %s, even during the render", async (_case, tags, tag) => {
@@ -179,7 +179,7 @@ describe.each(handlers)("the handler of %s", (name, create) => {
       const outer = await one.visit("outer");
       await run(cache, two);
       for (let read = 0; read < 50; read++) await one.visit(`later-${read}`);
-      await outer.store("old", many, "key");
+      await outer.store("old", manyTags, "key");
       const next = await two.visit("key", ["_N_T_/blog"]);
       // The first request of these handlers begins before any invalidation stamp, so its result is
       // not stored.
@@ -205,12 +205,12 @@ describe.each(handlers)("the handler of %s", (name, create) => {
     const { cache, one, two } = start();
     for (const key of ["hard", "soft"]) await (await one.visit(key)).store("old", [key]);
     cache.refuse("NO_PRIMARY");
-    const blind = await two.visit("key");
+    const duringOutage = await two.visit("key");
     await one.revalidate(["hard"]);
     await one.revalidate(["hard", "soft"], { expire: day });
     await vi.advanceTimersByTimeAsync(3000);
     cache.refuse(undefined);
-    await blind.store("unverified", ["other"]);
+    await duringOutage.store("unverified", ["other"]);
     expect([await stateOf(one, "soft"), await stateOf(two)]).toEqual(["miss", "miss"]);
     await vi.advanceTimersByTimeAsync(1000);
     expect([await stateOf(two, "hard"), await stateOf(two, "soft")]).toEqual(["miss", "stale"]);
@@ -307,7 +307,7 @@ async function compareWithModel(cache: Cache, instances: Instance[], all: Steps)
     } else if (action === "store") {
       const [render] = renders.splice(choice % Math.max(1, renders.length), 1);
       if (render === undefined) continue;
-      tagsOf.set(render.began, choice % 2 === 0 ? tags : [...many, ...tags]);
+      tagsOf.set(render.began, choice % 2 === 0 ? tags : [...manyTags, ...tags]);
       await render.visit.store(`${render.began}`, tagsOf.get(render.began) ?? []);
     } else if (action === "evict") {
       // An earlier release leaves only a record of its revalidation.
@@ -318,7 +318,7 @@ async function compareWithModel(cache: Cache, instances: Instance[], all: Steps)
       );
     } else if (action !== "external" || tag !== overlong) {
       if (action === "external") await cache.invalidateTags([tag]);
-      else if (action.startsWith("released")) await revalidateAsReleased(cache, tag, durations);
+      else if (action.startsWith("released")) await legacyRevalidate(cache, tag, durations);
       else await instance.revalidate([tag], durations);
       (durations ? softened : expired).set(tag, now);
     }
@@ -335,19 +335,19 @@ async function compareWithModel(cache: Cache, instances: Instance[], all: Steps)
 describe("a page from the build", () => {
   function start() {
     const [cache, build] = [new FakeCache(), newBuild()];
-    const meta = JSON.stringify({ headers: { "x-next-cache-tags": many.join() } });
+    const meta = JSON.stringify({ headers: { "x-next-cache-tags": manyTags.join() } });
     const anHourAgo = Date.now() / 1000 - 3600;
     for (const [suffix, text] of Object.entries({ html: "built", rsc: "", meta })) {
       writeFileSync(join(build, `app/post.${suffix}`), text);
       utimesSync(join(build, `app/post.${suffix}`), anHourAgo, anHourAgo);
     }
-    return { cache, instance: (client: Cache = cache) => routes(client, build, "APP_PAGE") };
+    return { cache, instance: (client: Cache = cache) => routeHandler(client, build, "APP_PAGE") };
   }
 
   it("is served, whatever was revalidated before the build", async () => {
     const { cache, instance } = start();
-    await functions(cache).revalidate(["tag-1"]);
-    await revalidateAsReleased(cache, "tag-2", { expire: 1 });
+    await useCacheHandler(cache).revalidate(["tag-1"]);
+    await legacyRevalidate(cache, "tag-2", { expire: 1 });
     cache.advance("2h");
     expect(await instance().visit("/post")).toMatchObject({ state: "fresh", body: "built" });
     expect(await stateOf(instance(), "/other")).toBe("miss");
@@ -356,9 +356,9 @@ describe("a page from the build", () => {
   it("is invalidated for all instances, even before its first visit", async () => {
     const invalidations: [(cache: Cache) => Promise<unknown>, Visit["state"]][] = [
       [(cache) => cache.invalidateTags(["tag-39"]), "miss"],
-      [(cache) => functions(cache).revalidate(["tag-39"]), "miss"],
-      [(cache) => functions(cache).revalidate(["tag-39"], { expire: day }), "stale"],
-      [(cache) => revalidateAsReleased(cache, "tag-39", { expire: day }), "stale"],
+      [(cache) => useCacheHandler(cache).revalidate(["tag-39"]), "miss"],
+      [(cache) => useCacheHandler(cache).revalidate(["tag-39"], { expire: day }), "stale"],
+      [(cache) => legacyRevalidate(cache, "tag-39", { expire: day }), "stale"],
     ];
     for (const [invalidate, state] of invalidations) {
       const { cache, instance } = start();
@@ -371,7 +371,7 @@ describe("a page from the build", () => {
 
   it("honours a revalidation between the build and the first start", async () => {
     const { cache, instance } = start();
-    await revalidateAsReleased(cache, "tag-39");
+    await legacyRevalidate(cache, "tag-39");
     cache.advance("10m");
     expect(await stateOf(instance(), "/post")).toBe("miss");
   });
@@ -396,10 +396,10 @@ describe("a page from the build", () => {
       const [eu, us] = [instance(pair.eu), instance(pair.us)];
       for (const one of [eu, us, eu]) {
         expect(await stateOf(one, "/post")).toBe("fresh");
-        await pair.delivered();
+        await pair.awaitDelivery();
       }
       await eu.revalidate(["tag-1"]);
-      await pair.delivered();
+      await pair.awaitDelivery();
       for (const cache of [pair.eu, pair.us]) {
         const items = itemsOf(cache);
         for await (const key of items.keys()) await items.invalidateKeys([key], { local: true });
@@ -410,14 +410,14 @@ describe("a page from the build", () => {
     });
 
     it("keeps a region's revalidation record, unless another's expires sooner", async () => {
-      const [eu, us] = [functions(pair.eu), functions(pair.us)];
+      const [eu, us] = [useCacheHandler(pair.eu), useCacheHandler(pair.us)];
       await (await us.visit("key")).store("old", ["first", "second"]);
       for (const one of [us, eu]) await one.revalidate(["first"], { expire: day });
-      await pair.delivered();
+      await pair.awaitDelivery();
       expect(await stateOf(us)).toBe("stale");
       await us.revalidate(["second"], { expire: day });
       await eu.revalidate(["first"], { expire: 1 });
-      await pair.delivered();
+      await pair.awaitDelivery();
       expect(await stateOf(us)).toBe("miss");
     });
   });

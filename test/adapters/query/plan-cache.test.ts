@@ -1,13 +1,13 @@
 // A plan is reused only while everything that it was computed from is unchanged.
 import { expect, it } from "vitest";
 import { PlanCache } from "../../../src/adapters/query/plan-cache.js";
-import { type PlanContext, planOf } from "../../../src/adapters/query/query-plan.js";
+import { type PlanContext, planQuery } from "../../../src/adapters/query/query-plan.js";
 import type { ReadQuery } from "../../../src/adapters/query/query-types.js";
 import { ResultCodec } from "../../../src/adapters/query/result-codec.js";
 
 const codec = new ResultCodec([]);
 const users = { version: "1", key: [], columns: [], changes: [] };
-const given: PlanContext = {
+const context: PlanContext = {
   state: {
     database: "1.1",
     schemas: ["public"],
@@ -26,7 +26,7 @@ const given: PlanContext = {
     views: {},
     writers: [],
   },
-  analysis: { scans: [], views: [], calls: [], gap: undefined, bypass: undefined },
+  analysis: { scans: [], views: [], calls: [], incompleteReason: undefined, bypass: undefined },
   options: { tables: ["users"] },
   scope: undefined,
   isScopeFixed: false,
@@ -42,16 +42,16 @@ it.each<[string, Partial<PlanContext>, unknown]>([
   ["value", {}, "1"],
   ["unserializable value", {}, new Map()],
   ["scope", { scope: "tenant" }, 1],
-  ["session", { state: { ...given.state, text: "CET" } }, 1],
-  ["board", { board: { ...given.board, tables: {} } }, 1],
-  ["analysis", { analysis: { ...given.analysis, bypass: "it locks rows" } }, 1],
-  ["option", { options: { ...given.options, ttl: "1s" } }, 1],
+  ["session", { state: { ...context.state, text: "CET" } }, 1],
+  ["board", { board: { ...context.board, tables: {} } }, 1],
+  ["analysis", { analysis: { ...context.analysis, bypass: "it locks rows" } }, 1],
+  ["option", { options: { ...context.options, ttl: "1s" } }, 1],
 ])("computes a new plan for another %s", (_name, change, value) => {
   const plans = new PlanCache("test");
-  const first = plans.get(queryOf(1), given);
+  const first = plans.get(queryOf(1), context);
   expect(first).toMatchObject({ tables: ["public.users"] });
-  expect(plans.get(queryOf(1), { ...given })).toBe(first);
-  const next = plans.get(queryOf(value), { ...given, ...change });
+  expect(plans.get(queryOf(1), { ...context })).toBe(first);
+  const next = plans.get(queryOf(value), { ...context, ...change });
   expect(next).not.toEqual(first);
-  expect(next).toEqual(planOf("test", queryOf(value), { ...given, ...change }));
+  expect(next).toEqual(planQuery("test", queryOf(value), { ...context, ...change }));
 });

@@ -11,13 +11,14 @@ import { cached, holdfastCache as cachedDialect } from "../../../src/adapters/ky
 import * as prisma from "../../../src/adapters/prisma.js";
 import { PrismaTables } from "../../../src/adapters/query/prisma-models.js";
 import { eventually } from "../../eventually.js";
-import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
 import { newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: queries on pinned connections; ${noPostgres}\n`);
+const isMissing = postgresBinDir() === undefined;
+if (isMissing)
+  process.stderr.write(`skipped: queries on pinned connections; ${noPostgresMessage}\n`);
 
 const items = pgTable("items", { id: integer() });
 type Tables = Record<"items", { id: number }>;
@@ -210,7 +211,10 @@ it("the Prisma query walker bypasses the cache for unknown arguments at any dept
     { where: { a_b: { a: 1, b: 2 }, OR: [{ a: { gt: new Date(0) } }] }, distinct: ["a"] },
     { select: { _count: { select: { peers: true } } }, orderBy: [{ peers: { _count: "asc" } }] },
   ];
-  expect(understood.map((args) => tables.unknownIn("User", args))).toEqual([undefined, undefined]);
+  expect(understood.map((args) => tables.bypassReason("User", args))).toEqual([
+    undefined,
+    undefined,
+  ]);
   class Filter {
     readonly peers = { some: {} };
   }
@@ -220,6 +224,6 @@ it("the Prisma query walker bypasses the cache for unknown arguments at any dept
     { where: { OR: [{ future: { some: {} } }] } },
     { include: { peers: { select: { future: true } } } },
   ];
-  expect(unknown.filter((args) => tables.unknownIn("User", args) === undefined)).toEqual([]);
-  expect(tables.unknownIn("Future", {})).toContain("Future");
+  expect(unknown.filter((args) => tables.bypassReason("User", args) === undefined)).toEqual([]);
+  expect(tables.bypassReason("Future", {})).toContain("Future");
 });

@@ -4,11 +4,11 @@ import { Kysely, PostgresDialect } from "kysely";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { holdfastCache } from "../../../src/adapters/kysely.js";
 import { eventually } from "../../eventually.js";
-import { crashTolerantPool, noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { crashTolerantPool, noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
 import { QueryFixture } from "./query-fixture.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: cached queries in trouble; ${noPostgres}\n`);
+const isMissing = postgresBinDir() === undefined;
+if (isMissing) process.stderr.write(`skipped: cached queries in trouble; ${noPostgresMessage}\n`);
 
 type Tables = {
   readonly users: { readonly id: number; readonly name: string };
@@ -30,14 +30,14 @@ const schema = `
 describe.skipIf(isMissing)("cached queries", () => {
   let fixture: QueryFixture;
   let db: Kysely<Tables>;
-  const open = (url: string, more = {}) => {
+  const open = (url: string, overrides = {}) => {
     const pool = crashTolerantPool({ connectionString: url, max: 4 });
     const dialect = new PostgresDialect({ pool });
     return new Kysely<Tables>({
-      dialect: holdfastCache(fixture.cache, dialect, { ...fixture.options, ...more }),
+      dialect: holdfastCache(fixture.cache, dialect, { ...fixture.options, ...overrides }),
     });
   };
-  const first = async () => {
+  const firstName = async () => {
     const row = await db.selectFrom("users").select("name").where("id", "=", 1).executeTakeFirst();
     return row?.name;
   };
@@ -83,34 +83,34 @@ describe.skipIf(isMissing)("cached queries", () => {
   });
 
   it("are served during a database outage, and are correct after it", async () => {
-    await eventually(async () => expect(await fixture.outcomes(first)).toEqual(["hit"]));
+    await eventually(async () => expect(await fixture.outcomes(firstName)).toEqual(["hit"]));
     await fixture.postgres.crash();
-    expect(await first()).toBe("old");
+    expect(await firstName()).toBe("old");
     // The worker cannot stream changes from the database either at that point.
     const outageHit = ["hit: the database is unreachable"];
     await eventually(async () => {
-      expect((await fixture.outcomes(first)).slice(-1)).toEqual(outageHit);
+      expect((await fixture.outcomes(firstName)).slice(-1)).toEqual(outageHit);
     });
     await expect(db.selectFrom("users").select("id").execute()).rejects.toThrow();
-    await fixture.postgres.begin();
+    await fixture.postgres.launch();
     await fixture.postgres.sql("UPDATE users SET name = 'new' WHERE id = 1");
-    await eventually(async () => expect(await first()).toBe("new"));
-    await eventually(async () => expect(await fixture.outcomes(first)).toEqual(["hit"]));
+    await eventually(async () => expect(await firstName()).toBe("new"));
+    await eventually(async () => expect(await fixture.outcomes(firstName)).toEqual(["hit"]));
     await fixture.postgres.sql("UPDATE users SET name = 'newer' WHERE id = 1");
-    await eventually(async () => expect(await first()).toBe("newer"));
+    await eventually(async () => expect(await firstName()).toBe("newer"));
   });
 
   it("bypass the cache soon after the last worker stops", async () => {
     await fixture.stopWorker();
     await eventually(async () => {
-      expect(await fixture.outcomes(first)).toEqual([
+      expect(await fixture.outcomes(firstName)).toEqual([
         "database: the origin worker for this database is behind or has stopped",
       ]);
     });
     await fixture.postgres.sql("UPDATE users SET name = 'unseen' WHERE id = 1");
-    expect(await first()).toBe("unseen");
+    expect(await firstName()).toBe("unseen");
     await fixture.startWorker();
-    await eventually(async () => expect(await fixture.outcomes(first)).toEqual(["hit"]));
-    expect(await first()).toBe("unseen");
+    await eventually(async () => expect(await fixture.outcomes(firstName)).toEqual(["hit"]));
+    expect(await firstName()).toBe("unseen");
   });
 });

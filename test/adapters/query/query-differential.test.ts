@@ -8,14 +8,14 @@ import * as prisma from "../../../src/adapters/prisma.js";
 import { StatementRecord } from "../../../src/adapters/query/statement-stats.js";
 import { Random } from "../../../src/base/random.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
-import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
 import { newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";
 import { RandomSql, randomPrismaArgs, randomPrismaWrite, randomTables } from "./random-queries.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: random cached queries; ${noPostgres}\n`);
+const isMissing = postgresBinDir() === undefined;
+if (isMissing) process.stderr.write(`skipped: random cached queries; ${noPostgresMessage}\n`);
 
 const seeds = (process.env["QUERY_SEEDS"] ?? "1").split(",").map(Number);
 const rounds = 30;

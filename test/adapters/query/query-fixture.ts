@@ -2,7 +2,7 @@
 // outcome.
 import { expect } from "vitest";
 import type { Explained, QueryCacheOptions } from "../../../src/adapters/query/query-types.js";
-import { logPosition } from "../../../src/changes/log-position.js";
+import { parseLsn } from "../../../src/changes/log-position.js";
 import { OriginWorker } from "../../../src/origin/index.js";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
 import {
@@ -12,7 +12,7 @@ import {
   heartbeatKey,
   positionKey,
   type QueryBoard,
-  queriesName,
+  queriesNamespace,
 } from "../../../src/sdk/query-board.js";
 import { eventually } from "../../eventually.js";
 import { TestPostgres } from "../../origin/own-postgres.js";
@@ -57,8 +57,8 @@ export class QueryFixture implements AsyncDisposable {
 
   /** The worker's published table metadata, if the current heartbeat refers to it. */
   async board(): Promise<QueryBoard | undefined> {
-    const board = await this.#published<QueryBoard>(boardKey);
-    return (await this.#published<Heartbeat>(heartbeatKey))?.board === board?.id
+    const board = await this.#readPublished<QueryBoard>(boardKey);
+    return (await this.#readPublished<Heartbeat>(heartbeatKey))?.board === board?.id
       ? board
       : undefined;
   }
@@ -68,14 +68,14 @@ export class QueryFixture implements AsyncDisposable {
     await this.postgres.sql(sql);
     const [end] = await this.postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
     await eventually(async () => {
-      const position = logPosition((await this.#published<string>(positionKey)) ?? "0/0");
-      expect(position).toBeGreaterThanOrEqual(logPosition(`${end?.at}`));
+      const position = parseLsn((await this.#readPublished<string>(positionKey)) ?? "0/0");
+      expect(position).toBeGreaterThanOrEqual(parseLsn(`${end?.at}`));
     });
   }
 
-  async #published<Value>(keyOf: (database: string) => string): Promise<Value | undefined> {
+  async #readPublished<Value>(keyOf: (database: string) => string): Promise<Value | undefined> {
     const [row] = await this.postgres.sql<Record<string, string>>(databaseIdQuery);
-    const items = this.cache.namespace(queriesName, { codec: json<Value>() });
+    const items = this.cache.namespace(queriesNamespace, { codec: json<Value>() });
     return items.get(keyOf(Object.values(row ?? {})[0] ?? "")).catch(() => undefined);
   }
 
@@ -101,7 +101,7 @@ export class QueryFixture implements AsyncDisposable {
   }
 
   /** Runs a query until it hits the cache, and compares the result with the database's. */
-  async sameFromCache<Result>(cached: () => Promise<Result>, plain: () => Promise<Result>) {
+  async expectCachedEqual<Result>(cached: () => Promise<Result>, plain: () => Promise<Result>) {
     await cached();
     this.explanations.length = 0;
     const result = await cached();

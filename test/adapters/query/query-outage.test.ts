@@ -3,7 +3,7 @@ import { CompiledQuery, Kysely, PostgresDialect } from "kysely";
 import { expect, it } from "vitest";
 import { cached, holdfastCache, type QueryOptions } from "../../../src/adapters/kysely.js";
 import { eventually } from "../../eventually.js";
-import { crashTolerantPool, postgresPrograms } from "../../origin/own-postgres.js";
+import { crashTolerantPool, postgresBinDir } from "../../origin/own-postgres.js";
 import { QueryFixture } from "./query-fixture.js";
 
 const outdated = ["written", "cascaded", "bypassed", "fresh", "in_transaction", "behind_view"];
@@ -14,7 +14,7 @@ const schema = `${[...outdated, ...served]
   ALTER TABLE cascaded ADD FOREIGN KEY (id) REFERENCES written ON DELETE CASCADE;
   CREATE VIEW a_view AS TABLE behind_view`;
 
-it.skipIf(postgresPrograms() === undefined)(
+it.skipIf(postgresBinDir() === undefined)(
   "serves only results that are not known to be stale",
   async () => {
     await using fixture = await QueryFixture.start(schema, "2s");

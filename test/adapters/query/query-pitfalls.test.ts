@@ -17,13 +17,13 @@ import { DatabaseSession } from "../../../src/adapters/query/database-session.js
 import { PrismaTables } from "../../../src/adapters/query/prisma-models.js";
 import { changesSettings, mayWrite } from "../../../src/adapters/query/sql-lexer.js";
 import { eventually } from "../../eventually.js";
-import { crashTolerantPool, noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { crashTolerantPool, noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
 import { newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: pitfalls of cached queries; ${noPostgres}\n`);
+const isMissing = postgresBinDir() === undefined;
+if (isMissing) process.stderr.write(`skipped: pitfalls of cached queries; ${noPostgresMessage}\n`);
 
 const items = pgTable("items", { id: integer().primaryKey(), name: text() });
 type Row = { id: number; name: string };
@@ -57,8 +57,8 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     drizzle(newPool(), { cache: holdfastCache(fixture.cache, fixture.options) });
   const newKysely = (pool = newPool()) =>
     new Kysely<Tables>({ dialect: new PostgresDialect({ pool }) });
-  const runCached = <Result>(query: { execute(): Promise<Result> }, more: QueryOptions = {}) =>
-    cached(fixture.cache, query, { ...fixture.options, ...more });
+  const runCached = <Result>(query: { execute(): Promise<Result> }, overrides: QueryOptions = {}) =>
+    cached(fixture.cache, query, { ...fixture.options, ...overrides });
   const outcomeOf = async (run: () => PromiseLike<unknown>) =>
     (await fixture.outcomes(async () => await run())).join();
   const untilHit = (run: () => PromiseLike<unknown>) =>
@@ -203,8 +203,8 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
       const run = () => cachedDrizzle(fixture.cache, db.execute(sql.raw(query)), { tables });
       expect(await outcomeOf(run)).toContain(reason);
     }
-    const scanOutcome = (table: keyof Tables, more: QueryOptions = {}) =>
-      outcomeOf(() => runCached(kysely.selectFrom(table).selectAll(), { tables, ...more }));
+    const scanOutcome = (table: keyof Tables, overrides: QueryOptions = {}) =>
+      outcomeOf(() => runCached(kysely.selectFrom(table).selectAll(), { tables, ...overrides }));
     expect(await scanOutcome("recent")).toContain("CURRENT_DATE");
     expect(await scanOutcome("mine")).toContain("it reads a session setting");
     expect(await scanOutcome("frozen")).toContain("is a materialized view");
@@ -329,5 +329,5 @@ it("resolves a Prisma model's schema, and does not treat cursor queries as singl
   const source = 'model User {\n  id Int @id\n  @@schema("auth")\n}';
   const tables = new PrismaTables({ models }, "public", source);
   const args = { where: { id: 1 }, cursor: { id: 2 } };
-  expect(tables.of("User", "findMany", args)).toEqual([{ schema: "auth", table: "User" }]);
+  expect(tables.tablesOf("User", "findMany", args)).toEqual([{ schema: "auth", table: "User" }]);
 });

@@ -5,17 +5,18 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { behindReason } from "../../../src/adapters/query/query-load.js";
+import { standbyLagReason } from "../../../src/adapters/query/query-load.js";
 import { Random } from "../../../src/base/random.js";
 import { eventually } from "../../eventually.js";
-import { noPostgres, postgresPrograms, type TestPostgres } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir, type TestPostgres } from "../../origin/own-postgres.js";
 import { importTypeScript, optimizeLate } from "../../support/node-options.js";
 import { prismaTables } from "../prisma-queries.js";
 import type { Request, Response, Setup } from "./orm-process.js";
 import { QueryFixture } from "./query-fixture.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: cached queries of two processes; ${noPostgres}\n`);
+const isMissing = postgresBinDir() === undefined;
+if (isMissing)
+  process.stderr.write(`skipped: cached queries of two processes; ${noPostgresMessage}\n`);
 
 const seeds = (process.env["QUERY_SEEDS"] ?? "1").split(",").map(Number);
 const orms = ["drizzle", "postgresJs", "neon", "kysely", "prisma"] as const;
@@ -62,7 +63,7 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
     return (await once(app, "message", exited))[0];
   }
 
-  async function caughtUp(standby: TestPostgres): Promise<void> {
+  async function awaitReplay(standby: TestPostgres): Promise<void> {
     const [end] = await fixture.postgres.sql<{ at: string }>("SELECT pg_current_wal_lsn() AS at");
     const replayed = "SELECT WHERE pg_last_wal_replay_lsn() >= $1";
     await eventually(async () => expect(await standby.sql(replayed, [end?.at])).toHaveLength(1), 2);
@@ -72,13 +73,15 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
 
   /** The lagging standby is read first, so that it could poison the cache. Returns its outcome. */
   async function compare(app: ChildProcess, read: Read): Promise<string> {
-    const on = (server: Request["server"], isCached: boolean) =>
+    const readFrom = (server: Request["server"], isCached: boolean) =>
       send(app, { ...read, server, isCached });
-    const [old, latest] = [await on("lagging", false), await on("primary", false)];
-    const { result, outcome } = await on("lagging", true);
+    const [old, latest] = [await readFrom("lagging", false), await readFrom("primary", false)];
+    const { result, outcome } = await readFrom("lagging", true);
     expect(result, JSON.stringify(read)).toBe((outcome === "hit" ? latest : old).result);
     for (const server of ["current", "primary"] as const) {
-      expect((await on(server, true)).result, JSON.stringify([read, server])).toBe(latest.result);
+      expect((await readFrom(server, true)).result, JSON.stringify([read, server])).toBe(
+        latest.result,
+      );
     }
     return outcome;
   }
@@ -115,13 +118,13 @@ describe.skipIf(isMissing)("cached results equal uncached ones in two processes"
           racer && send(racer, { ...random.pick(reads), server: "lagging", isCached: true }),
           round === 2 && restarts.includes(orm) && fixture.startWorker(),
         ]);
-        await caughtUp(current);
+        await awaitReplay(current);
         for (const read of reads)
           outcomes.push(...(await Promise.all(apps.map((app) => compare(app, read)))));
       }
-      expect(outcomes, orm).toContain(behindReason);
+      expect(outcomes, orm).toContain(standbyLagReason);
       await lagging.sql("SELECT pg_wal_replay_resume()");
-      await caughtUp(lagging);
+      await awaitReplay(lagging);
       for (const read of reads) await Promise.all(apps.map((app) => compare(app, read)));
     }
   });

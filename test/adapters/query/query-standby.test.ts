@@ -5,10 +5,10 @@ import { expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../../src/adapters/drizzle.js";
 import { isDatabaseUnavailable } from "../../../src/adapters/query/database-errors.js";
 import { eventually } from "../../eventually.js";
-import { postgresPrograms } from "../../origin/own-postgres.js";
+import { postgresBinDir } from "../../origin/own-postgres.js";
 import { QueryFixture } from "./query-fixture.js";
 
-it.skipIf(postgresPrograms() === undefined)("survives a lost connection in a miss", async () => {
+it.skipIf(postgresBinDir() === undefined)("survives a lost connection in a miss", async () => {
   await using fixture = await QueryFixture.start("CREATE TABLE notes (id int PRIMARY KEY)");
   await using standby = await fixture.postgres.standby();
   let breaksAt: RegExp | undefined;

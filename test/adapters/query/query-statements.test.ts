@@ -10,7 +10,7 @@ import {
   classify,
   endsWithCommit,
   shiftParameters,
-  truncated,
+  truncateName,
 } from "../../../src/adapters/query/sql-lexer.js";
 import { StatementRecord } from "../../../src/adapters/query/statement-stats.js";
 import { TextMap } from "../../../src/adapters/query/text-map.js";
@@ -51,7 +51,7 @@ it.each([
 });
 
 it("truncates names as PostgreSQL does", () => {
-  expect(["a", "é"].map((letter) => truncated(letter.repeat(70)).length)).toEqual([63, 31]);
+  expect(["a", "é"].map((letter) => truncateName(letter.repeat(70)).length)).toEqual([63, 31]);
 });
 
 it("keeps a frequent statement among any number of others", () => {
@@ -70,8 +70,8 @@ it.each([
 ])("bypasses a statement for a while if caching costs more: %o", (given) => {
   const record = new StatementRecord("select");
   for (let at = 0; at < 500; at++) {
-    if (at % 10 < given.hitsOf10) record.hit(0);
-    else record.miss(`${1000 + (at % given.keys)}hash`, given.loadMs, 0);
+    if (at % 10 < given.hitsOf10) record.recordHit(0);
+    else record.recordMiss(`${1000 + (at % given.keys)}hash`, given.loadMs, 0);
   }
   expect([record.hitsRarely(0), record.hitsRarely(80_000)]).toEqual([given.isBypassed, false]);
 });

@@ -21,13 +21,13 @@ import {
   explain,
 } from "../../../src/adapters/query/explain-statement.js";
 import { eventually } from "../../eventually.js";
-import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
 import { newPrisma, type TestPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";
 
-const isMissing = postgresPrograms() === undefined;
-if (isMissing) process.stderr.write(`skipped: writes and cached queries; ${noPostgres}\n`);
+const isMissing = postgresBinDir() === undefined;
+if (isMissing) process.stderr.write(`skipped: writes and cached queries; ${noPostgresMessage}\n`);
 
 const schema = `${prismaTables}; ALTER TABLE users REPLICA IDENTITY FULL;
   CREATE TABLE orgs (id int PRIMARY KEY, slug varchar(20) UNIQUE);
@@ -49,12 +49,12 @@ const schema = `${prismaTables}; ALTER TABLE users REPLICA IDENTITY FULL;
 describe.skipIf(isMissing)("the query cache", () => {
   let fixture: QueryFixture;
   /** One connection, so that a write that waited for a second one would hang. */
-  const open = (more: QueryCacheOptions = {}, config: pg.PoolConfig = {}) => {
+  const open = (overrides: QueryCacheOptions = {}, config: pg.PoolConfig = {}) => {
     const dialect = new PostgresDialect({
       pool: new pg.Pool({ connectionString: fixture.postgres.url, max: 1, ...config }),
     });
     const db = new Kysely<object>({
-      dialect: holdfastCache(fixture.cache, dialect, { ...fixture.options, ...more }),
+      dialect: holdfastCache(fixture.cache, dialect, { ...fixture.options, ...overrides }),
     });
     onTestFinished(() => db.destroy());
     return db;

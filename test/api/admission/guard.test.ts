@@ -1,7 +1,7 @@
 // Authentication on a node's listeners: credentials, expiry and throttling of failed logins.
 import { createHash } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
-import { type AuthRequirement, type Credentials, Guard } from "../../../src/api/admission/guard.js";
+import { type AuthMode, type Credentials, Guard } from "../../../src/api/admission/guard.js";
 import { instant } from "../../../src/base/time.js";
 import { newUser, type User } from "../../../src/model/user.js";
 
@@ -29,10 +29,10 @@ beforeEach(() => {
   [counts, logged] = [[], []];
 });
 
-function guardOf(demand: AuthRequirement = "all"): Guard {
+function createGuard(authMode: AuthMode = "all"): Guard {
   const log = (message: string, fields: unknown) => logged.push(message + JSON.stringify(fields));
   return new Guard({
-    demand,
+    authMode,
     users: () => users,
     clock: { now: () => instant(now), wall: () => now },
     logger: { debug: log, info: log, warn: log, error: log } as never,
@@ -42,7 +42,10 @@ function guardOf(demand: AuthRequirement = "all"): Guard {
   });
 }
 
-const from = (more: Partial<Credentials>): Credentials => ({ address: "10.0.0.1", ...more });
+const credentials = (overrides: Partial<Credentials>): Credentials => ({
+  address: "10.0.0.1",
+  ...overrides,
+});
 const codeOf = (work: () => unknown): string => {
   try {
     work();
@@ -54,35 +57,37 @@ const codeOf = (work: () => unknown): string => {
 
 describe("a guard that requires credentials", () => {
   it("accepts a valid token and applies the user's roles", () => {
-    const guard = guardOf();
-    const caller = guard.authenticate(from({ token: tokenOf("a") }));
+    const guard = createGuard();
+    const caller = guard.authenticate(credentials({ token: tokenOf("a") }));
     expect(caller.name).toBe("ana");
-    expect(guard.mayDo(caller, "write", "orders")).toBeUndefined();
-    expect(guard.mayDo(caller, "write", "orders")).toBeUndefined();
-    expect(guard.mayDo(caller, "read", "other")?.code).toBe("PERMISSION_DENIED");
+    expect(guard.checkAccess(caller, "write", "orders")).toBeUndefined();
+    expect(guard.checkAccess(caller, "write", "orders")).toBeUndefined();
+    expect(guard.checkAccess(caller, "read", "other")?.code).toBe("PERMISSION_DENIED");
   });
 
   it("rejects missing, wrong, expired and mismatched tokens without leaking secrets", () => {
-    const guard = guardOf();
+    const guard = createGuard();
     const wrong = `hf_${"a".repeat(12)}_${"x".repeat(43)}`;
     const attempts = [{}, { token: wrong }, { token: "secret" }, { token: "" }];
     for (const attempt of [...attempts, { token: tokenOf("a"), user: "ben" }]) {
-      expect(codeOf(() => guard.authenticate(from(attempt)))).toBe("UNAUTHENTICATED");
+      expect(codeOf(() => guard.authenticate(credentials(attempt)))).toBe("UNAUTHENTICATED");
     }
     now = 5000;
-    expect(codeOf(() => guard.authenticate(from({ token: tokenOf("b") })))).toBe("UNAUTHENTICATED");
+    expect(codeOf(() => guard.authenticate(credentials({ token: tokenOf("b") })))).toBe(
+      "UNAUTHENTICATED",
+    );
     expect(counts).toEqual(["token", "token", "token", "token", "token"]);
     expect(logged).toHaveLength(1);
     expect(logged.join()).not.toMatch(/secret|xxx/);
   });
 
   it("applies revocation, role changes and expiry to authenticated callers immediately", () => {
-    const guard = guardOf();
+    const guard = createGuard();
     const [first, second] = ["a", "b"].map((digit) => {
-      return guard.authenticate(from({ token: tokenOf(digit) }));
+      return guard.authenticate(credentials({ token: tokenOf(digit) }));
     });
     if (!first || !second) throw new Error();
-    const denialCode = (caller: typeof first) => guard.mayDo(caller, "read", "orders")?.code;
+    const denialCode = (caller: typeof first) => guard.checkAccess(caller, "read", "orders")?.code;
     expect([denialCode(first), denialCode(second)]).toEqual([undefined, undefined]);
     now = 5000;
     expect([denialCode(first), denialCode(second)]).toEqual([undefined, "UNAUTHENTICATED"]);
@@ -93,21 +98,23 @@ describe("a guard that requires credentials", () => {
   });
 
   it("maps a certificate's name to a user, unless it was revoked", () => {
-    const guard = guardOf();
+    const guard = createGuard();
     const certificate = { kind: "user", name: "ana", issuedAt: 7 } as const;
-    const caller = guard.authenticate(from({ certificate }));
-    expect(guard.mayDo(caller, "write", "orders")).toBeUndefined();
+    const caller = guard.authenticate(credentials({ certificate }));
+    expect(guard.checkAccess(caller, "write", "orders")).toBeUndefined();
     users = new Map([["ana", { ...ana, certificatesSince: 8 }]]);
-    expect(guard.mayDo(caller, "write", "orders")?.code).toBe("UNAUTHENTICATED");
-    const admin = guard.authenticate(from({ certificate: { ...certificate, name: "admin" } }));
-    expect(guard.mayDo(admin, "administer")).toBeUndefined();
-    const unknownUser = from({ certificate: { ...certificate, name: "ben" } });
+    expect(guard.checkAccess(caller, "write", "orders")?.code).toBe("UNAUTHENTICATED");
+    const admin = guard.authenticate(
+      credentials({ certificate: { ...certificate, name: "admin" } }),
+    );
+    expect(guard.checkAccess(admin, "administer")).toBeUndefined();
+    const unknownUser = credentials({ certificate: { ...certificate, name: "ben" } });
     expect(codeOf(() => guard.authenticate(unknownUser))).toBe("UNAUTHENTICATED");
   });
 
   it("throttles an address that guesses tokens, but not previously accepted callers", () => {
-    const guard = guardOf();
-    guard.authenticate(from({ token: tokenOf("a") }));
+    const guard = createGuard();
+    guard.authenticate(credentials({ token: tokenOf("a") }));
     const attempt = (address: string, digit: string) =>
       codeOf(() => guard.authenticate({ address, token: tokenOf(digit) }));
     for (let n = 0; n < 100; n++) attempt("10.0.0.1", "c");
@@ -127,17 +134,19 @@ describe("a guard that requires credentials", () => {
 
 describe("while a cluster migrates to authentication", () => {
   it("admits anonymous callers and enforces the roles of the others", () => {
-    const guard = guardOf("willing");
-    const bare = guard.authenticate(from({}));
-    expect(guard.mayDo(bare, "administer")).toBeUndefined();
-    const caller = guard.authenticate(from({ token: tokenOf("a") }));
-    expect(guard.mayDo(caller, "administer")?.code).toBe("PERMISSION_DENIED");
-    expect(codeOf(() => guard.authenticate(from({ token: "wrong" })))).toBe("UNAUTHENTICATED");
+    const guard = createGuard("willing");
+    const anonymous = guard.authenticate(credentials({}));
+    expect(guard.checkAccess(anonymous, "administer")).toBeUndefined();
+    const caller = guard.authenticate(credentials({ token: tokenOf("a") }));
+    expect(guard.checkAccess(caller, "administer")?.code).toBe("PERMISSION_DENIED");
+    expect(codeOf(() => guard.authenticate(credentials({ token: "wrong" })))).toBe(
+      "UNAUTHENTICATED",
+    );
   });
 });
 
 it("ignores credentials when security is off", () => {
-  const guard = guardOf("nobody");
-  const caller = guard.authenticate(from({ token: "wrong" }));
-  expect(guard.mayDo(caller, "administer")).toBeUndefined();
+  const guard = createGuard("nobody");
+  const caller = guard.authenticate(credentials({ token: "wrong" }));
+  expect(guard.checkAccess(caller, "administer")).toBeUndefined();
 });

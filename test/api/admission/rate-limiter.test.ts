@@ -27,7 +27,7 @@ it("limits each client separately and returns a retry delay", () => {
 it("counts all clients of a user together, and unary callers by their address", () => {
   const { all } = createLimiters(undefined, 5);
   all.open("ada")?.take(3);
-  all.caller("ipv4:1", "ada")?.take(2);
+  all.forAddress("ipv4:1", "ada")?.take(2);
   expect(() => all.open("ada")?.take()).toThrow("rate limit exceeded");
   all.open("bob")?.take();
   expect(all.open(undefined)).toBeUndefined();

@@ -83,8 +83,8 @@ it("serves a page of less than 200 KB that loads nothing from elsewhere", async 
 });
 
 it("watches the cluster only while a page is open", async () => {
-  const isEnough = (text: string): boolean => text.includes("event: hotKeys");
-  const stream = await send("GET", "/console/stream", {}, { isEnough });
+  const isComplete = (text: string): boolean => text.includes("event: hotKeys");
+  const stream = await send("GET", "/console/stream", {}, { isEnough: isComplete });
   expect(stream.headers["content-type"]).toBe("text/event-stream");
   expect(stream.text).toMatch(/^event: welcome\ndata: \{"node":"n1"/);
   expect(source.watchers).toBe(1);
@@ -167,7 +167,7 @@ it("enforces a viewer's roles and closes its stream when they are revoked", asyn
       throw new CacheError("UNAUTHENTICATED", "a token is needed");
     },
     view: () => ({ has: (namespace) => namespace === "orders" }),
-    mayDo: (_caller, action, namespace) => {
+    checkAccess: (_caller, action, namespace) => {
       if (isRevoked) return new CacheError("UNAUTHENTICATED", "revoked");
       if (action === "see" || namespace === "orders") return undefined;
       return new CacheError("PERMISSION_DENIED", "no");

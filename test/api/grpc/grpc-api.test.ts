@@ -19,8 +19,8 @@ afterAll(async () => {
 const { Outcome } = cache.v1.Error;
 const key = (text: string): Message => ({ namespace: "default", key: Buffer.from(text) });
 const get = (text: string): Promise<Message> => node.call("CacheService.Get", key(text));
-const set = (text: string, value: string, more: Message = {}): Promise<Message> =>
-  node.call("CacheService.Set", { ...key(text), value: Buffer.from(value), ...more });
+const set = (text: string, value: string, extra: Message = {}): Promise<Message> =>
+  node.call("CacheService.Set", { ...key(text), value: Buffer.from(value), ...extra });
 
 describe("data", () => {
   it("sets, gets and deletes, with the fields of the contract", async () => {
@@ -120,7 +120,7 @@ describe("data", () => {
     await set("scoped", "1", { tags });
     for (const scope of ["KEYS", "TAGS"]) await node.call(method, { namespace, scope });
     for (const fields of mismatched) {
-      expect((await node.refused(method, { namespace, ...fields })).error.message).toContain(
+      expect((await node.expectError(method, { namespace, ...fields })).error.message).toContain(
         "scope",
       );
     }
@@ -247,7 +247,7 @@ describe("refusals", () => {
   it.each(cases)(
     "refuses %s with an error code and a trailer",
     async (_name, method, request, code, text) => {
-      const { status, error } = await node.refused(`CacheService.${method}`, request);
+      const { status, error } = await node.expectError(`CacheService.${method}`, request);
       expect(status).toBeGreaterThan(0);
       expect(error).toMatchObject({ code, outcome: Outcome.REFUSED, retryable: false });
       expect(error.message).toMatch(text);
@@ -256,10 +256,10 @@ describe("refusals", () => {
 
   it("rejects a value above the size limit, and accepts one at the limit", async () => {
     const large = Buffer.alloc(8 * 1024 * 1024 + 1);
-    const { error } = await node.refused("CacheService.Set", { ...key("big"), value: large });
+    const { error } = await node.expectError("CacheService.Set", { ...key("big"), value: large });
     expect(error.code).toBe("ITEM_TOO_LARGE");
     const huge = { ...key("big"), value: Buffer.alloc(40 * 1024 * 1024) };
-    expect((await node.refused("CacheService.Set", huge)).error.code).toBe("ITEM_TOO_LARGE");
+    expect((await node.expectError("CacheService.Set", huge)).error.code).toBe("ITEM_TOO_LARGE");
     const largest = { ...key("big"), value: large.subarray(1) };
     expect(await node.call("CacheService.Set", largest)).toMatchObject({ status: "STORED" });
   });
@@ -267,7 +267,10 @@ describe("refusals", () => {
   it("refuses a routed request of another epoch with the shard's record", async () => {
     const hit = await get("epoch");
     const { epoch } = hit["fence"] as { epoch: number };
-    const { error } = await node.refused("CacheService.Get", { ...key("epoch"), epoch: epoch - 1 });
+    const { error } = await node.expectError("CacheService.Get", {
+      ...key("epoch"),
+      epoch: epoch - 1,
+    });
     expect(error).toMatchObject({ code: "STALE_EPOCH", retryable: true });
     expect(error.shard).toMatchObject({ epoch, primary: { node: "n1" } });
     expect(error.shard?.primaryAddress).toBe(node.address);
@@ -275,14 +278,21 @@ describe("refusals", () => {
 });
 
 describe("bad bytes", () => {
-  const raw = (path: string, bytes: Buffer): Promise<ServiceError | null> => {
+  const sendRaw = (path: string, bytes: Buffer): Promise<ServiceError | null> => {
     const client = new Client(node.address, credentials.createInsecure());
     return new Promise((resolve) => {
-      const same = (value: Buffer): Buffer => value;
-      client.makeUnaryRequest(path, same, same, bytes, { deadline: Date.now() + 5000 }, (error) => {
-        client.close();
-        resolve(error);
-      });
+      const identity = (value: Buffer): Buffer => value;
+      client.makeUnaryRequest(
+        path,
+        identity,
+        identity,
+        bytes,
+        { deadline: Date.now() + 5000 },
+        (error) => {
+          client.close();
+          resolve(error);
+        },
+      );
     });
   };
 
@@ -292,14 +302,14 @@ describe("bad bytes", () => {
       [0x0a, 0x7f, 0x01],
       [0x12, 0x80],
     ]) {
-      const error = await raw("/cache.v1.CacheService/Get", Buffer.from(bytes));
+      const error = await sendRaw("/cache.v1.CacheService/Get", Buffer.from(bytes));
       expect(error?.details).toMatch(/^INVALID_ARGUMENT: malformed request/);
     }
   });
 
   it("refuses an integer beyond 2^53", async () => {
     const ttl = Buffer.from([0x20, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f]);
-    const error = await raw("/cache.v1.CacheService/Set", ttl);
+    const error = await sendRaw("/cache.v1.CacheService/Set", ttl);
     expect(error?.details).toMatch(/INVALID_ARGUMENT.*safe integers/);
   });
 
@@ -325,8 +335,12 @@ describe("bad bytes", () => {
 
   it("refuses a peer's stream that does not begin with a hello", async () => {
     const client = new Client(node.address, credentials.createInsecure());
-    const same = (value: Buffer): Buffer => value;
-    const stream = client.makeBidiStreamRequest("/cache.v1.PeerService/Exchange", same, same);
+    const identity = (value: Buffer): Buffer => value;
+    const stream = client.makeBidiStreamRequest(
+      "/cache.v1.PeerService/Exchange",
+      identity,
+      identity,
+    );
     const error = await new Promise<ServiceError>((resolve) => {
       stream.on("error", resolve);
       stream.write(Buffer.from([0x12, 0x00]));
@@ -370,7 +384,7 @@ describe("administration", () => {
     const { namespaces } = await node.call("AdminService.ListNamespaces", {});
     expect((namespaces as Message[]).map((one) => one["name"])).toEqual(["default", "users"]);
     await node.call("AdminService.DeleteNamespace", { name: "users" });
-    const { error } = await node.refused("AdminService.GetNamespace", { name: "users" });
+    const { error } = await node.expectError("AdminService.GetNamespace", { name: "users" });
     expect(error.code).toBe("UNKNOWN_NAMESPACE");
   });
 
@@ -378,25 +392,25 @@ describe("administration", () => {
     const plan = { name: "rehearsed", config: { max_bytes: "8mb" }, dry_run: true };
     expect(await node.call("AdminService.CreateNamespace", plan)).toMatchObject({ index: 0 });
     const huge = { ...plan, config: { max_bytes: "64gb" } };
-    const refused = await node.refused("AdminService.CreateNamespace", huge);
+    const refused = await node.expectError("AdminService.CreateNamespace", huge);
     expect(refused.error.code).toBe("BUDGET_EXCEEDED");
-    const absent = await node.refused("AdminService.GetNamespace", { name: "rehearsed" });
+    const absent = await node.expectError("AdminService.GetNamespace", { name: "rehearsed" });
     expect(absent.error.code).toBe("UNKNOWN_NAMESPACE");
   });
 
   it("refuses invalid changes with a reason", async () => {
     const typo = { name: "x", config: { evction: "lru" } };
-    const unknown = await node.refused("AdminService.CreateNamespace", typo);
+    const unknown = await node.expectError("AdminService.CreateNamespace", typo);
     expect(unknown.error.message).toContain("did you mean eviction");
     const huge = { name: "x", config: { max_bytes: "100gb" } };
-    const tooMuch = await node.refused("AdminService.CreateNamespace", huge);
+    const tooMuch = await node.expectError("AdminService.CreateNamespace", huge);
     expect(tooMuch.error.code).toBe("BUDGET_EXCEEDED");
     const max = /at most max_bytes=(\d+mb) fits/.exec(tooMuch.error.message)?.[1];
     const fitting = { name: "x", config: { max_bytes: max }, dry_run: true };
     expect(await node.call("AdminService.CreateNamespace", fitting)).toMatchObject({ index: 0 });
-    const shard = await node.refused("AdminService.FailoverShard", { shard: 99 });
+    const shard = await node.expectError("AdminService.FailoverShard", { shard: 99 });
     expect(shard.error.code).toBe("NOT_FOUND");
-    const state = await node.refused("AdminService.SetNodeState", {
+    const state = await node.expectError("AdminService.SetNodeState", {
       node: "n9",
       state: "DRAINING",
     });
@@ -451,10 +465,12 @@ describe("topology", () => {
 describe("standard services", () => {
   it("answers health checks and HTTP probes", async () => {
     const client = new Client(node.address, credentials.createInsecure());
-    const same = (value: Buffer): Buffer => value;
+    const identity = (value: Buffer): Buffer => value;
     const status = await new Promise<Buffer | undefined>((resolve) => {
       const path = "/grpc.health.v1.Health/Check";
-      client.makeUnaryRequest(path, same, same, Buffer.alloc(0), (_error, reply) => resolve(reply));
+      client.makeUnaryRequest(path, identity, identity, Buffer.alloc(0), (_error, reply) =>
+        resolve(reply),
+      );
     });
     expect(status).toEqual(Buffer.from([0x08, 0x01]));
     client.close();
@@ -468,10 +484,10 @@ describe("standard services", () => {
 
   it("sends a health watcher nothing while the status is unchanged", async () => {
     const client = new Client(node.address, credentials.createInsecure());
-    const same = (value: Buffer): Buffer => value;
+    const identity = (value: Buffer): Buffer => value;
     const path = "/grpc.health.v1.Health/Watch";
     const statuses: (number | undefined)[] = [];
-    const stream = client.makeServerStreamRequest(path, same, same, Buffer.alloc(0));
+    const stream = client.makeServerStreamRequest(path, identity, identity, Buffer.alloc(0));
     stream.on("data", (reply: Buffer) => statuses.push(reply[1])).on("error", () => undefined);
     await eventually(() => expect(statuses).toContain(1));
     // Wait several ticks. On a slow machine the status may change, but it must never repeat.
@@ -483,9 +499,9 @@ describe("standard services", () => {
 
   it("lists its services by reflection", async () => {
     const client = new Client(node.address, credentials.createInsecure());
-    const same = (value: Buffer): Buffer => value;
+    const identity = (value: Buffer): Buffer => value;
     const path = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
-    const stream = client.makeBidiStreamRequest(path, same, same);
+    const stream = client.makeBidiStreamRequest(path, identity, identity);
     const reply = await new Promise<Buffer>((resolve, reject) => {
       stream.on("data", resolve);
       stream.on("error", reject);

@@ -15,12 +15,12 @@ afterAll(async () => {
 });
 
 const item = (text: string): Message => ({ namespace: "default", key: Buffer.from(text) });
-const wanted = { lease: "IF_MISS_OR_STALE", wait_ms: 4000 };
-const get = (text: string, more: Message = wanted): Promise<Message> =>
-  node.call("CacheService.Get", { ...item(text), ...more });
-const fill = (text: string, loaded: Message, more: Message): Promise<Message> => {
+const withLease = { lease: "IF_MISS_OR_STALE", wait_ms: 4000 };
+const get = (text: string, extra: Message = withLease): Promise<Message> =>
+  node.call("CacheService.Get", { ...item(text), ...extra });
+const fill = (text: string, loaded: Message, extra: Message): Promise<Message> => {
   const { token } = loaded["lease"] as Message;
-  return node.call("CacheService.Fill", { ...item(text), token, ...more });
+  return node.call("CacheService.Fill", { ...item(text), token, ...extra });
 };
 
 it("grants one caller a lease and serves the others from its fill", async () => {
@@ -64,7 +64,10 @@ it("accepts loads and fills in batches", async () => {
 });
 
 /** Opens a Session stream and collects its results by tag. */
-function session(): { call: ClientDuplexStream<Message, Message>; results: Map<unknown, Message> } {
+function openSession(): {
+  call: ClientDuplexStream<Message, Message>;
+  results: Map<unknown, Message>;
+} {
   const call = node.duplex("CacheService.Session");
   const byTag = new Map<unknown, Message>();
   call.on("data", ({ results }: Message) => {
@@ -75,10 +78,10 @@ function session(): { call: ClientDuplexStream<Message, Message>; results: Map<u
 }
 
 it("reassigns the lease of a client that disconnects or cancels", async () => {
-  const [dying, waiting] = [session(), session()];
-  dying.call.write({ operations: [{ tag: 1, get: { ...item("d"), ...wanted } }] });
+  const [dying, waiting] = [openSession(), openSession()];
+  dying.call.write({ operations: [{ tag: 1, get: { ...item("d"), ...withLease } }] });
   await eventually(() => expect(dying.results.get(1)).toMatchObject({ get: { status: "MISS" } }));
-  const load = { get: { ...item("d"), ...wanted }, deadline_ms: 5000 };
+  const load = { get: { ...item("d"), ...withLease }, deadline_ms: 5000 };
   waiting.call.write({ operations: [{ tag: 1, ...load }] });
   waiting.call.write({ operations: [{ tag: 2, ...load }, { cancel: 1 }] });
   await eventually(() => expect(waiting.results.has(1)).toBe(true));
@@ -99,14 +102,14 @@ it("reassigns the lease of a unary caller that cancels", async () => {
     const request = { namespace: "default", key, lease: 2, leaseMs: 60_000, waitMs };
     return client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, done);
   };
-  const left = load(4000, () => undefined);
+  const cancelled = load(4000, () => undefined);
   // A response on the same connection proves that the node has received everything before it.
   const roundTrip = () => new Promise<void>((resolve) => void load(0, resolve));
   await roundTrip();
-  left.cancel();
+  cancelled.cancel();
   await roundTrip();
   await fill("u", first, { failed: true, unused: true });
-  expect(await get("u", { ...wanted, wait_ms: 0 })).toMatchObject({ status: "MISS", lease: {} });
+  expect(await get("u", { ...withLease, wait_ms: 0 })).toMatchObject({ status: "MISS", lease: {} });
   client.close();
 });
 
@@ -118,7 +121,7 @@ it.each([
   ["Fill", { value: Buffer.from("v") }, /token \(0 bytes\)/],
   ["Fill", { token: Buffer.from([1]) }, /value, not_found or failed/],
 ])("refuses a %s of %j with a specific error", async (method, request, text) => {
-  const refused = await node.refused(`CacheService.${method}`, { ...item("k"), ...request });
+  const refused = await node.expectError(`CacheService.${method}`, { ...item("k"), ...request });
   expect(refused.error).toMatchObject({ code: "INVALID_ARGUMENT" });
   expect(refused.error.message).toMatch(text);
 });
@@ -127,8 +130,8 @@ it("limits concurrent loads to the origin's budget and notifies the other caller
   const namespace = "budgeted";
   const config = { origin_concurrency: "1", max_bytes: "1mb" };
   await eventually(() => node.call("AdminService.CreateNamespace", { name: namespace, config }));
-  const send = (key: string, more: Message): Promise<Message> =>
-    node.call("CacheService.Get", { namespace, key: Buffer.from(key), ...wanted, ...more });
+  const send = (key: string, extra: Message): Promise<Message> =>
+    node.call("CacheService.Get", { namespace, key: Buffer.from(key), ...withLease, ...extra });
   const first = await send("one", {});
   expect(first).toMatchObject({ status: "MISS", lease: { expires_ms: 10_000 } });
   const busy = { status: "LOADING", origin_busy: true };

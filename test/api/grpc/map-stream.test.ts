@@ -11,7 +11,7 @@ import {
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { Router } from "../../../src/sdk/map/router.js";
 import type { ClusterMap } from "../../../src/sdk/map/shard-view.js";
-import { mapAfter } from "../../../src/sdk/map/wire-records.js";
+import { applyTopologyUpdate } from "../../../src/sdk/map/wire-records.js";
 import { threeNodes } from "../../control/machine.js";
 
 const { WatchTopologyResponse } = cache.v1;
@@ -50,7 +50,7 @@ class Stream {
     this.#sent = now;
     if (update === undefined) return undefined;
     const bytes = WatchTopologyResponse.encode(update).finish();
-    this.#streamed = mapAfter(this.#streamed, WatchTopologyResponse.decode(bytes));
+    this.#streamed = applyTopologyUpdate(this.#streamed, WatchTopologyResponse.decode(bytes));
     return this.#streamed;
   }
 }
@@ -67,15 +67,15 @@ describe("a client that switches to another node's stream", () => {
     const router = newRouter();
     const before = cluster.topology;
     const drained = cluster.set("DRAINING");
-    const again = cluster.set("ACTIVE");
-    router.learn(new Stream().next(drained) ?? router.map, 0);
+    const reactivated = cluster.set("ACTIVE");
+    router.updateMap(new Stream().next(drained) ?? router.map, 0);
     expect(stateOf(router)).toBe("DRAINING");
     const behind = new Stream();
-    router.learn(behind.next(before) ?? router.map, 0);
+    router.updateMap(behind.next(before) ?? router.map, 0);
     expect(stateOf(router), "an older map is ignored").toBe("DRAINING");
-    router.learn(behind.next(again) ?? router.map, 0);
+    router.updateMap(behind.next(reactivated) ?? router.map, 0);
     expect(stateOf(router)).toBe("ACTIVE");
-    expect(router.map.mapVersion).toBe(again.map.mapVersion);
+    expect(router.map.mapVersion).toBe(reactivated.map.mapVersion);
   });
 });
 
@@ -85,22 +85,22 @@ describe("a stream of changes", () => {
     const stream = new Stream();
     stream.next(cluster.topology);
     cluster.set("DRAINING");
-    const again = cluster.set("ACTIVE");
-    expect(stream.next(again)?.mapVersion).toBe(again.map.mapVersion);
-    expect(stream.next(again), "no update is sent twice").toBeUndefined();
+    const reactivated = cluster.set("ACTIVE");
+    expect(stream.next(reactivated)?.mapVersion).toBe(reactivated.map.mapVersion);
+    expect(stream.next(reactivated), "no update is sent twice").toBeUndefined();
   });
 
   it("carries the settings for unstorable and absent values", () => {
     const cluster = new Cluster();
     const stream = new Stream();
-    const usual = { droppable: true, negativeMs: 1000 };
-    expect(stream.next(cluster.topology)?.rules).toEqual(new Map([["default", usual]]));
+    const defaults = { droppable: true, negativeMs: 1000 };
+    expect(stream.next(cluster.topology)?.rules).toEqual(new Map([["default", defaults]]));
     stream.next(cluster.create("carts", { eviction: "none" }));
     const now = cluster.create("pages", { ttlNegativeMs: 0 });
     const all = new Map([
-      ["default", usual],
-      ["carts", { ...usual, droppable: false }],
-      ["pages", { ...usual, negativeMs: 0 }],
+      ["default", defaults],
+      ["carts", { ...defaults, droppable: false }],
+      ["pages", { ...defaults, negativeMs: 0 }],
     ]);
     expect(stream.next(now)?.rules).toEqual(all);
     expect(new Stream().next(now)?.rules).toEqual(all);
@@ -110,6 +110,6 @@ describe("a stream of changes", () => {
     const cluster = new Cluster();
     const update = deltaUpdate(cluster.topology, cluster.set("DRAINING"));
     const message = WatchTopologyResponse.create(update ?? {});
-    expect(() => mapAfter(undefined, message)).toThrow(/malformed/);
+    expect(() => applyTopologyUpdate(undefined, message)).toThrow(/malformed/);
   });
 });

@@ -71,22 +71,22 @@ const item = (text: string): Message => ({ namespace: "default", key: Buffer.fro
 const start = (shard: number): Message => ({ positions: [{ shard }], client_id: "test" });
 
 /** Writes a key and returns its shard. */
-async function written(text: string, more: Message = {}): Promise<number> {
+async function writeKey(text: string, extra: Message = {}): Promise<number> {
   const reply = await node.call("CacheService.Set", {
     ...item(text),
     value: Buffer.from("v"),
-    ...more,
+    ...extra,
   });
   return (reply["fence"] as { shard: number }).shard;
 }
 
 it("delivers every change in shard order and signals when it has caught up", async () => {
-  const shard = await written("{a}1");
+  const shard = await writeKey("{a}1");
   const subscriber = new Subscriber(shard, start(shard));
   await subscriber.probe(7);
   expect(subscriber.events).toEqual([]);
   expect(subscriber.updates[0]).toMatchObject({ gap: false, slots: { lo: expect.any(Number) } });
-  await written("{a}1", { tags: ["red"] });
+  await writeKey("{a}1", { tags: ["red"] });
   await node.call("CacheService.Increment", item("{a}n"));
   await node.call("CacheService.Touch", { ...item("{a}1"), ttl_ms: 5000 });
   await node.call("CacheService.Invalidate", { namespace: "default", tags: ["red"] });
@@ -103,13 +103,13 @@ it("delivers every change in shard order and signals when it has caught up", asy
 });
 
 it("resumes after a position or reports a gap", async () => {
-  const shard = await written("{b}1");
+  const shard = await writeKey("{b}1");
   const first = new Subscriber(shard, start(shard));
-  await written("{b}2");
+  await writeKey("{b}2");
   await first.until(() => first.events.length > 0);
   const { epoch, sequence } = first.updates.at(-1) as Update;
   first.close();
-  await written("{b}3");
+  await writeKey("{b}3");
   const next = new Subscriber(shard, { positions: [{ shard, epoch, sequence }] });
   await next.until(() => next.events.length > 0);
   expect(next.events.map(({ key }) => `${key}`)).toEqual(["{b}3"]);
@@ -123,11 +123,11 @@ it("resumes after a position or reports a gap", async () => {
 
 it("filters by the requested namespaces", async () => {
   await node.call("AdminService.CreateNamespace", { name: "other" });
-  const shard = await written("{c}1");
+  const shard = await writeKey("{c}1");
   const subscriber = new Subscriber(shard, { ...start(shard), namespaces: ["other"] });
   await subscriber.probe(1);
-  await written("{c}1");
-  await eventually(() => written("{c}2", { namespace: "other" }));
+  await writeKey("{c}1");
+  await eventually(() => writeKey("{c}2", { namespace: "other" }));
   await subscriber.until(() => subscriber.events.some(({ key }) => `${key}` === "{c}2"));
   expect(subscriber.events.every(({ namespace }) => namespace === "other")).toBe(true);
   subscriber.close();

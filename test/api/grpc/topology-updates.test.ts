@@ -23,14 +23,14 @@ it("shares one encoded update among watchers that have the same map", () => {
   const [first, second, third] = ["a", "b", "c"].map((name) => create(machine, name));
   if (first === undefined || second === undefined || third === undefined) throw new Error();
   const update = (sent: Topology | undefined) => {
-    const bytes = updates.between(sent, third);
-    expect(updates.between(sent && { ...sent }, { ...third })).toBe(bytes);
+    const bytes = updates.encodeDelta(sent, third);
+    expect(updates.encodeDelta(sent && { ...sent }, { ...third })).toBe(bytes);
     const { full, namespaces } = cache.v1.WatchTopologyResponse.decode(bytes ?? Buffer.alloc(0));
     return { full, names: namespaces.map(({ name }) => name) };
   };
   expect(update(second)).toEqual({ full: false, names: ["c"] });
   expect(update(first)).toEqual({ full: false, names: ["b", "c"] });
   expect(update(undefined)).toEqual({ full: true, names: ["a", "b", "c", "default"] });
-  expect(updates.between(third, third)).toBeUndefined();
-  expect(updates.between(first, second)).not.toBe(updates.between(first, third));
+  expect(updates.encodeDelta(third, third)).toBeUndefined();
+  expect(updates.encodeDelta(first, second)).not.toBe(updates.encodeDelta(first, third));
 });

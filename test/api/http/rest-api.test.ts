@@ -145,10 +145,10 @@ describe("plain requests", () => {
     const { text } = await send("/get/bytes", undefined, { "upstash-encoding": "base64" });
     const { result } = JSON.parse(text) as { result: string };
     expect(Buffer.from(result, "base64")).toEqual(Buffer.from(bytes));
-    const raw = await fetch(`${listener.url}/get/bytes`, {
+    const sendRaw = await fetch(`${listener.url}/get/bytes`, {
       headers: { authorization: "Bearer any", "upstash-response-format": "resp2" },
     });
-    const response = Buffer.from(await raw.arrayBuffer());
+    const response = Buffer.from(await sendRaw.arrayBuffer());
     expect(response.subarray("$256\r\n".length, -2)).toEqual(Buffer.from(bytes));
   });
 
@@ -190,7 +190,7 @@ describe("plain requests", () => {
 });
 
 /** A request with exactly these headers; `fetch` would not send some of them. */
-function raw(lines: readonly string[], body = ""): Promise<string> {
+function sendRaw(lines: readonly string[], body = ""): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect(Number(new URL(listener.url).port), "127.0.0.1");
     const length = `content-length: ${Buffer.byteLength(body)}`;
@@ -206,46 +206,54 @@ function raw(lines: readonly string[], body = ""): Promise<string> {
 
 describe("cross-site requests", () => {
   const set = '["SET", "stolen", "1"]';
-  const here = "host: 127.0.0.1:8401";
+  const localHost = "host: 127.0.0.1:8401";
 
   it.each([
-    ["an image", ["GET /set/stolen/1 HTTP/1.1", here]],
-    ["an image with a token in its address", ["GET /set/stolen/1?_token=any HTTP/1.1", here]],
+    ["an image", ["GET /set/stolen/1 HTTP/1.1", localHost]],
+    ["an image with a token in its address", ["GET /set/stolen/1?_token=any HTTP/1.1", localHost]],
     [
       "a form",
-      ["POST / HTTP/1.1", here, "content-type: text/plain", "origin: http://evil.example"],
+      ["POST / HTTP/1.1", localHost, "content-type: text/plain", "origin: http://evil.example"],
     ],
-    ["a form without an origin", ["POST / HTTP/1.1", here, "content-type: text/plain"]],
+    ["a form without an origin", ["POST / HTTP/1.1", localHost, "content-type: text/plain"]],
     [
       "a script",
-      ["POST / HTTP/1.1", here, "authorization: Bearer x", "origin: http://evil.example"],
+      ["POST / HTTP/1.1", localHost, "authorization: Bearer x", "origin: http://evil.example"],
     ],
-    ["a page in a frame", ["POST / HTTP/1.1", here, "authorization: Bearer x", "origin: null"]],
+    [
+      "a page in a frame",
+      ["POST / HTTP/1.1", localHost, "authorization: Bearer x", "origin: null"],
+    ],
     [
       "DNS rebinding",
       ["GET /set/stolen/1 HTTP/1.1", "host: evil.example", "authorization: Bearer x"],
     ],
     [
       "a same-site page",
-      ["GET /set/stolen/1 HTTP/1.1", here, "authorization: Bearer x", "sec-fetch-site: same-site"],
+      [
+        "GET /set/stolen/1 HTTP/1.1",
+        localHost,
+        "authorization: Bearer x",
+        "sec-fetch-site: same-site",
+      ],
     ],
   ])("are refused: %s", async (_name, lines) => {
-    const response = await raw(lines, lines[0]?.startsWith("POST") ? set : "");
+    const response = await sendRaw(lines, lines[0]?.startsWith("POST") ? set : "");
     expect(response).toMatch(/^HTTP\/1.1 40[13] /);
     expect(response.toLowerCase()).not.toContain("access-control-allow");
     expect(await redis.exists("stolen")).toBe(0);
   });
 
   it("fail the CORS preflight", async () => {
-    const preflight = ["OPTIONS / HTTP/1.1", here, "origin: http://evil.example"];
-    const response = await raw([...preflight, "access-control-request-method: POST"]);
+    const preflight = ["OPTIONS / HTTP/1.1", localHost, "origin: http://evil.example"];
+    const response = await sendRaw([...preflight, "access-control-request-method: POST"]);
     expect(response).toMatch(/^HTTP\/1.1 405 /);
     expect(response.toLowerCase()).not.toContain("access-control-allow");
   });
 
   it("are distinguished from programs by a JSON content type", async () => {
-    const lines = ["POST / HTTP/1.1", here, `content-type: ${json["content-type"]}`];
-    expect(await raw(lines, '["PING"]')).toContain('{"result":"PONG"}');
+    const lines = ["POST / HTTP/1.1", localHost, `content-type: ${json["content-type"]}`];
+    expect(await sendRaw(lines, '["PING"]')).toContain('{"result":"PONG"}');
   });
 });
 

@@ -26,18 +26,18 @@ describe("expiring hash fields", () => {
   it("are hidden from every read, including chunked ones", async () => {
     for (let from = 0; from < 2500; from += 250) await fill("h", names(250, from));
     const expired = names(2500).filter((_, at) => at % 3 > 0);
-    const left = names(2500)
+    const remaining = names(2500)
       .filter((_, at) => at % 3 === 0)
       .sort();
-    await expire("h", 600_000, left.slice(0, 100));
+    await expire("h", 600_000, remaining.slice(0, 100));
     for (let at = 0; at < expired.length; at += 200)
       await expire("h", 1, expired.slice(at, at + 200));
-    await eventually(async () => expect(await redis.hlen("h")).toBe(left.length));
-    expect(Object.keys(await redis.hgetall("h")).sort()).toEqual(left);
-    expect(((await redis.hrandfield("h", 5000)) as string[]).sort()).toEqual(left);
+    await eventually(async () => expect(await redis.hlen("h")).toBe(remaining.length));
+    expect(Object.keys(await redis.hgetall("h")).sort()).toEqual(remaining);
+    expect(((await redis.hrandfield("h", 5000)) as string[]).sort()).toEqual(remaining);
     const scanned: string[] = [];
     for await (const part of redis.hscanStream("h", { count: 500 })) scanned.push(...part);
-    expect(scanned.filter((arg) => arg !== "1").sort()).toEqual(left);
+    expect(scanned.filter((arg) => arg !== "1").sort()).toEqual(remaining);
     expect(await redis.hmget("h", "f0", "f1")).toEqual(["1", null]);
     expect(await redis.call("HTTL", "h", "FIELDS", 2, "f1", "f999")).toEqual([-2, -1]);
     expect([await redis.hdel("h", "f998"), await redis.hsetnx("h", "f997", "new")]).toEqual([0, 1]);

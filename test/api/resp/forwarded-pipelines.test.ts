@@ -5,7 +5,7 @@ import { connect as dial } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
-import { TurnShare } from "../../../src/api/admission/turn-share.js";
+import { TurnBudget } from "../../../src/api/admission/turn-budget.js";
 import { BatchExecutor } from "../../../src/api/resp/batch/batch-executor.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
@@ -109,7 +109,7 @@ describe("on a forwarding node", () => {
     const served = vi.spyOn(PeerRequests.prototype, "serveBatched");
     for (const code of codes) {
       const error = new CacheError(code, "rejected");
-      served.mockImplementationOnce((_request, _terms, respond) =>
+      served.mockImplementationOnce((_request, _options, respond) =>
         respond({ ok: false, error, shard: undefined }),
       );
     }
@@ -150,7 +150,7 @@ describe("on a forwarding node", () => {
   });
 
   it("twenty pipelined transactions on different slots take at most three round trips", async () => {
-    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+    vi.spyOn(TurnBudget.prototype, "isSpent", "get").mockReturnValue(false);
     const call = vi.spyOn(other.running.node.calls, "call");
     const keys = times(20, (at) => remoteKey(`overlap:${at}:`));
     const lines = keys.flatMap((key) => [["MULTI"], ["INCR", key], ["INCR", key], ["EXEC"]]);
@@ -162,7 +162,7 @@ describe("on a forwarding node", () => {
   });
 
   it("pipelined scripts share round trips", async () => {
-    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+    vi.spyOn(TurnBudget.prototype, "isSpent", "get").mockReturnValue(false);
     const requests = countRequests();
     const lines = times(60, () => ["EVAL", "return redis.call('INCR', KEYS[1])", "1", "scripted"]);
     expect(await pipelined(other.client(), lines)).toEqual(times(60, (at) => `${at + 1}`));
@@ -192,7 +192,7 @@ describe("on a forwarding node", () => {
 
   it("a second command on a key does not hold up those on other keys", async () => {
     // A time slice that ended between two commands on one key would hold up the rest.
-    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+    vi.spyOn(TurnBudget.prototype, "isSpent", "get").mockReturnValue(false);
     // Hold forwards until many are queued, so that the machine's speed does not matter.
     const { calls } = other.running.node;
     const call = calls.call.bind(calls);
@@ -245,7 +245,7 @@ describe("on a forwarding node", () => {
     const random = new Random(seed);
     const pick = <T>(from: readonly T[]): T => from[Math.floor(random.float() * from.length)] as T;
     const key = () => `{${pick(["a", "a", "b"])}}${pick([1, 2, 3])}`;
-    const usual = (at: number): Line =>
+    const commonCommand = (at: number): Line =>
       pick([
         ["SET", key(), `${at}`],
         ["SET", key(), `${at}`, pick(["NX", "XX", "GET", "nonsense"])],
@@ -255,7 +255,7 @@ describe("on a forwarding node", () => {
         ["HSET", key(), `${at % 3}`, "v"],
         ["EXPIRE", key(), pick(["0", "1000"])],
       ]);
-    const rare = (at: number): Line[] =>
+    const rareCommands = (at: number): Line[] =>
       pick([
         [["SET", "{a}large", "x".repeat(30_000)]],
         [["GET", ""]],
@@ -267,7 +267,9 @@ describe("on a forwarding node", () => {
         [["EVAL", "return redis.call('TYPE', KEYS[1])", "1", key()]],
         [["BLPOP", key(), "0.001"]],
       ]);
-    const lines = times(600, (at) => (random.chance(0.05) ? rare(at) : [usual(at)])).flat();
+    const lines = times(600, (at) =>
+      random.chance(0.05) ? rareCommands(at) : [commonCommand(at)],
+    ).flat();
     const direct = owner.client();
     await direct.flushall();
     const expected: string[] = [];

@@ -3,7 +3,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { ReplyQueue } from "../../../src/api/resp/reply-queue.js";
-import { forSlots } from "../../../src/api/resp/slot-rounds.js";
+import { runInRounds } from "../../../src/api/resp/slot-rounds.js";
 import { ReplyWriter } from "../../../src/resp/reply-writer.js";
 import { startRedisNode } from "../../redis/redis-node.js";
 
@@ -19,21 +19,21 @@ it("limits the reads in flight by the size of their values", async () => {
     done++;
     return slot;
   };
-  expect(await forSlots(slots, read, { bytes: () => done * mib, isRead: true })).toEqual(slots);
+  expect(await runInRounds(slots, read, { bytes: () => done * mib, isRead: true })).toEqual(slots);
   expect([Math.max(...inFlight), Math.max(...inFlight.slice(64))]).toEqual([64, 8]);
 });
 
 it("writes one part of a long reply in each turn, while the client reads", async () => {
   const writer = new ReplyWriter();
-  const due = new ReplyQueue(() => undefined);
-  due.push({ kind: "encoded", bytes: new Uint8Array(9 * mib) }, 2);
-  const written = (portion: "all" | "part" | "none"): number => {
-    due.write(writer, portion);
+  const queue = new ReplyQueue(() => undefined);
+  queue.push({ kind: "encoded", bytes: new Uint8Array(9 * mib) }, 2);
+  const writeMib = (portion: "all" | "part" | "none"): number => {
+    queue.write(writer, portion);
     return writer.take().length / mib;
   };
-  expect([written("part"), written("part")]).toEqual([2, 0]);
+  expect([writeMib("part"), writeMib("part")]).toEqual([2, 0]);
   await nextTurn();
-  expect([written("none"), written("part"), written("all"), due.length]).toEqual([0, 2, 5, 0]);
+  expect([writeMib("none"), writeMib("part"), writeMib("all"), queue.length]).toEqual([0, 2, 5, 0]);
 });
 
 it("keeps a pipeline in order around a large MSET and MGET", async () => {

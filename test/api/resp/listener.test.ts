@@ -16,21 +16,25 @@ beforeAll(async () => {
 afterAll(() => listener[Symbol.asyncDispose]());
 beforeEach(() => redis.flushall());
 
-/** Sends raw bytes, and returns the response up to the disconnect or the text `wanted`. */
-function raw(bytes: string | Buffer, wanted = "\0", port = listener.proxy): Promise<string> {
+/** Sends raw bytes, and returns the response up to the disconnect or the text `terminator`. */
+function sendRaw(
+  bytes: string | Buffer,
+  terminator = "\0",
+  port = listener.proxy,
+): Promise<string> {
   return new Promise((resolve) => {
     let output = "";
     const socket = connect(port, "127.0.0.1", () => socket.write(bytes));
     socket.on("data", (data) => {
       output += data.toString("latin1");
-      if (output.includes(wanted)) socket.destroy();
+      if (output.includes(terminator)) socket.destroy();
     });
     socket.on("close", () => resolve(output));
     socket.on("error", () => undefined);
   });
 }
 
-const failure = (promise: Promise<unknown>): Promise<string> =>
+const errorOf = (promise: Promise<unknown>): Promise<string> =>
   promise.then(
     (reply) => `answered ${String(reply)}`,
     (error: Error) => error.message,
@@ -48,8 +52,8 @@ describe("strings", () => {
     expect(await redis.ttl("k")).toBe(-1);
     expect(await redis.call("SET", "k", "e", "PXAT", Date.now() + 50_000)).toBe("OK");
     expect(await redis.pttl("k")).toBeGreaterThan(40_000);
-    expect(await failure(redis.call("SET", "k", "e", "NX", "XX"))).toBe("ERR syntax error");
-    expect(await failure(redis.setex("k", 0, "v"))).toContain("invalid expire time in 'setex'");
+    expect(await errorOf(redis.call("SET", "k", "e", "NX", "XX"))).toBe("ERR syntax error");
+    expect(await errorOf(redis.setex("k", 0, "v"))).toContain("invalid expire time in 'setex'");
   });
 
   it("support 64-bit and floating-point increments", async () => {
@@ -57,11 +61,11 @@ describe("strings", () => {
     await redis.set("n", "9223372036854775806");
     await redis.incr("n");
     expect(await redis.get("n")).toBe("9223372036854775807");
-    expect(await failure(redis.incr("n"))).toBe("ERR increment or decrement would overflow");
+    expect(await errorOf(redis.incr("n"))).toBe("ERR increment or decrement would overflow");
     expect(await redis.incrbyfloat("f", "10.5")).toBe("10.5");
     expect(await redis.incrbyfloat("f", "-5e-1")).toBe("10");
     await redis.set("n", "text");
-    expect(await failure(redis.incr("n"))).toBe("ERR value is not an integer or out of range");
+    expect(await errorOf(redis.incr("n"))).toBe("ERR value is not an integer or out of range");
   });
 
   it("are binary-safe and support range reads and writes", async () => {
@@ -80,7 +84,7 @@ describe("strings", () => {
     expect(await redis.mget("c", "none", "a", "b")).toEqual(["3", null, "1", "2"]);
     expect(await redis.exists("a", "b", "none", "a")).toBe(3);
     expect(await redis.unlink("a", "b", "none")).toBe(2);
-    expect(await failure(redis.msetnx({ x: "1", y: "2" }))).toMatch(/^CROSSSLOT /);
+    expect(await errorOf(redis.msetnx({ x: "1", y: "2" }))).toMatch(/^CROSSSLOT /);
   });
 });
 
@@ -128,8 +132,8 @@ describe("small collections", () => {
     expect(await redis.sadd("s", "x", "y", "x")).toBe(2);
     expect((await redis.smembers("s")).sort()).toEqual(["x", "y"]);
     expect(await redis.sismember("s", "x")).toBe(1);
-    expect(await failure(redis.get("s"))).toMatch(/^WRONGTYPE /);
-    expect(await failure(redis.hget("s", "f"))).toMatch(/^WRONGTYPE /);
+    expect(await errorOf(redis.get("s"))).toMatch(/^WRONGTYPE /);
+    expect(await errorOf(redis.hget("s", "f"))).toMatch(/^WRONGTYPE /);
     expect(await redis.type("s")).toBe("set");
   });
 });
@@ -160,7 +164,7 @@ describe("transactions", () => {
   });
 
   it("are discarded on an unknown command, and are atomic per slot", async () => {
-    expect(await failure(redis.multi().call("nonsense").exec())).toContain("EXECABORT");
+    expect(await errorOf(redis.multi().call("nonsense").exec())).toContain("EXECABORT");
     expect(await redis.multi().set("x", "1").set("y", "2").del("x", "y").exec()).toEqual([
       [null, "OK"],
       [null, "OK"],
@@ -179,7 +183,7 @@ describe("scripts", () => {
     const sha = await redis.script("LOAD", "return ARGV[1]");
     expect(await redis.evalsha(String(sha), 0, "hi")).toBe("hi");
     expect(await redis.script("EXISTS", String(sha), "no")).toEqual([1, 0]);
-    expect(await failure(redis.evalsha("f".repeat(40), 0))).toMatch(/^NOSCRIPT /);
+    expect(await errorOf(redis.evalsha("f".repeat(40), 0))).toMatch(/^NOSCRIPT /);
     expect(await redis.eval("return cjson.decode(cjson.encode({a = 1})).a", 0)).toBe(1);
     expect(await redis.eval("return {1, nil, 3}", 0)).toEqual([1]);
   });
@@ -187,20 +191,20 @@ describe("scripts", () => {
   it("have no effect when they fail or take too long", async () => {
     await redis.set("k", "before");
     const broken = redis.eval('redis.call("SET", KEYS[1], "half") error("no")', 1, "k");
-    expect(await failure(broken)).toContain("user_script:1: no");
+    expect(await errorOf(broken)).toContain("user_script:1: no");
     const endless = 'redis.call("SET", KEYS[1], "half") while true do end';
-    expect(await failure(redis.eval(endless, 1, "k"))).toMatch(
+    expect(await errorOf(redis.eval(endless, 1, "k"))).toMatch(
       /(limit|timed out) .*, and has had no effect/,
     );
     const greedy = 'local s = "xxxxxxxx" while true do s = s .. s end';
-    expect(await failure(redis.eval(greedy, 1, "k"))).toContain("bytes of strings");
-    const apart = 'redis.call("SET", "a", "1") redis.call("SET", "b", "1")';
-    expect(await failure(redis.eval(apart, 0))).toMatch(/^CROSSSLOT /);
+    expect(await errorOf(redis.eval(greedy, 1, "k"))).toContain("bytes of strings");
+    const crossSlot = 'redis.call("SET", "a", "1") redis.call("SET", "b", "1")';
+    expect(await errorOf(redis.eval(crossSlot, 0))).toMatch(/^CROSSSLOT /);
     expect(await redis.exists("a")).toBe(0);
     const caught = 'local r = redis.pcall("HGET", KEYS[1], "f") return r.err';
     expect(await redis.eval(caught, 1, "k")).toMatch(/^WRONGTYPE /);
     expect(await redis.get("k")).toBe("before");
-    expect(await failure(redis.eval("x = 1", 0))).toContain("readonly table");
+    expect(await errorOf(redis.eval("x = 1", 0))).toContain("readonly table");
   });
 });
 
@@ -251,12 +255,12 @@ describe("the connection", () => {
   });
 
   it("encodes each reply in the RESP version of its request", async () => {
-    const output = await raw("HELLO 3\r\nSUBSCRIBE c\r\nGET none\r\nRESET\r\n", "+RESET");
+    const output = await sendRaw("HELLO 3\r\nSUBSCRIBE c\r\nGET none\r\nRESET\r\n", "+RESET");
     expect(output).toMatch(/>3\r\n\$9\r\nsubscribe.*\r\n_\r\n\+RESET/s);
   });
 
   it("supports RESP3 and pushes invalidations", async () => {
-    const output = await raw(
+    const output = await sendRaw(
       "HELLO 3 SETNAME near\r\nCLIENT TRACKING ON\r\nGET k\r\nSET k 1\r\n",
       ">2\r\n$10\r\ninvalidate\r\n*1\r\n$1\r\nk\r\n",
     );
@@ -265,24 +269,26 @@ describe("the connection", () => {
   });
 
   it("names unsupported commands, and reports unknown ones like Redis", async () => {
-    expect(await failure(redis.save())).toMatch(/^ERR SAVE is not supported by Holdfast: /);
-    expect(await failure(redis.call("nope", "a", "b"))).toBe(
+    expect(await errorOf(redis.save())).toMatch(/^ERR SAVE is not supported by Holdfast: /);
+    expect(await errorOf(redis.call("nope", "a", "b"))).toBe(
       "ERR unknown command 'nope', with args beginning with: 'a' 'b' ",
     );
-    expect(await failure(redis.call("GET"))).toBe(
+    expect(await errorOf(redis.call("GET"))).toBe(
       "ERR wrong number of arguments for 'get' command",
     );
-    expect(await failure(redis.select(16))).toContain("DB index is out of range");
+    expect(await errorOf(redis.select(16))).toContain("DB index is out of range");
   });
 
   it("closes with a clear protocol error, without affecting others", async () => {
-    expect(await raw("*1\r\n$536870912\r\n")).toBe("-ERR Protocol error: invalid bulk length\r\n");
-    expect(await raw(Buffer.from("GET \0\x01\x02".repeat(20_000)))).toContain(
+    expect(await sendRaw("*1\r\n$536870912\r\n")).toBe(
+      "-ERR Protocol error: invalid bulk length\r\n",
+    );
+    expect(await sendRaw(Buffer.from("GET \0\x01\x02".repeat(20_000)))).toContain(
       "too big inline request",
     );
     expect(await redis.ping()).toBe("PONG");
     const tooLarge = "v".repeat(limits.valueBytesMax + 1);
-    expect(await failure(redis.set("k", tooLarge))).toMatch(/^ERR /);
+    expect(await errorOf(redis.set("k", tooLarge))).toMatch(/^ERR /);
   });
 
   it("lists the keys of a node over its cluster port", async () => {

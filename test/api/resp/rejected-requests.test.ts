@@ -205,13 +205,13 @@ describe("a transaction", () => {
   it("sends its own messages and those of its scripts in order", async () => {
     using subscriber = open(listener.proxy);
     await subscriber.call("SUBSCRIBE", "c");
-    const sending = (n: number, ...keys: string[]) =>
+    const publishScript = (n: number, ...keys: string[]) =>
       script(`redis.call('PUBLISH', 'c', '${n}')`, ...keys);
     const senders = [
       (n: number): Request => ["PUBLISH", "c", n],
-      (n: number) => sending(n, "a"),
-      (n: number) => sending(n, "b"),
-      (n: number) => sending(n),
+      (n: number) => publishScript(n, "a"),
+      (n: number) => publishScript(n, "b"),
+      (n: number) => publishScript(n),
     ];
     let sent = 0;
     for (const first of senders) {

@@ -3,7 +3,7 @@
 
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
-import { TurnShare } from "../../../src/api/admission/turn-share.js";
+import { TurnBudget } from "../../../src/api/admission/turn-budget.js";
 import { CommandStats } from "../../../src/api/resp/command-stats.js";
 import { Data } from "../../../src/api/resp/data.js";
 import { utf8 } from "../../../src/base/bytes.js";
@@ -90,7 +90,7 @@ async function run(node: RedisNode, mode: Mode, commands: readonly Command[]): P
   });
 }
 
-async function lookups(): Promise<number[]> {
+async function hitsAndMisses(): Promise<number[]> {
   let text = "";
   for (const node of nodes) {
     using client = open(node);
@@ -107,9 +107,9 @@ it.each(Object.keys(families))("%s commands have equal replies and hit counts", 
     using client = open(node);
     for (const mode of modes) {
       await client.call("FLUSHDB");
-      const before = await lookups();
+      const before = await hitsAndMisses();
       const replies = await run(node, mode, commands);
-      const counts = (await lookups()).map((count, at) => count - (before[at] ?? 0));
+      const counts = (await hitsAndMisses()).map((count, at) => count - (before[at] ?? 0));
       expected ??= { replies, counts };
       expect({ replies, counts }, `${mode} on ${node.running.node.self}`).toEqual(expected);
     }
@@ -214,7 +214,7 @@ it.each(Object.keys(families))("%s commands have equal command statistics", asyn
 });
 
 /** Runs the action, and returns the label of each Redis request that it adds to the metrics. */
-async function metered(action: () => Promise<unknown>): Promise<string[]> {
+async function meteredLabels(action: () => Promise<unknown>): Promise<string[]> {
   using add = vi.spyOn(MeteredRequests.prototype, "add");
   await action();
   return add.mock.calls.flatMap(([, code, count = 1], at) => {
@@ -230,7 +230,7 @@ it.each(Object.keys(families))("%s commands count as one request each", async (g
   const expected = commands.map(([name]) => itemCommand(utf8(String(name)))?.operation).sort();
   for (const node of nodes) {
     for (const mode of ["alone", "pipelined"] as const) {
-      const labels = await metered(() => run(node, mode, commands));
+      const labels = await meteredLabels(() => run(node, mode, commands));
       const operations = labels.map((label) => label.split(" ")[0]).sort();
       expect(operations, `${mode} on ${node.running.node.self}`).toEqual(expected);
     }
@@ -248,7 +248,7 @@ it.each([
   async (requests, labels) => {
     for (const node of nodes) {
       using client = open(node);
-      expect(await metered(() => client.pipeline(requests))).toEqual(labels);
+      expect(await meteredLabels(() => client.pipeline(requests))).toEqual(labels);
     }
   },
 );
@@ -258,7 +258,7 @@ it("meters a rejected rename across slots as a failure", async () => {
   vi.spyOn(Data.prototype, "execute").mockReturnValueOnce(
     new CacheError("NO_PRIMARY", "no primary"),
   );
-  const labels = await metered(async () => {
+  const labels = await meteredLabels(async () => {
     expect(await client.call("RENAME", "from", "to")).toBe("-CLUSTERDOWN no primary");
   });
   expect(labels).toEqual(["step NO_PRIMARY"]);
@@ -270,7 +270,7 @@ it("meters a rejected transaction as one failure", async () => {
     new CacheError("NO_PRIMARY", "no primary"),
   );
   const requests = [["MULTI"], ["INCR", "{t}a"], ["INCR", "{t}b"], ["EXEC"]];
-  expect(await metered(() => client.pipeline(requests))).toEqual(["step NO_PRIMARY"]);
+  expect(await meteredLabels(() => client.pipeline(requests))).toEqual(["step NO_PRIMARY"]);
 });
 
 it("times XREAD unless it has the BLOCK option", async () => {
@@ -352,7 +352,7 @@ it("does not let a repeated read see a later write", async () => {
   using client = open(nodesOf("token")[0]);
   const held = vi.spyOn(ShardResponses.prototype, "hold");
   const settle = vi.spyOn(ShardResponses.prototype, "settle").mockReturnValue();
-  vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+  vi.spyOn(TurnBudget.prototype, "isSpent", "get").mockReturnValue(false);
   const replies = client.pipeline([
     ["DEL", "token"],
     ["GET", "token"],

@@ -30,7 +30,7 @@ const clientCount = 16;
 const targetP99Ms = 100;
 /** Milliseconds between handovers. */
 const pauseMs = 50;
-const seenMsMax = 10_000;
+const waitMsMax = 10_000;
 
 /** Records when a subscriber first received each shard map version. */
 class Observer {
@@ -75,11 +75,11 @@ export async function measureMapChanges(
     const requestedAt = performance.now();
     await cluster.client.admin.failover({ shard });
     const version = await untilHandedOver(watchers.map, shard, before);
-    await untilAll(observers, version);
+    await awaitVersion(observers, version);
     sinceRequest.push(lastAt(observers, version) - requestedAt);
     await delay(pauseMs);
     const newest = Math.max(...observers.map((one) => one.version));
-    await untilAll(observers, newest);
+    await awaitVersion(observers, newest);
     for (let each = before + 1; each <= newest; each++) {
       if (!nodes.some((node) => node.hasReceived(each))) continue;
       spread.push(lastAt(observers, each) - firstAt(nodes, each));
@@ -109,17 +109,17 @@ function lastAt(observers: readonly Observer[], version: number): number {
 
 /** Waits for the map version in which the shard has its next epoch. */
 async function untilHandedOver(map: MapWatch, shard: number, before: number): Promise<number> {
-  const deadline = performance.now() + seenMsMax;
+  const deadline = performance.now() + waitMsMax;
   while (performance.now() < deadline) {
     const version = map.newEpochs.get(shard);
     if (version !== undefined && version > before) return version;
     await delay(1);
   }
-  throw new Error(`shard ${shard} was not handed over within ${seenMsMax} ms`);
+  throw new Error(`shard ${shard} was not handed over within ${waitMsMax} ms`);
 }
 
-async function untilAll(observers: readonly Observer[], version: number): Promise<void> {
-  const deadline = performance.now() + seenMsMax;
+async function awaitVersion(observers: readonly Observer[], version: number): Promise<void> {
+  const deadline = performance.now() + waitMsMax;
   while (observers.some((one) => one.version < version)) {
     if (performance.now() > deadline) throw new Error(`map ${version} did not reach everybody`);
     await delay(1);
@@ -134,12 +134,12 @@ class Watchers implements AsyncDisposable {
   readonly nodes: readonly Observer[];
   readonly clients: readonly Observer[];
   readonly map: MapWatch = { newEpochs: new Map(), epochs: new Map() };
-  readonly #open: readonly CacheClient[];
+  readonly #sdkClients: readonly CacheClient[];
   readonly #channels: readonly Client[];
   readonly #streams: ClientReadableStream<cache.v1.WatchTopologyResponse>[] = [];
 
   private constructor(addresses: readonly string[], open: readonly CacheClient[]) {
-    this.#open = open;
+    this.#sdkClients = open;
     this.clients = open.map(observerOf);
     this.#channels = addresses.map((address) => new Client(address, credentials.createInsecure()));
     this.nodes = this.#channels.map((channel, at) => this.#watch(channel, at === 0));
@@ -156,7 +156,7 @@ class Watchers implements AsyncDisposable {
     );
     const watchers = new Watchers(addresses, open);
     const { mapVersion } = await cluster.untilHealthy();
-    await untilAll([...watchers.nodes, ...watchers.clients], mapVersion);
+    await awaitVersion([...watchers.nodes, ...watchers.clients], mapVersion);
     return watchers;
   }
 
@@ -176,7 +176,7 @@ class Watchers implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const stream of this.#streams) stream.cancel();
     for (const channel of this.#channels) channel.close();
-    await Promise.all(this.#open.map((client) => client.close()));
+    await Promise.all(this.#sdkClients.map((client) => client.close()));
   }
 }
 

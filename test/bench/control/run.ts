@@ -22,12 +22,14 @@ const etcdPortOffset = 150;
 
 async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchResult> {
   const { runs, changes, handOvers } = options.quick ? quick : full;
-  const wants = (part: string) => options.only === undefined || options.only.has(part);
+  const isSelected = (part: string) => options.only === undefined || options.only.has(part);
   log("starting 3 nodes");
   await using cluster = await BenchCluster.start({ nodes: 3, basePort: options.basePort });
   const etcdPort = options.basePort + etcdPortOffset;
-  const mapChange = wants("map") ? await measureMapChanges(cluster, handOvers, budget) : undefined;
-  const commit = wants("commit")
+  const mapChange = isSelected("map")
+    ? await measureMapChanges(cluster, handOvers, budget)
+    : undefined;
+  const commit = isSelected("commit")
     ? await measureCommits(cluster, { runs, changes, etcdPort }, budget)
     : undefined;
   return {
@@ -40,7 +42,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   };
 }
 
-const right = (head: string) => ({ head, align: "right" as const });
+const rightAligned = (head: string) => ({ head, align: "right" as const });
 
 function commitLines(result: CommitResult): string[] {
   const { runs, changesPerRun, bare, change, sdkChange, effective, etcdPut } = result;
@@ -57,7 +59,7 @@ function commitLines(result: CommitResult): string[] {
   return [
     `Commit, 3 voters that sync: medians of ${runs} alternating runs of ${changesPerRun} changes`,
     table(
-      [{ head: "WHAT" }, ...heads.map(right), { head: "MET" }],
+      [{ head: "WHAT" }, ...heads.map(rightAligned), { head: "MET" }],
       [
         row("command without effect, at the leader", bare),
         [...peer, ...Array<string>(7 - peer.length).fill("")],
@@ -77,7 +79,7 @@ function mapChangeLines(result: MapChangeResult): string[] {
   return [
     `Map change seen by ${nodes} nodes and ${clients} clients: ${changes} shards handed over`,
     table(
-      [{ head: "FROM" }, ...heads.map(right), { head: "MET" }],
+      [{ head: "FROM" }, ...heads.map(rightAligned), { head: "MET" }],
       [
         ["applied at the first node", ...cells(spread), `p99 ${result.targetP99Ms}`, yesOrNo(met)],
         ["request of the hand-over", ...cells(sinceRequest), "", ""],

@@ -13,7 +13,7 @@ import { keyLength, valueLength, writeKey } from "./workload.js";
 type Server = AsyncDisposable & { readonly pid: number };
 
 /** How to start and query one of the comparison servers. */
-type Kind = {
+type ServerSpec = {
   readonly program: string;
   readonly version: RegExp;
   readonly start: (port: number) => Promise<Server>;
@@ -45,7 +45,7 @@ const kinds = {
     count: "stats\r\n",
     countPattern: /STAT curr_items (\d+)\r\n(?:.*\r\n)*END\r\n$/,
   },
-} as const satisfies Record<string, Kind>;
+} as const satisfies Record<string, ServerSpec>;
 
 async function startMemcached(port: number): Promise<Server> {
   const location = ["-l", "127.0.0.1", "-p", String(port), "-U", "0", "-u", "nobody"];
@@ -77,15 +77,15 @@ export function peerVersion(name: PeerName): string | undefined {
 
 /** A running peer with one connection to it. */
 export class CachePeer implements AsyncDisposable {
-  readonly #kind: Kind;
+  readonly #spec: ServerSpec;
   readonly #server: Server;
   readonly #socket: Socket;
   #filled = 0;
   /** The most recently received output. */
   #output = "";
 
-  private constructor(kind: Kind, server: Server, socket: Socket) {
-    this.#kind = kind;
+  private constructor(kind: ServerSpec, server: Server, socket: Socket) {
+    this.#spec = kind;
     this.#server = server;
     this.#socket = socket;
     socket.on("data", (bytes) => {
@@ -95,7 +95,7 @@ export class CachePeer implements AsyncDisposable {
 
   /** Starts the server on the first free port at or above `basePort`. */
   static async start(name: PeerName, basePort: number): Promise<CachePeer> {
-    const kind: Kind = kinds[name];
+    const kind: ServerSpec = kinds[name];
     let port = basePort;
     while ((await busyAddresses([`127.0.0.1:${port}`])).length > 0) port++;
     const server = await kind.start(port);
@@ -119,7 +119,7 @@ export class CachePeer implements AsyncDisposable {
 
   /** Sets items until the given count is reached, and resolves once they are counted. */
   async fill(items: number): Promise<void> {
-    const { set, count, countPattern } = this.#kind;
+    const { set, count, countPattern } = this.#spec;
     const index = set.indexOf(keyPart);
     const batch = Buffer.from(set.repeat(batchMax), "latin1");
     while (this.#filled < items) {
@@ -137,9 +137,9 @@ export class CachePeer implements AsyncDisposable {
       if (present !== undefined) {
         this.#output = "";
         if (Number(present) === items) return;
-        throw new Error(`${this.#kind.program} holds ${present} of ${items} items`);
+        throw new Error(`${this.#spec.program} holds ${present} of ${items} items`);
       }
-      if (performance.now() > deadline) throw new Error(`${this.#kind.program} is silent`);
+      if (performance.now() > deadline) throw new Error(`${this.#spec.program} is silent`);
       await delay(20);
     }
   }

@@ -29,27 +29,27 @@ const queueMs = 200;
 
 /** Runs a load for its full duration. */
 export function runLoad(load: Load): Promise<LoadResult> {
-  const begin = performance.now();
-  const loopDelay = new LoopDelay(begin);
+  const startedAt = performance.now();
+  const loopDelay = new LoopDelay(startedAt);
   const queueMax = (load.perSecond * queueMs) / 1000;
-  let ticked = begin;
+  let lastTickAt = startedAt;
   let tickMsMax = 0;
-  let settled = 0;
+  let dequeued = 0;
   let served = 0;
   return new Promise((resolve, reject) => {
     const turn = () => {
       const now = performance.now();
-      loopDelay.serve(now);
-      if (now - begin >= load.ms) {
+      loopDelay.record(now);
+      if (now - startedAt >= load.ms) {
         resolve({ pause: loopDelay.pause(), served, tickMsMax });
         return;
       }
-      const arrived = Math.floor(((now - begin) * load.perSecond) / 1000);
-      settled = Math.max(settled, arrived - queueMax);
-      const slice = Math.min(sliceMax, Math.floor(arrived - settled));
+      const arrived = Math.floor(((now - startedAt) * load.perSecond) / 1000);
+      dequeued = Math.max(dequeued, arrived - queueMax);
+      const slice = Math.min(sliceMax, Math.floor(arrived - dequeued));
       try {
-        if (now - ticked >= tickMs) {
-          ticked = now;
+        if (now - lastTickAt >= tickMs) {
+          lastTickAt = now;
           load.tick(now);
           tickMsMax = Math.max(tickMsMax, performance.now() - now);
         }
@@ -58,7 +58,7 @@ export function runLoad(load: Load): Promise<LoadResult> {
         reject(error);
         return;
       }
-      settled += slice;
+      dequeued += slice;
       served += slice;
       if (slice === sliceMax) setImmediate(turn);
       else setTimeout(turn, 1);

@@ -26,7 +26,7 @@ export class LoopDelay {
   }
 
   /** Records the delay of every event that arrived by `now`. */
-  serve(now: number): void {
+  record(now: number): void {
     for (; this.#next <= now; this.#next += spacingMs) this.#samples.push(now - this.#next);
   }
 

@@ -98,13 +98,13 @@ class MixedLoad {
   /** Sets items until every shard has had to evict; returns how many there are. */
   fill(): number {
     // Keys are unevenly distributed, so a small surplus is needed to fill every shard.
-    const enough = Math.ceil(this.#items * 1.02);
-    while (this.#newest < enough) this.#set(this.#newest++);
+    const target = Math.ceil(this.#items * 1.02);
+    while (this.#newest < target) this.#set(this.#newest++);
     return this.#node.items();
   }
 
   async run(ms: number): Promise<MixedResult> {
-    const started = this.#node.now - performance.now();
+    const clockOffset = this.#node.now - performance.now();
     const before = this.#counts();
     this.#overBudget = 0;
     const result = await runLoad({
@@ -112,7 +112,7 @@ class MixedLoad {
       perSecond: requestsPerSecond,
       request: () => this.#request(),
       tick: (now) => {
-        this.#node.now = Math.floor(started + now) as ShardTime;
+        this.#node.now = Math.floor(clockOffset + now) as ShardTime;
         this.#tick(now);
       },
     });
@@ -199,8 +199,8 @@ export function surgeSubject(items: number): SubjectApi {
       node.mutate(shardOf(key), setRequest(key, value, ttl));
     }
   };
-  const timed = (started: number) => (now: number) => {
-    node.now = Math.floor(started + now) as ShardTime;
+  const tickFrom = (clockOffset: number) => (now: number) => {
+    node.now = Math.floor(clockOffset + now) as ShardTime;
     node.tick();
   };
   return {
@@ -210,27 +210,27 @@ export function surgeSubject(items: number): SubjectApi {
       fill(items, 1);
     },
     expire: async (ms): Promise<SurgeResult> => {
-      const begin = performance.now();
-      const advance = timed(node.now + 1 - begin);
+      const startedAt = performance.now();
+      const advance = tickFrom(node.now + 1 - startedAt);
       let reclaimedMs: number | null = null;
       const tick = (now: number) => {
         advance(now);
         const isFreed = node.engine.bytesUsed() <= persistentBytes;
-        if (reclaimedMs === null && isFreed) reclaimedMs = performance.now() - begin;
+        if (reclaimedMs === null && isFreed) reclaimedMs = performance.now() - startedAt;
       };
       const result = await runLoad({ ms, perSecond: 0, request: noop, tick });
       return { ...result, items, reclaimedMs };
     },
     switchPolicy: async (ms): Promise<SwitchResult> => {
       const before = node.items();
-      const started = node.now - performance.now();
+      const clockOffset = node.now - performance.now();
       let appliedMs = 0;
       const tick = (now: number) => {
         if (appliedMs === 0) {
           node.configure(defaultNamespaceConfig.eviction === "lfu" ? "lru" : "lfu");
           appliedMs = performance.now() - now;
         }
-        timed(started)(now);
+        tickFrom(clockOffset)(now);
       };
       const result = await runLoad({ ms, perSecond: 0, request: noop, tick });
       return { ...result, items: before, lost: before - node.items(), appliedMs };

@@ -48,9 +48,12 @@ export async function measurePauses(
   const idle: LoadResult[] = [];
   for (let run = 1; run <= runs && (run === 1 || budget.fits(runMs)); run++) {
     log(`pauses: run ${run} of ${runs}`);
-    const [busy, rest] = await Promise.all([node.call("run", runMs), control.call("run", runMs)]);
+    const [busy, idleResult] = await Promise.all([
+      node.call("run", runMs),
+      control.call("run", runMs),
+    ]);
     mixed.push(busy);
-    idle.push(rest);
+    idle.push(idleResult);
   }
   return {
     runs: mixed.length,
@@ -81,6 +84,11 @@ export async function measureSurge(items: number): Promise<SurgeStats> {
 }
 
 function mediansOf(runs: readonly LoadResult[]): Pause {
-  const of = (name: keyof Pause) => rounded(median(runs.map((run) => run.pause[name])));
-  return { p50: of("p50"), p99: of("p99"), p999: of("p999"), max: of("max") };
+  const medianOf = (name: keyof Pause) => rounded(median(runs.map((run) => run.pause[name])));
+  return {
+    p50: medianOf("p50"),
+    p99: medianOf("p99"),
+    p999: medianOf("p999"),
+    max: medianOf("max"),
+  };
 }

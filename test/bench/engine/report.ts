@@ -24,7 +24,7 @@ const targets = {
   switchPauseMs: 1,
 } as const;
 
-const right = (head: string): Column => ({ head, align: "right" });
+const rightAligned = (head: string): Column => ({ head, align: "right" });
 const yesOrNo = (met: boolean) => (met ? "yes" : "NO");
 
 /** Formats the memory use of every implementation. */
@@ -32,14 +32,18 @@ export function memoryText(result: MemoryResult): string[] {
   const { holdfast, redis, memcached, map, lruCache } = result;
   const row = (name: string, figures: MemoryStats | undefined, target = "", met = "") => {
     if (figures === undefined) return [name, "not installed: skipped", "", "", target, met];
-    const least = Math.min(...figures.byCount.map((one) => one.bytesPerItem));
-    return [name, figures.bytesPerItem, figures.atItems, least, target, met];
+    const min = Math.min(...figures.byCount.map((one) => one.bytesPerItem));
+    return [name, figures.bytesPerItem, figures.atItems, min, target, met];
   };
   const met = yesOrNo(holdfast.bytesPerItem <= targets.bytesPerItem);
   return [
     "Resident bytes for an item of 16 B key, 64 B value and TTL, at the worst of several counts",
     table(
-      [{ head: "HOLDER" }, ...["BYTES", "AT ITEMS", "LEAST", "TARGET"].map(right), { head: "MET" }],
+      [
+        { head: "HOLDER" },
+        ...["BYTES", "AT ITEMS", "LEAST", "TARGET"].map(rightAligned),
+        { head: "MET" },
+      ],
       [
         row("holdfast, 64 shards", holdfast, `${targets.bytesPerItem}`, met),
         row("redis-server", redis),
@@ -54,16 +58,16 @@ export function memoryText(result: MemoryResult): string[] {
 
 /** Gets and sets per second. */
 export function speedText({ items, runs, gets, sets }: SpeedResult): string[] {
-  const ofMap = (rates: Rates, rate: number) => (rate / rates.map).toFixed(2);
+  const ratioToMap = (rates: Rates, rate: number) => (rate / rates.map).toFixed(2);
   const row = (name: string, at: keyof Rates) => [
     name,
-    ...[gets[at], ofMap(gets, gets[at]), sets[at], ofMap(sets, sets[at])],
+    ...[gets[at], ratioToMap(gets, gets[at]), sets[at], ratioToMap(sets, sets[at])],
   ];
   const isMet = gets.holdfast / gets.map >= targets.getsOfMap;
   return [
     `Random requests a second, ${items} items: medians of ${runs} alternating runs`,
     table(
-      [{ head: "HOLDER" }, ...["GETS", "OF MAP", "SETS", "OF MAP"].map(right)],
+      [{ head: "HOLDER" }, ...["GETS", "OF MAP", "SETS", "OF MAP"].map(rightAligned)],
       [
         row("holdfast, 64 shards, keys as bytes", "holdfast"),
         row("Map, the very strings it holds", "map"),
@@ -77,7 +81,7 @@ export function speedText({ items, runs, gets, sets }: SpeedResult): string[] {
   ];
 }
 
-const pauseHeads = ["P50 MS", "P99 MS", "P99.9 MS", "MAX MS"].map(right);
+const pauseHeads = ["P50 MS", "P99 MS", "P99.9 MS", "MAX MS"].map(rightAligned);
 
 function pauseCells({ p50, p99, p999, max }: Pause): number[] {
   return [p50, p99, p999, max];
@@ -87,10 +91,11 @@ function pauseCells({ p50, p99, p999, max }: Pause): number[] {
 export function pauseText(result: PauseResult): string[] {
   const { runs, runMs, pause, controlPause, mixed } = result;
   const last = mixed.at(-1);
-  const sum = (of: (run: (typeof mixed)[number]) => number) =>
-    mixed.reduce((total, run) => total + of(run), 0);
+  const sum = (metric: (run: (typeof mixed)[number]) => number) =>
+    mixed.reduce((total, run) => total + metric(run), 0);
   const seconds = (runs * runMs) / 1000;
-  const rate = (of: (run: (typeof mixed)[number]) => number) => Math.round(sum(of) / seconds);
+  const rate = (metric: (run: (typeof mixed)[number]) => number) =>
+    Math.round(sum(metric) / seconds);
   const isMet =
     pause.p999 <= Math.max(targets.p999Ms, targets.p999OfControl * controlPause.p999) &&
     pause.max <= Math.max(targets.maxMs, controlPause.max + targets.marginMs);
@@ -123,7 +128,7 @@ export function surgeText({ expiry, policySwitch }: SurgeStats): string[] {
   return [
     "What happens at once, in the same node",
     table(
-      [{ head: "WHAT" }, ...pauseHeads, right("TARGET"), { head: "MET" }],
+      [{ head: "WHAT" }, ...pauseHeads, rightAligned("TARGET"), { head: "MET" }],
       [
         [
           `${items} items expire; freed after: ${reclaimed}`,

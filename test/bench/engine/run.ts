@@ -9,7 +9,7 @@ import {
   runBench,
   type TimeBudget,
 } from "../../support/command-line.js";
-import { holdfastVersion, home } from "../../support/machine.js";
+import { holdfastVersion, repoRoot } from "../../support/machine.js";
 import { peerVersion } from "./cache-peers.js";
 import { type MemoryResult, measureMemory } from "./memory.js";
 import { measurePauses, measureSurge, type PauseResult } from "./pause.js";
@@ -37,11 +37,13 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
     pause: pauseOptions,
     surgeItems,
   } = options.quick ? quick : full;
-  const wants = (part: string) => options.only === undefined || options.only.has(part);
-  const memory = wants("memory") ? await measureMemory(memoryItems, options.basePort) : undefined;
-  const speed = wants("speed") ? await measureSpeed(speedOptions, budget) : undefined;
-  const pause = wants("pause") ? await measurePauses(pauseOptions, budget) : undefined;
-  const surge = wants("surge") ? await measureSurge(surgeItems) : undefined;
+  const isSelected = (part: string) => options.only === undefined || options.only.has(part);
+  const memory = isSelected("memory")
+    ? await measureMemory(memoryItems, options.basePort)
+    : undefined;
+  const speed = isSelected("speed") ? await measureSpeed(speedOptions, budget) : undefined;
+  const pause = isSelected("pause") ? await measurePauses(pauseOptions, budget) : undefined;
+  const surge = isSelected("surge") ? await measureSurge(surgeItems) : undefined;
   const notInstalled = "not installed: skipped";
   return {
     versions: {
@@ -91,7 +93,7 @@ function pauseRecord(result: PauseResult): Record<string, unknown> {
 }
 
 function lruCacheVersion(): string {
-  const file = join(home, "node_modules/lru-cache/package.json");
+  const file = join(repoRoot, "node_modules/lru-cache/package.json");
   return (JSON.parse(readFileSync(file, "utf8")) as { version: string }).version;
 }
 

@@ -144,7 +144,7 @@ export class ShardedEngine {
     const item = this.#set;
     this.#frame.set(key);
     this.#frame.set(value, key.length);
-    item.point(this.#view, 0, key.length);
+    item.setKeyRange(this.#view, 0, key.length);
     item.valueAt = key.length;
     item.valueEnd = key.length + value.length;
     item.namespace = namespace;
@@ -154,7 +154,7 @@ export class ShardedEngine {
     item.ackedUpTo = Math.max(0, this.#sets - inFlight);
     item.time = this.now;
     item.stamp = this.#last[shard] as Sequence;
-    const evictions = store.decidePlain(item);
+    const evictions = store.evaluatePlain(item);
     if (evictions === undefined) throw new Error("a plain set needs more than a plain decision");
     for (const one of evictions) this.#log(one.shard, one);
     this.#log(shard, item);
@@ -180,12 +180,12 @@ export class ShardedEngine {
       this.#sweep(shard, 0);
       if (
         this.now - (this.#timeLoggedAt[shard] ?? 0) >= timeRecordMs &&
-        store.expiryDue(this.now)
+        store.isExpiryDue(this.now)
       ) {
         this.#timeLoggedAt[shard] = this.now;
         this.#log(shard, { kind: "time", now: this.now });
       }
-      for (const one of store.overflow(overflowPerTick)) this.#log(one.shard, one);
+      for (const one of store.dueEvictions(overflowPerTick)) this.#log(one.shard, one);
     }
   }
 

@@ -70,25 +70,25 @@ function holdfast(items: number, random: Random): SubjectApi {
       const shards = shardsOf(bytes);
       const log = new Uint32Array(bytes.buffer);
       let sum = 0;
-      const begin = cpuMs();
+      const startMs = cpuMs();
       for (let at = 0; at < count; at++) {
         copyKey(log, at);
         if (!node.read(shards[at] as number, key)) throw new Error("a key is missing");
         sum += node.out.bytes[node.out.start] as number;
       }
-      return perSecond(count, begin, sum);
+      return perSecond(count, startMs, sum);
     },
     sets: (count) => {
       const bytes = keyLog(count, items, random);
       const shards = shardsOf(bytes);
       const log = new Uint32Array(bytes.buffer);
-      const begin = cpuMs();
+      const startMs = cpuMs();
       for (let at = 0; at < count; at++) {
         copyKey(log, at);
         value[0] = at;
         node.set(shards[at] as number, key, value, ttlMs);
       }
-      return perSecond(count, begin, 1);
+      return perSecond(count, startMs, 1);
     },
   };
 }
@@ -106,47 +106,47 @@ function stringKeyed(
   for (let n = 0; n < items; n++) put(keys[n] as string, valueFor(n));
   const randomKeys = (count: number) =>
     Array.from({ length: count }, () => keys[random.between(0, items - 1)] as string);
-  const ready = Array.from({ length: 1000 }, (_, n) => valueFor(n));
+  const values = Array.from({ length: 1000 }, (_, n) => valueFor(n));
   return {
     gets: (count) => {
       const requests = randomKeys(count);
       let sum = 0;
-      const begin = cpuMs();
+      const startMs = cpuMs();
       for (let at = 0; at < count; at++) {
         sum += (store.get(requests[at] as string) as Buffer)[0] as number;
       }
-      return perSecond(count, begin, sum);
+      return perSecond(count, startMs, sum);
     },
     getsFromBytes: (count) => {
       const log = keyLog(count, items, random);
       let sum = 0;
-      const begin = cpuMs();
+      const startMs = cpuMs();
       for (let at = 0; at < log.length; at += keyLength) {
         sum += (store.get(textAt(log, at)) as Buffer)[0] as number;
       }
-      return perSecond(count, begin, sum);
+      return perSecond(count, startMs, sum);
     },
     sets: (count) => {
       const requests = randomKeys(count);
-      const begin = cpuMs();
+      const startMs = cpuMs();
       for (let at = 0; at < count; at++) {
-        put(requests[at] as string, ready[at % 1000] as Buffer);
+        put(requests[at] as string, values[at % 1000] as Buffer);
       }
-      return perSecond(count, begin, 1);
+      return perSecond(count, startMs, 1);
     },
     setsOfCopies: (count) => {
       const requests = randomKeys(count);
-      const begin = cpuMs();
+      const startMs = cpuMs();
       for (let at = 0; at < count; at++) {
-        put(requests[at] as string, Buffer.from(ready[at % 1000] as Buffer));
+        put(requests[at] as string, Buffer.from(values[at % 1000] as Buffer));
       }
-      return perSecond(count, begin, 1);
+      return perSecond(count, startMs, 1);
     },
   };
 }
 
-function perSecond(count: number, begin: number, sum: number): number {
-  const elapsedMs = cpuMs() - begin;
+function perSecond(count: number, startMs: number, sum: number): number {
+  const elapsedMs = cpuMs() - startMs;
   if (sum === 0) throw new Error("no value was read");
   return (1000 * count) / elapsedMs;
 }

@@ -54,23 +54,23 @@ export async function measureSpeed(
   for (let run = 0; run <= runs && (run < 2 || budget.fits(longestMs)); run++) {
     const begin = performance.now();
     log(`speed: run ${run} of ${runs}`);
-    const got = await round("gets", "getsFromBytes");
-    const set = await round("sets", "setsOfCopies");
+    const getRates = await round("gets", "getsFromBytes");
+    const setRates = await round("sets", "setsOfCopies");
     longestMs = Math.max(longestMs, performance.now() - begin);
     if (run === 0) continue;
-    gets.push(got);
-    sets.push(set);
+    gets.push(getRates);
+    sets.push(setRates);
   }
   return { items, runs: gets.length, gets: mediansOf(gets), sets: mediansOf(sets) };
 }
 
 function mediansOf(rounds: readonly Rates[]): Rates {
-  const of = (name: keyof Rates) => Math.round(median(rounds.map((round) => round[name])));
+  const medianOf = (name: keyof Rates) => Math.round(median(rounds.map((round) => round[name])));
   return {
-    holdfast: of("holdfast"),
-    map: of("map"),
-    lruCache: of("lruCache"),
-    mapFromBytes: of("mapFromBytes"),
-    lruCacheFromBytes: of("lruCacheFromBytes"),
+    holdfast: medianOf("holdfast"),
+    map: medianOf("map"),
+    lruCache: medianOf("lruCache"),
+    mapFromBytes: medianOf("mapFromBytes"),
+    lruCacheFromBytes: medianOf("lruCacheFromBytes"),
   };
 }

@@ -63,8 +63,10 @@ export async function measureHalf(
 
 async function measureCase(options: BenchOptions, one: Case): Promise<void> {
   await using cluster = await startWithLeaderInZoneA(options);
-  const led = await Promise.all(one.victims.map((victim) => cluster.primaryShardsOf(victim)));
-  const load = await ShardLoad.start(cluster, { shards: led.flat(), writePauseMs });
+  const primaryShards = await Promise.all(
+    one.victims.map((victim) => cluster.primaryShardsOf(victim)),
+  );
+  const load = await ShardLoad.start(cluster, { shards: primaryShards.flat(), writePauseMs });
   one.times.push(Math.max(...(await crash(cluster, one.victims, load))));
   one.shards = load.writers.length;
   await load.stop();
@@ -79,9 +81,9 @@ async function startWithLeaderInZoneA(spec: BenchOptions): Promise<BenchCluster>
   for (let attempt = 1; ; attempt++) {
     const cluster = await BenchCluster.start(options);
     const { leader, nodes } = await cluster.untilHealthy();
-    const fits = nodes.some((node) => node.id === leader && node.zone === zones[0]);
+    const isLeaderInZoneA = nodes.some((node) => node.id === leader && node.zone === zones[0]);
     // A node that started late on a busy machine has no primaries.
-    if (fits && nodes.every((node) => node.primaries > 0)) return cluster;
+    if (isLeaderInZoneA && nodes.every((node) => node.primaries > 0)) return cluster;
     await cluster[Symbol.asyncDispose]();
     if (attempt === startsMax) throw new Error(`no fitting cluster in ${attempt} starts`);
   }

@@ -30,7 +30,7 @@ export type HandOverResult = {
 
 type Quantiles = { readonly p50: number; readonly p99: number; readonly max: number };
 type Window = { readonly from: number; readonly to: number };
-type Pauses = { readonly moved: number[]; readonly others: number[]; readonly rest: number[] };
+type Pauses = { readonly moved: number[]; readonly others: number[]; readonly baseline: number[] };
 
 /**
  * Only one in this many shards is written, but often, since a pause between writes is invisible.
@@ -53,21 +53,21 @@ export async function measureSigterm(
   roundsMax: number,
   budget: TimeBudget,
 ): Promise<HandOverResult> {
-  const pauses: Pauses = { moved: [], others: [], rest: [] };
+  const pauses: Pauses = { moved: [], others: [], baseline: [] };
   const load = await startLoad(cluster);
   let rounds = 0;
   while (rounds < roundsMax && (rounds === 0 || budget.fits(sigtermRoundMs))) {
     const { leader, nodes, shards } = await cluster.untilHealthy();
     // Round-robin, skipping nodes that rejoined a fully replicated cluster and have no replicas.
-    const inTurn = (index: number): string => nodes[(rounds + index) % nodes.length]?.id ?? "";
+    const nodeAt = (index: number): string => nodes[(rounds + index) % nodes.length]?.id ?? "";
     const isEligible = (id: string): boolean =>
       nodes.some((node) => node.id === id && hasReplicas(node));
-    const victim = [0, 1, 2].map(inTurn).find(isEligible) ?? inTurn(0);
+    const victim = [0, 1, 2].map(nodeAt).find(isEligible) ?? nodeAt(0);
     // Primaries accumulate on nodes that have not left yet, so rebalance them.
     const share = Math.floor(shards.total / nodes.length);
     for (const { id } of nodes) if (id !== victim) await cluster.assignPrimaries(id, share);
     await cluster.assignPrimaries(victim, share);
-    const led = new Set(await cluster.primaryShardsOf(victim));
+    const moved = new Set(await cluster.primaryShardsOf(victim));
     await measureBaseline(load, pauses);
     const earlier = pauses.moved.length;
     const from = performance.now();
@@ -75,12 +75,14 @@ export async function measureSigterm(
     await cluster.program(victim).ended();
     const tookMs = Math.round(performance.now() - from);
     await delay(afterMs);
-    collect(load, led, { from, to: performance.now() }, pauses);
+    collect(load, moved, { from, to: performance.now() }, pauses);
     await restart(cluster, [victim]);
     rounds++;
     const who = victim === leader ? `${victim}, the leader` : victim;
     const longest = Math.round(Math.max(...pauses.moved.slice(earlier)));
-    log(`SIGTERM ${rounds}: ${led.size} shards of ${who}, gone in ${tookMs} ms, pause ${longest}`);
+    log(
+      `SIGTERM ${rounds}: ${moved.size} shards of ${who}, gone in ${tookMs} ms, pause ${longest}`,
+    );
   }
   return resultOf(pauses, await load.stop(), rounds);
 }
@@ -104,7 +106,7 @@ export async function measureShardFailover(
   roundsMax: number,
   budget: TimeBudget,
 ): Promise<HandOverResult> {
-  const pauses: Pauses = { moved: [], others: [], rest: [] };
+  const pauses: Pauses = { moved: [], others: [], baseline: [] };
   await cluster.untilHealthy();
   const load = await startLoad(cluster);
   let rounds = 0;
@@ -138,7 +140,7 @@ async function measureBaseline(load: ShardLoad, pauses: Pauses): Promise<void> {
   const from = performance.now();
   await delay(2 * afterMs);
   const window = { from, to: performance.now() };
-  for (const writer of load.writers) pauses.rest.push(writer.longestPause(window));
+  for (const writer of load.writers) pauses.baseline.push(writer.longestPause(window));
 }
 
 function collect(load: ShardLoad, moved: ReadonlySet<number>, window: Window, pauses: Pauses) {
@@ -155,7 +157,7 @@ function resultOf(pauses: Pauses, verdict: LoadVerdict, rounds: number): HandOve
   return {
     pauseMs,
     othersMs: quantilesOf(summarize(pauses.others)),
-    restMs: quantilesOf(summarize(pauses.rest)),
+    restMs: quantilesOf(summarize(pauses.baseline)),
     rounds,
     samples: pauses.moved.length,
     writes: verdict.writes,

@@ -110,7 +110,7 @@ function textOf(results: Results): string {
 }
 
 function crashTable(rows: readonly (readonly [string, CrashResult | undefined])[]): string {
-  const right = (head: string) => ({ head, align: "right" as const });
+  const rightAligned = (head: string) => ({ head, align: "right" as const });
   const heads = ["ROUNDS", "SHARDS", "P50 MS", "P99 MS", "MAX MS", "ERRORS", "LOST", "TARGET"];
   const cells = rows.flatMap(([name, result]) => {
     if (result === undefined) return [];
@@ -121,11 +121,11 @@ function crashTable(rows: readonly (readonly [string, CrashResult | undefined])[
     ].join(", ");
     return [[name, rounds, samples, p50Ms, p99Ms, maxMs, errors, lost, targets, yesOrNo(met)]];
   });
-  return table([{ head: "KILLED" }, ...heads.map(right), { head: "MET" }], cells);
+  return table([{ head: "KILLED" }, ...heads.map(rightAligned), { head: "MET" }], cells);
 }
 
 function handOverTable(rows: readonly (readonly [string, HandOverResult | undefined])[]): string {
-  const right = (head: string) => ({ head, align: "right" as const });
+  const rightAligned = (head: string) => ({ head, align: "right" as const });
   const heads = ["ROUNDS", "SHARDS", "P50 MS", "P99 MS", "MAX MS", "AT REST P50/P99/MAX"];
   const more = ["OTHER SHARDS", "WRITES", "READS", "ERRORS", "LOST", "TARGET"];
   const cells = rows.flatMap(([name, result]) => {
@@ -136,14 +136,14 @@ function handOverTable(rows: readonly (readonly [string, HandOverResult | undefi
     const counts = [writes, reads, errors, lost, `p99 ${result.targetP99Ms}`, yesOrNo(result.met)];
     return [[name, rounds, samples, ...times, ...counts]];
   });
-  return table([{ head: "HOW" }, ...[...heads, ...more].map(right), { head: "MET" }], cells);
+  return table([{ head: "HOW" }, ...[...heads, ...more].map(rightAligned), { head: "MET" }], cells);
 }
 
 function halfTable(result: HalfResult | undefined): string {
-  const right = (head: string) => ({ head, align: "right" as const });
+  const rightAligned = (head: string) => ({ head, align: "right" as const });
   const heads = ["ROUNDS", "ONE NODE MS", "SHARDS", "ONE ZONE MS", "SHARDS", "RATIO", "TARGET"];
   const cells = result === undefined ? [] : [halfCells(result)];
-  return table([...heads.map(right), { head: "MET" }], cells);
+  return table([...heads.map(rightAligned), { head: "MET" }], cells);
 }
 
 function halfCells(result: HalfResult): (string | number)[] {

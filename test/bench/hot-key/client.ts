@@ -7,7 +7,10 @@ import { Cluster } from "ioredis";
 import type { CacheClient, connect } from "../../../src/sdk/index.js";
 import { serve } from "../../support/subprocess.js";
 
-/** The client under test: `helping` and `plain` are Holdfast's client with hot keys on and off. */
+/**
+ * The client under test: `hotKeyClient` and `plainClient` are Holdfast's client with hot keys on
+ * and off.
+ */
 export type HotSubject = "helping" | "plain" | "redis";
 
 /** The keys to read, and for how long. */
@@ -55,8 +58,8 @@ async function holdfast(endpoints: string, hotKeys: boolean): Promise<CacheClien
 }
 
 const targets = JSON.parse(process.argv[2] ?? "") as HotTargets;
-const helping = await holdfast(targets.holdfast, true);
-const plain = await holdfast(targets.holdfast, false);
+const hotKeyClient = await holdfast(targets.holdfast, true);
+const plainClient = await holdfast(targets.holdfast, false);
 const redis =
   targets.redisPorts.length === 0
     ? undefined
@@ -67,7 +70,7 @@ const redis =
 
 function readOf(subject: HotSubject): Read {
   if (subject === "redis") return async (key) => redis?.getBuffer(key);
-  const items = (subject === "helping" ? helping : plain).namespace("default");
+  const items = (subject === "helping" ? hotKeyClient : plainClient).namespace("default");
   return (key) => items.get(key, { maxStalenessMs: 1000 });
 }
 
@@ -78,10 +81,10 @@ async function run(task: HotTask): Promise<HotOutcome> {
   const sameShardMs: number[] = [];
   let [reads, errors, inFlight] = [0, 0, 0];
   let detectedMs: number | null = null;
-  const unsubscribe = helping.on("hotKey", ({ key }) => {
+  const unsubscribe = hotKeyClient.on("hotKey", ({ key }) => {
     if (String(key) === task.hot) detectedMs ??= performance.now() - startedAt;
   });
-  const one = async (): Promise<void> => {
+  const readOnce = async (): Promise<void> => {
     const draw = Math.random();
     const isHot = task.hot !== "" && draw < hotShare;
     const isSameShard = !isHot && Math.random() < sameShardShare;
@@ -101,7 +104,7 @@ async function run(task: HotTask): Promise<HotOutcome> {
     const caller = async (): Promise<void> => {
       // A caller that always hits the near cache must yield to the others.
       for (let at = 1; performance.now() < endsAt; at++) {
-        await one();
+        await readOnce();
         if (at % 200 === 0) await new Promise(setImmediate);
       }
     };
@@ -119,7 +122,7 @@ async function run(task: HotTask): Promise<HotOutcome> {
         if (inFlight >= inFlightMax) continue;
         inFlight++;
         all.push(
-          one().then(() => {
+          readOnce().then(() => {
             inFlight--;
           }),
         );
@@ -135,7 +138,7 @@ let areOthersWritten = false;
 
 /** Writes these keys into all caches, and the others on the first call. */
 async function fill(keys: readonly string[]): Promise<undefined> {
-  const items = plain.namespace("default");
+  const items = plainClient.namespace("default");
   const others = areOthersWritten ? 0 : otherKeys;
   const all = [...keys, ...Array.from({ length: others }, (_, at) => `other-${at}`)];
   areOthersWritten = true;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { builtProgram } from "../../../jepsen-like/pool/worker-program.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { log } from "../../support/command-line.js";
-import { home, processCpuUs } from "../../support/machine.js";
+import { processCpuUs, repoRoot } from "../../support/machine.js";
 import { RedisCluster } from "../../support/redis-cluster.js";
 import { redisVersion } from "../../support/redis-server.js";
 import { Subprocess } from "../../support/subprocess.js";
@@ -48,7 +48,7 @@ export class HotFleet implements AsyncDisposable {
     const redisPorts = redis?.masters.map(({ port }) => port) ?? [];
     const targets: HotTargets = { holdfast: cluster.addresses.join(","), redisPorts };
     // Compiled once: eight processes that each compile it would take the machine half a minute.
-    const program = await builtProgram(join(home, "test/bench/hot-key/client.ts"));
+    const program = await builtProgram(join(repoRoot, "test/bench/hot-key/client.ts"));
     const args = [JSON.stringify(targets)];
     const children = Array.from({ length: clients }, () =>
       Subprocess.start<HotApi>(program, { args }),
@@ -75,15 +75,15 @@ export class HotFleet implements AsyncDisposable {
   async run(task: HotTask): Promise<FleetOutcome> {
     const pids = this.pidsOf(task.subject);
     const before = pids.map(processCpuUs);
-    const each = { ...task, perSecond: task.perSecond / clients };
-    const outcomes = await Promise.all(this.#children.map((child) => child.call("run", each)));
+    const perClient = { ...task, perSecond: task.perSecond / clients };
+    const outcomes = await Promise.all(this.#children.map((child) => child.call("run", perClient)));
     const serverUs = pids.map((pid, at) => processCpuUs(pid) - (before[at] ?? 0));
-    const noticeMs = outcomes.flatMap(({ detectedMs }) => detectedMs ?? []);
+    const detectionMs = outcomes.flatMap(({ detectedMs }) => detectedMs ?? []);
     return {
       reads: outcomes.reduce((sum, one) => sum + one.reads, 0),
       errors: outcomes.reduce((sum, one) => sum + one.errors, 0),
       sameShardMs: outcomes.flatMap(({ sameShardMs }) => sameShardMs),
-      detectedMs: noticeMs.length === 0 ? null : Math.min(...noticeMs),
+      detectedMs: detectionMs.length === 0 ? null : Math.min(...detectionMs),
       serverUs,
     };
   }

@@ -32,7 +32,7 @@ const warmUpMs = 3000;
 
 type Round = {
   readonly plainUs: number;
-  readonly helpedUs: number;
+  readonly mitigatedUs: number;
   readonly redisUs: number | undefined;
   readonly mostLoadedToMean: number;
   readonly p99Ratio: number;
@@ -55,20 +55,20 @@ async function round(fleet: HotFleet, ms: number): Promise<Round> {
     if (outcome.errors > 0) throw new Error(`${outcome.errors} reads of ${subject} failed`);
     return outcome;
   };
-  const calm = { perSecond: moderatePerSecond * (1 - hotShare), hot: "" };
-  const quiet = await run("helping", calm);
+  const coldOnly = { perSecond: moderatePerSecond * (1 - hotShare), hot: "" };
+  const baseline = await run("helping", coldOnly);
   const warmUp = await run("helping", { ms: warmUpMs });
   const shared = await run("helping", { perSecond: moderatePerSecond });
-  const helped = await run("helping");
+  const mitigated = await run("helping");
   const plain = await run("plain");
   const redis = fleet.redis === undefined ? undefined : await run("redis");
-  const mean = sum(helped.serverUs) / helped.serverUs.length;
+  const mean = sum(mitigated.serverUs) / mitigated.serverUs.length;
   return {
     plainUs: usPerRead(plain),
-    helpedUs: usPerRead(helped),
+    mitigatedUs: usPerRead(mitigated),
     redisUs: redis && usPerRead(redis),
-    mostLoadedToMean: Math.max(...helped.serverUs) / mean,
-    p99Ratio: quantile(shared.sameShardMs, 0.99) / quantile(quiet.sameShardMs, 0.99),
+    mostLoadedToMean: Math.max(...mitigated.serverUs) / mean,
+    p99Ratio: quantile(shared.sameShardMs, 0.99) / quantile(baseline.sameShardMs, 0.99),
     detectedMs: warmUp.detectedMs ?? Number.POSITIVE_INFINITY,
   };
 }
@@ -80,13 +80,13 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   while (rounds.length < (options.quick ? 1 : 5) && (rounds.length === 0 || budget.fits(10 * ms))) {
     rounds.push(await round(fleet, ms));
   }
-  const medianOf = (of: (one: Round) => number): number => rounded(median(rounds.map(of)));
+  const medianOf = (metric: (one: Round) => number): number => rounded(median(rounds.map(metric)));
   const hasRedis = fleet.redis !== undefined;
   const figures = {
     cpuPerRead: {
-      ratio: medianOf(({ helpedUs, plainUs }) => helpedUs / plainUs),
+      ratio: medianOf(({ mitigatedUs, plainUs }) => mitigatedUs / plainUs),
       vsRedisCluster: hasRedis
-        ? medianOf(({ helpedUs, redisUs = Number.NaN }) => helpedUs / redisUs)
+        ? medianOf(({ mitigatedUs, redisUs = Number.NaN }) => mitigatedUs / redisUs)
         : null,
     },
     mostLoadedToMean: medianOf((one) => one.mostLoadedToMean),
@@ -95,7 +95,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   };
   const us = {
     plain: medianOf(({ plainUs }) => plainUs),
-    helped: medianOf(({ helpedUs }) => helpedUs),
+    helped: medianOf(({ mitigatedUs }) => mitigatedUs),
     redisCluster: hasRedis ? medianOf(({ redisUs = Number.NaN }) => redisUs) : null,
   };
   const { ratio, vsRedisCluster } = figures.cpuPerRead;

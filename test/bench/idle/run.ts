@@ -9,7 +9,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../../cli/output/table.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
-import { holdfastVersion, home, processCpuUs } from "../../support/machine.js";
+import { holdfastVersion, processCpuUs, repoRoot } from "../../support/machine.js";
 import { rounded } from "../../support/samples.js";
 
 const nodes = 3;
@@ -65,7 +65,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
 
 /** Starts the bare processes. They exit with this one. */
 async function startBare(firstPort: number): Promise<ChildProcess[]> {
-  const program = join(home, "test/bench/idle/bare.ts");
+  const program = join(repoRoot, "test/bench/idle/bare.ts");
   const ports = Array.from({ length: nodes }, (_, at) => String(firstPort + at));
   const bare = ports.map((port) =>
     fork(program, [port, ...ports], { execArgv: ["--import", "tsx"] }),
@@ -80,7 +80,7 @@ function percentOf(costs: readonly NodeCost[]): number {
   return rounded(costs.reduce((sum, one) => sum + one.percent, 0));
 }
 
-function read(pid: number): Reading {
+function sampleUsage(pid: number): Reading {
   const status = readFileSync(`/proc/${pid}/status`, "latin1");
   const wakes = Number(status.match(/^voluntary_ctxt_switches:\s+(\d+)/m)?.[1]);
   const mainUs = Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "latin1"), 10) / 1000;
@@ -88,9 +88,9 @@ function read(pid: number): Reading {
 }
 
 async function measure(node: string, pid: number, durationMs: number): Promise<NodeCost> {
-  const before = read(pid);
+  const before = sampleUsage(pid);
   await delay(durationMs);
-  const after = read(pid);
+  const after = sampleUsage(pid);
   const ms = after.at - before.at;
   return {
     node,
@@ -101,11 +101,11 @@ async function measure(node: string, pid: number, durationMs: number): Promise<N
 }
 
 function textOf(costs: readonly NodeCost[], bare: readonly NodeCost[], met: boolean): string {
-  const right = (head: string) => ({ head, align: "right" as const });
+  const rightAligned = (head: string) => ({ head, align: "right" as const });
   const rows = [...costs, ...bare].map((one) => {
     return [one.node, one.percent, one.mainPercent, one.wakesPerSecond];
   });
-  const heads = ["% OF A CORE", "MAIN THREAD", "WAKE-UPS/S"].map(right);
+  const heads = ["% OF A CORE", "MAIN THREAD", "WAKE-UPS/S"].map(rightAligned);
   const target = `target ${targetPercent}, ${met ? "met" : "not met"}`;
   return [
     table([{ head: "NODE" }, ...heads], rows),

@@ -18,7 +18,7 @@ export type Region = {
   readonly name: string;
   readonly cluster: BenchCluster;
   /** The database that the region's loaders read. */
-  readonly reads: pg.Pool;
+  readonly readPool: pg.Pool;
 };
 
 const names = ["eu", "us", "ap"] as const;
@@ -56,9 +56,9 @@ export class LinkedBench implements AsyncDisposable {
     this.standby = standby;
     this.unlinked = clusters[names.length] as BenchCluster;
     this.regions = names.map((name, at) => {
-      const reads = new pg.Pool({ connectionString: (name === "ap" ? standby : primary).url });
-      reads.on("error", () => undefined);
-      return { name, cluster: clusters[at] as BenchCluster, reads };
+      const readPool = new pg.Pool({ connectionString: (name === "ap" ? standby : primary).url });
+      readPool.on("error", () => undefined);
+      return { name, cluster: clusters[at] as BenchCluster, readPool };
     });
   }
 
@@ -146,7 +146,7 @@ export class LinkedBench implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.regions.map((region) => this.killWorker(region)));
     for (const { proxy } of this.#proxies) proxy.close();
-    await Promise.all(this.regions.map(({ reads }) => reads.end()));
+    await Promise.all(this.regions.map(({ readPool }) => readPool.end()));
     const clusters = [this.unlinked, ...this.regions.map(({ cluster }) => cluster)];
     await Promise.all([...clusters, this.standby].map((one) => one[Symbol.asyncDispose]()));
     await this.primary[Symbol.asyncDispose]();

@@ -23,14 +23,14 @@ class Application {
   /** When each caller first completed a call after a failover. */
   readonly resumedAt = new Map<number, number>();
   /** The versions whose invalidation is acknowledged. */
-  readonly #floors = [...this.rows];
-  isOver = false;
+  readonly #ackedVersions = [...this.rows];
+  isStopped = false;
 
   async read(cache: CacheClient, id: number): Promise<void> {
-    const floor = this.#floors[id] ?? 0;
+    const minVersion = this.#ackedVersions[id] ?? 0;
     const items = cache.namespace("rows", { codec: text });
     const row = await items.getOrLoad(`row ${id}`, () => `${this.rows[id]}`, { strict: true });
-    if (Number(row) < floor) this.counts.stale++;
+    if (Number(row) < minVersion) this.counts.stale++;
   }
 
   async readAll(cache: CacheClient): Promise<void> {
@@ -38,7 +38,7 @@ class Application {
   }
 
   async run(cache: CacheClient, caller: number): Promise<void> {
-    for (let turn = 0; !this.isOver; turn++, await delay(5)) {
+    for (let turn = 0; !this.isStopped; turn++, await delay(5)) {
       const id = caller * keysEach + (turn % keysEach);
       try {
         await (turn % 7 === 0 ? this.#change(cache, id) : this.read(cache, id));
@@ -56,7 +56,7 @@ class Application {
     const version = (this.rows[id] ?? 0) + 1;
     this.rows[id] = version;
     await (id % 2 === 0 ? items.delete(`row ${id}`) : items.set(`row ${id}`, `${version}`));
-    this.#floors[id] = version;
+    this.#ackedVersions[id] = version;
   }
 }
 
@@ -97,7 +97,7 @@ export async function regionLoss(bench: LinkedBench, home: Region, other: Region
       await bench.untilIdle();
     }
   } finally {
-    app.isOver = true;
+    app.isStopped = true;
     await Promise.all(running);
   }
   return { seconds, ...app.counts };
@@ -111,17 +111,20 @@ export async function backlogRate(bench: LinkedBench, from: Region, to: Region, 
   await target.setMany(samples.map((key) => [key, "old"]));
   bench.partition(to);
   for (let at = 0; at < count; at += 1000) await source.invalidateKeys(keys.slice(at, at + 1000));
-  const pending = async (isTarget: boolean): Promise<boolean> => {
+  const hasBacklog = async (isTarget: boolean): Promise<boolean> => {
     const links = await from.cluster.client.admin.links();
     return links.some((link) => (link.name === to.name) === isTarget && link.pending > 0);
   };
-  await until("the other links", async () => (await pending(true)) && !(await pending(false)));
+  await until(
+    "the other links",
+    async () => (await hasBacklog(true)) && !(await hasBacklog(false)),
+  );
   bench.partition(undefined, 140);
   await until("the first delivery", async () =>
     (await target.getMany(samples)).includes(undefined),
   );
   const startedAt = performance.now();
-  await until("the backlog", async () => !(await pending(true)));
+  await until("the backlog", async () => !(await hasBacklog(true)));
   const seconds = (performance.now() - startedAt) / 1000;
   bench.partition(undefined);
   if ((await target.getMany(samples)).includes("old")) throw new Error("the link has lost keys");

@@ -45,8 +45,8 @@ async function localRatios(bench: LinkedBench, msEach: number): Promise<Record<s
 }
 
 /** From the start of a delete until the last region misses, beyond the one-way delay to each. */
-async function invalidationExtras({ regions }: LinkedBench, rounds: number): Promise<number[]> {
-  const extras: number[] = [];
+async function invalidationDelays({ regions }: LinkedBench, rounds: number): Promise<number[]> {
+  const delays: number[] = [];
   await Promise.all(
     regions.map(async (from) => {
       const others = regions.filter((one) => one !== from);
@@ -60,17 +60,17 @@ async function invalidationExtras({ regions }: LinkedBench, rounds: number): Pro
           return performance.now() - startedAt - oneWayMs(from, to);
         });
         await itemsOf(from.cluster, "rows").delete(key);
-        extras.push(Math.max(...(await Promise.all(seen))));
+        delays.push(Math.max(...(await Promise.all(seen))));
       }
     }),
   );
-  return extras;
+  return delays;
 }
 
-function readRow({ cluster, reads }: Region, id: number, onLoad = (): void => undefined) {
+function readRow({ cluster, readPool }: Region, id: number, onLoad = (): void => undefined) {
   return itemsOf(cluster, "rows").getOrLoad(`${id}`, async () => {
     onLoad();
-    const { rows } = await reads.query("SELECT version FROM rows WHERE id = $1", [id]);
+    const { rows } = await readPool.query("SELECT version FROM rows WHERE id = $1", [id]);
     return `${rows[0].version}`;
   });
 }
@@ -91,7 +91,7 @@ async function loadsPerKey(bench: LinkedBench, region: Region): Promise<number> 
 async function runWithFaults(bench: LinkedBench) {
   const counts = { stale: 0, reads: 0, receipts: 0, unconfirmed: 0 };
   /** The newest version that each region has confirmed, by row. */
-  const floors = new Map(bench.regions.map((one) => [one, new Array<number>(10).fill(0)]));
+  const confirmed = new Map(bench.regions.map((one) => [one, new Array<number>(10).fill(0)]));
   let isStopped = false;
   /** Its loaders use the primary. */
   const eu = bench.regions[0] as Region;
@@ -99,23 +99,23 @@ async function runWithFaults(bench: LinkedBench) {
     for (let turn = 0; !isStopped; turn++, await delay(50)) {
       const id = (7 * turn + bench.regions.indexOf(region)) % 10;
       const update = "UPDATE rows SET version = version + 1 WHERE id = $1 RETURNING version";
-      const [row] = (await eu.reads.query<{ version: number }>(update, [id])).rows;
+      const [row] = (await eu.readPool.query<{ version: number }>(update, [id])).rows;
       const items = itemsOf(region.cluster, "rows");
       const confirming = items.invalidateKeys([`${id}`], { wait, timeoutMs: 2000 });
       const receipt = await confirming.catch(() => undefined);
       counts[receipt ? "receipts" : "unconfirmed"]++;
-      for (const [one, floor] of receipt ? floors : []) {
+      for (const [one, minVersion] of receipt ? confirmed : []) {
         if (wait === "all" || one === region)
-          floor[id] = Math.max(floor[id] ?? 0, row?.version ?? 0);
+          minVersion[id] = Math.max(minVersion[id] ?? 0, row?.version ?? 0);
       }
     }
   };
   const read = async (region: Region): Promise<void> => {
     for (let id = 0; !isStopped; id = (id + 1) % 10, await delay(2)) {
-      const floor = floors.get(region)?.[id] ?? 0;
+      const minVersion = confirmed.get(region)?.[id] ?? 0;
       const version = await readRow(region, id).catch(() => undefined);
       if (version !== undefined) counts.reads++;
-      if (Number(version) < floor) counts.stale++;
+      if (Number(version) < minVersion) counts.stale++;
     }
   };
   const running = bench.regions.flatMap((one) => [
@@ -159,7 +159,7 @@ runBench("bench:link", async ({ basePort, quick }) => {
   const ratios = await localRatios(bench, quick ? 8000 : 20_000);
   await bench.untilIdle();
   log(`${JSON.stringify(ratios)}; invalidations`);
-  const extra = summarize(await invalidationExtras(bench, quick ? 70 : 200));
+  const extra = summarize(await invalidationDelays(bench, quick ? 70 : 200));
   log(`${JSON.stringify(extra)}; a partition`);
   const loadsPerKeyPartitioned = await loadsPerKey(bench, bench.regions[2] as Region);
   log(`${loadsPerKeyPartitioned} loads per key; faults`);

@@ -79,19 +79,19 @@ export function jobLoad({ port }: Subject): Load {
   const connection = { host: "127.0.0.1", port, db: jobDatabase };
   const queue = new Queue("mix", { connection });
   const worker = new Worker("mix", async () => "done", { connection, concurrency: 16 });
-  let open = 0;
+  let pending = 0;
   let failure: Error | undefined;
-  worker.on("completed", () => open--);
+  worker.on("completed", () => pending--);
   worker.on("failed", (_job, error) => {
     failure = error;
   });
   return {
     plan: async (numbers) => async () => {
-      open += numbers.length;
+      pending += numbers.length;
       await concurrently(8, numbers, (id) =>
         queue.add("job", { id, text }, { removeOnComplete: 100 }),
       );
-      while (open > 0 && failure === undefined) await delay(2);
+      while (pending > 0 && failure === undefined) await delay(2);
       if (failure !== undefined) throw failure;
     },
     async [Symbol.asyncDispose]() {

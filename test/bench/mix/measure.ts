@@ -8,7 +8,7 @@ import { type Load, loadFixture, respLoad, type Subject } from "./loads.js";
 import { batchOf, RespClient } from "./resp-client.js";
 import { common, sequence, type Workload } from "./workloads.js";
 
-export type Effort = {
+export type RunLengths = {
   /** CPU milliseconds per server process: the target for one turn, and the warm-up limit. */
   readonly turnMs: number;
   readonly warmUpMsMax: number;
@@ -18,7 +18,7 @@ export type Effort = {
 
 /** Bounds the memory for encoded requests. */
 const operationsMax = 64_000;
-const unit = 32;
+const batchSize = 32;
 /**
  * If the main threads' share of CPU time is below this, V8 is still compiling in the background.
  */
@@ -33,9 +33,9 @@ class Runner {
   readonly #load: Load;
   readonly #turnMs: number;
   readonly #warmUpMsMax: number;
-  #count = 2 * unit;
+  #count = 2 * batchSize;
 
-  constructor(subject: Subject, load: Load, { turnMs, warmUpMsMax }: Effort) {
+  constructor(subject: Subject, load: Load, { turnMs, warmUpMsMax }: RunLengths) {
     this.#subject = subject;
     this.#load = load;
     // Redis needs less time for the same number of operations.
@@ -51,12 +51,12 @@ class Runner {
     const count = this.#count;
     const run = await this.#load.plan(sequence(count, (at) => subject.operations + at));
     subject.operations += count;
-    const before = await this.#used();
+    const before = await this.#cpuUsed();
     await run();
-    const { all, main } = await this.#used();
+    const { all, main } = await this.#cpuUsed();
     const totalMs = (all - before.all) / 1000;
     const next = Math.min(operationsMax, count * Math.min(8, this.#turnMs / totalMs));
-    this.#count = unit * Math.ceil(next / unit);
+    this.#count = batchSize * Math.ceil(next / batchSize);
     const mainShare = (main - before.main) / (all - before.all);
     return { us: (1000 * totalMs) / count, totalMs, mainShare };
   }
@@ -78,10 +78,10 @@ class Runner {
   }
 
   /** CPU microseconds so far. Replicas finish after the client has its replies. */
-  async #used(): Promise<{ readonly all: number; readonly main: number }> {
+  async #cpuUsed(): Promise<{ readonly all: number; readonly main: number }> {
     await delay(10);
-    const sum = (of: (pid: number) => number): number =>
-      this.#subject.pids.reduce((total, pid) => total + of(pid), 0);
+    const sum = (cpuOf: (pid: number) => number): number =>
+      this.#subject.pids.reduce((total, pid) => total + cpuOf(pid), 0);
     return { all: sum(processCpuUs), main: sum(threadCpuUs) };
   }
 }
@@ -90,7 +90,7 @@ class Runner {
 export async function cpuPerOperation(
   subjects: readonly Subject[],
   open: (subject: Subject) => Load | Promise<Load>,
-  effort: Effort,
+  effort: RunLengths,
 ): Promise<{ readonly us: number[]; readonly isSettled: boolean }> {
   const loads: Load[] = [];
   try {
@@ -126,9 +126,9 @@ export type Latencies = {
 };
 
 /** The latency of servers that have just started and been filled, and again after warming up. */
-export async function latencies(
+export async function measureLatency(
   subjects: readonly Subject[],
-  effort: Effort,
+  effort: RunLengths,
   isProxied: boolean,
 ): Promise<Latencies> {
   const mix: Workload = {
@@ -140,29 +140,30 @@ export async function latencies(
   };
   for (const subject of subjects)
     for (const { needs } of latencyMix) await loadFixture(subject, needs);
-  const cold = await inTurns(subjects, mix, effort.latencySeconds);
+  const cold = await measureAlternating(subjects, mix, effort.latencySeconds);
   let isSettled = true;
   for (const subject of subjects) {
     await using load = await respLoad(subject, mix, 1);
     if (!(await new Runner(subject, load, effort).warmUp())) isSettled = false;
   }
-  return { cold, warm: await inTurns(subjects, mix, effort.latencySeconds), isSettled };
+  return { cold, warm: await measureAlternating(subjects, mix, effort.latencySeconds), isSettled };
 }
 
-async function inTurns(
+async function measureAlternating(
   subjects: readonly Subject[],
   mix: Workload,
   seconds: number,
 ): Promise<Summary[]> {
   const samples = subjects.map((): number[] => []);
   for (let second = 0; second < seconds; second++) {
-    for (const [at, one] of subjects.entries()) samples[at]?.push(...(await oneSecond(one, mix)));
+    for (const [at, one] of subjects.entries())
+      samples[at]?.push(...(await runOneSecond(one, mix)));
   }
   return samples.map(summarize);
 }
 
 /** Sends requests on schedule, whether or not earlier ones have their replies. */
-async function oneSecond(subject: Subject, { operation }: Workload): Promise<number[]> {
+async function runOneSecond(subject: Subject, { operation }: Workload): Promise<number[]> {
   const batches = sequence(requestsPerSecond, () => batchOf(operation(subject.operations++)));
   const clients = await Promise.all(sequence(31, () => RespClient.open(subject.port)));
   // Accepting the connections is not part of the measurement.

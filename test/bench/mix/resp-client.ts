@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { errorIn, ReplyParser } from "../../../src/resp/reply-parser.js";
+import { errorTextOf, ReplyParser } from "../../../src/resp/reply-parser.js";
 
 export type Command = readonly (string | number)[];
 
@@ -60,7 +60,7 @@ export class RespClient implements Disposable {
   #receive(chunk: Buffer): void {
     this.#parser.push(chunk);
     for (let reply = this.#parser.next(); reply !== undefined; reply = this.#parser.next()) {
-      const error = errorIn(reply);
+      const error = errorTextOf(reply);
       if (error !== undefined) this.#fail(new Error(error));
       const [first] = this.#pending;
       if (first !== undefined && --first.left === 0) this.#pending.shift()?.resolve();

@@ -21,9 +21,9 @@ import {
 } from "./loads.js";
 import {
   cpuPerOperation,
-  type Effort,
   type Latencies,
-  latencies,
+  measureLatency,
+  type RunLengths,
   requestsPerSecond,
 } from "./measure.js";
 import { Peer, portsPerPeer, proxyProgram } from "./peer.js";
@@ -38,14 +38,14 @@ const [proxyOffset, peerOffset] = [50, 180];
 const leaseMs = 10_000;
 
 /** Shows how the cost of a tag invalidation depends on the number of shards. */
-const wide = { name: "sdk-invalidate-tag-256", shards: 256 };
+const manyShards = { name: "sdk-invalidate-tag-256", shards: 256 };
 
 /** The workloads of each part. */
 const parts = {
   common: [...Object.keys(common), "bullmq-job"],
   other: Object.keys(other),
   proxy: Object.keys(forwarded),
-  sdk: [...Object.keys(sdkWorkloads), wide.name],
+  sdk: [...Object.keys(sdkWorkloads), manyShards.name],
   latency: ["latency-1-node", "latency-3-nodes"],
 };
 
@@ -84,7 +84,7 @@ class Mix {
   readonly cpu: CpuRow[] = [];
   readonly latency: LatencyRow[] = [];
   readonly #options: BenchOptions;
-  readonly #effort: Effort;
+  readonly #effort: RunLengths;
   readonly #selected: ReadonlySet<string>;
 
   constructor(options: BenchOptions) {
@@ -101,22 +101,25 @@ class Mix {
   async run(): Promise<void> {
     const single = [...parts.common, ...parts.other];
     await this.#withServers({ nodes: 1 }, single, async (all, cluster) => {
-      await this.#commands(all, common);
-      await this.#jobs(all, cluster);
-      await this.#commands(all, other);
+      await this.#runCommands(all, common);
+      await this.#runJobs(all, cluster);
+      await this.#runCommands(all, other);
     });
     const clustered = [...parts.proxy, ...Object.keys(sdkWorkloads)];
     await this.#withServers({ nodes: 3 }, clustered, async (all, cluster) => {
-      await this.#commands(all.filter(servesAllKeys), forwarded);
+      await this.#runCommands(all.filter(servesAllKeys), forwarded);
       for (const [name, workload] of Object.entries(sdkWorkloads)) {
-        await this.#sdk(name, workload, all, cluster);
+        await this.#runSdk(name, workload, all, cluster);
       }
     });
-    await this.#withServers({ nodes: 3, shards: wide.shards }, [wide.name], (all, cluster) =>
-      this.#sdk(wide.name, sdkWorkloads["sdk-invalidate-tag"], all, cluster),
+    await this.#withServers(
+      { nodes: 3, shards: manyShards.shards },
+      [manyShards.name],
+      (all, cluster) =>
+        this.#runSdk(manyShards.name, sdkWorkloads["sdk-invalidate-tag"], all, cluster),
     );
-    await this.#latency("latency-1-node", 1);
-    await this.#latency("latency-3-nodes", 3);
+    await this.#runLatency("latency-1-node", 1);
+    await this.#runLatency("latency-3-nodes", 3);
   }
 
   /** Starts the servers if any of these workloads is selected. */
@@ -145,7 +148,7 @@ class Mix {
     }
   }
 
-  async #commands(subjects: readonly Subject[], all: Record<string, Workload>): Promise<void> {
+  async #runCommands(subjects: readonly Subject[], all: Record<string, Workload>): Promise<void> {
     for (const [name, workload] of Object.entries(all)) {
       for (const depth of workload.isNeverPipelined ? [1] : [pipelineDepth, 1]) {
         await this.#measure(name, depth, subjects, (one) => respLoad(one, workload, depth));
@@ -153,7 +156,7 @@ class Mix {
     }
   }
 
-  #sdk(
+  #runSdk(
     name: string,
     workload: SdkWorkload,
     all: readonly Subject[],
@@ -164,7 +167,7 @@ class Mix {
     );
   }
 
-  async #jobs(subjects: readonly Subject[], { client: { admin } }: BenchCluster): Promise<void> {
+  async #runJobs(subjects: readonly Subject[], { client: { admin } }: BenchCluster): Promise<void> {
     if (!this.#selected.has("bullmq-job")) return;
     const settings = {
       redis_db: `${jobDatabase}`,
@@ -193,10 +196,10 @@ class Mix {
   }
 
   /** Starts its own servers, which must be cold. */
-  #latency(name: string, nodes: number): Promise<void> {
+  #runLatency(name: string, nodes: number): Promise<void> {
     return this.#withServers({ nodes }, [name], async (all) => {
       log(name);
-      const measured = await latencies(all.filter(servesAllKeys), this.#effort, nodes > 1);
+      const measured = await measureLatency(all.filter(servesAllKeys), this.#effort, nodes > 1);
       this.latency.push({ name, ...measured });
     });
   }
@@ -207,7 +210,7 @@ function servesAllKeys({ port }: Subject): boolean {
 }
 
 /** Explains the marks and gaps in the tables. */
-function notesOn({ cpu, latency }: Mix, peers: number): string[] {
+function footnotes({ cpu, latency }: Mix, peers: number): string[] {
   const notes: string[] = [];
   if ([...cpu, ...latency].some(({ isSettled }) => !isSettled)) {
     notes.push("~ Compilation had not settled when the warm-up reached its limit.");
@@ -252,7 +255,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
       holdfast: holdfastVersion(),
       ...Object.fromEntries(peers.map((n) => n.split(" "))),
     },
-    text: [...tables.flat(), ...notesOn(mix, peers.length)].join("\n\n"),
+    text: [...tables.flat(), ...footnotes(mix, peers.length)].join("\n\n"),
     record: { servers: ["Holdfast", ...peers], cpu: mix.cpu, latency: mix.latency },
   };
 }

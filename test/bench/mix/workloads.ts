@@ -83,20 +83,20 @@ return { allowed and 1 or 0, math.floor((tolerance - (due - now)) / interval) }`
 const limiterSha = createHash("sha1").update(limiterScript).digest("hex");
 const limiter: Fixture = () => [["SCRIPT", "LOAD", limiterScript]];
 
-function one(command: (n: number) => Command, needs?: Fixture): Workload {
+function single(command: (n: number) => Command, needs?: Fixture): Workload {
   return { operation: (n) => [command(n)], ...(needs && { needs }) };
 }
 
 /** The commands that applications use most. */
 export const common = {
-  get: one((n) => ["GET", key(n)], strings),
-  set: one((n) => ["SET", key(n), text, "EX", 3600], strings),
-  setex: one((n) => ["SETEX", key(n), 3600, text], strings),
+  get: single((n) => ["GET", key(n)], strings),
+  set: single((n) => ["SET", key(n), text, "EX", 3600], strings),
+  setex: single((n) => ["SETEX", key(n), 3600, text], strings),
   "mget-20": {
-    ...one((n) => ["MGET", ...sequence(20, (at) => key(20 * n + at))], strings),
+    ...single((n) => ["MGET", ...sequence(20, (at) => key(20 * n + at))], strings),
     isNeverPipelined: true,
   },
-  del: { ...one((n) => ["DEL", `doomed:${n}`]), prepare: (n) => ["SET", `doomed:${n}`, text] },
+  del: { ...single((n) => ["DEL", `doomed:${n}`]), prepare: (n) => ["SET", `doomed:${n}`, text] },
   "multi-incr-expire": {
     operation: (n) => [
       ["MULTI"],
@@ -105,46 +105,46 @@ export const common = {
       ["EXEC"],
     ],
   },
-  hget: one((n) => ["HGET", small("hash", n), field(n)], hashes),
-  hgetall: one((n) => ["HGETALL", small("hash", n)], hashes),
-  hset: one((n) => ["HSET", small("hash", n), field(n), 1e15 + n], hashes),
-  "lpush-rpop": one((n) => (n % 2 === 0 ? ["LPUSH", "queue", text] : ["RPOP", "queue"]), queue),
-  zadd: one((n) => ["ZADD", "ranking", scatter(n + 1, 1e6), member(n)], ranking),
-  zrange: one((n) => {
+  hget: single((n) => ["HGET", small("hash", n), field(n)], hashes),
+  hgetall: single((n) => ["HGETALL", small("hash", n)], hashes),
+  hset: single((n) => ["HSET", small("hash", n), field(n), 1e15 + n], hashes),
+  "lpush-rpop": single((n) => (n % 2 === 0 ? ["LPUSH", "queue", text] : ["RPOP", "queue"]), queue),
+  zadd: single((n) => ["ZADD", "ranking", scatter(n + 1, 1e6), member(n)], ranking),
+  zrange: single((n) => {
     const from = scatter(n, largeSize - 10);
     return ["ZRANGE", "ranking", from, from + 9, "WITHSCORES"];
   }, ranking),
-  xadd: one((n) => ["XADD", "stream", "MAXLEN", "~", 10_000, "*", "id", n, "body", text]),
-  "limiter-script": one(
+  xadd: single((n) => ["XADD", "stream", "MAXLEN", "~", 10_000, "*", "id", n, "body", text]),
+  "limiter-script": single(
     (n) => ["EVALSHA", limiterSha, 1, small("limit", n), 100, 5000, 1.7e12 + n],
     limiter,
   ),
   "set-200kb": {
-    ...one((n) => ["SET", `large:${scatter(n, 100)}`, largeText], largeStrings),
+    ...single((n) => ["SET", `large:${scatter(n, 100)}`, largeText], largeStrings),
     isNeverPipelined: true,
   },
 } satisfies Record<string, Workload>;
 
 /** A sample of the other commands, from every family. */
 export const other = {
-  incr: one((n) => ["INCR", small("count", n)]),
-  incrbyfloat: one((n) => ["INCRBYFLOAT", small("sum", n), 0.25]),
-  "set-nx": one((n) => ["SET", key(n), text, "NX", "PX", 5000], strings),
-  getex: one((n) => ["GETEX", key(n), "EX", 3600], strings),
-  "mset-10": one((n) => ["MSET", ...sequence(10, (at) => [key(10 * n + at), text]).flat()]),
-  exists: one((n) => ["EXISTS", key(n)], strings),
-  expire: one((n) => ["EXPIRE", key(n), 3600], strings),
-  ttl: one((n) => ["TTL", key(n)], strings),
-  setbit: one((n) => ["SETBIT", small("bits", n), scatter(n + 1, 4096), n % 2]),
-  pfadd: one((n) => ["PFADD", `visitors:${n % 10}`, n]),
-  hmget: one((n) => ["HMGET", small("hash", n), field(n), field(n + 1), field(n + 2)], hashes),
-  hincrby: one((n) => ["HINCRBY", small("hash", n), field(n), 1], hashes),
-  "hget-large": one((n) => ["HGET", "index", member(n)], largeHash),
-  "hset-large": one((n) => ["HSET", "index", member(n), n], largeHash),
-  "sadd-srem": one((n) => [n % 2 === 0 ? "SADD" : "SREM", small("set", n >> 1), "new"], sets),
-  sismember: one((n) => ["SISMEMBER", small("set", n), field(n)], sets),
-  smembers: one((n) => ["SMEMBERS", small("set", n)], sets),
-  "sismember-large": one((n) => ["SISMEMBER", "members", member(n)], largeSet),
+  incr: single((n) => ["INCR", small("count", n)]),
+  incrbyfloat: single((n) => ["INCRBYFLOAT", small("sum", n), 0.25]),
+  "set-nx": single((n) => ["SET", key(n), text, "NX", "PX", 5000], strings),
+  getex: single((n) => ["GETEX", key(n), "EX", 3600], strings),
+  "mset-10": single((n) => ["MSET", ...sequence(10, (at) => [key(10 * n + at), text]).flat()]),
+  exists: single((n) => ["EXISTS", key(n)], strings),
+  expire: single((n) => ["EXPIRE", key(n), 3600], strings),
+  ttl: single((n) => ["TTL", key(n)], strings),
+  setbit: single((n) => ["SETBIT", small("bits", n), scatter(n + 1, 4096), n % 2]),
+  pfadd: single((n) => ["PFADD", `visitors:${n % 10}`, n]),
+  hmget: single((n) => ["HMGET", small("hash", n), field(n), field(n + 1), field(n + 2)], hashes),
+  hincrby: single((n) => ["HINCRBY", small("hash", n), field(n), 1], hashes),
+  "hget-large": single((n) => ["HGET", "index", member(n)], largeHash),
+  "hset-large": single((n) => ["HSET", "index", member(n), n], largeHash),
+  "sadd-srem": single((n) => [n % 2 === 0 ? "SADD" : "SREM", small("set", n >> 1), "new"], sets),
+  sismember: single((n) => ["SISMEMBER", small("set", n), field(n)], sets),
+  smembers: single((n) => ["SMEMBERS", small("set", n)], sets),
+  "sismember-large": single((n) => ["SISMEMBER", "members", member(n)], largeSet),
   "lpush-ltrim": {
     needs: lists,
     operation: (n) => [
@@ -152,19 +152,19 @@ export const other = {
       ["LTRIM", small("list", n), 0, smallSize - 1],
     ],
   },
-  lrange: one((n) => ["LRANGE", small("list", n), 0, 9], lists),
-  llen: one(() => ["LLEN", "queue"], queue),
-  "zadd-small": one((n) => ["ZADD", small("window", n), n, field(n)], windows),
-  "zcount-small": one((n) => ["ZCOUNT", small("window", n), 5, "+inf"], windows),
-  zincrby: one((n) => ["ZINCRBY", "ranking", 7, member(n)], ranking),
-  zscore: one((n) => ["ZSCORE", "ranking", member(n)], ranking),
-  zrank: one((n) => ["ZRANK", "ranking", member(n)], ranking),
-  geosearch: one(
+  lrange: single((n) => ["LRANGE", small("list", n), 0, 9], lists),
+  llen: single(() => ["LLEN", "queue"], queue),
+  "zadd-small": single((n) => ["ZADD", small("window", n), n, field(n)], windows),
+  "zcount-small": single((n) => ["ZCOUNT", small("window", n), 5, "+inf"], windows),
+  zincrby: single((n) => ["ZINCRBY", "ranking", 7, member(n)], ranking),
+  zscore: single((n) => ["ZSCORE", "ranking", member(n)], ranking),
+  zrank: single((n) => ["ZRANK", "ranking", member(n)], ranking),
+  geosearch: single(
     (n) => ["GEOSEARCH", "places", "FROMMEMBER", `place:${scatter(n, 2000)}`, "BYRADIUS", 2, "km"],
     places,
   ),
-  publish: one(() => ["PUBLISH", "news", text]),
-  ping: one(() => ["PING"]),
+  publish: single(() => ["PUBLISH", "news", text]),
+  ping: single(() => ["PING"]),
 } satisfies Record<string, Workload>;
 
 /** Workloads that are repeated on three nodes, where two of three keys are on another node. */

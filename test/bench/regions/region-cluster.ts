@@ -86,7 +86,7 @@ export class RegionCluster implements AsyncDisposable {
   }
 
   /** Makes a region the home, and waits until all others have a read replica of each shard. */
-  async settle(home: string, survive: "zone" | "region" = "zone"): Promise<void> {
+  async setHome(home: string, survive: "zone" | "region" = "zone"): Promise<void> {
     const { admin } = this.operator;
     await admin.setCluster({ home, survive });
     const others = new Set(this.#options.regions.filter((region) => region !== home));
@@ -95,7 +95,7 @@ export class RegionCluster implements AsyncDisposable {
       const isPlaced = shards.every(({ record }) => {
         const { primary, inSync, followers = [] } = record;
         const regions = new Set([...inSync, ...followers].map(({ node }) => this.regionOf(node)));
-        const isSafe = inSync.length > 1 && (survive === "zone" || this.#spread(inSync) > 1);
+        const isSafe = inSync.length > 1 && (survive === "zone" || this.#regionCount(inSync) > 1);
         const isHome = primary !== undefined && this.regionOf(primary.node) === home;
         return isHome && isSafe && [...others].every((region) => regions.has(region));
       });
@@ -103,7 +103,7 @@ export class RegionCluster implements AsyncDisposable {
     });
   }
 
-  #spread(members: readonly { readonly node: string }[]): number {
+  #regionCount(members: readonly { readonly node: string }[]): number {
     return new Set(members.map(({ node }) => this.regionOf(node))).size;
   }
 
@@ -118,8 +118,8 @@ export class RegionCluster implements AsyncDisposable {
 
   /** Starts a client process in a region. */
   async client(region: string): Promise<RegionClient> {
-    const near = this.#launcher.programs.filter(({ id }) => this.regionOf(id) === region);
-    const endpoints = near.map(({ address }) => address);
+    const local = this.#launcher.programs.filter(({ id }) => this.regionOf(id) === region);
+    const endpoints = local.map(({ address }) => address);
     const child = await Subprocess.start<RegionApi>("test/bench/regions/client-program.ts");
     const client = Object.assign(child, { region });
     await client.call("begin", {
@@ -201,12 +201,12 @@ async function openLinks(
     return port;
   };
   for (const [row, from] of planned.entries()) {
-    const far: Record<string, string> = {};
+    const remote: Record<string, string> = {};
     for (const [at, to] of planned.entries()) {
       const port = await open(row, at, regions[row] ?? "");
-      if (port !== undefined) far[to.id] = `127.0.0.1:${port}`;
+      if (port !== undefined) remote[to.id] = `127.0.0.1:${port}`;
     }
-    peers.set(from.id, far);
+    peers.set(from.id, remote);
   }
   for (const [row, region] of [...new Set(regions)].entries()) {
     const own: (readonly [number, number])[] = [];

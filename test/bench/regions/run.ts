@@ -34,21 +34,26 @@ async function bench(options: BenchOptions, _budget: TimeBudget): Promise<BenchR
     basePort: options.basePort + secondOffset,
   };
   await using single = await RegionCluster.start(baselineOptions);
-  await multi.settle(home);
+  await multi.setHome(home);
   for (const cluster of [multi, single]) await cluster.createNamespace();
   const [eu, us, ap] = [
     await multi.client("eu"),
     await multi.client("us"),
     await multi.client("ap"),
   ];
-  const alone = await single.client("eu");
+  const baseline = await single.client("eu");
   await eu.call("write", { keys, value: "v" });
-  await alone.call("write", { keys, value: "v" });
+  await baseline.call("write", { keys, value: "v" });
 
   log("reads");
-  const reads = await measureReads({ far: [us, ap], alone, writer: eu, windows: size.windows });
+  const reads = await measureReads({
+    remote: [us, ap],
+    alone: baseline,
+    writer: eu,
+    windows: size.windows,
+  });
   log("deletes at home");
-  const deleteRatio = await compareDeletes(eu, alone, size.deletes);
+  const deleteRatio = await compareDeletes(eu, baseline, size.deletes);
   log("invalidations");
   const invalidationMs = await measureInvalidations(eu, [us, ap], size.invalidations);
   log("a region is cut off");
@@ -62,67 +67,71 @@ async function bench(options: BenchOptions, _budget: TimeBudget): Promise<BenchR
 
 /** Alternates between remote reads and the single-region baseline, so that noise affects both. */
 async function measureReads(parts: {
-  readonly far: readonly RegionClient[];
+  readonly remote: readonly RegionClient[];
   readonly alone: RegionClient;
   readonly writer: RegionClient;
   readonly windows: number;
 }) {
-  const { far, alone, writer, windows } = parts;
+  const { remote, alone, writer, windows } = parts;
   // JIT warm-up.
-  for (const client of [...far, alone]) await client.call("read", { keys, ms: windowMs });
-  const [near, base]: [number[], number[]] = [[], []];
+  for (const client of [...remote, alone]) await client.call("read", { keys, ms: windowMs });
+  const [remoteTimes, baseTimes]: [number[], number[]] = [[], []];
   let [local, all] = [0, 0];
   for (let turn = 0; turn < windows; turn++) {
     const changed = keys.slice(0, 20);
-    for (const client of far) {
+    for (const client of remote) {
       const reading = client.call("read", { keys, ms: windowMs });
       await writer.call("write", { keys: changed, value: `v${turn}` });
       const { times, local: localReads, failed } = await reading;
-      near.push(...times);
+      remoteTimes.push(...times);
       local += localReads;
       all += times.length + failed;
       const compared = alone.call("read", { keys, ms: windowMs });
       await writer.call("write", { keys: changed, value: `w${turn}` });
-      base.push(...(await compared).times);
+      baseTimes.push(...(await compared).times);
     }
   }
-  const [farP99, baseP99] = [quantile(near, 0.99), quantile(base, 0.99)];
+  const [farP99, baseP99] = [quantile(remoteTimes, 0.99), quantile(baseTimes, 0.99)];
   return {
     localReadShare: Math.round((10_000 * local) / all) / 10_000,
     readP99Ratio: rounded(farP99 / baseP99),
-    readMs: { p50: rounded(median(near)), p99: rounded(farP99) },
-    aloneReadMs: { p50: rounded(median(base)), p99: rounded(baseP99) },
+    readMs: { p50: rounded(median(remoteTimes)), p99: rounded(farP99) },
+    aloneReadMs: { p50: rounded(median(baseTimes)), p99: rounded(baseP99) },
   };
 }
 
-async function compareDeletes(eu: RegionClient, alone: RegionClient, count: number) {
+async function compareDeletes(eu: RegionClient, baseline: RegionClient, count: number) {
   const times: Record<"eu" | "alone", number[]> = { eu: [], alone: [] };
-  const each = 20;
-  for (let done = 0; done < count; done += each) {
-    const some = Array.from({ length: each }, (_, at) => `gone-${done + at}`);
+  const batchSize = 20;
+  for (let done = 0; done < count; done += batchSize) {
+    const batch = Array.from({ length: batchSize }, (_, at) => `gone-${done + at}`);
     for (const [name, client] of [
       ["eu", eu],
-      ["alone", alone],
+      ["alone", baseline],
     ] as const) {
-      await client.call("write", { keys: some, value: "v" });
-      times[name].push(...(await client.call("remove", { keys: some })).times);
+      await client.call("write", { keys: batch, value: "v" });
+      times[name].push(...(await client.call("remove", { keys: batch })).times);
     }
   }
   return rounded(median(times.eu) / median(times.alone));
 }
 
-async function measureInvalidations(eu: RegionClient, far: readonly RegionClient[], count: number) {
+async function measureInvalidations(
+  eu: RegionClient,
+  remote: readonly RegionClient[],
+  count: number,
+) {
   const times: number[] = [];
   for (let turn = 0; turn < count; turn++) {
     const key = `told-${turn}`;
     await eu.call("write", { keys: [key], value: "v" });
     // Every region must have the key before it is deleted.
-    await Promise.all(far.map((client) => client.call("count", { keys: [key], value: "v" })));
-    const gone = far.map((client) => client.call("awaitMiss", { key }));
+    await Promise.all(remote.map((client) => client.call("count", { keys: [key], value: "v" })));
+    const misses = remote.map((client) => client.call("awaitMiss", { key }));
     const { startedAt } = await eu.call("remove", { keys: [key] });
-    times.push(Math.max(...(await Promise.all(gone))) - startedAt);
+    times.push(Math.max(...(await Promise.all(misses))) - startedAt);
   }
-  const longestMs = Math.max(...far.map(({ region }) => oneWayMs(home, region)));
+  const longestMs = Math.max(...remote.map(({ region }) => oneWayMs(home, region)));
   return { p50: rounded(median(times)), p99: rounded(quantile(times, 0.99)), oneWayMs: longestMs };
 }
 
@@ -138,18 +147,18 @@ async function measureRefusals(multi: RegionCluster, us: RegionClient, count: nu
 }
 
 async function loseHome(multi: RegionCluster, eu: RegionClient, us: RegionClient) {
-  await multi.settle(home, "region");
+  await multi.setHome(home, "region");
   const wanted = Array.from({ length: 500 }, (_, at) => `kept-${at}`);
   const acked = await eu.call("write", { keys: wanted, value: "kept" });
   const killedAt = performance.timeOrigin + performance.now();
   multi.kill(home);
-  const ms = (await us.call("awaitWrites", { keys: oneOfEachShard() })) - killedAt;
+  const ms = (await us.call("awaitWrites", { keys: keyPerShard() })) - killedAt;
   const survived = await us.call("count", { keys: acked, value: "kept" });
   return { ms: Math.round(ms), lostAcked: acked.length - survived, acked: acked.length };
 }
 
 /** One key per shard, assuming that the slots are divided evenly. */
-function oneOfEachShard(): string[] {
+function keyPerShard(): string[] {
   const byNumber = new Map<number, string>();
   for (let at = 0; byNumber.size < shards; at++) {
     const key = `shard-${at}`;

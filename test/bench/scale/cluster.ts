@@ -50,32 +50,32 @@ export class LargeCluster {
   #state: ControlState = initialControlState;
   #now: Instant = instant(10_000);
   /** Microseconds of CPU time that the leader took. */
-  #spent = 0;
+  #leaderCpuUs = 0;
 
   constructor({ nodes, shards, regions }: ClusterSize) {
     const settings = { ...settingsForLease(leaseMs), home: regions > 1 ? regionName(0) : "" };
     this.#apply({ kind: "bootstrap", clusterId: clusterId("c"), settings, shardCount: shards });
     this.#state = { ...this.#state, clusterVersion: supportedVersions.newest };
     for (let at = 0; at < nodes; at++) this.#register(nodeId(`n${at}`), regionName(at % regions));
-    this.#spreadOver(regions);
+    this.#placeReplicas(regions);
     this.#coordinator = new Coordinator({ expectedNodes: nodes });
-    this.#coordinator.applied(this.#state, this.#now);
+    this.#coordinator.onApplied(this.#state, this.#now);
     this.#coordinator.becomeLeader(1 as Term, this.#now);
   }
 
   /** Advances time. Returns the milliseconds of CPU time that the leader took. */
   run(milliseconds: number): number {
-    const [end, before] = [this.#now + milliseconds, this.#spent];
+    const [end, before] = [this.#now + milliseconds, this.#leaderCpuUs];
     while (this.#now < end) {
       this.#now = instant(this.#now + tickMs);
       const heartbeats = [...this.#nodes.values()].flatMap((node) => this.#heartbeat(node) ?? []);
       const from = process.cpuUsage();
       const responses = this.#runLeader(heartbeats);
       const { user, system } = process.cpuUsage(from);
-      this.#spent += user + system;
+      this.#leaderCpuUs += user + system;
       for (const { to, bytes } of responses) this.#receive(to, bytes);
     }
-    return (this.#spent - before) / 1000;
+    return (this.#leaderCpuUs - before) / 1000;
   }
 
   /** One shard changes: a node applies that and notifies one client. */
@@ -100,13 +100,13 @@ export class LargeCluster {
   /** The leader's work in one turn, including decoding and encoding. */
   #runLeader(heartbeats: readonly { readonly from: NodeId; readonly bytes: Uint8Array }[]) {
     const responses: { readonly to: NodeId; readonly bytes: Uint8Array }[] = [];
-    const settle = (): void => {
+    const drain = (): void => {
       for (;;) {
         const ready = this.#coordinator.ready();
         if (ready === undefined) return;
         for (const { token, command } of ready.proposals) {
           const result = this.#apply(command);
-          this.#coordinator.applied(this.#state, this.#now);
+          this.#coordinator.onApplied(this.#state, this.#now);
           this.#coordinator.proposalDone(token, result, this.#now);
         }
         for (const { to, message } of ready.messages) {
@@ -119,16 +119,16 @@ export class LargeCluster {
       }
     };
     this.#coordinator.tick(this.#now);
-    settle();
+    drain();
     for (const { from, bytes } of heartbeats) {
       this.#coordinator.receive(from, decodeLeaseMessage(bytes), this.#now);
-      settle();
+      drain();
     }
     return responses;
   }
 
   #heartbeat({ member, holder, led }: Node) {
-    if (!holder.heartbeatDue(this.#now)) return undefined;
+    if (!holder.isHeartbeatDue(this.#now)) return undefined;
     const { appliedIndex, mapVersion } = this.#state;
     const reports = led.map(({ id, epoch }) => {
       return { shard: id, epoch, namespacesVersion: appliedIndex };
@@ -165,7 +165,7 @@ export class LargeCluster {
   }
 
   /** Places all replicas directly, as if one log entry had installed every shard. */
-  #spreadOver(regions: number): void {
+  #placeReplicas(regions: number): void {
     const epoch = this.#state.appliedIndex as Epoch;
     const nodes = [...this.#state.nodes.values()];
     const members = nodes.map(memberOf);
@@ -187,8 +187,8 @@ export class LargeCluster {
     this.#state = { ...this.#state, shards };
     for (const member of members) {
       const holder = new LeaseHolder({ self: member, settings: this.#state.settings });
-      const led = shards.filter(({ primary }) => primary?.node === member.node);
-      this.#nodes.set(member.node, { member, holder, led });
+      const primaryShards = shards.filter(({ primary }) => primary?.node === member.node);
+      this.#nodes.set(member.node, { member, holder, led: primaryShards });
     }
   }
 

@@ -27,7 +27,7 @@ const sizes = [
   { nodes: 500, shards: 16_384 },
 ] as const;
 /** Each size is measured in one region, and spread over several with a home. */
-const spreads = [1, 5] as const;
+const regionCounts = [1, 5] as const;
 const rounds = { quick: 3, full: 9 } as const;
 const changes = { quick: 60, full: 200 } as const;
 /** Allows for noise, which can make a linear cost appear slightly superlinear. */
@@ -38,11 +38,11 @@ function exponentOf(points: readonly (readonly [size: number, cost: number])[]):
   const logs = points.map(([size, cost]) => [Math.log(size), Math.log(cost)] as const);
   const mean = (at: 0 | 1): number => logs.reduce((sum, one) => sum + one[at], 0) / logs.length;
   const [x, y] = [mean(0), mean(1)];
-  const top = logs.reduce((sum, one) => sum + (one[0] - x) * (one[1] - y), 0);
-  return rounded(top / logs.reduce((sum, one) => sum + (one[0] - x) ** 2, 0));
+  const covariance = logs.reduce((sum, one) => sum + (one[0] - x) * (one[1] - y), 0);
+  return rounded(covariance / logs.reduce((sum, one) => sum + (one[0] - x) ** 2, 0));
 }
 
-function measured(size: (typeof sizes)[number], regions: number, options: BenchOptions): Row {
+function measureSize(size: (typeof sizes)[number], regions: number, options: BenchOptions): Row {
   const effort = options.quick ? "quick" : "full";
   const cluster = new LargeCluster({ ...size, regions });
   // Warm up until the code is compiled and the first leases are granted.
@@ -64,7 +64,7 @@ function measured(size: (typeof sizes)[number], regions: number, options: BenchO
 
 /** One table of rows, and how the costs grow. */
 function measureGrowth(regions: number, options: BenchOptions) {
-  const rows = sizes.map((size) => measured(size, regions, options));
+  const rows = sizes.map((size) => measureSize(size, regions, options));
   const exponents = {
     heartbeat: exponentOf(rows.map((row) => [row.shards, row.heartbeatMs])),
     delta: exponentOf(rows.map((row) => [row.shards, row.deltaUs])),
@@ -92,14 +92,14 @@ function measureGrowth(regions: number, options: BenchOptions) {
 }
 
 async function bench(options: BenchOptions): Promise<BenchResult> {
-  const [single, spread] = spreads.map((regions) => measureGrowth(regions, options));
+  const [single, spread] = regionCounts.map((regions) => measureGrowth(regions, options));
   if (single === undefined || spread === undefined) throw new Error("unreachable: two spreads");
   const head =
     "The leader's processor time for heartbeats, and that of a node with a client for one change";
   return {
     versions: { Holdfast: holdfastVersion() },
     text: [head, single.text, spread.text].join("\n\n"),
-    record: { ...single.record, inRegions: { regions: spreads[1], ...spread.record } },
+    record: { ...single.record, inRegions: { regions: regionCounts[1], ...spread.record } },
   };
 }
 

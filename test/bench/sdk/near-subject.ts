@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { LRUCache } from "lru-cache";
 import type { connect } from "../../../src/sdk/index.js";
-import { home } from "../../support/machine.js";
+import { repoRoot } from "../../support/machine.js";
 import { serve } from "../../support/subprocess.js";
 
 /** The clients that a process holds. */
@@ -34,20 +34,22 @@ const timeoutMs = 30_000;
 
 async function near(address: string): Promise<Subject> {
   // Use the built package, as for the peer.
-  const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
+  const sdk = (await import(join(repoRoot, "dist/src/sdk/index.js"))) as {
+    connect: typeof connect;
+  };
   const options = { endpoints: [address], timeoutMs, near: { maxBytes: "64mb" } };
   const client = await sdk.connect(options);
   const items = client.namespace("default");
   const hits = (): number => client.near?.hits ?? 0;
-  const all = async (each: (key: string) => Promise<unknown>): Promise<void> => {
+  const forAllKeys = async (action: (key: string) => Promise<unknown>): Promise<void> => {
     for (let from = 0; from < keyCount; from += 200) {
-      await Promise.all(keys.slice(from, from + 200).map(each));
+      await Promise.all(keys.slice(from, from + 200).map(action));
     }
   };
-  await all((key) => items.set(key, value));
+  await forAllKeys((key) => items.set(key, value));
   for (let before = -1; hits() - before < keyCount; ) {
     before = hits();
-    await all((key) => items.get(key));
+    await forAllKeys((key) => items.get(key));
   }
   return { get: (key) => items.get(key), hits };
 }

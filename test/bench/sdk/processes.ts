@@ -17,7 +17,7 @@ import {
   removeOnExit,
   type TimeBudget,
 } from "../../support/command-line.js";
-import { holdfastVersion, home } from "../../support/machine.js";
+import { holdfastVersion, repoRoot } from "../../support/machine.js";
 import { median, rounded } from "../../support/samples.js";
 import { ResourceStack, type SubjectProcess, startSubject } from "./process.js";
 import type { Load } from "./subject.js";
@@ -29,7 +29,7 @@ const otherOffset = 30;
 const readyMsMax = 180_000;
 
 /** The nodes that one `holdfast` runs on this machine, and the applications that read from them. */
-class Side implements AsyncDisposable {
+class Deployment implements AsyncDisposable {
   readonly applications: SubjectProcess[] = [];
   readonly #program: ChildProcess;
 
@@ -37,19 +37,19 @@ class Side implements AsyncDisposable {
     this.#program = program;
   }
 
-  static async start(processes: number, applications: number, port: number): Promise<Side> {
+  static async start(processes: number, applications: number, port: number): Promise<Deployment> {
     const data = mkdtempSync(join(tmpdir(), "holdfast-processes-"));
     removeOnExit(data);
     const [address, http] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 100}`];
     // Long leases, so that a busy machine does not let them expire.
     const args = ["--id", "n1", "--data", data, "--listen", address, "--http", http];
     const more = ["--memory", "512mb", "--lease-ms", "10000", "--processes", `${processes}`];
-    const main = join(home, "dist/src/server/main.js");
+    const main = join(repoRoot, "dist/src/server/main.js");
     const program = spawn(process.execPath, [main, ...args, ...more, "--log", join(data, "log")], {
       stdio: ["ignore", "ignore", "inherit"],
     });
     process.once("exit", () => program.kill("SIGKILL"));
-    const side = new Side(program);
+    const side = new Deployment(program);
     await untilHealthy(address, processes);
     for (let at = 0; at < applications; at++) {
       side.applications.push(await startSubject("holdfast", address));
@@ -95,8 +95,8 @@ export async function benchProcesses(
   const { processes, basePort } = options;
   log(`gets: ${processes} processes, and one`);
   await using all = new ResourceStack();
-  const one = all.use(await Side.start(1, processes, basePort));
-  const several = all.use(await Side.start(processes, processes, basePort + otherOffset));
+  const one = all.use(await Deployment.start(1, processes, basePort));
+  const several = all.use(await Deployment.start(processes, processes, basePort + otherOffset));
   const rates = { one: [] as number[], several: [] as number[] };
   for (let round = 0; round <= runs && budget.fits(2 * ms); round++) {
     const load: Load = { operation: "get", inFlight, ms: round === 0 ? warmUpMs : ms };

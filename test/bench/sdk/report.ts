@@ -40,7 +40,7 @@ const cpuOf = ({ processorUs }: Row): number =>
 const isRedis = (kind: SubjectKind): boolean => kind.startsWith("ioredis");
 
 /** The rows of an operation that were measured at all. */
-function measured(rows: readonly Row[], operation: string, inFlight: number): readonly Row[] {
+function rowsFor(rows: readonly Row[], operation: string, inFlight: number): readonly Row[] {
   return rows.filter(
     ({ load, runs }) =>
       runs.length > 0 && load.operation === operation && load.inFlight === inFlight,
@@ -52,7 +52,7 @@ function measured(rows: readonly Row[], operation: string, inFlight: number): re
  */
 export function cpuRatiosOf(rows: readonly Row[]): Record<string, number | null> {
   const ratio = (operation: string, inFlight: number): number | null => {
-    const measurement = measured(rows, operation, inFlight);
+    const measurement = rowsFor(rows, operation, inFlight);
     const ours = measurement.filter(({ kind }) => kind === "holdfast").map(cpuOf)[0];
     const theirs = measurement.filter(({ kind }) => isRedis(kind)).map(cpuOf);
     return ours === undefined || theirs.length === 0 ? null : rounded(ours / Math.min(...theirs));
@@ -70,7 +70,7 @@ export function cpuRatiosOf(rows: readonly Row[]): Record<string, number | null>
 /** Holdfast's figures relative to the best peer's; null if not measured or the peer is missing. */
 export function ratiosOf(rows: readonly Row[]) {
   const find = (operation: string, inFlight: number, isPeer: (kind: SubjectKind) => boolean) =>
-    measured(rows, operation, inFlight).filter(({ kind }) => isPeer(kind));
+    rowsFor(rows, operation, inFlight).filter(({ kind }) => isPeer(kind));
   const ratio = (ours: number | undefined, theirs: number | undefined) =>
     ours === undefined || theirs === undefined ? null : rounded(ours / theirs);
   const own = (operation: string, inFlight: number) =>

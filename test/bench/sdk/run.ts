@@ -14,7 +14,7 @@ import {
   runBench,
   type TimeBudget,
 } from "../../support/command-line.js";
-import { holdfastVersion, home, processCpuUs } from "../../support/machine.js";
+import { holdfastVersion, processCpuUs, repoRoot } from "../../support/machine.js";
 import { RedisProcess, redisVersion } from "../../support/redis-server.js";
 import { Subprocess } from "../../support/subprocess.js";
 import { measureNear, nearRatio } from "./near.js";
@@ -47,7 +47,7 @@ async function bench(options: BenchOptions, budget: TimeBudget): Promise<BenchRe
   const ratios = { ...ratiosOf(rows), nearVsLruCache: nearRatio(near, false) };
   const cpuRatios = cpuRatiosOf(rows);
   const ioredis = JSON.parse(
-    readFileSync(join(home, "node_modules/ioredis/package.json"), "utf8"),
+    readFileSync(join(repoRoot, "node_modules/ioredis/package.json"), "utf8"),
   ) as { version: string };
   return {
     versions: {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { Redis } from "ioredis";
 import type { connect } from "../../../src/sdk/index.js";
-import { home } from "../../support/machine.js";
+import { repoRoot } from "../../support/machine.js";
 import { median } from "../../support/samples.js";
 import { serve } from "../../support/subprocess.js";
 
@@ -51,19 +51,21 @@ const keys = Array.from({ length: keyCount }, (_, n) => `key:${n}`.padEnd(keyLen
 
 async function holdfast(address: string): Promise<Subject> {
   // Use the built package, as for the peer.
-  const sdk = (await import(join(home, "dist/src/sdk/index.js"))) as { connect: typeof connect };
+  const sdk = (await import(join(repoRoot, "dist/src/sdk/index.js"))) as {
+    connect: typeof connect;
+  };
   const client = await sdk.connect({ endpoints: [address], timeoutMs });
   const items = client.namespace("default");
   return {
     get: async (key) => (await items.get(key))?.length ?? 0,
     set: (key) => items.set(key, value),
     insync: (key) => items.set(key, value, { writeConcern: "insync" }),
-    load: async (key) => (await items.getOrLoad(key, absent))?.length ?? 0,
+    load: async (key) => (await items.getOrLoad(key, failOnMiss))?.length ?? 0,
   };
 }
 
 /** Every item is cached, so this loader never runs. */
-function absent(): never {
+function failOnMiss(): never {
   throw new Error("an item is not there");
 }
 
@@ -99,12 +101,12 @@ function callOf(
   subject: Subject,
   operation: Operation,
 ): (key: string, turn: number) => Promise<unknown> {
-  const { set, insync = absent, load = absent } = subject;
-  const reads = (read: (key: string) => Promise<number>) => async (key: string) => {
+  const { set, insync = failOnMiss, load = failOnMiss } = subject;
+  const checkedRead = (read: (key: string) => Promise<number>) => async (key: string) => {
     if ((await read(key)) !== value.length) throw new Error(`${key} is not there`);
   };
-  const get = reads(subject.get);
-  const calls = { get, set, insync, load: reads(load) };
+  const get = checkedRead(subject.get);
+  const calls = { get, set, insync, load: checkedRead(load) };
   if (operation !== "mixed") return calls[operation];
   return (key, turn) => (turn % 10 === 0 ? set(key) : get(key));
 }
@@ -122,7 +124,7 @@ async function run(subject: Subject, load: Load): Promise<LoadResult> {
       await call(keys[at] ?? "", turn++);
     }
   };
-  const timed = async (): Promise<void> => {
+  const runTimed = async (): Promise<void> => {
     for (let at = 0, now = startedAt; now < endsAt; operations++) {
       at = (at * 7 + 13) % keyCount;
       await call(keys[at] ?? "", operations);
@@ -131,7 +133,7 @@ async function run(subject: Subject, load: Load): Promise<LoadResult> {
       times.push(now - then);
     }
   };
-  if (inFlight === 1) await timed();
+  if (inFlight === 1) await runTimed();
   else await Promise.all(Array.from({ length: inFlight }, work));
   const seconds = (performance.now() - startedAt) / 1000;
   const p50Us = inFlight === 1 ? Math.round(median(times) * 10_000) / 10 : 0;

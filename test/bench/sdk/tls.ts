@@ -24,11 +24,11 @@ const warmUpMs = 2000;
 const leaseMs = 10_000;
 
 /** A client and the node that it reads from. */
-type Side = { readonly client: SubjectProcess; readonly pids: readonly number[] };
+type Subject = { readonly client: SubjectProcess; readonly pids: readonly number[] };
 type Measurement = { readonly ops: number; readonly cpuUs: number };
 
 /** Generates load, and returns the throughput and the CPU time per operation on both sides. */
-async function measured({ client, pids }: Side, load: Load): Promise<Measurement> {
+async function measure({ client, pids }: Subject, load: Load): Promise<Measurement> {
   const before = pids.map((pid) => processCpuUs(pid) ?? 0);
   const { opsPerSecond: ops } = await client.call("run", load);
   const spent = pids.map((pid, at) => (processCpuUs(pid) ?? 0) - (before[at] ?? 0));
@@ -43,7 +43,7 @@ export async function benchTls(
 ): Promise<BenchResult> {
   log("gets: one node with TLS, one without");
   await using all = new ResourceStack();
-  const start = async (secure: boolean): Promise<Side> => {
+  const start = async (secure: boolean): Promise<Subject> => {
     const basePort = options.basePort + (secure ? secureOffset : 0);
     const cluster = all.use(await BenchCluster.start({ nodes: 1, basePort, secure, leaseMs }));
     const env = secure ? await cluster.environment() : {};
@@ -61,7 +61,7 @@ export async function benchTls(
       // Alternate the order to avoid bias.
       const order = round % 2 === 0 ? [plain, secure] : [secure, plain];
       for (const one of order) {
-        const measurement = await measured(one, load);
+        const measurement = await measure(one, load);
         if (round > 0) (one === plain ? row.plain : row.secure).push(measurement);
       }
     }

@@ -17,7 +17,7 @@ const now = shardTime(1000);
 const namespace = namespaceId(7);
 
 /** Each shard has an equal share of the namespace. At first the node is primary for all. */
-export class World {
+export class BudgetFixture {
   readonly engine = createCacheEngine();
   readonly stores: ShardStore[];
   /** The evicted keys, in order. */
@@ -26,15 +26,15 @@ export class World {
   /** How often a set had to wait for memory. */
   waits = 0;
   /** The shards that may log records. */
-  readonly #leading = new Set<number>();
+  readonly #primaries = new Set<number>();
   readonly #last = new Map<number, number>();
   #version = 10;
 
-  constructor(count: number, config: Partial<NamespaceConfig>, part = 1) {
+  constructor(count: number, config: Partial<NamespaceConfig>, fraction = 1) {
     this.stores = Array.from({ length: count }, (_, id) => this.engine.open(shardId(id)));
     for (const store of this.stores) {
       this.log(store, { kind: "epoch", epoch: epoch(1) });
-      this.configure(store, config, part);
+      this.configure(store, config, fraction);
       this.setRole(store.shard, "primary");
     }
   }
@@ -42,23 +42,23 @@ export class World {
   setRole(at: number, role: "primary" | "released" | "backup"): void {
     this.#store(at).setPrimary(role !== "backup", role === "released");
     this.roles[at] = role;
-    if (role === "primary") this.#leading.add(at);
-    else this.#leading.delete(at);
+    if (role === "primary") this.#primaries.add(at);
+    else this.#primaries.delete(at);
   }
 
-  leads(at: number): boolean {
-    return this.#leading.has(at);
+  isPrimary(at: number): boolean {
+    return this.#primaries.has(at);
   }
 
-  slotsOf(shard: number, part = 1) {
-    const end = (one: number) => Math.floor((one * slotCount * part) / this.stores.length);
+  slotsOf(shard: number, fraction = 1) {
+    const end = (one: number) => Math.floor((one * slotCount * fraction) / this.stores.length);
     return { lo: slot(end(shard)), hi: slot(end(shard + 1) - 1) };
   }
 
-  /** @param part the fraction of all slots that the node leads */
-  configure(store: ShardStore, config: Partial<NamespaceConfig>, part = 1): void {
+  /** @param fraction the fraction of all slots that the node leads */
+  configure(store: ShardStore, config: Partial<NamespaceConfig>, fraction = 1): void {
     const all = { ...defaultNamespaceConfig, ...config };
-    const slots = this.slotsOf(store.shard, part);
+    const slots = this.slotsOf(store.shard, fraction);
     const shareBytes = shareOf(all.maxBytes, slots);
     const shareItems = shareOf(all.maxItems, slots);
     const version = ++this.#version;
@@ -75,16 +75,16 @@ export class World {
   /** Sets an item as a node does: a write that waits for space is retried after evictions. */
   set(at: number, key: string, bytes: number): string {
     const store = this.#store(at);
-    for (let tried = 0; ; tried++) {
+    for (let attempt = 0; ; attempt++) {
       const last = sequence(this.#last.get(store.shard) ?? 0);
       const evaluation = store.evaluate(setRequest(key, "v".repeat(bytes)), { now, last });
-      if (tried > 0) this.waits++;
+      if (attempt > 0) this.waits++;
       if (evaluation.kind === "apply") {
         this.#evict(evaluation.elsewhere ?? []);
         for (const record of evaluation.records) this.log(store, record);
       }
       this.settle();
-      if (evaluation.kind !== "refuse" || !evaluation.isEarly || tried === 9) {
+      if (evaluation.kind !== "refuse" || !evaluation.awaitsEviction || attempt === 9) {
         return evaluation.kind === "refuse" ? evaluation.code : evaluation.kind;
       }
     }
@@ -109,15 +109,15 @@ export class World {
   }
 
   /** Applies a write that is not yet flushed to the origin. */
-  dirty(at: number, key: string): void {
+  writeDirty(at: number, key: string): void {
     const item = { namespace, key: utf8(key), value: new Uint8Array(10), expiresAt: shardTime(0) };
     this.log(this.#store(at), { kind: "dirty", ...item, isGone: false, dedupe: undefined });
   }
 
   /** Marks all writes as flushed. */
-  clean(): void {
+  markClean(): void {
     for (const store of this.stores) {
-      const items = [...store.dirty(namespace)].map(({ key, version }) => ({ key, version }));
+      const items = [...store.dirtyItems(namespace)].map(({ key, version }) => ({ key, version }));
       this.log(store, { kind: "clean", namespace, items, isDropped: false });
     }
   }
@@ -173,8 +173,8 @@ export class World {
     let evicted = 1;
     while (this.engine.needsEviction && evicted > 0) {
       evicted = 0;
-      for (const at of this.#leading) {
-        const evictions = this.#store(at).overflow(1000);
+      for (const at of this.#primaries) {
+        const evictions = this.#store(at).dueEvictions(1000);
         this.#evict(evictions);
         evicted += evictions.length;
       }
@@ -205,7 +205,7 @@ export class World {
   #evict(evictions: readonly Eviction[]): void {
     for (const record of evictions) {
       const { shard } = record;
-      if (!this.#leading.has(shard)) expect.fail(`shard ${shard} may log no eviction`);
+      if (!this.#primaries.has(shard)) expect.fail(`shard ${shard} may log no eviction`);
       this.log(this.#store(shard), record);
     }
   }

@@ -4,7 +4,7 @@ import { instant } from "../../../src/base/time.js";
 import { RoomAccounts } from "../../../src/driver/memory/room-accounts.js";
 import { RoomGrants } from "../../../src/driver/memory/room-grants.js";
 import { incarnation, type NodeId, nodeId, shardId } from "../../../src/model/ids.js";
-import type { RoomAccount } from "../../../src/model/memory/room.js";
+import type { MemoryAccount } from "../../../src/model/memory/room.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 
 const capacity = 1_000_000;
@@ -27,21 +27,21 @@ function fill(roundTripMs: number): { readonly bytes: number; readonly wasUnresp
       if (to === backup.node) post(() => grants.receive(self.node, report, now));
     });
     receivers.set(self.node, accounts);
-    const charged: RoomAccount[] = [];
+    const charged: MemoryAccount[] = [];
     const usage = () => {
       const bytes = charged[0]?.grown ?? 0;
       return { bytes, pool: { bytes, hot: 0 }, fixed: { bytes: 0, hot: 0 }, poolPinned: 0 };
     };
     const record = { primary: self, backups: [backup], joining: [] } as unknown as Shard;
-    const chargeTo = (given: readonly RoomAccount[]) => void charged.push(...given);
-    accounts.configure([{ record, store: { shard, usage, chargeTo } }]);
-    return { self, shard, accounts, usage, account: charged[0] as RoomAccount };
+    const setMemoryAccounts = (given: readonly MemoryAccount[]) => void charged.push(...given);
+    accounts.configure([{ record, store: { shard, usage, setMemoryAccounts } }]);
+    return { self, shard, accounts, usage, account: charged[0] as MemoryAccount };
   });
-  const writer = primaries[0]?.account as RoomAccount;
+  const writer = primaries[0]?.account as MemoryAccount;
   let wasUnresponsive = false;
   for (; now < 30_000; now = instant(now + stepMs)) {
     while ((inFlight[0]?.at ?? Number.POSITIVE_INFINITY) <= now) inFlight.shift()?.deliver();
-    if (now > 2000) writer.grown += Math.max(0, Math.min(2000, writer.room));
+    if (now > 2000) writer.grown += Math.max(0, Math.min(2000, writer.headroom));
     for (const { accounts, account } of primaries) {
       accounts.tick(now);
       accounts.settle(now);
@@ -51,7 +51,7 @@ function fill(roundTripMs: number): { readonly bytes: number; readonly wasUnresp
       const state = { usage: usage(), isComplete: true };
       return { shard, primary: self.node, ...state, slots: 100, reserved: 0 };
     });
-    grants.settle({ capacity, bytesHere: writer.grown, replicas }, now);
+    grants.settle({ capacity, localBytes: writer.grown, replicas }, now);
   }
   return { bytes: writer.grown, wasUnresponsive };
 }
@@ -67,7 +67,7 @@ it.each([50, 300, 450])(
 );
 
 it.each([
-  ["a waiting write that finds no victims", capacity, { wanted: 50_000 }],
+  ["a waiting write that finds no victims", capacity, { waitingBytes: 50_000 }],
   ["fragmented memory", 0, { shortBy: 50_000 }],
 ])("stops exchanging messages about memory that cannot be freed: %s", (_, bytes, problem) => {
   const [now, shard] = [instant(0), shardId(0)];
@@ -82,15 +82,15 @@ it.each([
     accounts.receive(backup.node, grant),
   );
   const record = { primary: backup, backups: [], joining: [] } as unknown as Shard;
-  const charged: RoomAccount[] = [];
-  const chargeTo = (given: readonly RoomAccount[]) => void charged.push(...given);
-  accounts.configure([{ record, store: { shard, usage: () => usage, chargeTo } }]);
-  const account = Object.assign(charged[0] as RoomAccount, problem);
+  const charged: MemoryAccount[] = [];
+  const setMemoryAccounts = (given: readonly MemoryAccount[]) => void charged.push(...given);
+  accounts.configure([{ record, store: { shard, usage: () => usage, setMemoryAccounts } }]);
+  const account = Object.assign(charged[0] as MemoryAccount, problem);
   for (let turn = 0; turn < 5; turn++) {
-    grants.settle({ capacity, bytesHere: bytes, replicas }, now);
-    account.evicted += account.wanted;
+    grants.settle({ capacity, localBytes: bytes, replicas }, now);
+    account.evicted += account.waitingBytes;
     accounts.settle(now);
   }
-  expect(account.debt).toBeGreaterThan(0);
+  expect(account.bytesToEvict).toBeGreaterThan(0);
   expect(grants.isStale).toBe(false);
 });

@@ -12,23 +12,35 @@ import { RoomGrants } from "../../../src/driver/memory/room-grants.js";
 import { incarnation, nodeId, shardId } from "../../../src/model/ids.js";
 
 const capacity = 1_000_000;
-const nothing = { bytes: 0, hot: 0 };
+const noUsage = { bytes: 0, hot: 0 };
 
-function replica(at: number, bytes: number, more: Partial<PlannedReplica> = {}): PlannedReplica {
-  const usage = { bytes, pool: { bytes, hot: 0 }, fixed: nothing, poolPinned: 0 };
+function replica(
+  at: number,
+  bytes: number,
+  overrides: Partial<PlannedReplica> = {},
+): PlannedReplica {
+  const usage = { bytes, pool: { bytes, hot: 0 }, fixed: noUsage, poolPinned: 0 };
   const names = { shard: shardId(at), primary: nodeId(`n${at}`) };
-  return { ...names, usage, bytesHere: bytes, isComplete: true, slots: 100, reserved: 0, ...more };
+  return {
+    ...names,
+    usage,
+    localBytes: bytes,
+    isComplete: true,
+    slots: 100,
+    reserved: 0,
+    ...overrides,
+  };
 }
 
 function plan(replicas: PlannedReplica[], claims: Partial<Claimant>[] = []) {
   const idle = { wanted: 0, isEvicting: false, held: 0, isSilent: false };
   const claimants = replicas.map((_, at) => ({ node: nodeId(`n${at}`), ...idle, ...claims[at] }));
-  const bytesHere = replicas.reduce((sum, one) => sum + one.bytesHere, 0);
-  return planRoom({ capacity, bytesHere, replicas, claimants });
+  const localBytes = replicas.reduce((sum, one) => sum + one.localBytes, 0);
+  return planRoom({ capacity, localBytes, replicas, claimants });
 }
 
 it("frees memory for a joining replica before it starts to sync", () => {
-  const joining = replica(1, 400_000, { bytesHere: 0, isComplete: false });
+  const joining = replica(1, 400_000, { localBytes: 0, isComplete: false });
   const before = plan([replica(0, 900_000), joining]);
   expect(before.paused).toEqual([1]);
   expect(before.shares.map(({ room }) => room)).toEqual([-400_000, 0]);
@@ -36,7 +48,7 @@ it("frees memory for a joining replica before it starts to sync", () => {
 });
 
 it("reports a replica that can never fit, and a pool that is nearly full of unevictable items", () => {
-  const pinned = (bytes: number) => ({ bytes, pool: nothing, fixed: nothing, poolPinned: bytes });
+  const pinned = (bytes: number) => ({ bytes, pool: noUsage, fixed: noUsage, poolPinned: bytes });
   const here = replica(0, 855_000, { usage: pinned(855_000) });
   expect(plan([here])).toMatchObject({ allowance: 1, pinnedFill: 0.95, pinnedRoom: 45_000 });
   const joining = replica(1, 0, { usage: pinned(395_000), isComplete: false });
@@ -45,7 +57,7 @@ it("reports a replica that can never fit, and a pool that is nearly full of unev
 });
 
 it("lets writes evict instead of waiting for the evictions that a backup has yet to apply", () => {
-  const { shares, evictsFrom } = plan([replica(0, 750_000, { bytesHere: 900_000 })]);
+  const { shares, evictsFrom } = plan([replica(0, 750_000, { localBytes: 900_000 })]);
   expect([shares[0]?.room, evictsFrom]).toEqual([0, 0]);
 });
 
@@ -106,7 +118,7 @@ it("regrants memory only after a report confirms the lower limit", () => {
       { kind: "report", wantsAnswer: true, ...head, ...account },
       instant(0),
     );
-    grants.settle({ capacity, bytesHere: 600_000, replicas }, instant(0));
+    grants.settle({ capacity, localBytes: 600_000, replicas }, instant(0));
     return last.get(node);
   };
   const initial = report("n0", 0);

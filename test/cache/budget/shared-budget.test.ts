@@ -1,12 +1,12 @@
 // A node's primary shards pool their budgets: large items, uneven use and fairness.
 import { describe, expect, it } from "vitest";
-import { World } from "./budget-world.js";
+import { BudgetFixture } from "./budget-world.js";
 
 const mib = 1024 * 1024;
 
 describe("shards with a common budget", () => {
   it("store an item that is many times larger than a share, even when all are full", () => {
-    const world = new World(64, { maxBytes: 16 * mib });
+    const world = new BudgetFixture(64, { maxBytes: 16 * mib });
     for (let i = 0; i < 5000; i++) world.set(i, `k${i}`, 4000);
     expect(world.usage().bytes).toBeGreaterThan(15 * mib);
     expect(world.set(3, "large", 8 * mib)).toBe("apply");
@@ -17,7 +17,7 @@ describe("shards with a common budget", () => {
   });
 
   it("lend unused budget to busy shards and reclaim it", () => {
-    const world = new World(16, { maxBytes: 64 * mib });
+    const world = new BudgetFixture(16, { maxBytes: 64 * mib });
     for (let i = 0; i < 10_000; i++) world.set(0, `hot${i}`, 4000);
     expect(world.usage(0).bytes).toBeGreaterThan(30 * mib);
     for (let i = 0; i < 40_000; i++) world.set(i, `k${i}`, 4000);
@@ -26,10 +26,10 @@ describe("shards with a common budget", () => {
   });
 
   it("support small namespaces, however small the per-shard share", () => {
-    const world = new World(64, { maxItems: 10 });
+    const world = new BudgetFixture(64, { maxItems: 10 });
     for (let i = 0; i < 1000; i++) expect(world.set(i * 7, `k${i}`, 10)).toBe("apply");
     expect(world.usage().items).toBe(10);
-    const none = new World(64, { maxItems: 10, eviction: "none" });
+    const none = new BudgetFixture(64, { maxItems: 10, eviction: "none" });
     const responses = Array.from({ length: 20 }, (_, i) => none.set(i, `k${i}`, 10));
     expect(responses).toEqual([...Array(10).fill("apply"), ...Array(10).fill("OUT_OF_MEMORY")]);
   });
@@ -37,7 +37,7 @@ describe("shards with a common budget", () => {
   it.each([3.9, 8])(
     "keep a hot item of %d MiB in a 4 MiB budget, along with some others",
     (size) => {
-      const world = new World(20, { maxBytes: 12 * mib, eviction: "lru" }, 1 / 3);
+      const world = new BudgetFixture(20, { maxBytes: 12 * mib, eviction: "lru" }, 1 / 3);
       for (let i = 0; i < 2000; i++) world.set(i, `k${i}`, 4000);
       expect(world.set(5, "large", Math.floor(size * mib) - 1000)).toBe("apply");
       for (let i = 0; i < 300; i++) {
@@ -53,7 +53,7 @@ describe("shards with a common budget", () => {
   );
 
   it("do not evict the item that a waiting write replaces if it outgrows the node's share", () => {
-    const world = new World(4, { maxBytes: 12 * mib, eviction: "lru" }, 1 / 3);
+    const world = new BudgetFixture(4, { maxBytes: 12 * mib, eviction: "lru" }, 1 / 3);
     for (let i = 0; i < 20_000; i++) world.set(i, `k${i}`, 10);
     world.set(1, "large", 3 * mib);
     expect(world.set(1, "large", 5 * mib)).toBe("apply");
@@ -62,7 +62,7 @@ describe("shards with a common budget", () => {
   });
 
   it("shrink together and count only the node's primaries", () => {
-    const world = new World(8, { maxBytes: 8 * mib });
+    const world = new BudgetFixture(8, { maxBytes: 8 * mib });
     for (let i = 0; i < 4000; i++) world.set(i, `k${i}`, 4000);
     for (const store of world.stores.slice(4)) store.setPrimary(false);
     world.settle();
@@ -75,7 +75,7 @@ describe("shards with a common budget", () => {
   });
 
   it("make room for a large item in a shard that has all of the budget", () => {
-    const world = new World(64, { maxBytes: 36 * mib });
+    const world = new BudgetFixture(64, { maxBytes: 36 * mib });
     for (let i = 0; i < 40_000; i++) world.set(0, `k${i}`, 1000);
     const full = world.usage(0).bytes;
     expect(full).toBeGreaterThan(30 * mib);
@@ -88,7 +88,7 @@ describe("shards with a common budget", () => {
   });
 
   it("evict the excess when a shard leaves with its share", () => {
-    const world = new World(4, { maxBytes: 16 * mib });
+    const world = new BudgetFixture(4, { maxBytes: 16 * mib });
     for (let i = 0; i < 5000; i++) world.set(0, `k${i}`, 4000);
     expect(world.usage(0).bytes).toBeGreaterThan(15 * mib);
     world.stores[3]?.setPrimary(false);
@@ -98,13 +98,13 @@ describe("shards with a common budget", () => {
   });
 
   it.each([16, 64])("let one of %i shards use the namespace's whole budget", (shards) => {
-    const world = new World(shards, { maxBytes: 50 * mib });
+    const world = new BudgetFixture(shards, { maxBytes: 50 * mib });
     for (let i = 0; i < 60; i++) world.set(0, `k${i}`, 1_000_000);
     expect(world.usage(0).items).toBe(49);
   });
 
   it("let one half of a split keep all of its parent's budget", () => {
-    const world = new World(4, { maxBytes: 160 * mib });
+    const world = new BudgetFixture(4, { maxBytes: 160 * mib });
     for (let i = 0; i < 95; i++) world.set(0, `{tag}${i}`, 1_000_000);
     const half = world.split(0)("{tag}");
     world.moveItems();
@@ -114,7 +114,7 @@ describe("shards with a common budget", () => {
 
   it("let a merged shard keep what both parts had, through handovers", () => {
     const config = { maxBytes: 100 * mib };
-    const world = new World(64, config);
+    const world = new BudgetFixture(64, config);
     for (let i = 0; i < 80; i++) world.set(i % 2, `k${i}`, 1_000_000);
     world.merge(config);
     world.moveItems();
@@ -125,7 +125,7 @@ describe("shards with a common budget", () => {
   });
 
   it.each(["lru", "none"] as const)("keep a lower limit in a handover, under %s", (eviction) => {
-    const world = new World(64, { maxBytes: 200 * mib, eviction });
+    const world = new BudgetFixture(64, { maxBytes: 200 * mib, eviction });
     world.setRole(0, "backup");
     for (let i = 0; i < 49; i++) world.replicate(0, `k${i}`, 1_000_000);
     for (const store of world.stores) world.configure(store, { maxBytes: 40 * mib, eviction });
@@ -135,9 +135,9 @@ describe("shards with a common budget", () => {
   });
 
   it("shrink by the allowance of an older cluster version", () => {
-    const world = new World(16, { maxBytes: 64 * mib });
+    const world = new BudgetFixture(16, { maxBytes: 64 * mib });
     for (let i = 0; i < 12_000; i++) world.set(0, `k${i}`, 6000);
-    for (const store of world.stores) store.allow(0.5);
+    for (const store of world.stores) store.setAllowance(0.5);
     world.settle();
     expect(world.usage(0).bytes / mib).toBeCloseTo(32, 1);
   });

@@ -15,7 +15,7 @@ import {
 } from "../requests.js";
 import { SingleShard } from "../single-shard.js";
 
-function shard(eviction: EvictionPolicy, maxItems: number) {
+function newShard(eviction: EvictionPolicy, maxItems: number) {
   return new SingleShard({ config: { config: { eviction, maxItems } } });
 }
 
@@ -35,16 +35,16 @@ describe("lru", () => {
     const accesses = fc.array(fc.constantFrom(..."abcdefghij"), { maxLength: 200, size: "max" });
     fc.assert(
       fc.property(accesses, fc.integer({ min: 1, max: 6 }), (keys, capacity) => {
-        const primary = shard("lru", capacity);
-        let naive: string[] = [];
-        let gone = "";
+        const primary = newShard("lru", capacity);
+        let model: string[] = [];
+        let victims = "";
         for (const key of keys) {
           const hit = primary.read(key) !== undefined;
-          expect(hit).toBe(naive.includes(key));
+          expect(hit).toBe(model.includes(key));
           if (!hit) put(primary, key);
-          naive = [...naive.filter((one) => one !== key), key];
-          if (naive.length > capacity) gone += naive.shift();
-          expect(evicted(primary)).toBe(gone);
+          model = [...model.filter((one) => one !== key), key];
+          if (model.length > capacity) victims += model.shift();
+          expect(evicted(primary)).toBe(victims);
         }
       }),
       { numRuns: 30 },
@@ -74,12 +74,12 @@ describe("lru", () => {
     expect(primary.refusal(large)).toMatch(/^OVERLOADED: the write needs many evictions/);
     let steps = 0;
     for (
-      let left = primary.store.overflow(900);
-      left.length > 0;
-      left = primary.store.overflow(900)
+      let victims = primary.store.dueEvictions(900);
+      victims.length > 0;
+      victims = primary.store.dueEvictions(900)
     ) {
-      expect(left.length).toBeLessThanOrEqual(900);
-      for (const record of left) primary.log(record);
+      expect(victims.length).toBeLessThanOrEqual(900);
+      for (const record of victims) primary.log(record);
       steps++;
     }
     expect(steps).toBe(3);
@@ -87,7 +87,7 @@ describe("lru", () => {
     expect(primary.read("large")?.value).toHaveLength(100_000);
     put(primary, "after");
     expect(primary.read("large")).toBeDefined();
-    expect(primary.store.overflow(900), "nothing more is evicted").toEqual([]);
+    expect(primary.store.dueEvictions(900), "nothing more is evicted").toEqual([]);
   });
 
   it("reuses memory freed for a large write that was never retried", () => {
@@ -98,7 +98,7 @@ describe("lru", () => {
     for (let i = 0; i < 2700; i++) put(primary, `k${i}`);
     expect(primary.refusal(setRequest("large", "v".repeat(100_000)))).toMatch(/^OVERLOADED/);
     const tick = () => {
-      for (const record of primary.store.overflow(900)) primary.log(record);
+      for (const record of primary.store.dueEvictions(900)) primary.log(record);
     };
     for (let i = 0; i < 4; i++) tick();
     for (let i = 0; i < 2700; i++) put(primary, `new${i}`);
@@ -107,7 +107,7 @@ describe("lru", () => {
   });
 
   it("counts evictions by cause and records the age of live victims", () => {
-    const primary = shard("lru", 2);
+    const primary = newShard("lru", 2);
     put(primary, "a", "b");
     primary.now += 700;
     put(primary, "c");
@@ -134,7 +134,7 @@ describe("lru", () => {
   });
 
   it("evicts expired items before live ones", () => {
-    const primary = shard("lru", 3);
+    const primary = newShard("lru", 3);
     put(primary, "a", "b");
     primary.send(setRequest("c", "v", { ttl: 10 }));
     // Expiry is detected up to about a second late.
@@ -166,7 +166,7 @@ describe("lru", () => {
 
 describe("lfu", () => {
   it("evicts the least frequent, the least recent among equals", () => {
-    const primary = shard("lfu", 3);
+    const primary = newShard("lfu", 3);
     put(primary, "a", "b", "c");
     for (const key of ["a", "a", "b"]) primary.read(key);
     put(primary, "d", "e");
@@ -177,56 +177,56 @@ describe("lfu", () => {
   });
 
   it("eventually evicts formerly hot items", () => {
-    const primary = shard("lfu", 4);
+    const primary = newShard("lfu", 4);
     put(primary, "h");
     for (let i = 0; i < 40; i++) primary.read("h");
     for (let i = 0; i < 30; i++) put(primary, "x", "y", "z", "u", "v", "w");
-    expect(primary.present(["h"])).toEqual(["h"]);
+    expect(primary.storedKeys(["h"])).toEqual(["h"]);
     // Other keys are hit repeatedly between evictions, which raises the LFU cache age.
-    for (let round = 0; round < 200 && primary.present(["h"]).length > 0; round++) {
+    for (let round = 0; round < 200 && primary.storedKeys(["h"]).length > 0; round++) {
       const key = `k${round}`;
       put(primary, key);
       for (let i = 0; i < 3; i++)
         for (let back = 0; back < 3; back++) primary.read(`k${round - back}`);
     }
-    expect(primary.present(["h"])).toEqual([]);
+    expect(primary.storedKeys(["h"])).toEqual([]);
   });
 
   it("ages out many formerly hot items even if new items only evict each other", () => {
-    const primary = shard("lfu", 100);
+    const primary = newShard("lfu", 100);
     const old = Array.from({ length: 90 }, (_, i) => `old${i}`);
     put(primary, ...old, ...old, ...old);
     const fresh = Array.from({ length: 50 }, (_, i) => `new${i}`);
     for (let round = 0; round < 30; round++) {
       for (const key of fresh) if (primary.read(key) === undefined) put(primary, key);
     }
-    expect(primary.present(fresh)).toEqual(fresh);
+    expect(primary.storedKeys(fresh)).toEqual(fresh);
   });
 
   it("caps the frequency counter so that the hottest items can age out", () => {
-    const primary = shard("lfu", 2);
+    const primary = newShard("lfu", 2);
     put(primary, "h");
     for (let i = 0; i < 2000; i++) primary.read("h");
-    for (let i = 0; i < 400 && primary.present(["h"]).length > 0; i++) {
+    for (let i = 0; i < 400 && primary.storedKeys(["h"]).length > 0; i++) {
       put(primary, `k${i}`);
       for (let use = 0; use < 300; use++) primary.read(`k${i}`);
     }
-    expect(primary.present(["h"])).toEqual([]);
+    expect(primary.storedKeys(["h"])).toEqual([]);
   });
 });
 
 describe("no eviction", () => {
   it("rejects writes that do not fit, keeps existing items and allows overwrites", () => {
-    const primary = shard("none", 2);
+    const primary = newShard("none", 2);
     put(primary, "a", "b");
     expect(primary.refusal(setRequest("c", "v"))).toMatch(/^OUT_OF_MEMORY: namespace n is full/);
     expect(primary.refusal(incrementRequest("c"))).toContain("OUT_OF_MEMORY");
     expect(primary.send(setRequest("a", "w")).kind).toBe("apply");
-    expect(primary.present(["a", "b", "c"])).toEqual(["a", "b"]);
+    expect(primary.storedKeys(["a", "b", "c"])).toEqual(["a", "b"]);
   });
 
   it("reclaims expired and invalidated items", () => {
-    const primary = shard("none", 2);
+    const primary = newShard("none", 2);
     primary.send(setRequest("a", "v", { ttl: 10 }));
     primary.send(setRequest("b", "v", { tags: ["t"] }));
     primary.now += 10;
@@ -241,13 +241,13 @@ describe("no eviction", () => {
 
 describe("a configuration change", () => {
   it("switches the policy live and keeps items and their order", () => {
-    const primary = shard("lru", 3);
+    const primary = newShard("lru", 3);
     put(primary, "a", "b", "c");
     primary.read("a");
     let version = 11;
     for (const eviction of ["lfu", "none", "lfu", "lru", "none", "lru"] as const) {
       primary.configure({ version: version++, config: { eviction, maxItems: 3 } });
-      expect(primary.present(["a", "b", "c"])).toEqual(["a", "b", "c"]);
+      expect(primary.storedKeys(["a", "b", "c"])).toEqual(["a", "b", "c"]);
     }
     put(primary, "d");
     expect(evicted(primary)).toBe("b");
@@ -257,48 +257,52 @@ describe("a configuration change", () => {
   });
 
   it("that lowers the budget evicts incrementally until the items fit", () => {
-    const primary = shard("lru", 10);
+    const primary = newShard("lru", 10);
     put(primary, ..."abcdefghij");
-    expect(primary.store.overflow(100)).toEqual([]);
+    expect(primary.store.dueEvictions(100)).toEqual([]);
     primary.configure({ version: 11, config: { maxItems: 4 } });
-    expect(primary.store.overflow(2)).toHaveLength(2);
-    for (let left = primary.store.overflow(2); left.length > 0; left = primary.store.overflow(2)) {
-      for (const record of left) primary.log(record);
+    expect(primary.store.dueEvictions(2)).toHaveLength(2);
+    for (
+      let victims = primary.store.dueEvictions(2);
+      victims.length > 0;
+      victims = primary.store.dueEvictions(2)
+    ) {
+      for (const record of victims) primary.log(record);
     }
     expect(evicted(primary)).toBe("abcdef");
     primary.configure({ version: 12, config: { maxItems: 4 }, shareBytes: 100 });
-    for (const record of primary.store.overflow(100)) primary.log(record);
+    for (const record of primary.store.dueEvictions(100)) primary.log(record);
     expect(primary.stats()).toMatchObject({ items: 2, bytes: 88, evictedByShrinking: 8 });
   });
 
   it("that lowers the item limit is enforced by the next set", () => {
-    const primary = shard("lru", 10);
+    const primary = newShard("lru", 10);
     put(primary, ..."abcdefghij");
     primary.configure({ version: 11, config: { maxItems: 3 } });
     put(primary, "z");
-    expect(primary.present([..."abcdefghijz"])).toEqual(["i", "j", "z"]);
+    expect(primary.storedKeys([..."abcdefghijz"])).toEqual(["i", "j", "z"]);
   });
 
   it("to no eviction keeps items above the budget", () => {
-    const primary = shard("none", 10);
+    const primary = newShard("none", 10);
     put(primary, "a", "b");
     primary.configure({ version: 11, config: { eviction: "none", maxItems: 1 } });
-    expect(primary.store.overflow(100)).toEqual([]);
+    expect(primary.store.dueEvictions(100)).toEqual([]);
     expect(primary.refusal(setRequest("a", "w".repeat(50)))).toContain("OUT_OF_MEMORY");
     expect(primary.refusal(setRequest("a", "w")), "an overwrite of the same size").toBe("apply");
     primary.store.sweep(sequence(primary.last), 100);
-    expect(primary.present(["a", "b"])).toEqual(["a", "b"]);
+    expect(primary.storedKeys(["a", "b"])).toEqual(["a", "b"]);
   });
 });
 
 describe("a replica filled by a catch-up scan", () => {
   const itemsAt = (store: SingleShard["store"], hashes: readonly number[]) => {
-    const { items, taken } = store.pick(hashes, 1e9);
+    const { items, taken } = store.itemsAtHashes(hashes, 1e9);
     expect(taken).toBe(hashes.length);
     return items;
   };
   const copyInto = (from: SingleShard, eviction: EvictionPolicy, hottest = 1000) => {
-    const replica = shard(eviction, 100);
+    const replica = newShard(eviction, 100);
     replica.store.importTables(from.store.exportTables());
     replica.last = from.last;
     replica.now = from.now;
@@ -309,7 +313,7 @@ describe("a replica filled by a catch-up scan", () => {
   };
 
   it("evicts by the source's access order, then its own", () => {
-    const original = shard("lru", 10);
+    const original = newShard("lru", 10);
     put(original, ..."cabdjgfhie");
     original.read("b");
     const replica = copyInto(original, "lru");
@@ -319,18 +323,18 @@ describe("a replica filled by a catch-up scan", () => {
   });
 
   it("first evicts items that were not in the hot set", () => {
-    const original = shard("lru", 10);
+    const original = newShard("lru", 10);
     put(original, ..."cabdjgfhie");
     const replica = copyInto(original, "lru", 4);
     replica.configure({ version: 11, config: { eviction: "lru", maxItems: 4 } });
-    for (const record of replica.store.overflow(100)) replica.log(record);
-    expect(replica.present([..."cabdjgfhie"])).toEqual([..."fhie"]);
+    for (const record of replica.store.dueEvictions(100)) replica.log(record);
+    expect(replica.storedKeys([..."cabdjgfhie"])).toEqual([..."fhie"]);
   });
 
   it.each(["adaptive", "lru", "tinylfu", "s3fifo", "lfu"] as const)(
     "receives the hottest of many items first (%s)",
     (eviction) => {
-      const original = shard(eviction, 50_000);
+      const original = newShard(eviction, 50_000);
       for (let i = 0; i < 20_000; i++) {
         const evaluation = original.evaluate(setRequest(`k${i}`, "v"));
         if (evaluation.kind !== "apply") throw new Error("there is room");
@@ -346,7 +350,7 @@ describe("a replica filled by a catch-up scan", () => {
   );
 
   it("ranks a few refetched items as recently used", () => {
-    const primary = shard("lru", 6);
+    const primary = newShard("lru", 6);
     put(primary, ..."abcdef");
     const name = { namespace: namespaceId(7), key: utf8("a") };
     const item = primary.store.copyOf(name);
@@ -359,7 +363,7 @@ describe("a replica filled by a catch-up scan", () => {
   });
 
   it("accepts deletes and overwrites of items that are not ranked yet", () => {
-    const original = shard("lru", 300);
+    const original = newShard("lru", 300);
     const keys = Array.from({ length: 200 }, (_, i) => `k${i}`);
     put(original, ...keys);
     const replica = copyInto(original, "lru");

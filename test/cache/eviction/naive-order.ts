@@ -2,11 +2,11 @@
 import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
 
 /** `uses` counts accesses since insertion; `priority` is what `lfu` sorts by. */
-type Row = { readonly key: string; used: number; uses: number; priority: number };
+type Row = { readonly key: string; lastUsed: number; uses: number; priority: number };
 
 /** The limits on the `lru` use count, and on how far an `lfu` priority may exceed the cache age. */
 const usesMax = 3;
-const aboveMax = 126;
+const priorityLeadMax = 126;
 /** Keys migrated to a new policy on every change. */
 const migratedPerStep = 8;
 
@@ -24,7 +24,7 @@ class Ranking {
 
   /** The keys in eviction order. */
   keys(): string[] {
-    const byUse = (a: Row, b: Row) => a.used - b.used;
+    const byUse = (a: Row, b: Row) => a.lastUsed - b.lastUsed;
     const byPriority = (a: Row, b: Row) => a.priority - b.priority || byUse(a, b);
     return [...this.#rows].sort(this.#isLfu ? byPriority : byUse).map(({ key }) => key);
   }
@@ -51,10 +51,10 @@ class Ranking {
   hit(key: string): void {
     const row = this.#find(key);
     if (row === undefined) return;
-    row.used = ++this.#newest;
+    row.lastUsed = ++this.#newest;
     row.uses = Math.min(usesMax, row.uses + 1);
     // Increment the current priority, not the total count, so that formerly hot items age.
-    row.priority = Math.min(row.priority + 1, this.#age + aboveMax);
+    row.priority = Math.min(row.priority + 1, this.#age + priorityLeadMax);
   }
 
   remove(key: string, evicted: boolean): void {
@@ -69,9 +69,9 @@ class Ranking {
     return this.#rows.find((one) => one.key === key);
   }
 
-  #put(key: string, used: number, from: { uses: number; frequency: number }): void {
+  #put(key: string, lastUsed: number, from: { uses: number; frequency: number }): void {
     const priority = this.#age + Math.max(1, from.frequency) - 1;
-    this.#rows.push({ key, used, uses: from.uses, priority });
+    this.#rows.push({ key, lastUsed, uses: from.uses, priority });
   }
 }
 

@@ -1,10 +1,10 @@
 // The reference model of exact eviction orders: scored rows, sorted on demand.
 
-type Row = { key: number; used: number; priority: number };
+type Row = { key: number; lastUsed: number; priority: number };
 
 /** The eviction order: by last use, or by priority above an age that follows the victims. */
 export class NaiveRanking {
-  readonly #byPriority: boolean;
+  readonly #isLfu: boolean;
   #rows: Row[] = [];
   #clock = 0;
   #age = 0;
@@ -12,15 +12,15 @@ export class NaiveRanking {
   #evictionsAtAge = 0;
 
   constructor(byPriority: boolean) {
-    this.#byPriority = byPriority;
+    this.#isLfu = byPriority;
   }
 
   request(key: number): void {
     const row = this.#rows.find((one) => one.key === key);
     if (row === undefined) {
-      this.#rows.push({ key, used: ++this.#clock, priority: this.#age + this.#boost });
+      this.#rows.push({ key, lastUsed: ++this.#clock, priority: this.#age + this.#boost });
     } else {
-      row.used = ++this.#clock;
+      row.lastUsed = ++this.#clock;
       row.priority = Math.min(row.priority + 1, this.#age + 126);
     }
   }
@@ -42,8 +42,8 @@ export class NaiveRanking {
 
   /** The keys in eviction order. */
   keys(): number[] {
-    const byUse = (a: Row, b: Row) => a.used - b.used;
+    const byUse = (a: Row, b: Row) => a.lastUsed - b.lastUsed;
     const byPriority = (a: Row, b: Row) => a.priority - b.priority || byUse(a, b);
-    return [...this.#rows].sort(this.#byPriority ? byPriority : byUse).map((row) => row.key);
+    return [...this.#rows].sort(this.#isLfu ? byPriority : byUse).map((row) => row.key);
   }
 }

@@ -6,7 +6,7 @@ import { NodeOrder } from "../../../src/cache/eviction/node-order.js";
 import { ShardOrder } from "../../../src/cache/eviction/shard-order.js";
 import { epoch, shardId } from "../../../src/model/ids.js";
 import { ItemArrays } from "../../support/traces/order-cache.js";
-import { World } from "../budget/budget-world.js";
+import { BudgetFixture } from "../budget/budget-world.js";
 
 const mib = 1024 * 1024;
 const policies = ["adaptive", "lru", "lfu", "tinylfu", "s3fifo"] as const;
@@ -14,7 +14,7 @@ const keys = (prefix: string, count: number, from = 0) =>
   Array.from({ length: count }, (_, i) => `${prefix}${from + i}`);
 
 /** Reads a key, and writes it after a miss. */
-function request(world: World, at: number, key: string): boolean {
+function request(world: BudgetFixture, at: number, key: string): boolean {
   const isHit = world.has(at, key);
   if (!isHit) expect(world.set(at, key, 10)).toBe("apply");
   return isHit;
@@ -22,7 +22,7 @@ function request(world: World, at: number, key: string): boolean {
 
 describe("the node-wide eviction order", () => {
   it("is exactly LRU over all shards", () => {
-    const world = new World(16, { maxItems: 48, eviction: "lru" });
+    const world = new BudgetFixture(16, { maxItems: 48, eviction: "lru" });
     const random = new Random(1);
     const recent = new Set<string>();
     for (let i = 0; i < 5000; i++) {
@@ -35,7 +35,7 @@ describe("the node-wide eviction order", () => {
   });
 
   it.each(policies)("lets a busy shard evict other shards' unused items, under %s", (eviction) => {
-    const world = new World(16, { maxItems: 1600, eviction });
+    const world = new BudgetFixture(16, { maxItems: 1600, eviction });
     for (const [at, key] of keys("old", 1600).entries()) world.set(at, key, 10);
     // Three times the shard's share, as when all keys of a customer have one hash tag.
     const random = new Random(2);
@@ -46,14 +46,14 @@ describe("the node-wide eviction order", () => {
   });
 
   it("stores an item larger than the node's share and keeps its shard's few others", () => {
-    const world = new World(20, { maxBytes: 12 * mib }, 1 / 3);
+    const world = new BudgetFixture(20, { maxBytes: 12 * mib }, 1 / 3);
     for (const key of keys("k", 100)) world.set(5, key, 4000);
     expect(world.set(5, "large", 8 * mib)).toBe("apply");
     expect(world.usage().items).toBe(101);
   });
 
   it.each(["released", "backup"] as const)("evicts nothing from a %s replica", (role) => {
-    const world = new World(4, { maxItems: 40, eviction: "lru" });
+    const world = new BudgetFixture(4, { maxItems: 40, eviction: "lru" });
     for (const [at, key] of keys("k", 40).entries()) world.set(at, key, 10);
     world.setRole(0, role);
     for (const key of keys("new", 100)) expect(world.set(1, key, 10)).toBe("apply");
@@ -61,7 +61,7 @@ describe("the node-wide eviction order", () => {
   });
 
   it.each(["released", "backup"] as const)("lets no write wait for a cold %s replica", (role) => {
-    const world = new World(2, { maxItems: 20_000, eviction: "lru" });
+    const world = new BudgetFixture(2, { maxItems: 20_000, eviction: "lru" });
     for (const at of [0, 1]) for (const key of keys(`${at}:`, 10_000)) world.set(at, key, 10);
     world.setRole(0, role);
     for (const key of keys("new", 200)) {
@@ -72,9 +72,9 @@ describe("the node-wide eviction order", () => {
   });
 
   it.each(policies)("skips dirty items once, not on every write, under %s", (eviction) => {
-    const world = new World(4, { maxItems: 12_000, eviction });
+    const world = new BudgetFixture(4, { maxItems: 12_000, eviction });
     world.setRole(0, "backup");
-    for (const [at, key] of keys("dirty", 4000).entries()) world.dirty(at, key);
+    for (const [at, key] of keys("dirty", 4000).entries()) world.writeDirty(at, key);
     for (const [at, key] of keys("k", 8000).entries()) world.replicate(at, key, 10);
     world.setRole(0, "primary");
     const lookups = vi.spyOn(DirtyItems.prototype, "has");
@@ -92,8 +92,8 @@ describe("the node-wide eviction order", () => {
 
   it("skips dirty items across two policy changes", () => {
     for (let dirty = 20; dirty <= 200; dirty += 20) {
-      const world = new World(1, { maxItems: 1000, eviction: "lru" });
-      for (const key of keys("dirty", dirty)) world.dirty(0, key);
+      const world = new BudgetFixture(1, { maxItems: 1000, eviction: "lru" });
+      for (const key of keys("dirty", dirty)) world.writeDirty(0, key);
       for (const key of keys("k", 1000 - dirty)) world.set(0, key, 10);
       for (const eviction of ["lfu", "s3fifo"] as const) {
         for (const store of world.stores) world.configure(store, { maxItems: 1000, eviction });
@@ -104,13 +104,13 @@ describe("the node-wide eviction order", () => {
   });
 
   it("shrinks although thousands of the coldest items are dirty, and again once they are clean", () => {
-    const world = new World(2, { maxItems: 20_000, eviction: "lru" });
-    for (const [at, key] of keys("dirty", 8000).entries()) world.dirty(at, key);
+    const world = new BudgetFixture(2, { maxItems: 20_000, eviction: "lru" });
+    for (const [at, key] of keys("dirty", 8000).entries()) world.writeDirty(at, key);
     for (const [at, key] of keys("k", 8000).entries()) world.set(at, key, 10);
     for (const store of world.stores) world.configure(store, { maxItems: 1000, eviction: "lru" });
     for (let turn = 0; turn < 30; turn++) world.settle();
     expect([world.usage().items, world.engine.needsEviction]).toEqual([8000, false]);
-    world.clean();
+    world.markClean();
     world.settle();
     expect(world.usage().items).toBe(1000);
   });
@@ -118,7 +118,7 @@ describe("the node-wide eviction order", () => {
   it.each(["lru", "adaptive"] as const)(
     "spares hot items for a large one, under %s",
     (eviction) => {
-      const world = new World(4, { maxBytes: 1_000_000, eviction });
+      const world = new BudgetFixture(4, { maxBytes: 1_000_000, eviction });
       for (let at = 0; at < 4; at++) world.setRole(at, "backup");
       for (const [at, key] of keys("k", 20_000).entries()) world.replicate(at, key, 10);
       for (let at = 0; at < 4; at++) world.setRole(at, "primary");
@@ -132,7 +132,7 @@ describe("the node-wide eviction order", () => {
   );
 
   it("interleaves a promoted replica's items with the others, coldest first", () => {
-    const world = new World(4, { maxItems: 400, eviction: "lru" });
+    const world = new BudgetFixture(4, { maxItems: 400, eviction: "lru" });
     world.setRole(3, "backup");
     for (const key of keys("copied", 100)) world.replicate(3, key, 10);
     for (const [at, key] of keys("k", 300).entries()) world.set(at % 3, key, 10);
@@ -146,7 +146,7 @@ describe("the node-wide eviction order", () => {
   });
 
   it("evicts no new item right after a promotion", () => {
-    const world = new World(8, { maxItems: 400, eviction: "lru" });
+    const world = new BudgetFixture(8, { maxItems: 400, eviction: "lru" });
     for (let at = 0; at < 8; at++) world.setRole(at, "backup");
     for (const [at, key] of keys("copied", 400).entries()) world.replicate(at, key, 10);
     for (let at = 0; at < 8; at++) world.setRole(at, "primary");
@@ -158,9 +158,12 @@ describe("the node-wide eviction order", () => {
   it.each([1, 17, 43])(
     "evicts no new item after a promotion when %i bytes of the budget are unused",
     (unused) => {
-      const probe = new World(1, {});
+      const probe = new BudgetFixture(1, {});
       probe.set(0, "k1000", 10);
-      const world = new World(1, { maxBytes: 400 * probe.usage().bytes + unused, eviction: "lru" });
+      const world = new BudgetFixture(1, {
+        maxBytes: 400 * probe.usage().bytes + unused,
+        eviction: "lru",
+      });
       world.setRole(0, "backup");
       for (const key of keys("c", 400, 1000)) world.replicate(0, key, 10);
       world.setRole(0, "primary");
@@ -170,7 +173,7 @@ describe("the node-wide eviction order", () => {
   );
 
   it("evicts nothing while one shard has nearly all of the budget", () => {
-    const world = new World(64, { maxBytes: 128 * mib, eviction: "lru" });
+    const world = new BudgetFixture(64, { maxBytes: 128 * mib, eviction: "lru" });
     for (const [at, key] of keys("other", 6300).entries()) world.set(1 + (at % 63), key, 10);
     for (const key of keys("k", 2000)) expect(world.set(0, key, 60_000)).toBe("apply");
     expect(world.evicted).toEqual([]);
@@ -189,11 +192,11 @@ describe("the node-wide eviction order", () => {
     expect(order.tableBytes).toBeGreaterThan(10_000);
     order.setRole(true, true);
     for (let item = 1; item <= 5000; item++) order.hit(item);
-    expect([order.shared, order.tableBytes]).toEqual([5000, 0]);
+    expect([order.sharedCount, order.tableBytes]).toEqual([5000, 0]);
   });
 
   it("does not evict a shard's hot items just because it is the largest", () => {
-    const world = new World(16, { maxBytes: 64 * mib, eviction: "lru" });
+    const world = new BudgetFixture(16, { maxBytes: 64 * mib, eviction: "lru" });
     for (const key of keys("k", 700)) world.set(0, key, 60_000);
     const hot = keys("k", 400, 300);
     for (let round = 0; round < 15; round++) {
@@ -207,7 +210,7 @@ describe("the node-wide eviction order", () => {
   });
 
   it.each([0, 1, 100])("keeps every item's rank after %i steps of a split", (steps) => {
-    const world = new World(2, { maxItems: 3000, eviction: "lru" });
+    const world = new BudgetFixture(2, { maxItems: 3000, eviction: "lru" });
     const [cold, warm] = [keys("cold", 1200), keys("warm", 1800)];
     for (const key of cold) world.set(1, key, 10);
     for (const key of warm) world.set(0, key, 10);
@@ -228,7 +231,7 @@ describe("the node-wide eviction order", () => {
       eviction: random.pick(policies),
     });
     let current = config();
-    const world = new World(count, current);
+    const world = new BudgetFixture(count, current);
     const changes: ((at: number) => void)[] = [
       (at) => world.setRole(at, random.pick(["primary", "primary", "backup", "released"] as const)),
       () => world.engine.maintain(),
@@ -236,7 +239,7 @@ describe("the node-wide eviction order", () => {
         current = config();
         for (const store of world.stores) {
           // A released replica logs nothing.
-          if (!world.leads(store.shard)) world.setRole(store.shard, "backup");
+          if (!world.isPrimary(store.shard)) world.setRole(store.shard, "backup");
           world.configure(store, current);
         }
       },
@@ -254,13 +257,13 @@ describe("the node-wide eviction order", () => {
       const [key, bytes] = [`${at}:${random.between(0, 200)}`, random.pick([5, 50, 700, 3000])];
       if (random.between(0, 40) === 0) random.pick(changes)(at);
       else if (world.roles[at] === "released") continue;
-      else if (!world.leads(at)) world.replicate(at, key, bytes);
+      else if (!world.isPrimary(at)) world.replicate(at, key, bytes);
       else if (random.between(0, 2) === 0) world.has(at, key);
       else expect(world.set(at, key, bytes)).toBe("apply");
       if (step % 200 !== 0) continue;
       world.settle();
       world.usage();
-      const primaryShards = world.stores.filter(({ shard }) => world.leads(shard));
+      const primaryShards = world.stores.filter(({ shard }) => world.isPrimary(shard));
       // A released replica still lends the unused part of its share to the others.
       const lenders = world.stores.filter(({ shard }) => world.roles[shard] !== "backup").length;
       const held = primaryShards.reduce((sum, { shard }) => sum + world.usage(shard).bytes, 0);

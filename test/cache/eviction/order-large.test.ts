@@ -92,10 +92,10 @@ describe("a large eviction order", () => {
             items.drop(item);
           } else if (kind < 20) {
             held[at] = items.move(item);
-            order.moved(item, held[at] as Handle);
+            order.onMoved(item, held[at] as Handle);
           } else if (kind < 40) {
             items.resize(item, items.bytes(item) + 8);
-            order.grew(item, 8);
+            order.onResized(item, 8);
           } else order.hit(item);
         }
         if (kind > 0) continue;
@@ -158,15 +158,15 @@ describe("the tables of a large order", () => {
     ghosts.ensure(100_000);
     for (let key = 0; key < 300_000; key++) ghosts.add(mix32(key), 0);
     ghosts.limit(0, 90_000);
-    const share = (from: number) => {
+    const hitFraction = (from: number) => {
       let counted = 0;
       for (let key = from; key < from + 10_000; key++) if (ghosts.take(mix32(key), 0)) counted++;
       return counted / 10_000;
     };
-    expect(share(280_000)).toBeGreaterThan(0.95);
-    expect(share(220_000)).toBeGreaterThan(0.8);
-    expect(share(50_000)).toBeLessThan(0.02);
-    expect(share(900_000)).toBeLessThan(0.02);
+    expect(hitFraction(280_000)).toBeGreaterThan(0.95);
+    expect(hitFraction(220_000)).toBeGreaterThan(0.8);
+    expect(hitFraction(50_000)).toBeLessThan(0.02);
+    expect(hitFraction(900_000)).toBeLessThan(0.02);
   });
 
   it("clear a whole list, even for a negative target size", () => {

@@ -43,10 +43,10 @@ const switchStep = fc.record({
 });
 
 /** An eviction order, with its items and the expected set of keys. */
-class World {
+class OrderFixture {
   readonly items = new TestItems();
   readonly order: LiveOrder;
-  readonly held = new Map<number, number>();
+  readonly handles = new Map<number, number>();
 
   constructor(policy: EvictionPolicy) {
     this.order = new LiveOrder(this.items, policy);
@@ -54,7 +54,7 @@ class World {
 
   /** The keys in eviction order. */
   keys(): number[] {
-    const keyOf = new Map([...this.held].map(([one, item]) => [item, one]));
+    const keyOf = new Map([...this.handles].map(([one, item]) => [item, one]));
     return ranking(this.order).map((item) => keyOf.get(item) ?? -1);
   }
 
@@ -63,7 +63,7 @@ class World {
       this.order.switchTo(one.policy);
     } else if (one.do === "makeRoom") {
       const victim = ranking(this.order)[0];
-      for (const [name, item] of this.held) if (item === victim) this.#remove(name, true);
+      for (const [name, item] of this.handles) if (item === victim) this.#remove(name, true);
     } else if (one.do === "delete" || one.do === "evict") {
       this.#remove(one.key, one.do === "evict");
     } else {
@@ -72,49 +72,49 @@ class World {
   }
 
   #remove(name: number, evicted: boolean): void {
-    const item = this.held.get(name);
+    const item = this.handles.get(name);
     if (item === undefined) return;
     this.order.remove(item, evicted);
     this.items.drop(item);
-    this.held.delete(name);
+    this.handles.delete(name);
   }
 
   #change(one: Exclude<Step, { do: "switch" | "makeRoom" }>): void {
-    const item = this.held.get(one.key);
+    const item = this.handles.get(one.key);
     if (one.do === "request" && item !== undefined) {
       this.order.hit(item);
     } else if ((one.do === "request" || one.do === "seed") && item === undefined) {
       const added = this.items.add(mix32(one.key), 10 + one.key);
-      this.held.set(one.key, added);
+      this.handles.set(one.key, added);
       if (one.do === "seed") this.order.seed(added, one.frequency);
       else this.order.insert(added);
     } else if (one.do === "move" && item !== undefined) {
       const to = this.items.move(item);
-      this.order.moved(item, to);
-      this.held.set(one.key, to);
+      this.order.onMoved(item, to);
+      this.handles.set(one.key, to);
     } else if (one.do === "resize" && item !== undefined) {
       const grown = one.bytes - this.items.bytes(item);
       this.items.resize(item, one.bytes);
-      this.order.grew(item, grown);
+      this.order.onResized(item, grown);
     }
   }
 }
 
-function checkInvariants({ order, items, held }: World): void {
+function checkInvariants({ order, items, handles }: OrderFixture): void {
   order.checkInvariants();
   const before = items.text();
   const ranked = ranking(order);
-  expect([...ranked].sort((a, b) => a - b)).toEqual([...held.values()].sort((a, b) => a - b));
+  expect([...ranked].sort((a, b) => a - b)).toEqual([...handles.values()].sort((a, b) => a - b));
   expect(ranking(order)).toEqual(ranked);
   expect(items.text()).toBe(before);
-  expect(order.size).toBe(held.size);
+  expect(order.size).toBe(handles.size);
 }
 
 describe("an eviction order", () => {
   it.each(["lru", "lfu", "none"] as const)("with policy %s matches a reference list", (policy) => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 300, size: "max" }), (steps) => {
-        const world = new World(policy);
+        const world = new OrderFixture(policy);
         const naive = new NaiveRanking(policy === "lfu");
         for (const one of steps) {
           world.run(one);
@@ -136,7 +136,7 @@ describe("an eviction order", () => {
     });
     fc.assert(
       fc.property(steps, (all) => {
-        const world = new World(policy);
+        const world = new OrderFixture(policy);
         for (const one of all) {
           world.run(one);
           checkInvariants(world);
@@ -153,14 +153,14 @@ describe("an eviction order", () => {
     });
     fc.assert(
       fc.property(steps, (all) => {
-        const world = new World("lru");
+        const world = new OrderFixture("lru");
         for (const one of all) {
           world.run(one);
           checkInvariants(world);
         }
-        world.order.convert(Number.POSITIVE_INFINITY);
-        world.order.convert(Number.POSITIVE_INFINITY);
-        expect(world.order.converting).toBe(false);
+        world.order.migrate(Number.POSITIVE_INFINITY);
+        world.order.migrate(Number.POSITIVE_INFINITY);
+        expect(world.order.isMigrating).toBe(false);
         checkInvariants(world);
       }),
       { numRuns: 40 },
@@ -168,15 +168,15 @@ describe("an eviction order", () => {
   });
 
   it("migrates items incrementally and restores their ranks when switched back", () => {
-    const world = new World("lru");
+    const world = new OrderFixture("lru");
     for (let one = 0; one < 1000; one++) world.run({ do: "request", key: one });
     world.order.switchTo("lfu");
     world.run({ do: "request", key: 999 });
-    expect(world.order.converting).toBe(true);
-    while (world.order.converting) world.order.convert(100);
+    expect(world.order.isMigrating).toBe(true);
+    while (world.order.isMigrating) world.order.migrate(100);
     expect(world.keys().slice(0, 999)).toEqual(Array.from({ length: 999 }, (_, at) => at));
     world.order.switchTo("lru");
-    while (world.order.converting) world.order.convert(100);
+    while (world.order.isMigrating) world.order.migrate(100);
     expect(world.keys()).toEqual(Array.from({ length: 1000 }, (_, at) => at));
   });
 
@@ -188,35 +188,35 @@ describe("an eviction order", () => {
   ] as const)(
     "first evicts items that were cold before a switch: %s to %s to %s",
     (from, to, last) => {
-      const world = new World(from);
+      const world = new OrderFixture(from);
       for (let one = 0; one < 600; one++) world.run({ do: "request", key: one });
       world.order.switchTo(to);
       // Reuse every third old key and add some new keys, evicting one item for each.
       const used = new Set<number>();
       let coldest = 0;
-      for (let turn = 0; world.order.converting; turn++) {
+      for (let turn = 0; world.order.isMigrating; turn++) {
         if (turn === 20) world.order.switchTo(last);
-        const again = 599 - 3 * turn;
+        const reused = 599 - 3 * turn;
         const fresh = 1000 + turn;
         // W-TinyLFU admits a new key only if it is used more often than an old one.
-        for (const one of [again, fresh, fresh]) {
+        for (const one of [reused, fresh, fresh]) {
           world.run({ do: "request", key: one });
           used.add(one);
         }
-        if (!world.order.converting) break;
+        if (!world.order.isMigrating) break;
         while (used.has(coldest)) coldest++;
         expect(world.keys()[0]).toBe(coldest++);
         world.run({ do: "makeRoom" });
       }
       expect(coldest).toBeGreaterThan(10);
-      while (world.order.converting) world.order.convert(10);
-      const leaving = world.keys().slice(0, 50);
-      expect(leaving.filter((one) => used.has(one))).toEqual([]);
+      while (world.order.isMigrating) world.order.migrate(10);
+      const victims = world.keys().slice(0, 50);
+      expect(victims.filter((one) => used.has(one))).toEqual([]);
     },
   );
 
   it("ranks seeded items in arrival order, hottest first", () => {
-    const world = new World("lru");
+    const world = new OrderFixture("lru");
     world.run({ do: "request", key: 1 });
     for (const one of [2, 3, 4]) world.run({ do: "seed", key: one, frequency: 0 });
     world.run({ do: "request", key: 5 });

@@ -2,7 +2,7 @@
 // arrays and exact counts, and follow the papers.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
-import { ArcRule } from "../../../src/cache/eviction/arc-rule.js";
+import { ArcAlgorithm } from "../../../src/cache/eviction/arc.js";
 import type { EvictionOrder } from "../../../src/cache/eviction/eviction-order.js";
 import type { ItemAccess } from "../../../src/cache/eviction/item-access.js";
 import { LiveOrder } from "../../../src/cache/eviction/live-order.js";
@@ -185,7 +185,7 @@ describe.each([...traces])("on a trace of kind %s", (_, requests) => {
   it("the default hits as often as ARC where ARC is its best rule", () => {
     const hits = hitsOf(requests, (items) => {
       const needs = { ghosts: true, sketch: false };
-      return new SegmentedOrder(items, needs, (own) => new ArcRule(own.segments, own.ghosts));
+      return new SegmentedOrder(items, needs, (own) => new ArcAlgorithm(own.segments, own.ghosts));
     });
     expect(Math.abs(hits - arc(requests))).toBeLessThan(0.5 * point);
   });

@@ -12,13 +12,13 @@ import { SingleShard, type SingleShardOptions } from "../single-shard.js";
 
 const tagged = (key: string, ...tags: string[]) => setRequest(key, "v", { tags });
 
-function shard(options: SingleShardOptions = {}) {
+function newShard(options: SingleShardOptions = {}) {
   return new SingleShard({ limits: { tagStampsMax: 3 }, ...options });
 }
 
 /** A shard that retains only three tag stamps, as in the first release. */
 function version1Shard() {
-  return shard({ clusterVersion: 1 });
+  return newShard({ clusterVersion: 1 });
 }
 
 function fill(primary: SingleShard, key: string, loadStamp: number, tags: readonly string[] = []) {
@@ -28,32 +28,32 @@ function fill(primary: SingleShard, key: string, loadStamp: number, tags: readon
 
 describe("an invalidation", () => {
   it("removes tagged items written before it, but not after", () => {
-    const primary = shard();
+    const primary = newShard();
     for (const request of [tagged("a", "t"), tagged("b", "u", "t"), tagged("c", "u")]) {
       primary.send(request);
     }
     primary.send(invalidateRequest(["t"]));
     primary.send(tagged("d", "t"));
-    expect(primary.present(["a", "b", "c", "d"])).toEqual(["c", "d"]);
+    expect(primary.storedKeys(["a", "b", "c", "d"])).toEqual(["c", "d"]);
     primary.send(tagged("a", "t"));
     expect(primary.read("a")?.value).toBe("v");
   });
 
   it("of a tag leaves untagged items and other namespaces alone", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.configure({ id: 8, name: "m" });
     primary.send(setRequest("a", "v"));
     primary.send(setRequest("a", "v", { namespace: "m", tags: ["t"] }));
     primary.send(invalidateRequest(["t"]));
-    expect(primary.present(["a"])).toEqual(["a"]);
-    expect(primary.present(["a"], 8)).toEqual(["a"]);
+    expect(primary.storedKeys(["a"])).toEqual(["a"]);
+    expect(primary.storedKeys(["a"], 8)).toEqual(["a"]);
     primary.send(invalidateRequest([]));
-    expect(primary.present(["a"])).toEqual([]);
-    expect(primary.present(["a"], 8)).toEqual(["a"]);
+    expect(primary.storedKeys(["a"])).toEqual([]);
+    expect(primary.storedKeys(["a"], 8)).toEqual(["a"]);
   });
 
   it("removes an item that was read and validated repeatedly", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.send(tagged("a", "t"));
     primary.send(invalidateRequest(["u"]));
     expect(primary.read("a")?.value).toBe("v");
@@ -62,7 +62,7 @@ describe("an invalidation", () => {
   });
 
   it("counts its records", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.send(invalidateRequest(["t", "u", "t"]));
     primary.send(invalidateRequest([]));
     expect(primary.stats()?.invalidations).toBe(3);
@@ -71,7 +71,7 @@ describe("an invalidation", () => {
 
 describe("a late fill", () => {
   it("is discarded if its tag, namespace or key was invalidated during the load", () => {
-    const primary = shard();
+    const primary = newShard();
     const loadStart = primary.last;
     expect(fill(primary, "a", loadStart, ["t"])).toBe("apply");
     primary.send(invalidateRequest(["t"]));
@@ -87,7 +87,7 @@ describe("a late fill", () => {
   });
 
   it("waits for the superseding record and reports the current item", () => {
-    const primary = shard();
+    const primary = newShard();
     const loadStart = primary.last;
     primary.send(deleteRequest("a"));
     const deleted = primary.last;
@@ -104,7 +104,7 @@ describe("a late fill", () => {
   });
 
   it("that was stored is removed by an invalidation newer than its load", () => {
-    const primary = shard();
+    const primary = newShard();
     const loadStart = primary.last;
     primary.send(setRequest("x", "v"));
     expect(fill(primary, "a", loadStart, ["t"])).toBe("apply");
@@ -112,7 +112,7 @@ describe("a late fill", () => {
   });
 
   it("cannot claim a stamp from the future", () => {
-    const primary = shard();
+    const primary = newShard();
     fill(primary, "a", primary.last + 1000, ["t"]);
     primary.send(invalidateRequest(["t"]));
     expect(primary.read("a")).toBeUndefined();
@@ -135,7 +135,7 @@ describe("a full tag table in cluster version 1", () => {
     const evaluation = primary.send(invalidateRequest(["t4"]));
     const kinds = evaluation.kind === "apply" && evaluation.records.map((one) => one.kind);
     expect(kinds).toEqual(["tag-floor", "invalidate-tag"]);
-    expect(primary.present(["plain", "old", "new"])).toEqual(["plain", "new"]);
+    expect(primary.storedKeys(["plain", "old", "new"])).toEqual(["plain", "new"]);
   });
 
   it("over-invalidates rather than reviving items of an evicted tag", () => {
@@ -145,7 +145,7 @@ describe("a full tag table in cluster version 1", () => {
     primary.send(invalidateRequest(["t1"]));
     primary.send(invalidateRequest(["t2", "t3"]));
     primary.send(invalidateRequest(["t4", "t5"]));
-    expect(primary.present(["a"])).toEqual([]);
+    expect(primary.storedKeys(["a"])).toEqual([]);
     expect(fill(primary, "b", loadStart, ["t1"])).toBe("CONDITION_NOT_MET");
     expect(fill(primary, "b", loadStart)).toBe("apply");
   });
@@ -153,7 +153,7 @@ describe("a full tag table in cluster version 1", () => {
   it("invalidates the same items whether or not a replica validated them before", () => {
     const primary = version1Shard();
     const other = version1Shard();
-    const follow = () => {
+    const replicate = () => {
       for (const { sequence: at, record } of primary.records.slice(other.records.length)) {
         other.log(record);
         expect(other.last).toBe(at);
@@ -163,8 +163,8 @@ describe("a full tag table in cluster version 1", () => {
     for (const tag of ["t1", "t2", "t3"]) primary.send(invalidateRequest([tag]));
     expect(primary.read("a")?.value).toBe("v");
     primary.send(invalidateRequest(["t4"]));
-    follow();
-    expect(other.present(["a"])).toEqual(primary.present(["a"]));
+    replicate();
+    expect(other.storedKeys(["a"])).toEqual(primary.storedKeys(["a"]));
     expect(other.digest()).toBe(primary.digest());
   });
 
@@ -185,18 +185,18 @@ describe("a full tag table in cluster version 1", () => {
 
 describe("a namespace configuration", () => {
   it("invalidates older items only if its generation is higher", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.send(setRequest("a", "v"));
     const loadStart = primary.last;
     primary.configure({ version: 11 });
-    expect(primary.present(["a"])).toEqual(["a"]);
+    expect(primary.storedKeys(["a"])).toEqual(["a"]);
     primary.configure({ version: 12, generation: 2 });
-    expect(primary.present(["a"])).toEqual([]);
+    expect(primary.storedKeys(["a"])).toEqual([]);
     expect(fill(primary, "b", loadStart)).toBe("CONDITION_NOT_MET");
   });
 
   it("of a lower version is ignored", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.configure({ version: 5, config: { eviction: "none" } });
     expect(primary.store.resolve("n")).toMatchObject({
       version: 10,
@@ -207,7 +207,7 @@ describe("a namespace configuration", () => {
   });
 
   it("is dropped with all its items, and its name can be reused", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.send(setRequest("a", "v"));
     primary.log({ kind: "drop", namespace: namespaceId(7), version: 11 });
     expect(primary.store.resolve("n")).toBeUndefined();
@@ -216,7 +216,7 @@ describe("a namespace configuration", () => {
     expect(primary.read("a")).toBeUndefined();
     primary.configure({ id: 20 });
     expect(primary.store.resolve("n")?.id).toBe(20);
-    expect(primary.present(["a"], 20)).toEqual([]);
+    expect(primary.storedKeys(["a"], 20)).toEqual([]);
     expect(primary.engine.bytesUsed()).toBeGreaterThan(0);
     primary.store.sweep(sequence(primary.last), 100);
     expect(primary.engine.bytesUsed()).toBe(0);
@@ -224,7 +224,7 @@ describe("a namespace configuration", () => {
   });
 
   it("resolves a name to the newer id while both exist", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.log(configRecord({ id: 9, name: "n" }));
     expect(primary.store.resolve("n")?.id).toBe(9);
     primary.log({ kind: "drop", namespace: namespaceId(9), version: 12 });
@@ -246,7 +246,7 @@ describe("a sweep", () => {
   );
 
   it("frees only items invalidated at or below the acknowledged sequence", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.send(tagged("a", "t"));
     primary.send(tagged("b", "u"));
     primary.send(setRequest("c", "v"));
@@ -258,11 +258,11 @@ describe("a sweep", () => {
     expect(primary.store.sweep(sequence(acked), 100)).toBe(1);
     expect(primary.stats()?.items).toBe(2);
     expect(primary.store.sweep(sequence(primary.last), 100)).toBe(1);
-    expect(primary.present(["a", "b", "c"])).toEqual(["c"]);
+    expect(primary.storedKeys(["a", "b", "c"])).toEqual(["c"]);
   });
 
   it("waits for any number of invalidations that are not acknowledged yet", () => {
-    const primary = shard();
+    const primary = newShard();
     const sequences: number[] = [];
     for (let i = 0; i < 100; i++) {
       primary.configure({ id: 100 + i, name: `m${i}` });
@@ -280,7 +280,7 @@ describe("a sweep", () => {
   });
 
   it("continues after importing another replica's tables", () => {
-    const primary = shard();
+    const primary = newShard();
     primary.send(setRequest("a", "v"));
     primary.send(invalidateRequest([]));
     primary.store.importTables(primary.store.exportTables());
@@ -289,7 +289,7 @@ describe("a sweep", () => {
   });
 
   it("works in small steps and changes no digest", () => {
-    const primary = shard();
+    const primary = newShard();
     for (let i = 0; i < 500; i++) primary.send(tagged(`k${i}`, i % 2 ? "t" : "u"));
     primary.send(invalidateRequest(["t"]));
     const digest = primary.digest();
@@ -309,17 +309,17 @@ describe("a sweep", () => {
     const config = { config: {}, shareBytes: 1000 };
     const primary = new SingleShard({ config });
     const backup = new SingleShard({ config });
-    const share = () =>
+    const replicate = () =>
       primary.records.slice(backup.records.length).map(({ record }) => backup.log(record));
     for (let i = 0; i < 10; i++) primary.send(setRequest(`old${i}`, "v".repeat(40)));
     primary.send(invalidateRequest([]));
-    share();
+    replicate();
     primary.store.sweep(sequence(primary.last), 100);
     backup.store.sweep(sequence(primary.last), 0);
     for (let i = 0; i < 10; i++) {
       const evaluation = primary.send(setRequest(`new${i}`, "v".repeat(40)));
       expect(evaluation.kind === "apply" && evaluation.records).toHaveLength(1);
-      share();
+      replicate();
       expect(backup.stats()?.bytes).toBeLessThanOrEqual(1000);
     }
     expect(backup.store.digest(shardTime(0))).toBe(primary.store.digest(shardTime(0)));

@@ -17,14 +17,14 @@ type Row = { hash: number; expiresAt: number };
 type HashDistribution = "all" | "near" | "one";
 
 /** An index, its items by handle, and a scan that continues between other operations. */
-class World {
+class IndexFixture {
   readonly rows = new Map<Handle, Row>();
   readonly table: SegmentTable;
   readonly index: HashIndex;
   readonly #random: Random;
   #next = 1;
   now = 0;
-  #walked = 0;
+  #cursor = 0;
   /** Items present since the scan began, by original handle, with their visit counts. */
   #survivors = new Map<Handle, { times: number }>();
 
@@ -42,24 +42,24 @@ class World {
     return row;
   }
 
-  #hash(spread: HashDistribution): number {
-    if (spread === "one") return 0x9234_5678;
-    return spread === "near"
+  #hash(distribution: HashDistribution): number {
+    if (distribution === "one") return 0x9234_5678;
+    return distribution === "near"
       ? 0xffff_0000 + this.#random.between(0, 3000)
       : this.#random.between(0, hashes - 1);
   }
 
-  add(count: number, spread: HashDistribution, ttl: number): void {
+  add(count: number, distribution: HashDistribution, ttl: number): void {
     for (let i = 0; i < count; i++) {
       const item = this.#next++;
-      const hash = this.#hash(spread);
+      const hash = this.#hash(distribution);
       const expiresAt = ttl === 0 ? 0 : this.now + this.#random.between(1, ttl);
       this.rows.set(item, { hash, expiresAt });
       this.index.add(hash, item, expiresAt);
     }
   }
 
-  some(share: number): Handle[] {
+  sample(share: number): Handle[] {
     return [...this.rows.keys()].filter(() => this.#random.between(0, 99) < share);
   }
 
@@ -73,7 +73,7 @@ class World {
     const to = this.#next++;
     const row = this.row(item);
     this.rows.set(to, row);
-    this.index.moved(row.hash, item, to);
+    this.index.onMoved(row.hash, item, to);
     this.rows.delete(item);
     const seen = this.#survivors.get(item);
     if (seen !== undefined) this.#survivors.set(to, seen);
@@ -83,18 +83,18 @@ class World {
   touch(item: Handle, ttl: number): void {
     const row = this.row(item);
     row.expiresAt = ttl === 0 ? 0 : this.now + ttl;
-    this.index.expiresAt(row.hash, item, row.expiresAt);
+    this.index.setExpiry(row.hash, item, row.expiresAt);
   }
 
   walk(steps: number): void {
     const out: Handle[] = [];
     for (let i = 0; i < steps; i++) {
-      if (this.#walked === 0) {
+      if (this.#cursor === 0) {
         this.#survivors = new Map([...this.rows.keys()].map((item) => [item, { times: 0 }]));
       }
       const max = this.#random.pick([1, 60, Number.POSITIVE_INFINITY]);
-      const to = this.index.range(this.#walked, out, max);
-      let before = this.#walked;
+      const to = this.index.range(this.#cursor, out, max);
+      let before = this.#cursor;
       for (const item of out) {
         const { hash } = this.row(item);
         if (hash < before || hash >= to) throw new Error(`${hash} is out of order`);
@@ -104,7 +104,7 @@ class World {
         const seen = this.#survivors.get(item);
         if (seen !== undefined) seen.times++;
       }
-      this.#walked = to % hashes;
+      this.#cursor = to % hashes;
       if (to < hashes) continue;
       const times = new Set([...this.#survivors.values()].map((seen) => seen.times));
       expect([...times].filter((one) => one !== 1)).toEqual([]);
@@ -153,30 +153,30 @@ class World {
 
 const share = fc.constantFrom(1, 10, 50, 95);
 const ttl = fc.constantFrom(0, 500, 20_000, hour, 30 * hour, 2000 * hour);
-const step: fc.Arbitrary<(world: World) => void> = fc.oneof(
+const step: fc.Arbitrary<(world: IndexFixture) => void> = fc.oneof(
   fc
     .tuple(
       fc.constantFrom(1, 30, 1500, 2500),
       fc.constantFrom<HashDistribution>("all", "all", "near", "one"),
       ttl,
     )
-    .map(([count, spread, ms]) => {
-      const max = spread === "one" ? Math.min(count, 200) : count;
-      return (world: World) => world.add(max, spread, ms);
+    .map(([count, distribution, ms]) => {
+      const max = distribution === "one" ? Math.min(count, 200) : count;
+      return (world: IndexFixture) => world.add(max, distribution, ms);
     }),
-  share.map((percent) => (world: World) => {
-    for (const item of world.some(percent)) world.remove(item);
+  share.map((percent) => (world: IndexFixture) => {
+    for (const item of world.sample(percent)) world.remove(item);
   }),
-  share.map((percent) => (world: World) => {
-    for (const item of world.some(percent)) world.move(item);
+  share.map((percent) => (world: IndexFixture) => {
+    for (const item of world.sample(percent)) world.move(item);
   }),
-  fc.tuple(share, ttl).map(([percent, ms]) => (world: World) => {
-    for (const item of world.some(percent)) world.touch(item, ms);
+  fc.tuple(share, ttl).map(([percent, ms]) => (world: IndexFixture) => {
+    for (const item of world.sample(percent)) world.touch(item, ms);
   }),
-  fc.constantFrom(1, 3, 10).map((steps) => (world: World) => world.walk(steps)),
+  fc.constantFrom(1, 3, 10).map((steps) => (world: IndexFixture) => world.walk(steps)),
   fc.tuple(fc.constantFrom(0, 900, 30_000, hour, 25 * hour), fc.constantFrom(40, 500)).map(
     ([ms, max]) =>
-      (world: World) =>
+      (world: IndexFixture) =>
         world.expire(ms, max),
   ),
 );
@@ -186,7 +186,7 @@ describe("the hash index", () => {
     const steps = fc.array(step, { maxLength: 15, size: "max" });
     fc.assert(
       fc.property(fc.nat(), steps, (seed, all) => {
-        const world = new World(seed);
+        const world = new IndexFixture(seed);
         for (const one of all) {
           one(world);
           world.check();
@@ -200,26 +200,26 @@ describe("the hash index", () => {
     const steps = fc.array(fc.tuple(fc.boolean(), step), { maxLength: 20, size: "max" });
     fc.assert(
       fc.property(fc.nat(), steps, (seed, all) => {
-        const staying = new World(seed);
-        const dropped = new World(seed + 1, staying.table);
-        for (const [isDropped, one] of all) one(isDropped ? dropped : staying);
+        const retained = new IndexFixture(seed);
+        const dropped = new IndexFixture(seed + 1, retained.table);
+        for (const [isDropped, one] of all) one(isDropped ? dropped : retained);
         dropped.check();
         const out: Handle[] = [];
-        for (let from = 0; from < hashes; staying.add(20, "all", 0)) {
+        for (let from = 0; from < hashes; retained.add(20, "all", 0)) {
           from = dropped.index.drop(from, out);
           for (const item of out) expect(dropped.rows.delete(item)).toBe(true);
         }
         expect(dropped.rows.size).toBe(0);
-        staying.check();
-        for (const item of staying.some(100)) staying.remove(item);
-        expect(staying.table.count).toBe(1);
+        retained.check();
+        for (const item of retained.sample(100)) retained.remove(item);
+        expect(retained.table.count).toBe(1);
       }),
       { numRuns: 8 },
     );
   });
 
   it("scans in batches of the requested size", () => {
-    const world = new World(3);
+    const world = new IndexFixture(3);
     world.add(20_000, "all", 0);
     const out: Handle[] = [];
     let steps = 0;
@@ -232,7 +232,7 @@ describe("the hash index", () => {
 
   it("detects an expiry within two seconds, however long the TTL", () => {
     for (const ttlMs of [1, 5000, 17 * hour, 20 * hour, 500 * hour]) {
-      const world = new World(1);
+      const world = new IndexFixture(1);
       world.add(1, "all", 1);
       const [item = 0] = world.rows.keys();
       world.touch(item, ttlMs);
@@ -265,7 +265,7 @@ describe("the hash index", () => {
   });
 
   it("finds items that expire together in bounded steps and frees their slots", () => {
-    const world = new World(2);
+    const world = new IndexFixture(2);
     world.add(50_000, "all", 0);
     const bytes = world.table.bytes;
     for (const item of world.rows.keys()) world.touch(item, 60_000);

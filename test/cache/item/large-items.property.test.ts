@@ -12,7 +12,7 @@ import { Arena } from "../../../src/cache/memory/arena.js";
 const seed = 42;
 
 /** The items of one owner, with what was written to each. */
-class World {
+class LayoutFixture {
   readonly arena: Arena;
   readonly layout: ItemLayout;
   readonly items = new Map<number, { readonly key: Uint8Array; readonly fields: StoredFields }>();
@@ -52,7 +52,7 @@ class World {
 
   compact(slotsMax: number): number {
     return this.arena.compact(slotsMax, (from, to) => {
-      if (!this.layout.moved(from, to)) return;
+      if (!this.layout.onMoved(from, to)) return;
       const original = this.items.get(from) ?? expect.fail(`${from} is no item`);
       this.items.delete(from);
       this.items.set(to, original);
@@ -68,8 +68,8 @@ class World {
       expect(isEqual(actual.value, fields.value) && isEqual(this.layout.key(item), key)).toBe(true);
       expect({ ...actual, value: "" }).toEqual({ ...fields, value: "" });
       if (fields.tags.length === 0) continue;
-      this.layout.setSurvived(item, fields.version);
-      expect(this.layout.survived(item)).toBe(fields.version);
+      this.layout.setCheckedAt(item, fields.version);
+      expect(this.layout.checkedAt(item)).toBe(fields.version);
     }
   }
 
@@ -100,7 +100,7 @@ describe("large items", () => {
     const bytesMax = 60 * 1024;
     fc.assert(
       fc.property(fc.array(fc.oneof(add, other), { size: "max", maxLength: 120 }), (steps) => {
-        const world = new World({ pageBytes: 1024, bytesMax });
+        const world = new LayoutFixture({ pageBytes: 1024, bytesMax });
         for (const one of steps) {
           if (one.do === "add") world.add(one.key, one.value, one.tags);
           else if (one.do === "free") world.free();
@@ -118,7 +118,7 @@ describe("large items", () => {
   it("use little more than their accounted size as sizes change", () => {
     // The page size of a node with this little memory.
     const pageBytes = 32 * 1024;
-    const world = new World({ pageBytes });
+    const world = new LayoutFixture({ pageBytes });
     const liveBytes = 16 * 1024 * 1024;
     for (const valueBytes of [100_000, 20_000, 300_000, 2_000_000, 18_500]) {
       for (let written = 0; written < 1.5 * liveBytes; written += valueBytes) {

@@ -10,8 +10,8 @@ it.each([6, 600])("returns each of %i reservations once, at its current location
   for (const [at, slot] of slots.entries()) {
     reservations.add({ content: at % 3, slot, first: firsts[at] ?? none });
   }
-  const follows = slots.map((slot, at) => reservations.onMoved(slot, moved[at] ?? none));
-  expect(new Set(follows)).toEqual(new Set([true]));
+  const updated = slots.map((slot, at) => reservations.onMoved(slot, moved[at] ?? none));
+  expect(new Set(updated)).toEqual(new Set([true]));
   const taken = slots.map((_, at) => reservations.take("slot", at % 3));
   expect(taken.map((slot) => slot % 3)).toEqual(slots.map((_, at) => at % 3));
   expect(taken.toSorted()).toEqual(moved);

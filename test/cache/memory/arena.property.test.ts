@@ -30,7 +30,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 );
 
 /** An arena, and the byte that each of its slots was filled with. */
-class World {
+class ArenaFixture {
   readonly arena: Arena;
   readonly #slots = new Map<number, number>();
   readonly #random = new Random(7);
@@ -55,12 +55,12 @@ class World {
 
   compact(slotsMax: number): number {
     return this.arena.compact(slotsMax, (from, to) => {
-      const written = this.#slots.get(from) ?? 0;
+      const fillByte = this.#slots.get(from) ?? 0;
       const isCorrect =
-        isFilledWith(this.#bytes(from), written) && isFilledWith(this.#bytes(to), written);
+        isFilledWith(this.#bytes(from), fillByte) && isFilledWith(this.#bytes(to), fillByte);
       if (!isCorrect || this.#slots.has(to)) expect.fail(`${from} was not moved to ${to}`);
       this.#slots.delete(from);
-      this.#slots.set(to, written);
+      this.#slots.set(to, fillByte);
     });
   }
 
@@ -71,9 +71,9 @@ class World {
   check(): void {
     this.arena.checkInvariants();
     let used = 0;
-    for (const [slot, written] of this.#slots) {
+    for (const [slot, fillByte] of this.#slots) {
       used += this.arena.slotBytes(slot);
-      if (!isFilledWith(this.#bytes(slot), written))
+      if (!isFilledWith(this.#bytes(slot), fillByte))
         expect.fail(`slot ${slot} has lost its contents`);
     }
     expect(this.arena.usedBytes).toBe(used);
@@ -106,14 +106,14 @@ class World {
   }
 
   #fill(bytes: Uint8Array): number {
-    const written = this.#random.between(1, 255);
-    bytes.fill(written);
-    return written;
+    const fillByte = this.#random.between(1, 255);
+    bytes.fill(fillByte);
+    return fillByte;
   }
 }
 
-function isFilledWith(bytes: Uint8Array, written: number): boolean {
-  for (const byte of bytes) if (byte !== written) return false;
+function isFilledWith(bytes: Uint8Array, fillByte: number): boolean {
+  for (const byte of bytes) if (byte !== fillByte) return false;
   return bytes.length > 0;
 }
 
@@ -122,7 +122,7 @@ describe("an arena", () => {
     const bounds = fc.integer({ min: 0, max: 200 * pageBytes });
     fc.assert(
       fc.property(bounds, fc.array(step, { maxLength: 40, size: "max" }), (bytesMax, steps) => {
-        const world = new World(bytesMax);
+        const world = new ArenaFixture(bytesMax);
         for (const one of steps) {
           world.run(one);
           world.check();
@@ -137,7 +137,7 @@ describe("an arena", () => {
   it("finishes compaction with little overhead after any history", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40, size: "max" }), (steps) => {
-        const world = new World(Number.POSITIVE_INFINITY);
+        const world = new ArenaFixture(Number.POSITIVE_INFINITY);
         for (const one of steps) world.run(one);
         world.run({ do: "memory", exists: true });
         world.compactToEnd();

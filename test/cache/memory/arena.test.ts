@@ -10,7 +10,7 @@ function allocateMany(arena: Arena, bytes: number, count: number): number[] {
 }
 
 /** Compacts fully, and returns the slots' new handles. */
-function compacted(arena: Arena, slots: readonly number[]): number[] {
+function compactFully(arena: Arena, slots: readonly number[]): number[] {
   const indexes = new Map(slots.map((slot, index) => [slot, index]));
   const moved = [...slots];
   const move = (from: number, to: number) => {
@@ -46,7 +46,7 @@ describe("an arena with preallocated regions", () => {
       expect(slots).not.toContain(0);
       expect(regions).toHaveLength(before);
       for (const slot of slots) arena.free(slot);
-      compacted(arena, []);
+      compactFully(arena, []);
       arena.checkInvariants();
       expect(regions.length).toBeGreaterThan(before);
       expect(regions.filter(({ byteLength }) => byteLength > 0)).toHaveLength(4);
@@ -76,16 +76,16 @@ describe("an arena", () => {
   });
 
   it("allocates nothing at first, then one page, then doubles", () => {
-    const made: number[] = [];
+    const regionPages: number[] = [];
     const allocate = (bytes: number) => {
-      made.push(bytes / pageBytes);
+      regionPages.push(bytes / pageBytes);
       return new ArrayBuffer(bytes);
     };
     const arena = new Arena({ pageBytes, allocate });
-    expect(made).toEqual([]);
+    expect(regionPages).toEqual([]);
     expect(arena.heldBytes).toBe(0);
     allocateMany(arena, 256, 16 * 400);
-    expect(made).toEqual([1, 1, 2, 4, 8, 16, 32, 64, 128, 128, 128]);
+    expect(regionPages).toEqual([1, 1, 2, 4, 8, 16, 32, 64, 128, 128, 128]);
     expect(arena.heldBytes).toBe(400 * pageBytes);
   });
 
@@ -114,13 +114,13 @@ describe("an arena", () => {
   it("releases memory when the remaining slots are fragmented", () => {
     const arena = new Arena({ pageBytes });
     const random = new Random(1);
-    const left = allocateMany(arena, 100, 30_000).filter((slot) => {
+    const survivors = allocateMany(arena, 100, 30_000).filter((slot) => {
       if (random.chance(0.1)) return true;
       arena.free(slot);
       return false;
     });
     expect(arena.heldBytes).toBeGreaterThan(5 * arena.usedBytes);
-    const moved = compacted(arena, left);
+    const moved = compactFully(arena, survivors);
     expect(arena.heldBytes).toBeLessThan(1.05 * arena.usedBytes + 6 * pageBytes);
     for (const slot of moved) arena.free(slot);
     expect(arena.usedBytes).toBe(0);
@@ -130,7 +130,7 @@ describe("an arena", () => {
     const arena = new Arena({ pageBytes });
     const slots = allocateMany(arena, 100, 1000);
     for (const slot of slots.splice(500, 20)) arena.free(slot);
-    expect(compacted(arena, slots)).toEqual(slots);
+    expect(compactFully(arena, slots)).toEqual(slots);
   });
 
   it("does not compact a region whose contents fit nowhere else", () => {
@@ -139,7 +139,7 @@ describe("an arena", () => {
     for (const slot of slots.splice(0, 16 * 64)) arena.free(slot);
     allocateMany(arena, 288, 14 * 59);
     for (const slot of slots.splice(0, 16 * 10)) arena.free(slot);
-    expect(compacted(arena, slots)).toEqual(slots);
+    expect(compactFully(arena, slots)).toEqual(slots);
   });
 
   it("does not compact when the system cannot provide enough memory", () => {
@@ -149,9 +149,9 @@ describe("an arena", () => {
     const slots = allocateMany(arena, 256, 1600);
     for (const slot of slots.splice(0, 16 * 74)) arena.free(slot);
     bytesMax = 2 * pageBytes;
-    expect(compacted(arena, slots)).toEqual(slots);
+    expect(compactFully(arena, slots)).toEqual(slots);
     bytesMax = Number.POSITIVE_INFINITY;
-    expect(compacted(arena, slots)).not.toEqual(slots);
+    expect(compactFully(arena, slots)).not.toEqual(slots);
     expect(arena.heldBytes).toBe(arena.usedBytes);
   });
 

@@ -34,7 +34,7 @@ class Shard extends SingleShard {
   }
 }
 
-const many = (count: number, prefix = "other") =>
+const numberedNames = (count: number, prefix = "other") =>
   Array.from({ length: count }, (_, at) => `${prefix}-${at}`);
 
 describe("after many tags were invalidated", () => {
@@ -42,14 +42,14 @@ describe("after many tags were invalidated", () => {
     const shard = new Shard();
     shard.send(tagged("kept", "catalog"));
     shard.send(tagged("killed", "catalog", "user"));
-    shard.invalidate("user", ...many(100));
-    expect(shard.present(["kept", "killed"])).toEqual(["kept"]);
+    shard.invalidate("user", ...numberedNames(100));
+    expect(shard.storedKeys(["kept", "killed"])).toEqual(["kept"]);
   });
 
   it("a replica's tag table stays within its memory limit", () => {
     const shard = new Shard({ limits: {}, memory: { bytesMax: 2 ** 20 } });
     for (let round = 0; round < 20; round++) {
-      shard.send(invalidateRequest(many(200, `${round}`)));
+      shard.send(invalidateRequest(numberedNames(200, `${round}`)));
       shard.sweep();
     }
     expect(shard.engine.bytesHeld()).toBeLessThan(2 ** 20 / 8);
@@ -64,7 +64,7 @@ describe("after many tags were invalidated", () => {
       return 2 ** 20 - primary.engine.bytesHeld();
     };
     const before = freeBytes();
-    primary.send(invalidateRequest(many(500)));
+    primary.send(invalidateRequest(numberedNames(500)));
     expect(freeBytes()).toBeLessThan(before - 500 * 16);
   });
 });
@@ -72,12 +72,12 @@ describe("after many tags were invalidated", () => {
 describe("an invalidated item", () => {
   it("stays invalid until it is freed, however many other tags follow", () => {
     const shard = new Shard();
-    for (const key of many(50, "key")) shard.send(tagged(key, "user"));
+    for (const key of numberedNames(50, "key")) shard.send(tagged(key, "user"));
     shard.send(invalidateRequest(["user"]));
-    for (const tag of many(40)) {
+    for (const tag of numberedNames(40)) {
       shard.send(invalidateRequest([tag]));
       shard.sweep(1);
-      expect(shard.present(many(50, "key"))).toEqual([]);
+      expect(shard.storedKeys(numberedNames(50, "key"))).toEqual([]);
     }
   });
 
@@ -88,9 +88,9 @@ describe("an invalidated item", () => {
     shard.send(tagged("new", "user"));
     const common = sequence(shard.last);
     shard.send(invalidateRequest(["user"]));
-    expect(shard.present(["old", "new"])).toEqual([]);
+    expect(shard.storedKeys(["old", "new"])).toEqual([]);
     shard.store.rollBackAfter(common);
-    expect(shard.present(["old", "new"])).toEqual(["new"]);
+    expect(shard.storedKeys(["old", "new"])).toEqual(["new"]);
   });
 
   it("is invalid after a rewind even if it survived the rolled-back records", () => {
@@ -100,11 +100,11 @@ describe("an invalidated item", () => {
     // This replica was primary in an epoch unknown to the others, then follows an earlier epoch.
     shard.last = 2 * firstEpoch;
     shard.send(invalidateRequest(["other"]));
-    expect(shard.present(["a"])).toEqual(["a"]);
+    expect(shard.storedKeys(["a"])).toEqual(["a"]);
     shard.store.rollBackAfter(common);
     shard.last = common;
     shard.send(invalidateRequest(["user"]));
-    expect(shard.present(["a"])).toEqual([]);
+    expect(shard.storedKeys(["a"])).toEqual([]);
   });
 });
 
@@ -112,7 +112,7 @@ describe("a load", () => {
   it("is accepted unless one of its tags was invalidated", () => {
     const shard = new Shard({ limits: {} });
     const loadStart = shard.last;
-    shard.invalidate("user", ...many(500));
+    shard.invalidate("user", ...numberedNames(500));
     expect(shard.load("a", loadStart, "catalog")).toBe("STORED");
     expect(shard.load("a", loadStart, "user")).toBe("CONDITION_NOT_MET");
   });
@@ -120,7 +120,7 @@ describe("a load", () => {
   it("is rejected if it started before a discarded invalidation", () => {
     const shard = new Shard();
     const loadStart = shard.last;
-    shard.invalidate("user", ...many(10));
+    shard.invalidate("user", ...numberedNames(10));
     expect(shard.load("a", loadStart, "user")).toBe("CONDITION_NOT_MET");
     expect(shard.load("a", loadStart, "catalog")).toBe("CONDITION_NOT_MET");
     expect(shard.load("a", loadStart)).toBe("STORED");
@@ -145,7 +145,7 @@ describe("other replicas", () => {
   it("learn invalidations and their retention horizon from exported tables", () => {
     const shard = new Shard();
     const loadStart = shard.last;
-    shard.invalidate("user", ...many(10));
+    shard.invalidate("user", ...numberedNames(10));
     const later = shard.last;
     shard.invalidate("late");
     const replica = new Shard();
@@ -161,7 +161,7 @@ describe("other replicas", () => {
     const [quick, slow] = [new Shard(), new Shard({ limits: {} })];
     for (const shard of [quick, slow]) {
       shard.send(tagged("a", "catalog"));
-      shard.invalidate(...many(20));
+      shard.invalidate(...numberedNames(20));
     }
     expect(slow.digest()).toBe(quick.digest());
   });

@@ -77,8 +77,10 @@ describe("a refusal", () => {
       ["a tag has 0 bytes", { tags: [""] }],
       ["a tag is malformed text", { tags: ["\ud800"] }],
     ];
-    for (const [text, more] of rows) {
-      expect(primary.refusal(setRequest("k", "v", more))).toContain(`INVALID_ARGUMENT: ${text}`);
+    for (const [text, overrides] of rows) {
+      expect(primary.refusal(setRequest("k", "v", overrides))).toContain(
+        `INVALID_ARGUMENT: ${text}`,
+      );
     }
     expect(primary.refusal(touchRequest("k", { ttl: -1 }))).toContain("ttl_ms is -1");
     expect(primary.refusal(incrementRequest("k", { delta: 0.5 }))).toContain("delta is 0.5");
@@ -211,18 +213,18 @@ describe("a read", () => {
     expect(primary.read("a")?.value).toBe("v");
     primary.now = 1050;
     expect(primary.read("a")).toBeUndefined();
-    expect(primary.revealedByMiss("a")).toBe(0);
+    expect(primary.missDependsOn("a")).toBe(0);
   });
 
   it("reveals the delete or the invalidation behind a miss", () => {
     const primary = shard();
     primary.send(setRequest("a", "v", { tags: ["t"] }));
-    expect(primary.revealedByMiss("other")).toBe(0);
+    expect(primary.missDependsOn("other")).toBe(0);
     primary.send(deleteRequest("a"));
-    expect(primary.revealedByMiss("a")).toBe(primary.last);
+    expect(primary.missDependsOn("a")).toBe(primary.last);
     primary.send(setRequest("b", "v", { tags: ["t"] }));
     primary.send(invalidateRequest(["t"]));
-    expect(primary.revealedByMiss("b")).toBe(primary.last);
+    expect(primary.missDependsOn("b")).toBe(primary.last);
   });
 
   it("counts hits and misses", () => {
@@ -243,8 +245,12 @@ describe("a read", () => {
 });
 
 describe("the time to live", () => {
-  const expiryOf = (primary: SingleShard, more: Parameters<typeof setRequest>[2], key = "k") => {
-    primary.send(setRequest(key, "v", more));
+  const expiryOf = (
+    primary: SingleShard,
+    overrides: Parameters<typeof setRequest>[2],
+    key = "k",
+  ) => {
+    primary.send(setRequest(key, "v", overrides));
     return primary.read(key)?.expiresAt;
   };
 
@@ -305,8 +311,8 @@ describe("the time to live", () => {
 });
 
 describe("an increment", () => {
-  const sumOf = (primary: SingleShard, more: Parameters<typeof incrementRequest>[1]) => {
-    const evaluation = primary.send(incrementRequest("k", more));
+  const sumOf = (primary: SingleShard, overrides: Parameters<typeof incrementRequest>[1]) => {
+    const evaluation = primary.send(incrementRequest("k", overrides));
     return evaluation.kind === "refuse" ? evaluation.code : evaluation.outcome.value;
   };
 

@@ -96,7 +96,7 @@ describe("an atomic operation", () => {
     const keys = Array.from({ length: 20 }, (_, i) => `{k}${i}`);
     shard.send(step(`put ${"v".repeat(40)} ${keys.slice(0, 10).join(" ")}`));
     shard.send(step(`put ${"w".repeat(40)} ${keys.join(" ")}`));
-    expect(shard.present(keys)).toEqual(keys);
+    expect(shard.storedKeys(keys)).toEqual(keys);
     expect(shard.stats()?.bytes).toBeLessThanOrEqual(shareBytes);
     expect(shard.refusal(step(`put ${"v".repeat(400)} ${keys.join(" ")}`))).toContain(
       "OUT_OF_MEMORY",
@@ -110,7 +110,7 @@ describe("an atomic operation", () => {
     shard.send(step(`put ${"v".repeat(250)} ${keys.join(" ")}`));
     const refusal = shard.refusal(step(`put ${"v".repeat(400)} ${keys.join(" ")}`));
     expect(refusal).toMatch(/OUT_OF_MEMORY.*the operation writes 10 items/);
-    expect(shard.present(["other", ...keys])).toHaveLength(11);
+    expect(shard.storedKeys(["other", ...keys])).toHaveLength(11);
   });
 
   it("is all-or-nothing on a replica that is short of memory", () => {
@@ -133,9 +133,9 @@ describe("an atomic operation", () => {
     expect(() => shard.store.apply(next, group, shardTime(1000))).toThrow(
       "6 items for an atomic operation",
     );
-    expect(shard.present(keys)).toEqual([]);
+    expect(shard.storedKeys(keys)).toEqual([]);
     shard.log({ ...group, changes: keys.slice(0, 2).map(set) });
-    expect(shard.present(keys)).toEqual(keys.slice(0, 2));
+    expect(shard.storedKeys(keys)).toEqual(keys.slice(0, 2));
   });
 });
 

@@ -1,7 +1,7 @@
 // The command line as scripts see it: one line for each verb, argument and flag, and what exit
 // codes mean.
 import type { Command } from "commander";
-import { exitCodes, exitOf } from "../../../cli/exit-code.js";
+import { exitCodes, toFailure } from "../../../cli/exit-code.js";
 import { makeProgram } from "../../../cli/program.js";
 import type { Terminal } from "../../../cli/terminal.js";
 import { CacheError, errorTable } from "../../../src/model/cache-error.js";
@@ -23,7 +23,7 @@ export function linesOfCachectl(): string[] {
   );
   for (const [name, code] of Object.entries(exitCodes)) lines.push(`exit code ${name} = ${code}`);
   for (const code of Object.keys(errorTable) as (keyof typeof errorTable)[]) {
-    const { exitCode } = exitOf(new CacheError(code, ""));
+    const { exitCode } = toFailure(new CacheError(code, ""));
     lines.push(`exit code at ${code} = ${exitCode}`);
   }
   return lines;

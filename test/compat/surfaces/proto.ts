@@ -33,11 +33,11 @@ function linesOf(outer: protobuf.NamespaceBase): string[] {
 }
 
 function lineOfMethod(service: string, rpc: protobuf.Method): string {
-  const [asks, answers] = [rpc.requestStream, rpc.responseStream].map((it) =>
+  const [inPrefix, outPrefix] = [rpc.requestStream, rpc.responseStream].map((it) =>
     it ? "stream " : "",
   );
   const { resolvedRequestType: request, resolvedResponseType: response } = rpc;
-  const types = `(${asks}${request?.fullName}) returns (${answers}${response?.fullName})`;
+  const types = `(${inPrefix}${request?.fullName}) returns (${outPrefix}${response?.fullName})`;
   return `rpc ${service}/${rpc.name} ${types}`;
 }
 
@@ -45,7 +45,7 @@ function lineOfField(message: string, field: protobuf.Field): string {
   const type = field.resolvedType?.fullName.slice(1) ?? field.type;
   const key = field instanceof protobuf.MapField ? `map by ${field.keyType} of ` : "";
   const presence = field.options?.["proto3_optional"] === true ? "optional " : "";
-  const choice = field.partOf && presence === "" ? `, one of ${field.partOf.name}` : "";
-  const many = field.repeated ? "repeated " : presence;
-  return `${message}.${field.name} = ${field.id}, ${many}${key}${type}${choice}`;
+  const oneof = field.partOf && presence === "" ? `, one of ${field.partOf.name}` : "";
+  const label = field.repeated ? "repeated " : presence;
+  return `${message}.${field.name} = ${field.id}, ${label}${key}${type}${oneof}`;
 }

@@ -44,18 +44,18 @@ class Surface {
     for (const exported of this.#checker.getExportsOfModule(symbol)) {
       this.#lines.add(`${name} exports ${exported.name}`);
       this.#enqueue(exported);
-      this.#value(exported);
+      this.#addValue(exported);
     }
   }
 
   lines(): string[] {
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
-      this.#type(next);
+      this.#addType(next);
     }
     return [...this.#lines].sort();
   }
 
-  #original(symbol: ts.Symbol): ts.Symbol {
+  #resolveAlias(symbol: ts.Symbol): ts.Symbol {
     const isAlias = (symbol.flags & ts.SymbolFlags.Alias) !== 0;
     return isAlias ? this.#checker.getAliasedSymbol(symbol) : symbol;
   }
@@ -67,7 +67,7 @@ class Surface {
 
   /** Queues a type of this project, to be described once. */
   #enqueue(alias: ts.Symbol): void {
-    const symbol = this.#original(alias);
+    const symbol = this.#resolveAlias(alias);
     if (
       !this.#isOwn(symbol) ||
       (symbol.flags & ts.SymbolFlags.Type) === 0 ||
@@ -80,8 +80,8 @@ class Surface {
   }
 
   /** A function, constant or class that can be used as a value. */
-  #value(exported: ts.Symbol): void {
-    const symbol = this.#original(exported);
+  #addValue(exported: ts.Symbol): void {
+    const symbol = this.#resolveAlias(exported);
     const isTypeOnly = exported.declarations?.some(
       (one) => ts.isExportSpecifier(one) && (one.isTypeOnly || one.parent.parent.isTypeOnly),
     );
@@ -89,36 +89,36 @@ class Surface {
     const type = this.#checker.getTypeOfSymbol(symbol);
     const [call] = type.getCallSignatures();
     for (const construct of type.getConstructSignatures())
-      this.#signature(`new ${symbol.name}`, construct);
-    if (call !== undefined) this.#signature(symbol.name, call);
-    else if (type.getConstructSignatures().length === 0) this.#typed(`${symbol.name}:`, type);
+      this.#addSignature(`new ${symbol.name}`, construct);
+    if (call !== undefined) this.#addSignature(symbol.name, call);
+    else if (type.getConstructSignatures().length === 0) this.#addTyped(`${symbol.name}:`, type);
   }
 
-  #type(symbol: ts.Symbol): void {
+  #addType(symbol: ts.Symbol): void {
     const type = this.#checker.getDeclaredTypeOfSymbol(symbol);
     const parts = type.isUnion() ? type.types : [type];
     parts.forEach((part, at) => {
       const name = parts.length > 1 ? `${symbol.name}[${at}]` : symbol.name;
       const isForeign = part.getSymbol() !== undefined && !this.#isOwn(part.getSymbol());
-      if (isShape(part) && !isForeign) this.#members(name, part);
+      if (isShape(part) && !isForeign) this.#addMembers(name, part);
       else this.#lines.add(`${symbol.name} = ${this.#text(part)}`);
     });
   }
 
-  #members(name: string, type: ts.Type): void {
-    for (const signature of type.getCallSignatures()) this.#signature(name, signature);
+  #addMembers(name: string, type: ts.Type): void {
+    for (const signature of type.getCallSignatures()) this.#addSignature(name, signature);
     for (const member of type.getProperties()) {
       if (member.name.startsWith("__@") || isHidden(member)) continue;
       const memberType = this.#checker.getTypeOfSymbol(member);
       const isOptional = (member.flags & ts.SymbolFlags.Optional) !== 0;
       const calls = isOptional ? [] : memberType.getCallSignatures();
       const path = `${name}.${member.name}`;
-      for (const call of calls) this.#signature(path, call);
-      if (calls.length === 0) this.#typed(`${path}${isOptional ? "?" : ""}`, memberType);
+      for (const call of calls) this.#addSignature(path, call);
+      if (calls.length === 0) this.#addTyped(`${path}${isOptional ? "?" : ""}`, memberType);
     }
   }
 
-  #signature(name: string, signature: ts.Signature): void {
+  #addSignature(name: string, signature: ts.Signature): void {
     signature.getParameters().forEach((parameter, at) => {
       const { valueDeclaration: declaration } = parameter;
       const isOptional =
@@ -126,13 +126,13 @@ class Surface {
         ts.isParameter(declaration) &&
         this.#checker.isOptionalParameter(declaration);
       const type = this.#checker.getTypeOfSymbol(parameter);
-      this.#typed(`${name}(${at + 1}${isOptional ? "?" : ""})`, type);
+      this.#addTyped(`${name}(${at + 1}${isOptional ? "?" : ""})`, type);
     });
-    this.#typed(`${name}()`, signature.getReturnType());
+    this.#addTyped(`${name}()`, signature.getReturnType());
   }
 
   /** A line for each alternative of the type; anonymous types are described inline. */
-  #typed(name: string, type: ts.Type): void {
+  #addTyped(name: string, type: ts.Type): void {
     const isNamed = type.aliasSymbol !== undefined;
     const element =
       this.#checker.isArrayType(type) && this.#checker.getTypeArguments(type as never)[0];
@@ -140,9 +140,9 @@ class Surface {
       // An optional field is implicitly undefined, so that is not listed.
       const isOptional = /\?\)?$/.test(name);
       const isListed = (one: ts.Type) => !isOptional || (one.flags & ts.TypeFlags.Undefined) === 0;
-      for (const one of type.types.filter(isListed)) this.#typed(name, one);
-    } else if (!isNamed && element && isAnonymous(element)) this.#typed(`${name}[]`, element);
-    else if (isAnonymous(type)) this.#members(name, type);
+      for (const one of type.types.filter(isListed)) this.#addTyped(name, one);
+    } else if (!isNamed && element && isAnonymous(element)) this.#addTyped(`${name}[]`, element);
+    else if (isAnonymous(type)) this.#addMembers(name, type);
     else {
       this.#enqueueAll(type, 0);
       const isBooleanLiteral = (type.flags & ts.TypeFlags.BooleanLiteral) !== 0;

@@ -49,7 +49,7 @@ export class MixedCluster implements AsyncDisposable {
   }
 
   /** Switches to another admin client, with the credentials that the nodes now require. */
-  async use(client: CacheClient): Promise<void> {
+  async useClient(client: CacheClient): Promise<void> {
     await this.#client.close();
     this.#client = client;
   }
@@ -103,7 +103,7 @@ export class MixedCluster implements AsyncDisposable {
    * Waits until all nodes have the same applied index, and returns it.
    * @throws {Error} when the nodes' states differ
    */
-  async untilAgreed(): Promise<{ readonly index: number; readonly stateHash: string }> {
+  async untilConverged(): Promise<{ readonly index: number; readonly stateHash: string }> {
     const hashes = new Map<string, string>();
     let index = 0;
     await this.until("has applied the same everywhere", async () => {

@@ -4,9 +4,9 @@ import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
-import { home } from "../../house/scratch.js";
+import { repoRoot } from "../../house/scratch.js";
 
-const cache = join(home, ".test-results", "releases");
+const cache = join(repoRoot, ".test-results", "releases");
 /** The files of a node, its client and its command line. */
 const parts = ["package.json", "package-lock.json", "proto", "src", "cli"];
 
@@ -22,7 +22,7 @@ export function buildOf(commit: string): string {
   rmSync(staging, { recursive: true, force: true });
   mkdirSync(staging, { recursive: true });
   try {
-    const archive = run("git", ["archive", commit, ...parts], home);
+    const archive = run("git", ["archive", commit, ...parts], repoRoot);
     run("tar", ["-x"], staging, archive);
     // Dev dependencies are not needed, and no dependency has an install script.
     const only = ["--omit=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"];
@@ -36,9 +36,9 @@ export function buildOf(commit: string): string {
 }
 
 function requireHistory(commit: string): void {
-  const probe = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: home });
+  const probe = spawnSync("git", ["cat-file", "-e", `${commit}^{commit}`], { cwd: repoRoot });
   if (probe.status === 0) return;
-  const where = existsSync(join(home, ".git"))
+  const where = existsSync(join(repoRoot, ".git"))
     ? "the history of this clone does not reach back to it; run `git fetch --unshallow`"
     : "this folder is no git checkout";
   throw new Error(`release ${commit.slice(0, 7)} cannot be built: ${where}`);

@@ -4,7 +4,7 @@
 import { parseArgs } from "node:util";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
-import { home } from "../../house/scratch.js";
+import { repoRoot } from "../../house/scratch.js";
 import { acceptingRelease } from "../invalid-items.js";
 import { type Release, releases } from "../releases.js";
 import { writeInvalidItem } from "./invalid-write.js";
@@ -93,14 +93,14 @@ async function run(release: Release, report: Report): Promise<void> {
 async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
   const { admin } = cluster.client;
   for (const node of ["n1", "n2", "n3"]) {
-    await step(`${node} runs this checkout`, () => cluster.replace(node, home));
+    await step(`${node} runs this checkout`, () => cluster.replace(node, repoRoot));
   }
   await step("the cluster version is raised", () =>
     cluster.until("has the newest version", async ({ version }) => {
       return version === supportedVersions.newest;
     }),
   );
-  await step("all nodes have the same state", () => cluster.untilAgreed());
+  await step("all nodes have the same state", () => cluster.untilConverged());
   await step("a shard moves and another one is split", async () => {
     const [first] = await admin.shards([0]);
     const copies = new Set(first?.record.inSync.map(({ node }) => String(node)));
@@ -122,7 +122,7 @@ async function upgrade({ cluster, loads, step }: Stage): Promise<void> {
     const { leader } = await admin.status();
     for (const load of loads) load.verifiesNotes = false;
     await cluster.crash(leader ?? "n1");
-    await cluster.restart(leader ?? "n1", home);
+    await cluster.restart(leader ?? "n1", repoRoot);
     for (const load of loads) load.verifiesNotes = true;
   });
 }
@@ -132,13 +132,15 @@ async function rollBack({ cluster, old, step }: Stage): Promise<void> {
   const nodes = ["n1", "n2", "n3"];
   const hold = ["--auto-upgrade", "off"];
   for (const node of nodes) {
-    await step(`${node} runs this checkout for a while`, () => cluster.replace(node, home, hold));
+    await step(`${node} runs this checkout for a while`, () =>
+      cluster.replace(node, repoRoot, hold),
+    );
   }
-  await step("all nodes have the same state", () => cluster.untilAgreed());
+  await step("all nodes have the same state", () => cluster.untilConverged());
   for (const node of nodes) {
     await step(`${node} runs the release again`, () => cluster.replace(node, old));
   }
-  await step("all nodes have the same state again", () => cluster.untilAgreed());
+  await step("all nodes have the same state again", () => cluster.untilConverged());
 }
 
 /** Without clients: under their load the old primary decodes the item itself, and crashes. */
@@ -147,7 +149,7 @@ async function runWithInvalidItem(report: Report): Promise<void> {
   await using cluster = await MixedCluster.start({ build, shards, hasRedis: true });
   await report.step("a replica drops an invalid item of an old primary", [], async () => {
     await cluster.untilHealthy();
-    await cluster.replace("n1", home);
+    await cluster.replace("n1", repoRoot);
     await writeInvalidItem(cluster, "n1");
   });
 }

@@ -61,7 +61,7 @@ describe("a move", () => {
   });
 
   /** The shards that n1 hands over after each was moved to n4 and has caught up there. */
-  function handedOver(version: 1 | 2, copies = 2): readonly number[] {
+  function handedOverShards(version: 1 | 2, copies = 2): readonly number[] {
     const machine = new Machine().bootstrap(3, { copies });
     for (const node of ["n1", "n2", "n4"]) machine.register(node);
     if (version === 2) machine.must({ kind: "raise-version", to: 2, reason: "" });
@@ -75,15 +75,15 @@ describe("a move", () => {
   }
 
   it("hands over in the entry that marks its target in sync, a few shards at a time", () => {
-    expect(handedOver(2)).toEqual([0, 1]);
+    expect(handedOverShards(2)).toEqual([0, 1]);
   });
 
   it("leaves the handover to the leader in cluster version 1", () => {
-    expect(handedOver(1)).toEqual([]);
+    expect(handedOverShards(1)).toEqual([]);
   });
 
   it("starts no handover if the same entry ends the move", () => {
-    expect(handedOver(2, 3)).toEqual([]);
+    expect(handedOverShards(2, 3)).toEqual([]);
   });
 
   it("of a backup is done once its target is in sync", () => {

@@ -263,7 +263,7 @@ describe("SetNodeState", () => {
 });
 
 describe("a node that restarts with a checkpoint", () => {
-  const sealed = (
+  const checkpointOf = (
     machine: Machine,
     fields: { incarnation?: Incarnation; alone?: boolean } = {},
   ) => {
@@ -278,7 +278,7 @@ describe("a node that restarts with a checkpoint", () => {
 
   it("regains only the replicas that it checkpointed", () => {
     const machine = threeNodes().serve(0, "n2", "n1").serve(1, "n2", "n1");
-    const next = machine.register("n1", { sealed: sealed(machine) });
+    const next = machine.register("n1", { sealed: checkpointOf(machine) });
     const primary = machine.member("n2");
     expect(machine.shard(0)).toMatchObject({ primary, backups: [next], inSync: [primary, next] });
     expect(machine.shard(1)).toMatchObject({ primary, backups: [], inSync: [primary] });
@@ -287,8 +287,8 @@ describe("a node that restarts with a checkpoint", () => {
   it("fails over without loss to a replica that has all its writes", () => {
     const machine = threeNodes().serve(0, "n1", "n2");
     const losses = machine.state.losses.length;
-    const { last } = sealed(machine).copies[0] ?? { last: 0 };
-    machine.register("n1", { sealed: sealed(machine) });
+    const { last } = checkpointOf(machine).copies[0] ?? { last: 0 };
+    machine.register("n1", { sealed: checkpointOf(machine) });
     expect(machine.shard(0)).toMatchObject({ primary: undefined, sealedAt: last });
     machine.must(machine.failover([machine.item(0, machine.member("n2"), { keptThrough: last })]));
     expect(machine.shard(0)).toMatchObject({ takeover: "clean", sealedAt: undefined });
@@ -301,8 +301,8 @@ describe("a node that restarts with a checkpoint", () => {
       [false, 0],
     ] as const) {
       const machine = threeNodes().serve(0, "n1", "n2");
-      const { last } = sealed(machine).copies[0] ?? { last: 0 };
-      machine.register("n1", { sealed: sealed(machine, { alone }) });
+      const { last } = checkpointOf(machine).copies[0] ?? { last: 0 };
+      machine.register("n1", { sealed: checkpointOf(machine, { alone }) });
       const item = machine.item(0, machine.member("n2"), { keptThrough: last - missing });
       machine.must(machine.failover([item]));
       expect(machine.shard(0).takeover).toBe("fenced");
@@ -314,13 +314,13 @@ describe("a node that restarts with a checkpoint", () => {
     const machine = threeNodes().serve(0, "n1");
     machine.register("n1");
     machine.must(machine.failover([machine.item(0, machine.member("n1"), { cold: true })]));
-    machine.register("n1", { sealed: sealed(machine) });
+    machine.register("n1", { sealed: checkpointOf(machine) });
     expect(machine.shard(0)).toMatchObject({ primary: undefined, backups: [], inSync: [] });
   });
 
   it("restores nothing from an older incarnation's checkpoint", () => {
     const machine = threeNodes().serve(0, "n2", "n1");
-    const old = sealed(machine);
+    const old = checkpointOf(machine);
     machine.register("n1", { sealed: old });
     machine.register("n1", { sealed: old });
     expect(machine.shard(0)).toMatchObject({ backups: [], inSync: [machine.member("n2")] });

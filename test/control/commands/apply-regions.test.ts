@@ -1,7 +1,7 @@
 // Region placement commands: valid settings, read replicas and promotion.
 import { describe, expect, it } from "vitest";
 import type { ChangeSettings } from "../../../src/control/commands/command.js";
-import { bySpread, decisiveRegion } from "../../../src/control/leader/voters.js";
+import { quorumCriticalRegion, sortBySpread } from "../../../src/control/leader/voters.js";
 import { sitesOf } from "../../../src/control/state/sites.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import { followersOf, type Member } from "../../../src/model/shard-map.js";
@@ -9,7 +9,7 @@ import { gib, Machine, mib } from "../machine.js";
 
 const regions = { n1: "eu", n2: "eu", n3: "us", n4: "us", n5: "ap" } as const;
 
-function world(memoryBytes = gib): Machine {
+function threeRegions(memoryBytes = gib): Machine {
   const machine = new Machine().bootstrap(2);
   for (const [node, region] of Object.entries(regions)) {
     machine.register(node, { region, memoryBytes });
@@ -18,30 +18,30 @@ function world(memoryBytes = gib): Machine {
   return machine;
 }
 
-const change = (wanted: Partial<ChangeSettings["change"]>): ChangeSettings => ({
+const change = (fields: Partial<ChangeSettings["change"]>): ChangeSettings => ({
   kind: "change-settings",
-  change: { leaseMs: undefined, copies: undefined, autoUpgrade: undefined, ...wanted },
+  change: { leaseMs: undefined, copies: undefined, autoUpgrade: undefined, ...fields },
 });
 
-function follow(machine: Machine, ...join: Member[]): void {
+function addReadReplicas(machine: Machine, ...join: Member[]): void {
   const items = [{ expect: machine.expectation(0), join, drop: [] }];
   machine.must({ kind: "change-followers", items });
 }
 
 describe("a home region", () => {
   it("lengthens leases through the normal staged change", () => {
-    const machine = world();
+    const machine = threeRegions();
     machine.must(change({ home: "eu" }));
     expect(machine.state.settings).toMatchObject({ leaseMs: 1000, leaseWaitMs: 3000 });
   });
 
   it("must exist and have a node for each replica, and the memory for all of them", () => {
-    const machine = world();
+    const machine = threeRegions();
     expect(machine.conflicts(change({ home: "mars" }))).toContain("ap, eu, us");
     expect(machine.conflicts(change({ home: "ap" }))).toContain("ap has 1 node for 2 copies");
     machine.must(change({ home: "ap", survive: "region" }));
     expect(machine.conflicts(change({ survive: "zone" }))).toContain("ap has 1 node");
-    const small = world(128 * mib);
+    const small = threeRegions(128 * mib);
     small.must({
       kind: "create-namespace",
       name: "large",
@@ -52,7 +52,7 @@ describe("a home region", () => {
   });
 
   it("lengthens leases, and restores the default when it is unset", () => {
-    const machine = world();
+    const machine = threeRegions();
     const goal = () => machine.state.settings.leaseGoalMs ?? machine.state.settings.leaseMs;
     machine.must(change({ home: "eu" }));
     expect(goal()).toBe(3000);
@@ -66,7 +66,7 @@ describe("a home region", () => {
   });
 
   it("places its remote replica in the configured region", () => {
-    const machine = world();
+    const machine = threeRegions();
     machine.must(change({ home: "eu", survive: "region" }));
     expect(sitesOf(machine.state).map(({ region }) => region)).toEqual(["eu", "us"]);
     machine.must(change({ nextRegion: "ap" }));
@@ -75,7 +75,7 @@ describe("a home region", () => {
   });
 
   it("prevents moving replicas out of it and draining nodes that it needs", () => {
-    const machine = world().serve(0, "n1", "n2");
+    const machine = threeRegions().serve(0, "n1", "n2");
     machine.must(change({ home: "eu" }));
     const move = {
       shard: machine.shard(0).id,
@@ -91,10 +91,10 @@ describe("a home region", () => {
 
 describe("a read replica", () => {
   it("becomes a full replica by joining, and replaces a region's last full replica", () => {
-    const machine = world().serve(0, "n1", "n2");
+    const machine = threeRegions().serve(0, "n1", "n2");
     machine.must(change({ home: "eu" }));
     const n3 = machine.member("n3");
-    follow(machine, n3);
+    addReadReplicas(machine, n3);
     const set = { by: machine.member("n1"), inSync: [machine.member("n1"), n3] };
     const shard0Expectation = () => machine.expectation(0);
     expect(
@@ -113,10 +113,10 @@ describe("a read replica", () => {
   });
 
   it("is promoted only when no in-sync replica is eligible", () => {
-    const machine = world().serve(0, "n1", "n2");
+    const machine = threeRegions().serve(0, "n1", "n2");
     machine.must(change({ home: "eu" }));
     const to = machine.member("n3");
-    follow(machine, to);
+    addReadReplicas(machine, to);
     const promote = () => {
       const items = [{ expect: machine.expectation(0), to, keptThrough: 9 }];
       return { kind: "promote-followers", items, reason: "lost" } as const;
@@ -142,15 +142,15 @@ describe("voter locations", () => {
   const ids = (...names: string[]) => names as NodeId[];
 
   it("show the region whose loss would stop the control plane", () => {
-    const { state } = world();
-    expect(decisiveRegion(state, ids("n1", "n2", "n3"))).toBe("eu");
-    expect(decisiveRegion(state, ids("n1", "n3", "n5"))).toBeUndefined();
-    expect(decisiveRegion(state, ids("n1", "n2", "n3", "n4", "n5"))).toBeUndefined();
+    const { state } = threeRegions();
+    expect(quorumCriticalRegion(state, ids("n1", "n2", "n3"))).toBe("eu");
+    expect(quorumCriticalRegion(state, ids("n1", "n3", "n5"))).toBeUndefined();
+    expect(quorumCriticalRegion(state, ids("n1", "n2", "n3", "n4", "n5"))).toBeUndefined();
   });
 
   it("keep their spread when one is replaced", () => {
-    const { state } = world();
-    expect(bySpread(state, ids("n1", "n3"), ids("n2", "n4", "n5"))[0]).toBe("n5");
+    const { state } = threeRegions();
+    expect(sortBySpread(state, ids("n1", "n3"), ids("n2", "n4", "n5"))[0]).toBe("n5");
   });
 });
 

@@ -5,7 +5,7 @@ import { decodeControlState, encodeControlState } from "../../../src/control/cod
 import type { ChangeSettings } from "../../../src/control/commands/command.js";
 import { LeaseChange } from "../../../src/control/lease/length.js";
 import { stateHash } from "../../../src/control/state/state-hash.js";
-import { fullLease } from "../../../src/model/settings.js";
+import { maxLeaseDuration } from "../../../src/model/settings.js";
 import { type Machine, threeNodes } from "../machine.js";
 
 const change = (wanted: Partial<ChangeSettings["change"]>): ChangeSettings => ({
@@ -39,7 +39,7 @@ describe("a shorter lease", () => {
     expect(lengths(machine)).toEqual([400, 1000]);
     const leader = new LeaseChange();
     const { settings } = machine.state;
-    const end = fullLease(settings);
+    const end = maxLeaseDuration(settings);
     expect(leader.dueAt(settings, instant(100))).toBe(100 + end);
     expect(leader.dueAt(settings, instant(150))).toBe(100 + end);
     step(machine);

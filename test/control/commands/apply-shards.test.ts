@@ -70,7 +70,7 @@ describe("ChangeInSync", () => {
       inSync: members.map((name) => machine.member(name)),
     }) as const;
 
-  const joined = () => {
+  const withJoiners = () => {
     const machine = threeNodes().serve(0, "n1");
     const join = [machine.member("n2"), machine.member("n3")];
     machine.must({
@@ -81,7 +81,7 @@ describe("ChangeInSync", () => {
   };
 
   it("turns a joining member that is in the set into a backup", () => {
-    const machine = joined();
+    const machine = withJoiners();
     const epoch = machine.shard(0).epoch;
     machine.must(change(machine, "n1", ["n1", "n2"]));
     expect(machine.shard(0)).toMatchObject({
@@ -105,7 +105,7 @@ describe("ChangeInSync", () => {
   });
 
   it("bumps configVersion even for an unchanged set, voiding earlier proposals", () => {
-    const machine = joined();
+    const machine = withJoiners();
     const uncertain = change(machine, "n1", ["n1", "n2"]);
     machine.must(change(machine, "n1", ["n1"]));
     machine.conflicts(uncertain);
@@ -135,7 +135,7 @@ describe("ChangeInSync", () => {
   });
 
   it("does not add a fenced member, but lets one stay", () => {
-    const machine = joined();
+    const machine = withJoiners();
     machine.must(change(machine, "n1", ["n1", "n2"]));
     machine.must(machine.failover([], machine.member("n3")));
     machine.must(machine.failover([], machine.member("n2")));
@@ -144,7 +144,7 @@ describe("ChangeInSync", () => {
   });
 
   it("does not count a stale process", () => {
-    const machine = joined();
+    const machine = withJoiners();
     const command = change(machine, "n1", ["n1", "n2"]);
     machine.register("n2");
     machine.conflicts(command);

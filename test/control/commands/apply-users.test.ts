@@ -7,7 +7,7 @@ const hash = "a".repeat(64);
 const tokenId = (n: number) => n.toString(16).padStart(12, "0");
 const reader = { role: "reader" as const, namespaces: "orders" };
 
-function machine(): Machine {
+function machineWithUser(): Machine {
   const subject = new Machine().bootstrap();
   subject.must({ kind: "raise-version", to: 2, reason: "" });
   subject.must({ kind: "create-user", name: "ana", grants: [reader] });
@@ -21,7 +21,7 @@ const revoke = (name: string, ...tokens: string[]) =>
 
 describe("users", () => {
   it("can be granted roles and have them revoked", () => {
-    const subject = machine();
+    const subject = machineWithUser();
     const writer = { role: "writer" as const, namespaces: "*" };
     subject.must({ kind: "change-grants", name: "ana", add: [writer], remove: [reader] });
     expect(subject.state.users.get("ana")?.grants).toEqual([writer]);
@@ -30,7 +30,7 @@ describe("users", () => {
   });
 
   it("have tokens until these are revoked, one by one or all", () => {
-    const subject = machine();
+    const subject = machineWithUser();
     for (const n of [1, 2, 3]) subject.must(addToken("ana", n));
     subject.must(revoke("ana", tokenId(2)));
     const ids = () => subject.state.users.get("ana")?.tokens.map(({ id }) => id);
@@ -41,7 +41,7 @@ describe("users", () => {
   });
 
   it("are refused when malformed, unknown, duplicate or over the limit", () => {
-    const subject = machine();
+    const subject = machineWithUser();
     const codeOf = (command: Parameters<Machine["apply"]>[0]) => {
       const result = subject.apply(command);
       return result.ok ? "ok" : result.code;
@@ -58,7 +58,7 @@ describe("users", () => {
   });
 
   it("always include a full administrator", () => {
-    const subject = machine();
+    const subject = machineWithUser();
     subject.must(addToken("admin", 1));
     expect(subject.state.users.get("admin")?.grants).toEqual([{ role: "admin", namespaces: "*" }]);
     for (const command of [
@@ -71,7 +71,7 @@ describe("users", () => {
 });
 
 it("the history records who changed what, without token hashes", () => {
-  const subject = machine();
+  const subject = machineWithUser();
   subject.apply(addToken("ana", 7), { by: "root-of-all" });
   expect(subject.state.history.at(-1)).toMatchObject({
     kind: "user-token",

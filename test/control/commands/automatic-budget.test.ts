@@ -14,7 +14,7 @@ const budgetFor = (memory: number) => Math.floor((memory * 0.9) / (2 * 1.12) / m
 const raise = (to: number) => ({ kind: "raise-version", to, reason: "test" }) as const;
 
 /** A newly bootstrapped cluster whose version has just been set. */
-function fresh(): Machine {
+function newCluster(): Machine {
   const machine = threeNodes();
   for (let id = 0; id < 4; id++) machine.serve(id, "n1", "n2");
   machine.must(raise(2));
@@ -39,7 +39,7 @@ const set = (machine: Machine, config: Partial<NamespaceConfig>) => {
 
 describe("the default namespace of a new cluster", () => {
   it("tracks total memory as nodes join and leave", () => {
-    const machine = fresh();
+    const machine = newCluster();
     expect(configOf(machine).maxBytes).toBe(budgetFor(3 * gib));
     machine.register("n4");
     expect(configOf(machine).maxBytes).toBe(budgetFor(4 * gib));
@@ -48,7 +48,7 @@ describe("the default namespace of a new cluster", () => {
   });
 
   it("keeps its size while a node is temporarily down", () => {
-    const machine = fresh();
+    const machine = newCluster();
     const before = machine.state.namespaces.get("default");
     machine.must(machine.failover([], machine.member("n3")));
     machine.must({ kind: "unfence", node: machine.member("n3") });
@@ -57,7 +57,7 @@ describe("the default namespace of a new cluster", () => {
   });
 
   it("yields memory that other namespaces reserve, and reclaims it", () => {
-    const machine = fresh();
+    const machine = newCluster();
     machine.must(create("users", { maxBytes: gib }));
     expect(configOf(machine).maxBytes).toBe(budgetFor(3 * gib) - gib);
     const tooLarge = machine.apply(create("more", { maxBytes: gib }));
@@ -67,7 +67,7 @@ describe("the default namespace of a new cluster", () => {
   });
 
   it("keeps a minimum that others cannot reserve", () => {
-    const machine = fresh();
+    const machine = newCluster();
     const all = Math.floor((3 * gib) / (2 * 1.12) / mib) * mib;
     machine.must(create("users", { maxBytes: all - 16 * mib }));
     expect(configOf(machine).maxBytes).toBe(16 * mib);
@@ -76,14 +76,14 @@ describe("the default namespace of a new cluster", () => {
   });
 
   it("shares memory with other automatic namespaces", () => {
-    const machine = fresh();
+    const machine = newCluster();
     machine.must(create("pages", { maxBytesPct: 100 }));
     expect(configOf(machine).maxBytes).toBe(configOf(machine, "pages").maxBytes);
     expect(configOf(machine).maxBytes * 2).toBeGreaterThan(budgetFor(3 * gib) - 2 * mib);
   });
 
   it("keeps an explicitly set size", () => {
-    const machine = fresh();
+    const machine = newCluster();
     machine.must(set(machine, { maxBytes: 200 * mib, maxBytesPct: 0 }));
     machine.register("n4");
     expect(configOf(machine).maxBytes).toBe(200 * mib);
@@ -111,7 +111,7 @@ describe("the default namespace of an upgraded cluster", () => {
 
 describe("the pool of cluster version 4", () => {
   it("is fully available to each database, old or new, and reserves its minimum once", () => {
-    const machine = fresh();
+    const machine = newCluster();
     machine.must(create("db1", { redisDb: 1, maxBytesPct: 25 }));
     machine.must(create("third", { maxBytesPct: 30 }));
     machine.must(raise(4));
@@ -122,7 +122,7 @@ describe("the pool of cluster version 4", () => {
   });
 
   it("reserves nothing for a replica that has no node", () => {
-    const machine = fresh();
+    const machine = newCluster();
     machine.must(raise(4));
     for (const node of ["n2", "n3"]) {
       machine.must(machine.failover([], machine.member(node)));
@@ -132,7 +132,7 @@ describe("the pool of cluster version 4", () => {
   });
 
   it("rejects a single-slot namespace that fits the cluster but no node", () => {
-    const machine = fresh();
+    const machine = newCluster();
     machine.must(raise(4));
     const refusal = { code: "BUDGET_EXCEEDED", message: expect.stringMatching(/fit on one node/) };
     expect(machine.apply(create("jobs", { oneSlot: true, maxBytes: gib }))).toMatchObject(refusal);

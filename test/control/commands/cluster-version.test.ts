@@ -11,7 +11,7 @@ import { applyCommand, initialControlState } from "../../../src/control/commands
 import type { Command } from "../../../src/control/commands/command.js";
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import { stateHash } from "../../../src/control/state/state-hash.js";
-import { needsVersion, supportedVersions } from "../../../src/model/cluster-version.js";
+import { supportedVersions, versionRequiredError } from "../../../src/model/cluster-version.js";
 import { clusterId } from "../../../src/model/ids.js";
 import { defaultSettings } from "../../../src/model/settings.js";
 import { NewerFormatError } from "../../../src/model/versioned-format.js";
@@ -64,7 +64,7 @@ it("is named in the error for data from a later release", () => {
 });
 
 it("is named in the error for a request that needs a newer version", () => {
-  const error = needsVersion("the setting home", { needed: 2, present: 1 });
+  const error = versionRequiredError("the setting home", { needed: 2, present: 1 });
   expect(error).toMatchObject({ code: "INVALID_ARGUMENT", retryable: false });
   expect(error.message).toContain("the setting home needs cluster version 2");
 });

@@ -10,7 +10,7 @@ import {
 } from "../../../src/control/codec.js";
 import { applyCommand } from "../../../src/control/commands/apply.js";
 import type { Command } from "../../../src/control/commands/command.js";
-import { brokenInvariant, brokenState } from "../../../src/control/state/invariants.js";
+import { findStateViolation, findViolation } from "../../../src/control/state/invariants.js";
 import { stateHash } from "../../../src/control/state/state-hash.js";
 import { type Machine, threeNodes } from "../machine.js";
 import { resolve, type Step, stepArbitrary } from "./random-commands.js";
@@ -37,8 +37,8 @@ it("keeps every invariant at every step of any sequence", () => {
     fc.property(steps, (sequence) => {
       const machine = servingCluster();
       for (const step of sequence) {
-        machine.apply(resolve(machine.state, step), logged(step));
-        expect(brokenState(machine.state)).toBeUndefined();
+        machine.apply(resolve(machine.state, step), logFields(step));
+        expect(findStateViolation(machine.state)).toBeUndefined();
       }
     }),
     parameters,
@@ -49,22 +49,22 @@ it("computes the same state, bytes and hash from a log and from a snapshot and a
   fc.assert(
     fc.property(steps, fc.nat(120), (sequence, cut) => {
       const machine = servingCluster();
-      let twin = machine.state;
+      let replica = machine.state;
       for (const [at, step] of sequence.entries()) {
         const command = resolve(machine.state, step);
         const { clusterVersion } = machine.state;
-        const first = machine.apply(command, logged(step));
+        const first = machine.apply(command, logFields(step));
         const { requestId } = step;
         const { index } = machine;
         const proposed = { requestId, basisIndex: index - 1, at: 1000 * index, command };
         const entry = encodeLoggedCommand(proposed, clusterVersion);
-        const { state, result } = applyCommand(twin, machine.index, decodeLoggedCommand(entry));
+        const { state, result } = applyCommand(replica, machine.index, decodeLoggedCommand(entry));
         expect(result).toEqual(first);
-        twin = at === cut ? decodeControlState(encodeControlState(state)) : state;
-        expect(stateHash(twin)).toBe(stateHash(machine.state));
+        replica = at === cut ? decodeControlState(encodeControlState(state)) : state;
+        expect(stateHash(replica)).toBe(stateHash(machine.state));
       }
-      expect(twin).toEqual(machine.state);
-      expect(encodeControlState(twin)).toEqual(encodeControlState(machine.state));
+      expect(replica).toEqual(machine.state);
+      expect(encodeControlState(replica)).toEqual(encodeControlState(machine.state));
     }),
     parameters,
   );
@@ -76,7 +76,7 @@ it("changes only the index and the request table when it refuses a command", () 
       const machine = servingCluster();
       for (const step of sequence) {
         const before = machine.state;
-        const result = machine.apply(resolve(before, step), logged(step));
+        const result = machine.apply(resolve(before, step), logFields(step));
         if (result.ok) continue;
         const { appliedIndex, requests } = machine.state;
         expect(machine.state).toEqual({ ...before, appliedIndex, requests });
@@ -92,7 +92,7 @@ it("gives no (shard, epoch) two primaries in any history (I6)", () => {
       const machine = servingCluster();
       const primaries = new Map<string, string>();
       for (const step of sequence) {
-        machine.apply(resolve(machine.state, step), logged(step));
+        machine.apply(resolve(machine.state, step), logFields(step));
         for (const { id, epoch, primary } of machine.state.shards) {
           if (primary === undefined) continue;
           const text = `${primary.node}@${primary.incarnation}`;
@@ -111,7 +111,7 @@ it("bumps mapVersion exactly when shards or nodes change", () => {
       const machine = servingCluster();
       for (const step of sequence) {
         const before = machine.state;
-        machine.apply(resolve(before, step), logged(step));
+        machine.apply(resolve(before, step), logFields(step));
         const { nodes, shards, mapVersion } = machine.state;
         const changed = nodes !== before.nodes || shards !== before.shards;
         expect(mapVersion).toBe(changed ? machine.index : before.mapVersion);
@@ -122,7 +122,7 @@ it("bumps mapVersion exactly when shards or nodes change", () => {
 });
 
 it("covers every outcome, so that the properties are not vacuous", () => {
-  const reached = new Map<Command["kind"], number>();
+  const successes = new Map<Command["kind"], number>();
   const sample = fc.sample(steps, { seed: parameters.seed, numRuns: 200 });
   for (const sequence of sample) {
     const machine = servingCluster();
@@ -130,16 +130,16 @@ it("covers every outcome, so that the properties are not vacuous", () => {
       const before = machine.state;
       const { ok } = machine.apply(
         resolve(before, step),
-        logged({ ...step, requestId: undefined }),
+        logFields({ ...step, requestId: undefined }),
       );
-      expect(brokenInvariant(before, machine.state)).toBeUndefined();
-      if (ok) reached.set(step.kind, (reached.get(step.kind) ?? 0) + 1);
+      expect(findViolation(before, machine.state)).toBeUndefined();
+      if (ok) successes.set(step.kind, (successes.get(step.kind) ?? 0) + 1);
     }
   }
   for (const step of sample.flat())
-    expect(reached.get(step.kind) ?? 0, step.kind).toBeGreaterThan(5);
+    expect(successes.get(step.kind) ?? 0, step.kind).toBeGreaterThan(5);
 });
 
-function logged(step: Step): { requestId?: string } {
+function logFields(step: Step): { requestId?: string } {
   return step.requestId === undefined ? {} : { requestId: step.requestId };
 }

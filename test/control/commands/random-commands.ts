@@ -4,7 +4,7 @@ import fc from "fast-check";
 import type { Command } from "../../../src/control/commands/command.js";
 import { firstVersionOf } from "../../../src/control/commands/command.js";
 import type { ControlState } from "../../../src/control/state/control-state.js";
-import { handOverOf, mergeOf, splitsByShard } from "../../../src/control/state/operation.js";
+import { activeMerge, handOverOf, splitsByShard } from "../../../src/control/state/operation.js";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { Incarnation, NodeId } from "../../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
@@ -20,7 +20,7 @@ import { roles } from "../../../src/model/user.js";
 import { registerOf } from "../machine.js";
 
 /** These need closed shards, lost locks or other clusters, which only the simulator has. */
-type Simulated =
+type SimulatorOnlyKind =
   | "raise-lock-ttl"
   | "end-lock-wait"
   | "report-stale"
@@ -34,7 +34,7 @@ type Simulated =
 /** One step of a sequence, before it is resolved. */
 export type Step = {
   /** Policies have their own generator, in apply-policy.test.ts. */
-  readonly kind: Exclude<Command["kind"], "apply-policy" | Simulated>;
+  readonly kind: Exclude<Command["kind"], "apply-policy" | SimulatorOnlyKind>;
   /** Random choices, each taken modulo the number of options. */
   readonly choices: readonly number[];
   /** Makes the expectation of every item stale. */
@@ -189,7 +189,7 @@ class Resolver {
       case "begin-split":
         return this.#beginSplit();
       case "split": {
-        const [shard] = this.#handedOver(this.#shards());
+        const [shard] = this.#inHandover(this.#shards());
         if (shard === undefined) throw new Error("no shard");
         return { kind: "split", expect: this.#expect(shard), lastSequence: 1 };
       }
@@ -364,29 +364,29 @@ class Resolver {
           const isSplit =
             primary !== undefined &&
             (splitsByShard(this.#state.operations).has(shard.id) ||
-              mergeOf(this.#state.inProgress));
+              activeMerge(this.#state.inProgress));
           return { expect: this.#expect(shard), to: isSplit ? primary : this.#oneOf(others) };
         });
         return { kind, items, reason };
       }
       case "transfer": {
-        const items = this.#handedOver(shards).map((shard) => {
+        const items = this.#inHandover(shards).map((shard) => {
           const to = handOverOf(this.#state.operations, shard)?.to;
           return { expect: this.#expect(shard), to: to ?? this.#member(), lastSequence: 1 };
         });
         return { kind, items };
       }
       case "abort-hand-over": {
-        const items = this.#handedOver(shards).map((shard) => ({ expect: this.#expect(shard) }));
+        const items = this.#inHandover(shards).map((shard) => ({ expect: this.#expect(shard) }));
         return { kind, items, reason };
       }
     }
   }
 
   /** A shard with a handover in progress, where there is one. */
-  #handedOver(otherwise: Shard[]): Shard[] {
+  #inHandover(fallback: Shard[]): Shard[] {
     const pending = this.#state.shards.filter((shard) => shard.pendingOp !== undefined);
-    return pending.length === 0 ? otherwise : [this.#pick(pending)];
+    return pending.length === 0 ? fallback : [this.#pick(pending)];
   }
 
   #reportLoss(): Command {

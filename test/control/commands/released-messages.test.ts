@@ -1,6 +1,6 @@
 // Results of admin requests are hashed, so a cluster with released nodes must keep their wording.
 import { expect, it } from "vitest";
-import { messageAt } from "../../../src/compat/released-messages.js";
+import { messageForVersion } from "../../../src/compat/released-messages.js";
 import { threeNodes } from "../machine.js";
 
 it.each(["pages", 'a" does not exist', "$& (x)\n{}"])(
@@ -33,5 +33,5 @@ it.each([
   ["a rebalance is already in progress (operation 7)", "operation 7 rebalances already"],
   ["shard 3 has no primary", "shard 3 has no primary"],
 ])("stores %j as %j at cluster version 3", (current, released) => {
-  expect(messageAt(3, current)).toBe(released);
+  expect(messageForVersion(3, current)).toBe(released);
 });

@@ -34,7 +34,7 @@ describe("the replicas of a gracefully stopped node", () => {
   it("stay assigned until it returns with them", () => {
     const world = servingCluster();
     const before = replicasOn(world, "n2");
-    const checkpoint = world.leave("n2");
+    const checkpoint = world.shutDown("n2");
     expect(checkpoint.copies.map(({ shard }) => shard)).toEqual(before);
     world.run(20_000);
     expect(rebuiltShards(world)).toEqual([]);
@@ -48,7 +48,7 @@ describe("the replicas of a gracefully stopped node", () => {
   it("are rebuilt elsewhere immediately if it returns without them", () => {
     const world = servingCluster();
     const before = replicasOn(world, "n2");
-    world.leave("n2");
+    world.shutDown("n2");
     world.run(5000);
     world.start("n2");
     world.run(1000);
@@ -58,7 +58,7 @@ describe("the replicas of a gracefully stopped node", () => {
   it("are rebuilt elsewhere after the timeout, and may rejoin until that completes", () => {
     const world = servingCluster();
     const before = replicasOn(world, "n2");
-    const checkpoint = world.leave("n2");
+    const checkpoint = world.shutDown("n2");
     world.catchesUp = false;
     world.run(121_000);
     expect(rebuiltShards(world).sort((a, b) => a - b)).toEqual(before);
@@ -73,10 +73,10 @@ describe("the replicas of a gracefully stopped node", () => {
   it("keep their timeout across a leader change", () => {
     const world = servingCluster();
     const from = world.now;
-    world.leave("n2");
+    world.shutDown("n2");
     for (const at of [50_000, 100_000]) {
       world.run(from + at - world.now);
-      world.lead({ hasFollowed: true });
+      world.electLeader({ hasFollowed: true });
     }
     expect(rebuiltShards(world)).toEqual([]);
     world.run(from + 125_000 - world.now);
@@ -86,7 +86,7 @@ describe("the replicas of a gracefully stopped node", () => {
   it("are not awaited once it is removed or drained", () => {
     for (const end of ["remove", "drain"]) {
       const world = servingCluster();
-      world.leave("n2");
+      world.shutDown("n2");
       world.run(5000);
       const node = world.member("n2");
       const reason = "test";
@@ -103,11 +103,11 @@ describe("the replicas of a gracefully stopped node", () => {
 
   it("are rebuilt as soon as a second outage leaves only one replica", () => {
     const world = servingCluster();
-    world.leave("n2");
+    world.shutDown("n2");
     world.run(5000);
     const alone = world.state.shards.filter(({ inSync }) => inSync.length === 1);
     expect(alone).not.toEqual([]);
-    world.leave("n3");
+    world.shutDown("n3");
     world.run(1000);
     for (const { id } of alone) expect(world.shard(id).inSync.length).toBe(2);
   });
@@ -119,7 +119,7 @@ describe("the replicas of a gracefully stopped node", () => {
     const stricter = { ...config, minInSync: 2 };
     const set = { kind: "set-namespace", name: "default", config: stricter } as const;
     expect(world.commit({ ...set, expectVersion: undefined }).ok).toBe(true);
-    world.leave("n2");
+    world.shutDown("n2");
     world.run(2000);
     expect(isFullyReplicated(world)).toBe(true);
   });

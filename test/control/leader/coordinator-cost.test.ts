@@ -47,7 +47,7 @@ it.each([4096, 16_384])(
     const shards = withReadCounter(withEmptyNode(count).shards, "backups", () => visits++);
     let state: ControlState = { ...withEmptyNode(count), shards };
     const coordinator = new Coordinator({ expectedNodes: 4 });
-    coordinator.applied(state, instant(0));
+    coordinator.onApplied(state, instant(0));
     coordinator.becomeLeader(1 as Term, instant(0));
     const ticks = 20;
     visits = 0;
@@ -57,7 +57,7 @@ it.each([4096, 16_384])(
       coordinator.ready();
       for (let entry = 0; entry < 10; entry++) {
         state = { ...state, appliedIndex: state.appliedIndex + 1 };
-        coordinator.applied(state, now);
+        coordinator.onApplied(state, now);
         coordinator.ready();
       }
     }
@@ -72,7 +72,7 @@ it("visits no shard while nothing changes and no deadline passes", () => {
   const state = withEmptyNode(64);
   const shards = withReadCounter(state.shards, "primary", () => visits++);
   const coordinator = new Coordinator({ expectedNodes: 4 });
-  coordinator.applied({ ...state, shards }, instant(0));
+  coordinator.onApplied({ ...state, shards }, instant(0));
   coordinator.becomeLeader(1 as Term, instant(0));
   const visitsBetween = (from: number, to: number): number => {
     visits = 0;

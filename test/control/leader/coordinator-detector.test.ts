@@ -1,7 +1,7 @@
 // The failure detector counts missed heartbeats only while the leader itself is healthy.
 import { describe, expect, it } from "vitest";
 import type { Instant } from "../../../src/base/time.js";
-import { Detector } from "../../../src/control/leader/detector.js";
+import { FailureDetector } from "../../../src/control/leader/detector.js";
 import { incarnation, nodeId } from "../../../src/model/ids.js";
 
 const member = { node: nodeId("n1"), incarnation: incarnation(3) };
@@ -9,19 +9,19 @@ const other = { node: nodeId("n1"), incarnation: incarnation(4) };
 
 class Harness {
   now = 0;
-  readonly detector = new Detector({ tickGapMaxMs: 250, roundMaxMs: 500 }, 0 as Instant);
+  readonly detector = new FailureDetector({ tickGapMaxMs: 250, roundMaxMs: 500 }, 0 as Instant);
 
   /** Advances time with punctual ticks and, by default, successful heartbeat rounds. */
   run(milliseconds: number, rounds = true): void {
     for (const end = this.now + milliseconds; this.now < end; ) {
       this.now += 25;
       this.detector.tick(this.now as Instant);
-      if (rounds) this.detector.roundEnded({ tookMs: 5, ok: true });
+      if (rounds) this.detector.onRoundEnd({ tookMs: 5, ok: true });
     }
   }
 
   get silence(): number {
-    return this.detector.sinceContact(member);
+    return this.detector.msSinceContact(member);
   }
 }
 
@@ -52,7 +52,7 @@ describe("the failure detector", () => {
     bench.run(600);
     bench.run(3000, false);
     expect(bench.silence).toBe(600);
-    bench.detector.roundEnded({ tookMs: 5, ok: false });
+    bench.detector.onRoundEnd({ tookMs: 5, ok: false });
     bench.run(100);
     expect(bench.silence).toBe(700);
   });
@@ -61,7 +61,7 @@ describe("the failure detector", () => {
     const bench = new Harness();
     bench.detector.recordContact(member);
     bench.run(3000, false);
-    bench.detector.roundEnded({ tookMs: 2900, ok: true });
+    bench.detector.onRoundEnd({ tookMs: 2900, ok: true });
     expect(bench.silence).toBe(0);
     bench.run(100);
     expect(bench.silence).toBe(100);
@@ -71,7 +71,7 @@ describe("the failure detector", () => {
     const bench = new Harness();
     bench.run(400, false);
     bench.detector.recordContact(member);
-    bench.detector.roundEnded({ tookMs: 5, ok: false });
+    bench.detector.onRoundEnd({ tookMs: 5, ok: false });
     bench.run(400);
     expect(bench.silence).toBe(0);
     bench.run(1000);
@@ -83,7 +83,7 @@ describe("the failure detector", () => {
     bench.detector.recordContact(member);
     bench.run(500);
     expect(bench.detector.isTracking(other)).toBe(false);
-    expect(bench.detector.sinceContact(other)).toBe(0);
+    expect(bench.detector.msSinceContact(other)).toBe(0);
     bench.detector.recordContact(other);
     expect(bench.silence).toBe(500);
     bench.detector.forget(member);

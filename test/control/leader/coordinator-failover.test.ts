@@ -2,7 +2,7 @@
 // wait.
 import { describe, expect, it } from "vitest";
 import type { Sequence } from "../../../src/model/ids.js";
-import { fullLease } from "../../../src/model/settings.js";
+import { maxLeaseDuration } from "../../../src/model/settings.js";
 import { World, type WorldOptions } from "./coordinator-world.js";
 
 /** A cluster whose leader has been elected for longer than one lease duration. */
@@ -111,7 +111,7 @@ describe("the lease freeze", () => {
     world.holdReads = true;
     world.holdProposals = true;
     world.node("n1").holder.relinquish();
-    world.beat();
+    world.sendHeartbeats();
     expect(world.heldProposals).toMatchObject([{ command: { fence: { node: "n1" } } }]);
     // A round does not start immediately after the previous one.
     world.run(75);
@@ -206,7 +206,7 @@ describe("the wait of a new primary", () => {
     world.run(1500, () => world.commands("failover").length > 1);
     const failedAt = world.now;
     world.run(400, () => world.servers(shard ?? -1).length > 0);
-    const leaseEnd = (lastConfirmed?.at ?? 0) + fullLease(world.state.settings);
+    const leaseEnd = (lastConfirmed?.at ?? 0) + maxLeaseDuration(world.state.settings);
     expect(world.now).toBeGreaterThanOrEqual(leaseEnd);
     expect(world.now - failedAt).toBeLessThan(200);
   });
@@ -247,7 +247,7 @@ describe("the wait of a new primary", () => {
     const third = world.node(world.shard(0).primary?.node ?? "");
     expect([first.id, second.id]).not.toContain(third.id);
     world.run(6000, () => world.servers(0).length > 0);
-    const leaseEnd = (lastConfirmed?.at ?? 0) + fullLease(world.state.settings);
+    const leaseEnd = (lastConfirmed?.at ?? 0) + maxLeaseDuration(world.state.settings);
     expect(world.servers(0)).toEqual([third.id]);
     expect(world.now).toBeGreaterThanOrEqual(leaseEnd);
   });
@@ -258,29 +258,29 @@ describe("a new leader", () => {
     const world = stableCluster();
     world.node("n1").alive = false;
     world.run(700);
-    world.lead();
+    world.electLeader();
     const electedAt = world.now;
     world.run(2000, () => world.commands("failover").length > 1);
-    expect(world.now - electedAt).toBeGreaterThanOrEqual(fullLease(world.state.settings));
-    expect(world.now - electedAt).toBeLessThan(fullLease(world.state.settings) + 300);
+    expect(world.now - electedAt).toBeGreaterThanOrEqual(maxLeaseDuration(world.state.settings));
+    expect(world.now - electedAt).toBeLessThan(maxLeaseDuration(world.state.settings) + 300);
   });
 
   it("lets no promoted replica serve until a full lease after the election ⚑", () => {
     const world = stableCluster();
     const [shard] = primariesOn(world, "n1");
     // The node relinquishes to the new leader, which does not know the old leader's grants.
-    world.lead();
+    world.electLeader();
     const electedAt = world.now;
     world.node("n1").holder.relinquish();
     world.node("n1").canReceive = false;
     world.run(2500, () => world.servers(shard ?? -1).some((node) => node !== "n1"));
-    expect(world.now - electedAt).toBeGreaterThanOrEqual(fullLease(world.state.settings));
+    expect(world.now - electedAt).toBeGreaterThanOrEqual(maxLeaseDuration(world.state.settings));
   });
 
   it("ignores heartbeats missed before its election", () => {
     const world = stableCluster();
     world.run(5000);
-    world.lead();
+    world.electLeader();
     world.run(3000);
     expect(world.commands("failover")).toHaveLength(1);
     expect(world.allServe()).toBe(true);
@@ -358,7 +358,7 @@ describe("surrendering a lease", () => {
     node.holder.relinquish();
     world.run(1000);
     expect(state()).toBe("DRAINING");
-    world.lead();
+    world.electLeader();
     world.run(55_000);
     expect(state()).toBe("DRAINING");
     world.run(8000);

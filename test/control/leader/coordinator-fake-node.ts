@@ -88,15 +88,15 @@ export class FakeNode {
     };
   }
 
-  registered(state: ControlState, value: number, now: Instant): void {
+  onRegistered(state: ControlState, value: number, now: Instant): void {
     this.member = { node: this.id, incarnation: incarnation(value) };
     const { settings } = state;
     this.holder = new LeaseHolder({ self: this.member, settings });
     this.waits.changeSettings(settings);
-    this.applied(state, now);
+    this.onApplied(state, now);
   }
 
-  applied(state: ControlState, now: Instant): void {
+  onApplied(state: ControlState, now: Instant): void {
     if (!this.alive) return;
     this.origins.reconfigure(state, now);
     for (const shard of state.shards) {
@@ -106,7 +106,7 @@ export class FakeNode {
         this.waits.begin(shard, now);
         this.holder.expedite();
       } else if (this.#primaryEpochs.delete(shard.id)) {
-        this.waits.lost(shard.id);
+        this.waits.remove(shard.id);
       }
     }
     this.#released = this.#released.filter((one) => state.shards[one.shard]?.epoch === one.epoch);
@@ -117,7 +117,7 @@ export class FakeNode {
     state: ControlState,
     hashOf: (state: ControlState) => number,
   ): Heartbeat | undefined {
-    if (!this.alive || !this.canSend || !this.holder.heartbeatDue(now)) return undefined;
+    if (!this.alive || !this.canSend || !this.holder.isHeartbeatDue(now)) return undefined;
     return this.holder.nextHeartbeat({
       now,
       wall: now + this.wallShift,
@@ -147,7 +147,7 @@ export class FakeNode {
       case "confirmation":
         if (this.holder.confirm(message, now, now + this.wallShift) !== "foreign") {
           const { heartbeatSeq, origins = [] } = message;
-          this.origins.granted(heartbeatSeq, origins, { settings: state.settings, now });
+          this.origins.applyGrants(heartbeatSeq, origins, { settings: state.settings, now });
         }
         for (const wait of message.serveAfter) this.waits.shorten(wait, now);
         return undefined;
@@ -187,7 +187,7 @@ export class FakeNode {
     return (
       this.alive &&
       sameMember(shard.primary, this.member) &&
-      this.holder.holds({ now, wall: now + this.wallShift, mapVersion: state.mapVersion }) &&
+      this.holder.isHeld({ now, wall: now + this.wallShift, mapVersion: state.mapVersion }) &&
       this.waits.isOver(at, now) &&
       !this.#released.some((one) => one.shard === shard.id && one.epoch === shard.epoch)
     );

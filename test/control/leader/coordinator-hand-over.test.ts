@@ -1,6 +1,6 @@
 // Draining and planned handovers as the leader drives them.
 import { describe, expect, it } from "vitest";
-import { groupOf } from "../../../src/control/leader/placement/departures.js";
+import { departureBatchSize } from "../../../src/control/leader/placement/departures.js";
 import { expectationOf } from "../../../src/model/shard-map.js";
 import { World } from "./coordinator-world.js";
 
@@ -55,7 +55,7 @@ describe("a node that is shutting down", () => {
       return false;
     });
     expect(primariesOn(world, "n1")).toEqual([]);
-    expect(max).toBe(groupOf(primaryCount));
+    expect(max).toBe(departureBatchSize(primaryCount));
     expect(max).toBeLessThan(primaryCount / 3);
     world.run(1000);
     expect(world.messages("drop-request")).not.toEqual([]);
@@ -109,7 +109,7 @@ describe("a handover", () => {
     expect(world.heldProposals).toMatchObject([{ command: { kind: "transfer" } }]);
     from.canSend = false;
     world.holdProposals = false;
-    world.lead();
+    world.electLeader();
     const electedAt = world.now + 1;
     world.run(600);
     expect(world.commands("transfer", electedAt)).toEqual([]);
@@ -164,7 +164,7 @@ describe("a handover", () => {
     const { to, from } = begin(world);
     from.releases = false;
     world.run(100);
-    world.lead();
+    world.electLeader();
     world.node(to.node).canSend = false;
     world.run(300);
     expect(world.commands("abort-hand-over")).toEqual([]);

@@ -22,9 +22,9 @@ function replicasOn(world: World, node: string): number {
 function movesTo(
   world: World,
   to: string,
-  { what, count, but = [] }: { what: "backup" | "primary"; count: number; but?: MoveItem[] },
+  { what, count, except = [] }: { what: "backup" | "primary"; count: number; except?: MoveItem[] },
 ): MoveItem[] {
-  const taken = new Set(but.map(({ shard }) => shard));
+  const taken = new Set(except.map(({ shard }) => shard));
   const items = world.state.shards
     .filter((shard) => !taken.has(shard.id) && replicasOf(shard).every(({ node }) => node !== to))
     .flatMap(({ id, primary, backups: [backup] }) => {
@@ -47,9 +47,9 @@ function areDone(world: World, items: readonly MoveItem[]): boolean {
 }
 
 /** Every joining replica catches up immediately, except on one node. */
-function catchUpExcept(world: World, full: string): void {
+function catchUpExcept(world: World, fullNode: string): void {
   for (const shard of world.state.shards) {
-    const ready = shard.joining.filter(({ node }) => node !== full);
+    const ready = shard.joining.filter(({ node }) => node !== fullNode);
     if (ready.length === 0 || shard.primary === undefined) continue;
     const inSync = [...shard.inSync, ...ready];
     const { primary: by } = shard;
@@ -81,14 +81,14 @@ describe("move pacing", () => {
   it("starts individually requested moves immediately", () => {
     const world = World.serving({ nodes: 6, shards: 24 });
     world.proposed.length = 0;
-    const moved = (from: string, to: string): MoveItem => {
+    const moveItem = (from: string, to: string): MoveItem => {
       const shard = world.state.shards.find(
         (one) => one.primary?.node === from && replicasOf(one).every(({ node }) => node !== to),
       );
       if (shard === undefined) throw new Error(`${from} has no primary that could move to ${to}`);
       return { shard: shard.id, from: world.member(from), to: world.member(to) };
     };
-    for (const item of [moved("n1", "n2"), moved("n3", "n4"), moved("n5", "n6")]) {
+    for (const item of [moveItem("n1", "n2"), moveItem("n3", "n4"), moveItem("n5", "n6")]) {
       const [items, reason] = [[item], "test"];
       world.commit({ kind: "begin-moves", items, together: false, parent: 0, reason });
     }
@@ -122,7 +122,7 @@ describe("move pacing", () => {
   it("is delayed by a full node once, not by every move to it", () => {
     const world = World.serving({ nodes: 6, shards: 24 });
     const stuck = movesTo(world, "n6", { what: "backup", count: 5 });
-    const possible = movesTo(world, "n5", { what: "backup", count: 3, but: stuck });
+    const possible = movesTo(world, "n5", { what: "backup", count: 3, except: stuck });
     rebalance(world, [...stuck, ...possible]);
     world.catchesUp = false;
     const from = world.now;
@@ -137,7 +137,7 @@ describe("move pacing", () => {
   it("does not wait for a target in backoff", () => {
     const world = World.serving({ nodes: 7, shards: 28 });
     const first = movesTo(world, "n2", { what: "primary", count: 1 });
-    const second = movesTo(world, "n4", { what: "primary", count: 1, but: first });
+    const second = movesTo(world, "n4", { what: "primary", count: 1, except: first });
     rebalance(world, [...first, ...second]);
     world.catchesUp = false;
     world.run(50);

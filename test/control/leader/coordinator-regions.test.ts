@@ -73,8 +73,8 @@ describe("a node that joins a region of read replicas", () => {
   const readReplicasOn = (world: World, name: string) =>
     world.state.shards.filter((shard) => followersOf(shard).some(({ node }) => node === name));
   /** Each is within a tenth of its share, rounded outwards. */
-  const evenly = [5, 4, 3];
-  const joined = () => {
+  const evenCounts = [5, 4, 3];
+  const withNewNode = () => {
     const world = World.serving({ regions: [...regions, "us"], nodes: 5, shards: 12 });
     expect(readReplicasOn(world, "n3")).toHaveLength(6);
     world.start("n6");
@@ -82,7 +82,7 @@ describe("a node that joins a region of read replicas", () => {
   };
 
   it("gets its share of them, one at a time, and none of another region", () => {
-    const world = joined();
+    const world = withNewNode();
     const ap = readReplicasOn(world, "n5");
     let maxConcurrent = 0;
     world.run(20_000, () => {
@@ -91,7 +91,9 @@ describe("a node that joins a region of read replicas", () => {
       expect(Math.min(...counts)).toBe(0);
       return false;
     });
-    expect(["n3", "n4", "n6"].map((name) => readReplicasOn(world, name).length)).toEqual(evenly);
+    expect(["n3", "n4", "n6"].map((name) => readReplicasOn(world, name).length)).toEqual(
+      evenCounts,
+    );
     expect(readReplicasOn(world, "n5")).toHaveLength(ap.length);
     expect(maxConcurrent).toBe(1);
     const from = world.now;
@@ -100,14 +102,16 @@ describe("a node that joins a region of read replicas", () => {
   });
 
   it("replaces no read replica before it has caught up", () => {
-    const world = joined();
+    const world = withNewNode();
     world.node("n6").reportsPositions = false;
     world.run(20_000);
     expect(readReplicasOn(world, "n6")).toHaveLength(1);
     expect(["n3", "n4"].map((name) => readReplicasOn(world, name).length)).toEqual([6, 6]);
     world.node("n6").reportsPositions = true;
     world.run(20_000);
-    expect(["n3", "n4", "n6"].map((name) => readReplicasOn(world, name).length)).toEqual(evenly);
+    expect(["n3", "n4", "n6"].map((name) => readReplicasOn(world, name).length)).toEqual(
+      evenCounts,
+    );
   });
 });
 
@@ -166,7 +170,7 @@ describe("an unreachable home region", () => {
     const world = World.serving({ regions: ["eu", "eu", "eu", "us", "us"], shards: 6, settings });
     for (const name of ["n1", "n2"]) world.node(name).alive = false;
     world.run(2500);
-    world.lead();
+    world.electLeader();
     world.run(9000);
     expect(world.allServe()).toBe(true);
   });
@@ -295,7 +299,7 @@ describe("replicas that are reachable only indirectly", () => {
     world.node("n2").alive = false;
     world.start("n2");
     world.node("n2").canSend = true;
-    world.lead();
+    world.electLeader();
     world.run(15_000);
     expect(coldStarts(world, from)).toEqual([]);
     world.run(25_000);

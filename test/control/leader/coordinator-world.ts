@@ -75,7 +75,7 @@ export class World {
   isDropped: (to: NodeId, message: LeaseMessage) => boolean = () => false;
   /** Whether a node's response arrives a step later. */
   isLate: () => boolean = () => false;
-  #late: (() => void)[] = [];
+  #delayed: (() => void)[] = [];
   /** Whether one node reaches another, for indirect probes. By default, if both can send. */
   reaches: (node: FakeNode, other: FakeNode) => boolean = (node, other) =>
     node === other || (node.canSend && other.canSend);
@@ -112,7 +112,7 @@ export class World {
   /** A world whose shards all serve with all replicas in sync. */
   static serving(options: WorldOptions = {}): World {
     const world = new World(options);
-    world.lead();
+    world.electLeader();
     world.run(3000);
     return world;
   }
@@ -130,12 +130,12 @@ export class World {
     this.nodes.set(id, node);
     const result = this.commit({ ...node.registration(), sealed }, this.state.appliedIndex);
     if (!result.ok) throw new Error(result.message);
-    node.registered(this.state, result.value, this.now);
+    node.onRegistered(this.state, result.value, this.now);
     return node;
   }
 
   /** Stops a node gracefully, and returns its checkpointed replicas. */
-  leave(name: string): SealedReplicas {
+  shutDown(name: string): SealedReplicas {
     const node = this.node(name);
     node.leaving = true;
     node.holder.expedite();
@@ -170,11 +170,11 @@ export class World {
   }
 
   /** Elects a leader. It is a newly started process unless `hasFollowed` is set. */
-  lead({ hasFollowed = false } = {}): void {
+  electLeader({ hasFollowed = false } = {}): void {
     this.#term++;
     this.#hasLeader = true;
     if (!hasFollowed) this.coordinator = new Coordinator(this.#leader);
-    this.coordinator.applied(this.state, this.now);
+    this.coordinator.onApplied(this.state, this.now);
     this.coordinator.becomeLeader(this.#term as Term, this.now);
     this.heldProposals = [];
     this.heldReads = [];
@@ -190,8 +190,8 @@ export class World {
       command,
     });
     this.state = state;
-    for (const node of this.nodes.values()) node.applied(state, this.now);
-    if (this.#hasLeader) this.coordinator.applied(state, this.now);
+    for (const node of this.nodes.values()) node.onApplied(state, this.now);
+    if (this.#hasLeader) this.coordinator.onApplied(state, this.now);
     return result;
   }
 
@@ -204,16 +204,16 @@ export class World {
       const [self] = ids;
       if (this.#hasLeader) this.coordinator.tick(this.now, self && { self, ids });
       this.pump();
-      for (const deliver of this.#late.splice(0)) deliver();
+      for (const deliver of this.#delayed.splice(0)) deliver();
       this.pump();
-      this.beat();
+      this.sendHeartbeats();
       this.#maintainReplicas();
       this.pump();
     }
   }
 
   /** Every node that is due sends its heartbeat. */
-  beat(): void {
+  sendHeartbeats(): void {
     for (const node of this.nodes.values()) {
       const heartbeat = node.heartbeat(this.now, this.state, stateHash);
       if (heartbeat !== undefined) this.coordinator.receive(node.id, heartbeat, this.now);
@@ -247,10 +247,10 @@ export class World {
     return result;
   }
 
-  endHeldReads(how: LogIndex | "aborted" = this.#readIndex()): void {
+  endHeldReads(outcome: LogIndex | "aborted" = this.#readIndex()): void {
     const held = this.heldReads;
     this.heldReads = [];
-    for (const token of held) this.coordinator.readIndexDone(token, how, this.now);
+    for (const token of held) this.coordinator.readIndexDone(token, outcome, this.now);
     this.pump();
   }
 
@@ -297,7 +297,7 @@ export class World {
         : node.receive(message, this.state, this.now);
     if (response === undefined) return;
     const deliver = (): void => this.coordinator.receive(to, response, this.now);
-    if (this.isLate()) this.#late.push(deliver);
+    if (this.isLate()) this.#delayed.push(deliver);
     else deliver();
   }
 

@@ -2,16 +2,16 @@
 // changes and state divergence.
 import { describe, expect, it } from "vitest";
 import type { Command } from "../../../src/control/commands/command.js";
-import { tolerance } from "../../../src/control/leader/placement/placement.js";
+import { loadTolerance } from "../../../src/control/leader/placement/placement.js";
 import { loadsOf, planRebalance } from "../../../src/control/leader/placement/rebalance.js";
-import { fullLease } from "../../../src/model/settings.js";
+import { maxLeaseDuration } from "../../../src/model/settings.js";
 import { expectationOf } from "../../../src/model/shard-map.js";
 import { World } from "./coordinator-world.js";
 
 describe("initial placement", () => {
   it("installs all shards in one command once the expected nodes join, and adds replicas", () => {
     const world = new World({ nodes: 3, shards: 12 });
-    world.lead();
+    world.electLeader();
     world.run(500);
     expect(world.commands("failover").map(({ items }) => items.length)).toEqual([12]);
     expect(world.allServe()).toBe(true);
@@ -26,7 +26,7 @@ describe("initial placement", () => {
       const world = World.serving({ nodes, shards: 64 });
       const counts = [...loadsOf(world.state).values()].map(({ copies }) => copies);
       expect(Math.max(...counts)).toBeLessThanOrEqual(
-        Math.ceil(((1 + tolerance) * 64 * 2) / nodes),
+        Math.ceil(((1 + loadTolerance) * 64 * 2) / nodes),
       );
       expect(planRebalance(world.state), `with ${nodes} nodes: ${counts}`).toEqual([]);
       world.start("new");
@@ -38,7 +38,7 @@ describe("initial placement", () => {
 
   it("waits for an expected node only briefly after the last one joined", () => {
     const world = new World({ nodes: 1, shards: 4, expectedNodes: 3 });
-    world.lead();
+    world.electLeader();
     world.run(1000);
     world.start("n2");
     world.run(4900);
@@ -52,7 +52,7 @@ describe("initial placement", () => {
     const settings = { copies: 2 };
     const world = new World({ nodes: 2, shards: 12, expectedNodes: 3, settings, memoryMb: 64 });
     const budget = () => world.state.namespaces.get("default")?.config.maxBytes;
-    world.lead();
+    world.electLeader();
     world.run(8000);
     expect(budget()).toBe(57 * 2 ** 20);
     world.start("n3");
@@ -73,7 +73,7 @@ describe("initial placement", () => {
 
   it("preserves an explicitly set budget", () => {
     const world = new World({ nodes: 2, shards: 4, expectedNodes: 2, memoryMb: 64 });
-    world.lead();
+    world.electLeader();
     world.run(3000);
     const config = world.state.namespaces.get("default")?.config;
     if (config === undefined) throw new Error("no default namespace");
@@ -92,7 +92,7 @@ describe("initial placement", () => {
   it("assigns nothing to a registered node without heartbeats", () => {
     const world = new World({ nodes: 3, shards: 12 });
     world.node("n2").alive = false;
-    world.lead();
+    world.electLeader();
     world.run(6000);
     const owners = new Set(world.state.shards.flatMap((one) => one.inSync.map(({ node }) => node)));
     expect([...owners].sort()).toEqual(["n1", "n3"]);
@@ -105,11 +105,11 @@ describe("a restart of all processes", () => {
     const before = world.state.shards.map(({ epoch }) => epoch);
     for (const name of ["n1", "n2", "n3"]) world.node(name).alive = false;
     world.run(5000);
-    world.lead();
+    world.electLeader();
     const from = world.now;
     for (const name of ["n1", "n2", "n3"]) world.start(name);
     world.run(2500, () => world.allServe());
-    expect(world.now - from).toBeLessThan(fullLease(world.state.settings) + 300);
+    expect(world.now - from).toBeLessThan(maxLeaseDuration(world.state.settings) + 300);
     expect(world.commands("failover", from).map(({ items }) => items.length)).toEqual([12]);
     for (const [id, epoch] of before.entries()) {
       expect(world.shard(id).epoch).toBeGreaterThan(epoch);
@@ -125,7 +125,7 @@ describe("a shard whose replicas are all down", () => {
     const lost = world.state.shards.filter((one) => one.primary?.node === "n1").length;
     const from = world.now;
     world.start("n1");
-    world.run(300 + fullLease(world.state.settings), () => world.allServe());
+    world.run(300 + maxLeaseDuration(world.state.settings), () => world.allServe());
     expect(world.allServe()).toBe(true);
     expect(world.commands("failover", from).flatMap(({ items }) => items)).toHaveLength(lost);
   });
@@ -309,7 +309,7 @@ describe("proposals", () => {
   it("that were lost are retried on a later tick, not immediately", () => {
     const world = new World({ nodes: 3, shards: 4 });
     world.holdProposals = true;
-    world.lead();
+    world.electLeader();
     const isFailover = ({ command }: { command: Command }) => command.kind === "failover";
     world.run(300, () => world.heldProposals.some(isFailover));
     const held = world.heldProposals.find(isFailover);
@@ -326,7 +326,7 @@ describe("proposals", () => {
   it("that are repeatedly refused back off", () => {
     const world = new World({ nodes: 3, shards: 4 });
     world.holdProposals = true;
-    world.lead();
+    world.electLeader();
     for (let step = 0; step < 400; step++) {
       world.run(25);
       for (const { token } of world.heldProposals.splice(0)) {
@@ -343,7 +343,7 @@ describe("proposals", () => {
     world.node("n1").alive = false;
     world.run(700);
     world.coordinator.stepDown();
-    world.beat();
+    world.sendHeartbeats();
     expect(world.coordinator.ready()).toBeUndefined();
     expect(world.commands("failover")).toHaveLength(1);
   });

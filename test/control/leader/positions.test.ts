@@ -25,7 +25,7 @@ function roundsUntilResponse(farMs: number): number {
       rounds.onResponse(node, { ...response, incarnation, answers });
     receive(near);
     const respondsAt = after(now, farMs);
-    while (!rounds.isOver(new PlanTime(now), true)) {
+    while (!rounds.isRoundOver(new PlanTime(now), true)) {
       now = after(now, 10);
       if (now >= respondsAt) receive(far);
     }

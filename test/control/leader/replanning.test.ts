@@ -71,7 +71,7 @@ function injectFault(world: World, random: Random): void {
         else world.coordinator.proposalDone(proposal.token, "lost", world.now);
       }
     },
-    () => world.lead(),
+    () => world.electLeader(),
   ];
   const request = (): void => {
     const choices = Array.from({ length: 12 }, () => random.between(0, 1000));
@@ -105,12 +105,12 @@ function heal(world: World): void {
 /** A log of the leader's actions, with one line per instant. */
 function actionsOf(seed: number, plansAlways: boolean): readonly string[] {
   const random = new Random(seed);
-  const spread = seed % 2 === 0 ? { regions } : { nodes: names.length, settings: { copies: 3 } };
-  const world = new World({ ...spread, shards: 8, plansAlways });
+  const layout = seed % 2 === 0 ? { regions } : { nodes: names.length, settings: { copies: 3 } };
+  const world = new World({ ...layout, shards: 8, plansAlways });
   world.isDropped = () => random.chance(0.02);
   world.isLate = () => random.chance(0.5);
   if (seed % 3 !== 0) world.upgrade();
-  world.lead();
+  world.electLeader();
   const end = world.now + historyMs;
   while (world.now < end) {
     world.run(random.between(25, 2500));
@@ -133,8 +133,8 @@ function actionsOf(seed: number, plansAlways: boolean): readonly string[] {
 
 it.each(seeds)("behaves like a leader that replans on every tick (seed %d)", (seed) => {
   const [always, lazy] = [actionsOf(seed, true), actionsOf(seed, false)];
-  const differs = always.findIndex((action, at) => action !== lazy[at]);
-  expect(lazy[differs], `action ${differs} of ${always.length}`).toBe(always[differs]);
+  const firstDiff = always.findIndex((action, at) => action !== lazy[at]);
+  expect(lazy[firstDiff], `action ${firstDiff} of ${always.length}`).toBe(always[firstDiff]);
   expect(lazy).toHaveLength(always.length);
   expect(always.length).toBeGreaterThan(5);
 });

@@ -1,6 +1,6 @@
 // Voter placement after a home region is configured.
 import { expect, it } from "vitest";
-import { nextSwap, spreadProblem } from "../../../src/control/leader/vote-spread.js";
+import { nextSwap, voterSpreadProblem } from "../../../src/control/leader/vote-spread.js";
 import type { NodeRecord } from "../../../src/control/state/control-state.js";
 import { type NodeId, nodeId } from "../../../src/model/ids.js";
 import { defaultSettings } from "../../../src/model/settings.js";
@@ -31,9 +31,9 @@ function finalVoterRegions(regions: readonly string[], first: readonly string[])
 
 it("keeps voters that already suit the home region", () => {
   const nodes = nodesIn("eu", "eu", "us", "us", "ap");
-  expect(spreadProblem(nodes, "eu", [...nodes.keys()])).toBeUndefined();
-  expect(spreadProblem(nodes, "ap", [...nodes.keys()])).toBeUndefined();
-  expect(spreadProblem(nodes, "", [...nodes.keys()])).toBeUndefined();
+  expect(voterSpreadProblem(nodes, "eu", [...nodes.keys()])).toBeUndefined();
+  expect(voterSpreadProblem(nodes, "ap", [...nodes.keys()])).toBeUndefined();
+  expect(voterSpreadProblem(nodes, "", [...nodes.keys()])).toBeUndefined();
 });
 
 it("moves a vote to the home region, but not from a region that needs it", () => {

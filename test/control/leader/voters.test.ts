@@ -1,6 +1,6 @@
 // Automatic voter selection by cluster size and zone.
 import { expect, it } from "vitest";
-import { nextVoters, votersFor } from "../../../src/control/leader/voters.js";
+import { nextVoters, targetVoterCount } from "../../../src/control/leader/voters.js";
 import type { ControlState, NodeRecord } from "../../../src/control/state/control-state.js";
 import { initialControlState } from "../../../src/control/state/control-state.js";
 import { nodeId } from "../../../src/model/ids.js";
@@ -19,7 +19,7 @@ const ids = (...names: string[]) => names.map(nodeId);
 const others = ids("n2", "n3", "n4", "n5", "n6");
 
 it("a cluster has one, three or five voters", () => {
-  expect([1, 2, 3, 4, 5, 6, 100].map(votersFor)).toEqual([1, 1, 3, 3, 5, 5, 5]);
+  expect([1, 2, 3, 4, 5, 6, 100].map(targetVoterCount)).toEqual([1, 1, 3, 3, 5, 5, 5]);
 });
 
 it("voters are added as nodes join, keeping an odd count", () => {

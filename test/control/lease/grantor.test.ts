@@ -1,6 +1,6 @@
 // The leader's side of a lease: when it may be renewed, and when it has certainly expired.
 import { describe, expect, it } from "vitest";
-import { type Instant, longAgo } from "../../../src/base/time.js";
+import { distantPast, type Instant } from "../../../src/base/time.js";
 import { LeaseGrantor } from "../../../src/control/lease/grantor.js";
 import type { Heartbeat } from "../../../src/control/lease/message.js";
 import type { ControlState, NodeRecord } from "../../../src/control/state/control-state.js";
@@ -13,7 +13,7 @@ import {
   storeId,
   term,
 } from "../../../src/model/ids.js";
-import { fullLease, type Settings, settingsForLease } from "../../../src/model/settings.js";
+import { maxLeaseDuration, type Settings, settingsForLease } from "../../../src/model/settings.js";
 import type { NodeState } from "../../../src/model/shard-map.js";
 
 const n1 = nodeId("n1");
@@ -45,15 +45,15 @@ class Harness {
   #token = 0;
 
   constructor() {
-    this.registered("ACTIVE", 5);
+    this.register("ACTIVE", 5);
   }
 
-  registered(state: NodeState, at: number, settingsNow: Settings = settings): void {
+  register(state: NodeState, at: number, settingsNow: Settings = settings): void {
     const nodes = new Map([[n1, record(state, incarnation(at))]]);
     this.state = { ...this.state, nodes, settings: settingsNow, mapVersion: mapVersion(40) };
   }
 
-  beat(change: Partial<Heartbeat> = {}): Heartbeat {
+  heartbeat(change: Partial<Heartbeat> = {}): Heartbeat {
     const heartbeat: Heartbeat = {
       kind: "heartbeat",
       node: n1,
@@ -75,12 +75,12 @@ class Harness {
   }
 
   begin(): number {
-    this.grantor.roundBegun(++this.#token);
+    this.grantor.onRoundStart(++this.#token);
     return this.#token;
   }
 
   round(index = 50): void {
-    this.grantor.roundConfirmed(this.begin(), index);
+    this.grantor.onRoundConfirmed(this.begin(), index);
   }
 
   grants() {
@@ -94,7 +94,7 @@ const member = { node: n1, incarnation: incarnation(5) };
 describe("a confirmation", () => {
   it("carries the incarnation, heartbeat, grant and the leader's map version", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     bench.round();
     expect(bench.grants()).toEqual([
       {
@@ -113,17 +113,17 @@ describe("a confirmation", () => {
   it("needs a round that began after the heartbeat arrived ⚑", () => {
     const bench = new Harness();
     const early = bench.begin();
-    bench.beat();
-    bench.grantor.roundConfirmed(early, 50);
+    bench.heartbeat();
+    bench.grantor.onRoundConfirmed(early, 50);
     expect(bench.grants()).toEqual([]);
-    expect(bench.grantor.roundWanted).toBe(true);
+    expect(bench.grantor.needsRound).toBe(true);
     bench.round();
     expect(bench.grants()).toHaveLength(1);
   });
 
   it("waits until the leader has applied up to the read index ⚑", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     bench.round(51);
     expect(bench.grants()).toEqual([]);
     bench.state = { ...bench.state, appliedIndex: 51 };
@@ -132,8 +132,8 @@ describe("a confirmation", () => {
 
   it("is not given when the round failed", () => {
     const bench = new Harness();
-    bench.beat();
-    bench.grantor.roundAborted(bench.begin());
+    bench.heartbeat();
+    bench.grantor.onRoundAborted(bench.begin());
     bench.round();
     expect(bench.grants()).toEqual([]);
   });
@@ -145,31 +145,31 @@ describe("a confirmation", () => {
       ["ACTIVE", 6],
     ] as const) {
       const bench = new Harness();
-      bench.beat();
+      bench.heartbeat();
       bench.round(51);
       expect(bench.grants()).toEqual([]);
-      bench.registered(state, at);
+      bench.register(state, at);
       bench.state = { ...bench.state, appliedIndex: 51 };
       expect(bench.grants()).toEqual([]);
     }
     const bench = new Harness();
     bench.state = { ...bench.state, nodes: new Map() };
-    bench.beat();
+    bench.heartbeat();
     bench.round();
     expect(bench.grants()).toEqual([]);
   });
 
   it("is given to a draining node", () => {
     const bench = new Harness();
-    bench.registered("DRAINING", 5);
-    bench.beat();
+    bench.register("DRAINING", 5);
+    bench.heartbeat();
     bench.round();
     expect(bench.grants()).toHaveLength(1);
   });
 
   it("is not repeated for a duplicate or reordered heartbeat", () => {
     const bench = new Harness();
-    const heartbeat = bench.beat();
+    const heartbeat = bench.heartbeat();
     expect(bench.grantor.onHeartbeat(heartbeat)).toBe(false);
     expect(bench.grantor.onHeartbeat({ ...heartbeat, heartbeatSeq: 1 })).toBe(false);
     bench.round();
@@ -178,8 +178,8 @@ describe("a confirmation", () => {
 
   it("never grants more than the failover wait", () => {
     const bench = new Harness();
-    bench.registered("ACTIVE", 5, { ...settings, leaseMs: 2000, leaseWaitMs: 1500 });
-    bench.beat();
+    bench.register("ACTIVE", 5, { ...settings, leaseMs: 2000, leaseWaitMs: 1500 });
+    bench.heartbeat();
     bench.round();
     expect(bench.grants()[0]?.leaseMs).toBe(1500);
   });
@@ -188,16 +188,16 @@ describe("a confirmation", () => {
 describe("a freeze", () => {
   it("stops confirmations, those that await their round included ⚑", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     bench.round(51);
     bench.grantor.freeze(member);
     bench.state = { ...bench.state, appliedIndex: 51 };
     expect(bench.grants()).toEqual([]);
-    bench.beat();
+    bench.heartbeat();
     bench.round();
     expect(bench.grants()).toEqual([]);
     bench.grantor.unfreeze(member);
-    bench.beat();
+    bench.heartbeat();
     bench.round();
     expect(bench.grants()).toHaveLength(1);
   });
@@ -205,8 +205,8 @@ describe("a freeze", () => {
   it("applies to one incarnation, not the next", () => {
     const bench = new Harness();
     bench.grantor.freeze(member);
-    bench.registered("ACTIVE", 9);
-    bench.beat({ incarnation: incarnation(9) });
+    bench.register("ACTIVE", 9);
+    bench.heartbeat({ incarnation: incarnation(9) });
     bench.round();
     expect(bench.grants()).toHaveLength(1);
   });
@@ -215,113 +215,113 @@ describe("a freeze", () => {
 describe("lease expiry", () => {
   it("is a full lease after the last confirmation was sent", () => {
     const bench = new Harness();
-    expect(bench.grantor.leaseEnd(member)).toBe(longAgo);
-    bench.beat();
+    expect(bench.grantor.leaseEnd(member)).toBe(distantPast);
+    bench.heartbeat();
     bench.now = 1700;
     bench.round();
     bench.grants();
-    expect(bench.grantor.leaseEnd(member)).toBe(1700 + fullLease(settings));
+    expect(bench.grantor.leaseEnd(member)).toBe(1700 + maxLeaseDuration(settings));
   });
 
   it("is not brought forward by a later reduction of the wait", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     bench.round();
     bench.grants();
-    bench.registered("ACTIVE", 5, settingsForLease(100));
-    bench.beat();
+    bench.register("ACTIVE", 5, settingsForLease(100));
+    bench.heartbeat();
     bench.round();
     bench.grants();
-    expect(bench.grantor.leaseEnd(member)).toBe(1000 + fullLease(settings));
+    expect(bench.grantor.leaseEnd(member)).toBe(1000 + maxLeaseDuration(settings));
   });
 
   it("still applies to a superseded incarnation until it is proved dead ⚑", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     bench.round();
     bench.grants();
-    bench.registered("ACTIVE", 9);
+    bench.register("ACTIVE", 9);
     bench.grantor.prune(bench.state, (bench.now + 500) as Instant);
-    expect(bench.grantor.leaseEnd(member)).toBe(1000 + fullLease(settings));
+    expect(bench.grantor.leaseEnd(member)).toBe(1000 + maxLeaseDuration(settings));
     bench.grantor.prune(bench.state, (bench.now + 5000) as Instant);
-    expect(bench.grantor.leaseEnd(member)).toBe(longAgo);
+    expect(bench.grantor.leaseEnd(member)).toBe(distantPast);
   });
 
   it("is cleared by a surrender, along with confirmations up to that heartbeat ⚑", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     bench.round();
     expect(bench.grants()).toHaveLength(1);
-    bench.beat();
+    bench.heartbeat();
     bench.round(51);
-    bench.beat({ gaveUpThrough: 2 });
+    bench.heartbeat({ gaveUpThrough: 2 });
     bench.state = { ...bench.state, appliedIndex: 51 };
     expect(bench.grants()).toEqual([]);
-    expect(bench.grantor.gaveUp(member)).toBe(true);
-    expect(bench.grantor.leaseEnd(member)).toBe(longAgo);
+    expect(bench.grantor.hasRelinquished(member)).toBe(true);
+    expect(bench.grantor.leaseEnd(member)).toBe(distantPast);
   });
 
   it("still applies if a heartbeat after the surrendered one was confirmed ⚑", () => {
     const bench = new Harness();
-    bench.beat();
-    bench.beat({ gaveUpThrough: 1 });
+    bench.heartbeat();
+    bench.heartbeat({ gaveUpThrough: 1 });
     bench.round();
     expect(bench.grants().map(({ heartbeatSeq }) => heartbeatSeq)).toEqual([2]);
-    bench.beat({ gaveUpThrough: 1 });
-    expect(bench.grantor.gaveUp(member)).toBe(false);
-    expect(bench.grantor.leaseEnd(member)).toBe(1000 + fullLease(settings));
+    bench.heartbeat({ gaveUpThrough: 1 });
+    expect(bench.grantor.hasRelinquished(member)).toBe(false);
+    expect(bench.grantor.leaseEnd(member)).toBe(1000 + maxLeaseDuration(settings));
   });
 });
 
 describe("a process that sends heartbeats", () => {
   it("counts as reachable while it acknowledges confirmations", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     expect(bench.grantor.isInContact(member)).toBe(true);
     bench.round();
     bench.grants();
-    bench.beat({ heardSeq: 1 });
+    bench.heartbeat({ heardSeq: 1 });
     bench.round();
     bench.grants();
     // The next confirmation makes up for one that is delayed or lost.
-    bench.beat({ heardSeq: 1 });
+    bench.heartbeat({ heardSeq: 1 });
     expect(bench.grantor.isInContact(member)).toBe(false);
     bench.round();
     bench.grants();
-    bench.beat({ heardSeq: 3 });
+    bench.heartbeat({ heardSeq: 3 });
     expect(bench.grantor.isInContact(member)).toBe(true);
   });
 
   it("counts as reachable while this leader sends no confirmations", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     bench.round();
     bench.grants();
-    for (let beat = 0; beat < 10; beat++) bench.beat({ heardSeq: 1 });
+    for (let beat = 0; beat < 10; beat++) bench.heartbeat({ heardSeq: 1 });
     expect(bench.grantor.isInContact(member)).toBe(true);
   });
 
   it("counts as unreachable while nothing is delivered to it", () => {
     const bench = new Harness();
-    bench.beat({ heardSeq: 0 });
+    bench.heartbeat({ heardSeq: 0 });
     for (let beat = 0; beat < 10; beat++) {
       bench.round();
       bench.grants();
-      bench.beat({ heardSeq: 0 });
+      bench.heartbeat({ heardSeq: 0 });
       expect(bench.grantor.isInContact(member)).toBe(false);
     }
   });
 
   it("counts as reachable again once its state shows that it is fenced", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     bench.round();
     bench.grants();
-    bench.beat({ heardSeq: 0, appliedIndex: 50 });
-    bench.grantor.fenced(member, 51);
-    bench.beat({ heardSeq: 0, appliedIndex: 50 });
+    bench.heartbeat({ heardSeq: 0, appliedIndex: 50 });
+    bench.grantor.onFenced(member, 51);
+    bench.heartbeat({ heardSeq: 0, appliedIndex: 50 });
     expect(bench.grantor.isInContact(member)).toBe(false);
-    bench.beat({ heardSeq: 0, appliedIndex: 51 });
+    bench.heartbeat({ heardSeq: 0, appliedIndex: 51 });
     expect(bench.grantor.isInContact(member)).toBe(true);
   });
 });

@@ -1,6 +1,6 @@
 // The node's side of a lease: what a confirmation grants, for how long, and on which clocks.
 import { describe, expect, it } from "vitest";
-import { type Instant, longAgo } from "../../../src/base/time.js";
+import { distantPast, type Instant } from "../../../src/base/time.js";
 import { LeaseHolder } from "../../../src/control/lease/holder.js";
 import type {
   Confirmation,
@@ -27,7 +27,7 @@ class Harness {
   now = 50_000;
   wallAhead = 1_000_000;
 
-  beat(lagMs = 0): Heartbeat {
+  heartbeat(lagMs = 0): Heartbeat {
     return this.holder.nextHeartbeat({ now: this.instant, wall: this.wall, lagMs, content });
   }
 
@@ -45,9 +45,9 @@ class Harness {
     return this.holder.confirm(confirmation, this.instant, this.wall);
   }
 
-  holds(reached = 10): boolean {
-    const version: MapVersion = mapVersion(reached);
-    return this.holder.holds({ now: this.instant, wall: this.wall, mapVersion: version });
+  holds(applied = 10): boolean {
+    const version: MapVersion = mapVersion(applied);
+    return this.holder.isHeld({ now: this.instant, wall: this.wall, mapVersion: version });
   }
 
   get instant(): Instant {
@@ -63,7 +63,7 @@ describe("a lease", () => {
   it("is counted from the moment the heartbeat was sent, not from its confirmation", () => {
     const bench = new Harness();
     const sentAt = bench.now;
-    const { heartbeatSeq } = bench.beat();
+    const { heartbeatSeq } = bench.heartbeat();
     bench.now = sentAt + 600;
     expect(bench.confirm(heartbeatSeq)).toBe("renewed");
     bench.now = sentAt + 999;
@@ -74,7 +74,7 @@ describe("a lease", () => {
 
   it("lasts as long as the confirmation grants, whatever the node's settings say", () => {
     const bench = new Harness();
-    bench.confirm(bench.beat().heartbeatSeq, { leaseMs: 300 });
+    bench.confirm(bench.heartbeat().heartbeatSeq, { leaseMs: 300 });
     bench.now += 299;
     expect(bench.holds()).toBe(true);
     bench.now += 1;
@@ -83,7 +83,7 @@ describe("a lease", () => {
 
   it("ends by the wall clock when a suspended machine stopped the monotonic one ⚑", () => {
     const bench = new Harness();
-    bench.confirm(bench.beat().heartbeatSeq);
+    bench.confirm(bench.heartbeat().heartbeatSeq);
     bench.now += 100;
     bench.wallAhead += 919;
     expect(bench.holds()).toBe(true);
@@ -93,7 +93,7 @@ describe("a lease", () => {
 
   it("is not lengthened by a wall clock that jumps back", () => {
     const bench = new Harness();
-    bench.confirm(bench.beat().heartbeatSeq);
+    bench.confirm(bench.heartbeat().heartbeatSeq);
     bench.wallAhead -= 100_000;
     bench.now += 1000;
     expect(bench.holds()).toBe(false);
@@ -101,30 +101,30 @@ describe("a lease", () => {
 
   it("is valid once the node's map has reached the confirmation's version", () => {
     const bench = new Harness();
-    bench.confirm(bench.beat().heartbeatSeq, { mapVersion: mapVersion(11) });
+    bench.confirm(bench.heartbeat().heartbeatSeq, { mapVersion: mapVersion(11) });
     expect(bench.holds(10)).toBe(false);
     expect(bench.holds(11)).toBe(true);
   });
 
   it("is valid under any unexpired confirmation, not only the latest", () => {
     const bench = new Harness();
-    bench.confirm(bench.beat().heartbeatSeq, { mapVersion: mapVersion(10) });
+    bench.confirm(bench.heartbeat().heartbeatSeq, { mapVersion: mapVersion(10) });
     bench.now += 500;
-    bench.confirm(bench.beat().heartbeatSeq, { mapVersion: mapVersion(20) });
+    bench.confirm(bench.heartbeat().heartbeatSeq, { mapVersion: mapVersion(20) });
     expect(bench.holds(10)).toBe(true);
     bench.now += 500;
     expect(bench.holds(10)).toBe(false);
     expect(bench.holds(20)).toBe(true);
-    expect(bench.holder.leaseEnd(mapVersion(9))).toBe(longAgo);
+    expect(bench.holder.leaseEnd(mapVersion(9))).toBe(distantPast);
     expect(bench.holder.leaseEnd(mapVersion(10))).toBe(bench.now);
     expect(bench.holder.leaseEnd(mapVersion(20))).toBe(bench.now + 500);
   });
 
   it("is never shortened by reordered confirmations", () => {
     const bench = new Harness();
-    const first = bench.beat().heartbeatSeq;
+    const first = bench.heartbeat().heartbeatSeq;
     bench.now += 400;
-    const second = bench.beat().heartbeatSeq;
+    const second = bench.heartbeat().heartbeatSeq;
     bench.confirm(second);
     bench.confirm(first);
     bench.now += 900;
@@ -133,7 +133,7 @@ describe("a lease", () => {
 
   it("ignores late confirmations and those for another incarnation or an unsent heartbeat", () => {
     const bench = new Harness();
-    const { heartbeatSeq } = bench.beat();
+    const { heartbeatSeq } = bench.heartbeat();
     expect(bench.confirm(heartbeatSeq, { incarnation: incarnation(4) })).toBe("foreign");
     expect(bench.confirm(heartbeatSeq + 1)).toBe("unknown");
     bench.now += 1000;
@@ -145,35 +145,35 @@ describe("a lease", () => {
 describe("heartbeats", () => {
   it("are due immediately, then periodically and on changes", () => {
     const bench = new Harness();
-    expect(bench.holder.heartbeatDue(bench.instant)).toBe(true);
-    expect(bench.beat().heartbeatSeq).toBe(1);
-    expect(bench.holder.heartbeatDue(bench.instant)).toBe(false);
+    expect(bench.holder.isHeartbeatDue(bench.instant)).toBe(true);
+    expect(bench.heartbeat().heartbeatSeq).toBe(1);
+    expect(bench.holder.isHeartbeatDue(bench.instant)).toBe(false);
     bench.now += 200;
-    expect(bench.holder.heartbeatDue(bench.instant)).toBe(true);
-    expect(bench.beat().heartbeatSeq).toBe(2);
+    expect(bench.holder.isHeartbeatDue(bench.instant)).toBe(true);
+    expect(bench.heartbeat().heartbeatSeq).toBe(2);
     bench.holder.expedite();
-    expect(bench.holder.heartbeatDue(bench.instant)).toBe(true);
+    expect(bench.holder.isHeartbeatDue(bench.instant)).toBe(true);
   });
 
   it("follow the interval of changed settings", () => {
     const bench = new Harness();
     bench.holder.changeSettings(settingsForLease(100));
-    bench.beat();
+    bench.heartbeat();
     bench.now += 20;
-    expect(bench.holder.heartbeatDue(bench.instant)).toBe(true);
+    expect(bench.holder.isHeartbeatDue(bench.instant)).toBe(true);
   });
 });
 
 describe("surrendering a lease", () => {
   it("ends the lease and ignores confirmations up to the heartbeat it names ⚑", () => {
     const bench = new Harness();
-    bench.confirm(bench.beat().heartbeatSeq);
-    const inFlight = bench.beat().heartbeatSeq;
+    bench.confirm(bench.heartbeat().heartbeatSeq);
+    const inFlight = bench.heartbeat().heartbeatSeq;
     bench.holder.relinquish();
     expect(bench.holds()).toBe(false);
     expect(bench.confirm(inFlight)).toBe("gave-up");
     expect(bench.holds()).toBe(false);
-    const output = bench.beat();
+    const output = bench.heartbeat();
     expect(output.gaveUpThrough).toBe(inFlight);
     expect(bench.confirm(output.heartbeatSeq)).toBe("renewed");
     expect(bench.holds()).toBe(true);
@@ -181,41 +181,41 @@ describe("surrendering a lease", () => {
 
   it("is repeated only until a later heartbeat is confirmed", () => {
     const bench = new Harness();
-    bench.beat();
+    bench.heartbeat();
     bench.holder.relinquish();
-    expect(bench.beat().gaveUpThrough).toBe(1);
-    const { heartbeatSeq, gaveUpThrough } = bench.beat();
+    expect(bench.heartbeat().gaveUpThrough).toBe(1);
+    const { heartbeatSeq, gaveUpThrough } = bench.heartbeat();
     expect(gaveUpThrough).toBe(1);
     bench.confirm(heartbeatSeq);
-    expect(bench.beat().gaveUpThrough).toBe(0);
+    expect(bench.heartbeat().gaveUpThrough).toBe(0);
   });
 
   it("happens at the second lagging sample in a row without a renewal between", () => {
     const bench = new Harness();
-    bench.confirm(bench.beat().heartbeatSeq);
-    expect(bench.beat(251).gaveUpThrough).toBe(0);
+    bench.confirm(bench.heartbeat().heartbeatSeq);
+    expect(bench.heartbeat(251).gaveUpThrough).toBe(0);
     expect(bench.holds()).toBe(true);
-    expect(bench.beat(251).gaveUpThrough).toBe(2);
+    expect(bench.heartbeat(251).gaveUpThrough).toBe(2);
     expect(bench.holds()).toBe(false);
   });
 
   it("does not happen when a renewal came between, nor below the threshold", () => {
     const bench = new Harness();
-    bench.confirm(bench.beat(251).heartbeatSeq);
-    bench.confirm(bench.beat(251).heartbeatSeq);
-    bench.confirm(bench.beat(251).heartbeatSeq);
+    bench.confirm(bench.heartbeat(251).heartbeatSeq);
+    bench.confirm(bench.heartbeat(251).heartbeatSeq);
+    bench.confirm(bench.heartbeat(251).heartbeatSeq);
     expect(bench.holds()).toBe(true);
-    bench.beat(251);
-    bench.beat(250);
-    bench.beat(251);
+    bench.heartbeat(251);
+    bench.heartbeat(250);
+    bench.heartbeat(251);
     expect(bench.holds()).toBe(true);
   });
 
   it("needs more than 150 ms of lag, however short the lease", () => {
     const bench = new Harness();
     bench.holder.changeSettings(settingsForLease(200));
-    for (let beat = 0; beat < 4; beat++) expect(bench.beat(150).gaveUpThrough).toBe(0);
-    bench.beat(151);
-    expect(bench.beat(151).gaveUpThrough).toBeGreaterThan(0);
+    for (let beat = 0; beat < 4; beat++) expect(bench.heartbeat(150).gaveUpThrough).toBe(0);
+    bench.heartbeat(151);
+    expect(bench.heartbeat(151).gaveUpThrough).toBeGreaterThan(0);
   });
 });

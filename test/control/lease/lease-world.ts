@@ -43,7 +43,7 @@ type Process = {
   readonly offset: number;
   applied: number;
   /** The term in which it considers itself leader. */
-  leads: number | undefined;
+  leaderTerm: number | undefined;
   pausedUntil: number;
   /** Outgoing and incoming messages, respectively, are dropped until these times. */
   sendBlockedUntil: number;
@@ -59,20 +59,20 @@ type Process = {
 type Entry = {
   readonly command: Command | undefined;
   readonly basis: number;
-  readonly ended: Ended;
+  readonly onComplete: OnComplete;
 };
-type Ended = (index: number | "lost") => void;
+type OnComplete = (index: number | "lost") => void;
 
 type Scheduled = { readonly at: number; readonly what: () => void };
 
-export class HostileWorld {
+export class FaultyCluster {
   readonly random: Random;
   /** True time, which simulated processes cannot read. */
   t = 0;
   processes: Process[] = [];
   /** The committed state after each log index. */
   readonly #states: ControlState[] = [initialControlState];
-  readonly #ended: Ended[] = [() => undefined];
+  readonly #callbacks: OnComplete[] = [() => undefined];
   #pending: Entry[] = [];
   #scheduled: Scheduled[] = [];
   #term = 0;
@@ -141,7 +141,7 @@ export class HostileWorld {
   }
 
   /** Injects a random fault. */
-  fault(): void {
+  injectFault(): void {
     const { random } = this;
     const process = random.pick(this.processes);
     const span = random.between(20, 900);
@@ -186,7 +186,7 @@ export class HostileWorld {
     );
     if (present.length === 0) return;
     const lost = this.#pending.splice(this.random.between(0, this.#pending.length));
-    for (const { ended } of lost) ended("lost");
+    for (const { onComplete } of lost) onComplete("lost");
     this.#leader = this.random.pick(present);
     this.#term++;
     this.#append(undefined);
@@ -196,21 +196,22 @@ export class HostileWorld {
     for (const process of this.processes) {
       const isNew = process === this.#leader;
       const term = this.#term;
-      this.#notify(process, isNew ? 0 : this.random.between(0, 400), () => {
+      this.#schedule(process, isNew ? 0 : this.random.between(0, 400), () => {
         if (isNew) this.#beginLeading(process, term);
-        else if (process.leads !== undefined && process.leads < term) this.#stopLeading(process);
+        else if (process.leaderTerm !== undefined && process.leaderTerm < term)
+          this.#stopLeading(process);
       });
     }
   }
 
   #beginLeading(process: Process, term: number): void {
     if (term !== this.#term) return;
-    process.leads = term;
+    process.leaderTerm = term;
     process.coordinator.becomeLeader(term as Term, this.now(process));
   }
 
   #stopLeading(process: Process): void {
-    process.leads = undefined;
+    process.leaderTerm = undefined;
     process.coordinator.stepDown();
   }
 
@@ -229,7 +230,7 @@ export class HostileWorld {
       rate: 1 + (this.random.pick([-1, this.random.float() * 2 - 1, 1]) * driftPct) / 100,
       offset: this.random.between(1000, 9000),
       applied: this.committed,
-      leads: undefined,
+      leaderTerm: undefined,
       pausedUntil: 0,
       sendBlockedUntil: 0,
       receiveBlockedUntil: 0,
@@ -239,7 +240,7 @@ export class HostileWorld {
       inbox: [],
     };
     this.processes.push(process);
-    process.coordinator.applied(this.state, this.now(process));
+    process.coordinator.onApplied(this.state, this.now(process));
     this.#submit(node.registration(), process.applied);
   }
 
@@ -270,7 +271,7 @@ export class HostileWorld {
     if (this.t < process.nextTickAt) return;
     process.nextTickAt = this.t + this.random.between(4, 12);
     const now = this.now(process);
-    if (process.leads !== undefined) process.coordinator.tick(now);
+    if (process.leaderTerm !== undefined) process.coordinator.tick(now);
     this.#pump(process);
     const view = this.#stateAt(process.applied);
     if (!process.registered) {
@@ -293,12 +294,12 @@ export class HostileWorld {
     const isOwn = record?.bootId === process.node.registration().bootId;
     if (!process.registered && isOwn) {
       process.registered = true;
-      process.node.registered(view, record.incarnation, now);
+      process.node.onRegistered(view, record.incarnation, now);
     }
-    process.node.applied(view, now);
-    process.coordinator.applied(view, now);
+    process.node.onApplied(view, now);
+    process.coordinator.onApplied(view, now);
     if (process !== this.#leader) return;
-    for (let index = before + 1; index <= upTo; index++) this.#ended[index]?.(index);
+    for (let index = before + 1; index <= upTo; index++) this.#callbacks[index]?.(index);
   }
 
   #pump(process: Process): void {
@@ -312,9 +313,9 @@ export class HostileWorld {
 
   /** Only the real leader's proposals reach the log, and only while it leads. */
   #propose(process: Process, token: number, command: Command): void {
-    const term = process.leads;
-    const ended: Ended = (index) => {
-      if (process.leads !== term) return;
+    const term = process.leaderTerm;
+    const ended: OnComplete = (index) => {
+      if (process.leaderTerm !== term) return;
       const result =
         index === "lost" ? "lost" : ({ ok: true, index, conflicts: [], value: 0 } as const);
       process.coordinator.proposalDone(token, result, this.now(process));
@@ -325,12 +326,12 @@ export class HostileWorld {
 
   /** A ReadIndex round succeeds if the process was leader both at its start and at the quorum. */
   #readIndex(process: Process, token: number): void {
-    const term = process.leads;
+    const term = process.leaderTerm;
     const leads = () => this.#leader === process && term === this.#term;
     const index = leads() ? Math.max(this.committed, this.#noop) : undefined;
     this.#after(this.random.between(0, 15), () => {
       const proved = index !== undefined && leads() && process.receiveBlockedUntil <= this.t;
-      this.#notify(process, this.random.chance(0.05) ? 300 : this.random.between(0, 5), () => {
+      this.#schedule(process, this.random.chance(0.05) ? 300 : this.random.between(0, 5), () => {
         const end = proved ? (index as LogIndex) : "aborted";
         process.coordinator.readIndexDone(token, end, this.now(process));
       });
@@ -338,10 +339,10 @@ export class HostileWorld {
   }
 
   #sendToLeader(process: Process, message: LeaseMessage): void {
-    const believed = this.random.chance(0.9)
+    const assumedLeader = this.random.chance(0.9)
       ? this.#leader
-      : this.processes.find(({ leads }) => leads !== undefined);
-    if (believed !== undefined) this.#send(process, believed.id, message);
+      : this.processes.find(({ leaderTerm }) => leaderTerm !== undefined);
+    if (assumedLeader !== undefined) this.#send(process, assumedLeader.id, message);
   }
 
   /** A message to a node's name reaches every process of that name. */
@@ -352,7 +353,7 @@ export class HostileWorld {
       : this.random.between(0, 12);
     for (const process of this.processes) {
       if (process.id !== to || process.receiveBlockedUntil > this.t) continue;
-      this.#notify(process, delay, () => this.#receive(process, from, message));
+      this.#schedule(process, delay, () => this.#receive(process, from, message));
     }
   }
 
@@ -387,14 +388,14 @@ export class HostileWorld {
     this.#after(this.random.between(0, 20), () => this.#append(command, basis));
   }
 
-  #append(command: Command | undefined, basis = 0, ended: Ended = () => undefined): void {
-    this.#pending.push({ command, basis, ended });
+  #append(command: Command | undefined, basis = 0, onComplete: OnComplete = () => undefined): void {
+    this.#pending.push({ command, basis, onComplete });
   }
 
   #commitPending(): void {
-    for (const { command, basis: basisIndex, ended } of this.#pending.splice(0)) {
+    for (const { command, basis: basisIndex, onComplete } of this.#pending.splice(0)) {
       const index = this.committed + 1;
-      this.#ended.push(ended);
+      this.#callbacks.push(onComplete);
       const logged = { requestId: undefined, basisIndex, at: 0 };
       this.#states.push(
         command === undefined
@@ -414,7 +415,7 @@ export class HostileWorld {
   }
 
   /** Schedules a task on a process. It is deferred while the process is paused. */
-  #notify(process: Process, delay: number, work: () => void): void {
+  #schedule(process: Process, delay: number, work: () => void): void {
     this.#after(delay, () => {
       process.inbox.push(work);
     });

@@ -1,13 +1,13 @@
 // Adaptive leases grow while the leader is starved of CPU, and shrink afterwards.
 import { describe, expect, it } from "vitest";
 import type { Instant } from "../../../src/base/time.js";
-import { Slowness } from "../../../src/control/lease/slowness.js";
+import { LagMonitor } from "../../../src/control/lease/slowness.js";
 import { defaultSettings } from "../../../src/model/settings.js";
 import { threeNodes } from "../machine.js";
 
 /** A process with the given timer delay in each successive second. */
 function withDelays(...lateMs: number[]) {
-  const slowness = new Slowness();
+  const slowness = new LagMonitor();
   lateMs.forEach((late, second) => {
     for (let at = 0; at < 1000; at += 50) {
       slowness.record(at === 500 ? late : 3, (second * 1000 + at) as Instant);
@@ -21,26 +21,26 @@ const longer = { ...defaultSettings, leaseMs: 4000, leaseWaitMs: 4000, leaseUsua
 describe("the lease that the leader's delays require", () => {
   it("is unchanged on a fast machine and after a single pause", () => {
     const { slowness, now } = withDelays(60, 90, 2000, 50, 100);
-    expect(slowness.wanted(defaultSettings, now)).toBeUndefined();
+    expect(slowness.targetLease(defaultSettings, now)).toBeUndefined();
   });
 
   it("covers a slow machine's delays, up to eight times the default", () => {
     const slow = withDelays(300, 20, 320);
     const wanted = { leaseMs: 4000, leaseUsualMs: 1000 };
-    expect(slow.slowness.wanted(defaultSettings, slow.now)).toEqual(wanted);
+    expect(slow.slowness.targetLease(defaultSettings, slow.now)).toEqual(wanted);
     const stuck = withDelays(5000, 5000, 5000);
     const max = { leaseMs: 8000, leaseUsualMs: 1000 };
-    expect(stuck.slowness.wanted(defaultSettings, stuck.now)).toEqual(max);
-    expect(stuck.slowness.wanted({ ...longer, leaseGoalMs: 4000 }, stuck.now)).toBeUndefined();
+    expect(stuck.slowness.targetLease(defaultSettings, stuck.now)).toEqual(max);
+    expect(stuck.slowness.targetLease({ ...longer, leaseGoalMs: 4000 }, stuck.now)).toBeUndefined();
   });
 
   it("returns to the default after a quiet minute", () => {
     const quiet = Array.from({ length: 59 }, () => 10);
     const early = withDelays(300, 300, ...quiet.slice(5));
-    expect(early.slowness.wanted(longer, early.now)).toBeUndefined();
+    expect(early.slowness.targetLease(longer, early.now)).toBeUndefined();
     const late = withDelays(300, 300, ...quiet, 10, 10);
     const usual = { leaseMs: 1000, leaseUsualMs: undefined };
-    expect(late.slowness.wanted(longer, late.now)).toEqual(usual);
+    expect(late.slowness.targetLease(longer, late.now)).toEqual(usual);
   });
 });
 

@@ -1,15 +1,19 @@
 // A new primary does not serve while the deposed primary's lease may still be valid.
 import { describe, expect, it } from "vitest";
 import type { Instant } from "../../../src/base/time.js";
-import { type TakenOver, TakeoverWaits } from "../../../src/control/lease/takeover.js";
+import { type TakeoverShard, TakeoverWaits } from "../../../src/control/lease/takeover.js";
 import { epoch, shardId } from "../../../src/model/ids.js";
-import { fullLease, settingsForLease } from "../../../src/model/settings.js";
+import { maxLeaseDuration, settingsForLease } from "../../../src/model/settings.js";
 
 const settings = settingsForLease(1000);
 const shard = shardId(1);
 const start = 5000;
 
-function takeoverOf(epochNumber: number, ordinal: number, takeover: "clean" | "fenced"): TakenOver {
+function takeoverOf(
+  epochNumber: number,
+  ordinal: number,
+  takeover: "clean" | "fenced",
+): TakeoverShard {
   return { id: shard, epoch: epoch(epochNumber), ordinal, takeover };
 }
 
@@ -21,9 +25,9 @@ describe("a takeover", () => {
   it("that is fenced waits a full lease from when the node applied the entry ⚑", () => {
     const waits = new TakeoverWaits(settings);
     waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
-    expect(fullLease(settings)).toBeGreaterThan(1000 * (1.01 / 0.99));
-    expect(isWaitOver(waits, 10, start + fullLease(settings) - 1)).toBe(false);
-    expect(isWaitOver(waits, 10, start + fullLease(settings))).toBe(true);
+    expect(maxLeaseDuration(settings)).toBeGreaterThan(1000 * (1.01 / 0.99));
+    expect(isWaitOver(waits, 10, start + maxLeaseDuration(settings) - 1)).toBe(false);
+    expect(isWaitOver(waits, 10, start + maxLeaseDuration(settings))).toBe(true);
   });
 
   it("that is clean serves immediately", () => {
@@ -45,7 +49,7 @@ describe("a takeover", () => {
     const waits = new TakeoverWaits(settings);
     waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
     waits.shorten({ shard, epoch: epoch(10), remainingMs: 5000 }, (start + 10) as Instant);
-    expect(isWaitOver(waits, 10, start + fullLease(settings))).toBe(true);
+    expect(isWaitOver(waits, 10, start + maxLeaseDuration(settings))).toBe(true);
   });
 
   it("ignores a remainder for another epoch", () => {
@@ -60,7 +64,7 @@ describe("a takeover", () => {
     const waits = new TakeoverWaits(settings);
     waits.begin(takeoverOf(10, 1, "clean"), start as Instant);
     expect(isWaitOver(waits, 11, start)).toBe(false);
-    waits.lost(shard);
+    waits.remove(shard);
     expect(isWaitOver(waits, 10, start)).toBe(false);
     expect(waits.until({ shard, epoch: epoch(10) })).toBeUndefined();
   });
@@ -70,8 +74,8 @@ describe("a takeover", () => {
       const waits = new TakeoverWaits(settings);
       waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
       waits.begin(takeoverOf(20, 2, takeover), (start + 500) as Instant);
-      expect(isWaitOver(waits, 20, start + fullLease(settings) - 1)).toBe(false);
-      expect(isWaitOver(waits, 20, start + fullLease(settings))).toBe(true);
+      expect(isWaitOver(waits, 20, start + maxLeaseDuration(settings) - 1)).toBe(false);
+      expect(isWaitOver(waits, 20, start + maxLeaseDuration(settings))).toBe(true);
     }
   });
 
@@ -79,20 +83,20 @@ describe("a takeover", () => {
     const waits = new TakeoverWaits(settings);
     waits.begin(takeoverOf(10, 1, "clean"), start as Instant);
     waits.begin(takeoverOf(30, 3, "fenced"), start as Instant);
-    expect(isWaitOver(waits, 30, start + fullLease(settings) - 1)).toBe(false);
+    expect(isWaitOver(waits, 30, start + maxLeaseDuration(settings) - 1)).toBe(false);
   });
 
   it("is idempotent", () => {
     const waits = new TakeoverWaits(settings);
     waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
     waits.begin(takeoverOf(10, 1, "fenced"), (start + 900) as Instant);
-    expect(isWaitOver(waits, 10, start + fullLease(settings))).toBe(true);
+    expect(isWaitOver(waits, 10, start + maxLeaseDuration(settings))).toBe(true);
   });
 
   it("uses the wait of the updated settings", () => {
     const waits = new TakeoverWaits(settings);
     waits.changeSettings(settingsForLease(100));
     waits.begin(takeoverOf(10, 1, "fenced"), start as Instant);
-    expect(isWaitOver(waits, 10, start + fullLease(settingsForLease(100)))).toBe(true);
+    expect(isWaitOver(waits, 10, start + maxLeaseDuration(settingsForLease(100)))).toBe(true);
   });
 });

@@ -13,12 +13,12 @@ describe("the flush queue", () => {
   it("sends one batch at a time, after all in-sync replicas have it", () => {
     const queue = new FlushQueue();
     queue.begin(sequence(20), [item("a", 10)]);
-    expect(queue.isFree(instant(0))).toBe(false);
-    expect(queue.due(sequence(19))).toBeUndefined();
-    expect(queue.due(sequence(20))).toBe(20);
-    expect(queue.due(sequence(20))).toBeUndefined();
+    expect(queue.canBegin(instant(0))).toBe(false);
+    expect(queue.takeDueBatch(sequence(19))).toBeUndefined();
+    expect(queue.takeDueBatch(sequence(20))).toBe(20);
+    expect(queue.takeDueBatch(sequence(20))).toBeUndefined();
     expect(queue.end(sequence(20), written, instant(5))).toEqual([item("a", 10)]);
-    expect(queue.isFree(instant(5))).toBe(true);
+    expect(queue.canBegin(instant(5))).toBe(true);
   });
 
   it("backs off increasingly after failures and sends the oldest changes first", () => {
@@ -28,9 +28,9 @@ describe("the flush queue", () => {
       queue.end(sequence(name), { kind: "failed" }, instant(at));
     };
     fail(1, 0);
-    expect([99, 100].map((at) => queue.isFree(instant(at)))).toEqual([false, true]);
+    expect([99, 100].map((at) => queue.canBegin(instant(at)))).toEqual([false, true]);
     fail(2, 100);
-    expect([299, 300].map((at) => queue.isFree(instant(at)))).toEqual([false, true]);
+    expect([299, 300].map((at) => queue.canBegin(instant(at)))).toEqual([false, true]);
     const many = Array.from({ length: limits.flushItemsMax + 5 }, (_, i) => item(`${i}`, i));
     expect(queue.choose(many, instant(300))).toEqual(many.slice(0, limits.flushItemsMax));
   });
@@ -56,7 +56,7 @@ describe("the flush queue", () => {
     queue.begin(sequence(5), items);
     const end = { ...written, delayed: new Set([0]) };
     expect(queue.end(sequence(5), end, instant(10))).toEqual([item("free", 2)]);
-    expect(queue.isFree(instant(10))).toBe(true);
+    expect(queue.canBegin(instant(10))).toBe(true);
     const held = item("held", 7);
     expect(queue.choose([held], instant(2009))).toEqual([]);
     expect(queue.refusalOf(held)).toBeUndefined();

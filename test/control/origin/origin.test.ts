@@ -20,17 +20,17 @@ import {
 const key = (hash: number): KeyAddress => keyAddress(shardId(3), hash);
 
 /** An origin with local permits, and a function that starts a load at a given time. */
-function origin(more: Partial<NamespaceConfig>, permits = more.originConcurrency ?? 0) {
-  const config = { ...defaultNamespaceConfig, ...more };
+function origin(overrides: Partial<NamespaceConfig>, permits = overrides.originConcurrency ?? 0) {
+  const config = { ...defaultNamespaceConfig, ...overrides };
   const one = new Origin(config, new Random(1));
-  one.granted(permits, instant(0));
+  one.setPermits(permits, instant(0));
   const load = (hash: number, now: number): boolean => {
     if (!one.mayLoad(key(hash), instant(now))) return false;
     one.begin(`${hash}`, key(hash), instant(now + 1000), instant(now));
     return true;
   };
-  const end = (hash: number, how: "worked" | "failed" | "unused", now: number) =>
-    one.end(`${hash}`, how, instant(now));
+  const end = (hash: number, outcome: "worked" | "failed" | "unused", now: number) =>
+    one.end(`${hash}`, outcome, instant(now));
   const admitted = (now: number) => [...one.admit(instant(now))].map(hashOfAddress);
   return { one, load, end, admitted };
 }
@@ -41,16 +41,16 @@ describe("permits", () => {
       fairShares(total, wanted, order);
     expect(shares(30, [0, 0, 0]).shares).toEqual([10, 10, 10]);
     expect(shares(30, [100, 2, 100]).shares).toEqual([14, 2, 14]);
-    expect(shares(31, [100, 2, 100], [2, 1, 0])).toEqual({ shares: [14, 2, 15], favoured: [2] });
-    expect(shares(1, [5, 0, 5], [2, 0, 1])).toEqual({ shares: [0, 0, 1], favoured: [2] });
+    expect(shares(31, [100, 2, 100], [2, 1, 0])).toEqual({ shares: [14, 2, 15], prioritized: [2] });
+    expect(shares(1, [5, 0, 5], [2, 0, 1])).toEqual({ shares: [0, 0, 1], prioritized: [2] });
     expect(shares(0, [5, 5]).shares).toEqual([0, 0]);
   });
 
   it("go to the longest waiters", () => {
     const { one, load, end, admitted } = origin({ originConcurrency: 2 });
     expect([load(1, 0), load(2, 0), load(3, 0)]).toEqual([true, true, false]);
-    one.await(key(3), instant(0));
-    one.await(key(4), instant(0));
+    one.enqueue(key(3), instant(0));
+    one.enqueue(key(4), instant(0));
     expect(one.report).toEqual({ held: 2, wanted: 2 });
     end(1, "worked", 10);
     // The new load has to queue.
@@ -126,13 +126,13 @@ it("adapts its limit when the origin slows down and recovers", () => {
   const limit = new AdaptiveLimit();
   const bounds = { granted: 40, ceiling: 40 };
   const work = (tookMs: number, loads: number): number => {
-    for (let load = 0; load < loads; load++) limit.succeeded(tookMs, limit.limit, bounds);
+    for (let load = 0; load < loads; load++) limit.recordSuccess(tookMs, limit.limit, bounds);
     return Math.min(limit.limit, 40);
   };
   expect(work(20, 100)).toBe(40);
   expect(work(200, 20)).toBeLessThan(15);
   expect(work(20, 100)).toBe(40);
-  limit.failed(40);
+  limit.recordFailure(40);
   expect(limit.limit).toBe(36);
 });
 

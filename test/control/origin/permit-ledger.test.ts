@@ -2,17 +2,17 @@
 // still count.
 import { expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
-import { type Instant, instant, longAgo } from "../../../src/base/time.js";
+import { distantPast, type Instant, instant } from "../../../src/base/time.js";
 import { Origins } from "../../../src/control/origin/origins.js";
 import { PermitLedger } from "../../../src/control/origin/permit-ledger.js";
 import { defaultSettings } from "../../../src/model/settings.js";
 import { Machine } from "../machine.js";
 
 const nodes = 3;
-const noneLost = { permits: 0, until: longAgo };
+const noneLost = { permits: 0, until: distantPast };
 
 /** Processes that report their latest grant and always request more permits. */
-function permitPool(total: number, unknownUntil: Instant = longAgo) {
+function permitPool(total: number, unknownUntil: Instant = distantPast) {
   const ledger = new PermitLedger(total, unknownUntil);
   const held = new Map<string, number>();
   let seq = 0;
@@ -65,10 +65,10 @@ it("replaces the permits of one terminated process, but not those of a second", 
   };
   expect(settle(0, "a", "b", "c")).toBe(4);
   const first = held.get("a") ?? 0;
-  ledger.ended("a", instant(5000));
+  ledger.markDead("a", instant(5000));
   expect(settle(100, "b", "c")).toBe(4);
   const second = held.get("b") ?? 0;
-  ledger.ended("b", instant(6000));
+  ledger.markDead("b", instant(6000));
   expect(settle(200, "c", "d")).toBe(8 - first - second);
   expect(settle(6000, "c", "d")).toBe(4);
 });
@@ -85,8 +85,8 @@ it("ignores a confirmation older than the latest", () => {
   origins.reconfigure({ ...machine.state, namespaces }, now);
   const grant = (seq: number, permits: number): number | undefined => {
     const grants = [{ namespace: namespaceId, permits, lost: 0, lostMs: 0 }];
-    origins.granted(seq, grants, { settings: defaultSettings, now });
-    return origins.of(namespaceId)?.report.held;
+    origins.applyGrants(seq, grants, { settings: defaultSettings, now });
+    return origins.get(namespaceId)?.report.held;
   };
   expect([grant(1, 5), grant(3, 2), grant(2, 7), grant(4, 3)]).toEqual([5, 2, 2, 3]);
 });

@@ -6,9 +6,12 @@ import { after } from "../../../src/base/time.js";
 import { type KeyAddress, keyAddress } from "../../../src/control/origin/key-address.js";
 import type { Origin } from "../../../src/control/origin/origin.js";
 import { shardId } from "../../../src/model/ids.js";
-import { defaultNamespaceName, firstNamespaceConfig } from "../../../src/model/namespace-config.js";
+import {
+  defaultNamespaceName,
+  initialNamespaceConfig,
+} from "../../../src/model/namespace-config.js";
 import type { FakeNode } from "../leader/coordinator-fake-node.js";
-import { HostileWorld, stepMs } from "../lease/lease-world.js";
+import { FaultyCluster, stepMs } from "../lease/lease-world.js";
 
 const timeoutMs = 300;
 /** Long enough for all earlier loads, leases and elections to have no more effect. */
@@ -18,7 +21,7 @@ type Running = { readonly node: FakeNode; readonly load: string; readonly endsAt
 
 /** Callers that exceed the origin's limit on all serving processes. */
 class Callers {
-  readonly #world: HostileWorld;
+  readonly #world: FaultyCluster;
   readonly #random: Random;
   running: Running[] = [];
   /** The loads that each process started, and how long it served. */
@@ -26,7 +29,7 @@ class Callers {
   readonly servedMs = new Map<FakeNode, number>();
   #loads = 0;
 
-  constructor(world: HostileWorld, seed: number) {
+  constructor(world: FaultyCluster, seed: number) {
     this.#world = world;
     this.#random = new Random(seed);
   }
@@ -40,8 +43,8 @@ class Callers {
     for (const { node, load, endsAt } of this.running) {
       if (endsAt > t) continue;
       // The caller's report may reach no process.
-      const reached = serving.find((one) => one.node === node);
-      if (reached !== undefined) originOf(node)?.end(load, "worked", reached.now);
+      const server = serving.find((one) => one.node === node);
+      if (server !== undefined) originOf(node)?.end(load, "worked", server.now);
     }
     this.running = this.running.filter(({ endsAt }) => endsAt > t);
     for (const { node, now } of serving) {
@@ -52,7 +55,7 @@ class Callers {
       for (const address of [...node.origins.admit(now)]) this.#load(node, origin, address, now);
       const address = keyAddress(shardId(0), this.#random.u32());
       if (origin.mayLoad(address, now)) this.#load(node, origin, address, now);
-      else if (origin.waiting < 50) origin.await(address, now);
+      else if (origin.waiting < 50) origin.enqueue(address, now);
     }
   }
 
@@ -75,9 +78,9 @@ function originOf(node: FakeNode): Origin | undefined {
   return node.origins.all()[0]?.[1];
 }
 
-function hostile(seed: number, originConcurrency: number) {
-  const world = new HostileWorld(new Random(seed));
-  const config = { ...firstNamespaceConfig, originConcurrency, originTimeoutMs: timeoutMs };
+function setUp(seed: number, originConcurrency: number) {
+  const world = new FaultyCluster(new Random(seed));
+  const config = { ...initialNamespaceConfig, originConcurrency, originTimeoutMs: timeoutMs };
   const name = defaultNamespaceName;
   world.command({ kind: "set-namespace", name, config, expectVersion: undefined });
   return { world, callers: new Callers(world, seed) };
@@ -85,11 +88,11 @@ function hostile(seed: number, originConcurrency: number) {
 
 it.each([1, 2, 3, 4, 5, 6])("loads never exceed twice the budget (seed %d)", (seed) => {
   const budget = seed % 2 === 0 ? 2 : 9;
-  const { world, callers } = hostile(seed, budget);
+  const { world, callers } = setUp(seed, budget);
   let max = 0;
   while (world.t < 10_000) {
     world.step();
-    if (world.t > 1500 && world.random.chance(0.008)) world.fault();
+    if (world.t > 1500 && world.random.chance(0.008)) world.injectFault();
     callers.step();
     max = Math.max(max, callers.running.length);
     if (max <= 2 * budget) continue;

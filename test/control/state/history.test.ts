@@ -1,8 +1,8 @@
 // The cluster history: retention, and events that no command records.
 import { describe, expect, it } from "vitest";
-import { missingNote } from "../../../src/control/commands/note-change.js";
+import { missingHistoryRow } from "../../../src/control/commands/note-change.js";
 import type { HistoryRow } from "../../../src/control/state/control-state.js";
-import { historyWith } from "../../../src/control/state/history.js";
+import { appendHistory } from "../../../src/control/state/history.js";
 import { nodeId, type Term } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { Machine } from "../machine.js";
@@ -22,7 +22,7 @@ describe("the history", () => {
   it("retains a failover through any number of moves", () => {
     let history: readonly HistoryRow[] = rowsOf("failover", 1);
     for (let at = 0; at < 30; at++) {
-      history = historyWith(history, rowsOf("move", 100, 2 + 100 * at));
+      history = appendHistory(history, rowsOf("move", 100, 2 + 100 * at));
     }
     expect(history).toHaveLength(limits.historyRowsMax);
     expect(history[0]?.kind).toBe("failover");
@@ -30,7 +30,7 @@ describe("the history", () => {
   });
 
   it("retains a failover through loss reports from all of its shards", () => {
-    const history = historyWith(rowsOf("failover", 1), rowsOf("loss", limits.historyRowsMax, 2));
+    const history = appendHistory(rowsOf("failover", 1), rowsOf("loss", limits.historyRowsMax, 2));
     expect(history).toHaveLength(limits.historyRowsMax);
     expect(history[0]?.kind).toBe("failover");
   });
@@ -38,7 +38,7 @@ describe("the history", () => {
   it("drops the oldest row when non-routine events fill more than half of it", () => {
     const max = limits.historyRowsMax;
     const moves = rowsOf("move", 10);
-    const history = historyWith(moves, rowsOf("failover", max, 11));
+    const history = appendHistory(moves, rowsOf("failover", max, 11));
     expect(history).toHaveLength(max);
     expect(history[0]?.index).toBe(11);
   });
@@ -47,12 +47,12 @@ describe("the history", () => {
     const machine = new Machine().bootstrap();
     const voters = ["n3", "n1", "n2"].map(nodeId);
     const leadership = { leader: nodeId("n1"), term: 4 as Term, voters };
-    expect(missingNote(machine.state, leadership)).toBeUndefined();
+    expect(missingHistoryRow(machine.state, leadership)).toBeUndefined();
 
     machine.must({ kind: "raise-version", to: 2, reason: "test" });
-    for (let note = missingNote(machine.state, leadership); note !== undefined; ) {
+    for (let note = missingHistoryRow(machine.state, leadership); note !== undefined; ) {
       machine.must(note);
-      note = missingNote(machine.state, leadership);
+      note = missingHistoryRow(machine.state, leadership);
     }
     machine.must({ kind: "note-change", of: "voters", to: "n1,n2,n4", reason: "" });
     expect(machine.rows("leader")).toMatchObject([{ to: "n1", reason: "elected in term 4" }]);

@@ -1,7 +1,7 @@
 // Each invariant detects a state that violates it, and accepts valid states.
 import { describe, expect, it } from "vitest";
 import type { ControlState, NamespaceRecord } from "../../../src/control/state/control-state.js";
-import { brokenInvariant, brokenState } from "../../../src/control/state/invariants.js";
+import { findStateViolation, findViolation } from "../../../src/control/state/invariants.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 import { Machine, threeNodes } from "../machine.js";
 
@@ -12,7 +12,7 @@ function violation(machine: Machine, change: Partial<ControlState>): string | un
   const before = machine.state;
   const index = before.appliedIndex + 1;
   const after = { ...before, appliedIndex: index, mapVersion: index as never, ...change };
-  return brokenInvariant(before, after);
+  return findViolation(before, after);
 }
 
 /** Returns the violation reported for a change to shard 0. */
@@ -22,11 +22,11 @@ function shardViolation(machine: Machine, change: Partial<Shard>): string | unde
   return violation(machine, { shards: [shard, machine.shard(1)] });
 }
 
-describe("brokenInvariant", () => {
+describe("findViolation", () => {
   it("accepts unchanged states", () => {
     const { state } = servingCluster();
-    expect(brokenInvariant(state, state)).toBeUndefined();
-    expect(brokenInvariant(state, { ...state, appliedIndex: 99 })).toBeUndefined();
+    expect(findViolation(state, state)).toBeUndefined();
+    expect(findViolation(state, { ...state, appliedIndex: 99 })).toBeUndefined();
     expect(shardViolation(servingCluster(), {})).toBeUndefined();
   });
 
@@ -152,12 +152,12 @@ describe("brokenInvariant", () => {
   });
 });
 
-describe("brokenState", () => {
+describe("findStateViolation", () => {
   it("checks a single state", () => {
     const { state } = servingCluster();
-    expect(brokenState(state)).toBeUndefined();
-    expect(brokenState({ ...state, shards: state.shards.slice(1) })).toContain("I12");
-    expect(brokenState({ ...state, requests: hugeMap() })).toContain("remembered requests");
+    expect(findStateViolation(state)).toBeUndefined();
+    expect(findStateViolation({ ...state, shards: state.shards.slice(1) })).toContain("I12");
+    expect(findStateViolation({ ...state, requests: hugeMap() })).toContain("remembered requests");
   });
 });
 

@@ -71,7 +71,7 @@ it.each([1, 2])("hashes a version %i state independently of chunk boundaries", (
   const { requests } = machine.state;
   const again = { ...machine.state, requests: new Map([...requests].slice(100)) };
   let shifted = RequestTable.of(requests);
-  for (let at = 0; at < 100; at++) shifted = shifted.shifted().rest;
+  for (let at = 0; at < 100; at++) shifted = shifted.withoutFirst().rest;
   const hash = stateHash({ ...machine.state, requests: shifted });
   expect(hash).toBe(stateHash(again));
   expect(hash).not.toBe(stateHash(machine.state));

@@ -5,7 +5,7 @@ import { EventEmitter, once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { builtProgram } from "../../../jepsen-like/pool/worker-program.js";
-import { home } from "../../support/machine.js";
+import { repoRoot } from "../../support/machine.js";
 import { Subprocess } from "../../support/subprocess.js";
 import type { Burst, LoaderApi, Target } from "./client.js";
 
@@ -39,7 +39,7 @@ export class LoaderFleet implements AsyncDisposable {
 
   static async start(target: Target, { processes = 4, loadMs = 20 } = {}): Promise<LoaderFleet> {
     const fleet = new LoaderFleet();
-    const program = await builtProgram(join(home, "test/demo/loaders/client.ts"));
+    const program = await builtProgram(join(repoRoot, "test/demo/loaders/client.ts"));
     const options = {
       args: [JSON.stringify(target)],
       handlers: { load: () => fleet.#load(loadMs) },

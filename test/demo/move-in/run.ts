@@ -5,7 +5,7 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Redis } from "ioredis";
-import { importsOf } from "../../../src/importer/index.js";
+import { listImports } from "../../../src/importer/index.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { log, readFlags, runMain } from "../../support/command-line.js";
 import { firstLineOf } from "../../support/machine.js";
@@ -41,7 +41,7 @@ const flags = readFlags({
   "base-port": 9801,
 });
 const basePort = flags["base-port"];
-const oldPort = basePort + 190;
+const sourcePort = basePort + 190;
 const children: ChildProcess[] = [];
 
 function start(program: string, args: readonly string[]): ChildProcess {
@@ -87,10 +87,10 @@ class Migration {
   }
 
   follow(): ChildProcess {
-    return start(process.execPath, this.#args(`redis://127.0.0.1:${oldPort}`, "--follow"));
+    return start(process.execPath, this.#args(`redis://127.0.0.1:${sourcePort}`, "--follow"));
   }
 
-  async untilCopied(importer: ChildProcess): Promise<void> {
+  async untilReplicated(importer: ChildProcess): Promise<void> {
     const until = performance.now() + copyMsMax;
     while ((await this.status())?.isComplete !== true) {
       if (importer.exitCode !== null) throw new Error("the importer has ended");
@@ -100,7 +100,7 @@ class Migration {
   }
 
   async status() {
-    return (await importsOf(this.#cluster.client))[0]?.status;
+    return (await listImports(this.#cluster.client))[0]?.status;
   }
 
   /** Retries a command until it is accepted, and returns its duration in milliseconds. */
@@ -123,18 +123,18 @@ class Migration {
   }
 }
 
-async function runStages(cluster: BenchCluster, old: Redis) {
+async function runStages(cluster: BenchCluster, source: Redis) {
   const move = new Migration(cluster);
-  const onOld = () => ({ port: oldPort });
+  const onSource = () => ({ port: sourcePort });
   const onCluster = (at: number): Address => {
     const port = basePort + 50 + (at % cluster.addresses.length);
     return at === instanceCount - 1 ? { port, endpoints: cluster.addresses } : { port };
   };
-  await move.shop.warm(old);
-  await move.deploy(onOld);
+  await move.shop.warm(source);
+  await move.deploy(onSource);
   await move.stage("Redis alone", () => delay(20_000));
   let importer = move.follow();
-  await move.stage("first copy", () => move.untilCopied(importer));
+  await move.stage("first copy", () => move.untilReplicated(importer));
   await move.stage("instances move", () => move.deploy(onCluster));
   const replace = async (): Promise<void> => {
     const killed = importer;
@@ -142,7 +142,7 @@ async function runStages(cluster: BenchCluster, old: Redis) {
     await delay(5000);
     killed.kill("SIGKILL");
     await delay(4000);
-    await move.untilCopied(importer);
+    await move.untilReplicated(importer);
   };
   if (flags.kill) await move.stage("importer killed", replace);
   const durations = { switchMs: 0, backMs: 0 };
@@ -154,10 +154,10 @@ async function runStages(cluster: BenchCluster, old: Redis) {
   await move.stage("back", async () => {
     durations.backMs = await move.changePhase("back");
   });
-  await move.stage("instances return", () => move.deploy(onOld));
+  await move.stage("instances return", () => move.deploy(onSource));
   const { compared = 0, different = 0 } = (await move.status()) ?? {};
   await move.deploy(() => undefined);
-  await move.shop.audit(old);
+  await move.shop.audit(source);
   return { move, facts: { ...durations, compared, different } };
 }
 
@@ -168,7 +168,7 @@ async function main(): Promise<void> {
     process.stderr.write(`demo:move-in: needs ${flags.server}; --server names another program\n`);
     process.exit(exitCodes.skipped);
   }
-  await using redis = await RedisProcess.start({ port: oldPort, program: flags.server });
+  await using redis = await RedisProcess.start({ port: sourcePort, program: flags.server });
   const leaseMs = flags.lease || undefined;
   await using cluster = await BenchCluster.start({
     nodes: flags.nodes,

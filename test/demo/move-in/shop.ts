@@ -40,14 +40,14 @@ export class Shop {
   /** The database: the version of each row. Those with low numbers are read most. */
   readonly #rows: Uint32Array;
   /** The lowest version that a read of each key may return. */
-  readonly #floors = new Map<string, number>();
+  readonly #minVersions = new Map<string, number>();
   /** The upper bound of each counter: all its increments, acknowledged or not. */
-  readonly #ceilings = new Map<string, number>();
+  readonly #maxCounts = new Map<string, number>();
   /**
    * Keys that are being loaded or changed. A load never overlaps a change of its row, since that
    * cache-aside race causes stale reads with Redis alone too.
    */
-  readonly #busy = new Map<string, number>();
+  readonly #locks = new Map<string, number>();
 
   constructor(rowCount: number) {
     this.#rows = new Uint32Array(rowCount);
@@ -81,7 +81,7 @@ export class Shop {
 
   /** Checks that a server has every acknowledged change. */
   async audit(redis: Redis): Promise<void> {
-    for (const [key, floor] of [...this.#floors]) {
+    for (const [key, floor] of [...this.#minVersions]) {
       const isProfile = key.startsWith("profile:");
       const value = await (isProfile ? redis.hget(key, "version") : redis.get(key));
       if (value !== null || !key.startsWith("row:")) this.#check(key, value, floor);
@@ -90,11 +90,11 @@ export class Shop {
 
   async #read({ redis, cache }: Caller, row: number): Promise<void> {
     const key = `row:${row}`;
-    const floor = this.#floors.get(key) ?? 0;
+    const floor = this.#minVersions.get(key) ?? 0;
     let isHit = true;
     const load = async (): Promise<string> => {
-      while ((this.#busy.get(key) ?? 0) < 0) await delay(1);
-      this.#hold(key, 1);
+      while ((this.#locks.get(key) ?? 0) < 0) await delay(1);
+      this.#adjustLock(key, 1);
       isHit = false;
       this.tally.loads++;
       await delay(loadMs);
@@ -112,34 +112,34 @@ export class Shop {
       this.tally.reads++;
       if (isHit) this.tally.hits++;
     } finally {
-      if (!isHit) this.#hold(key, -1);
+      if (!isHit) this.#adjustLock(key, -1);
     }
   }
 
   async #change({ redis }: Caller, row: number): Promise<void> {
     const key = `row:${row}`;
-    await this.#exclusively(key, async () => {
+    await this.#withWriteLock(key, async () => {
       const version = (this.#rows[row] ?? 0) + 1;
       this.#rows[row] = version;
       await redis.del(key);
-      this.#floors.set(key, version);
+      this.#minVersions.set(key, version);
     });
   }
 
   async #count(redis: Redis, key: string): Promise<void> {
-    const floor = this.#floors.get(key) ?? 0;
-    this.#ceilings.set(key, (this.#ceilings.get(key) ?? 0) + 1);
+    const floor = this.#minVersions.get(key) ?? 0;
+    this.#maxCounts.set(key, (this.#maxCounts.get(key) ?? 0) + 1);
     const count = await redis.incr(key);
     this.tally.writes++;
     this.#check(key, String(count), floor + 1);
-    this.#floors.set(key, Math.max(count, this.#floors.get(key) ?? 0));
+    this.#minVersions.set(key, Math.max(count, this.#minVersions.get(key) ?? 0));
   }
 
   /** Profiles are hashes that only the cache has. */
   async #profile(redis: Redis, key: string, isChange: boolean): Promise<void> {
-    const floor = this.#floors.get(key) ?? 0;
+    const floor = this.#minVersions.get(key) ?? 0;
     if (!isChange) return this.#check(key, await redis.hget(key, "version"), floor);
-    await this.#exclusively(key, async () => {
+    await this.#withWriteLock(key, async () => {
       const results = await redis
         .multi()
         .hset(key, "version", floor + 1)
@@ -147,27 +147,27 @@ export class Shop {
         .exec();
       const failure = results?.find(([error]) => error !== null)?.[0];
       if (failure) throw failure;
-      this.#floors.set(key, floor + 1);
+      this.#minVersions.set(key, floor + 1);
     });
   }
 
-  async #exclusively(key: string, change: () => Promise<void>): Promise<void> {
-    if (this.#busy.has(key)) return;
-    this.#hold(key, -1);
-    await change().finally(() => this.#hold(key, 1));
+  async #withWriteLock(key: string, change: () => Promise<void>): Promise<void> {
+    if (this.#locks.has(key)) return;
+    this.#adjustLock(key, -1);
+    await change().finally(() => this.#adjustLock(key, 1));
     this.tally.writes++;
   }
 
   /** A reader-writer lock: positive counts are loads, and -1 is a change. */
-  #hold(key: string, by: number): void {
-    const holders = (this.#busy.get(key) ?? 0) + by;
-    if (holders === 0) this.#busy.delete(key);
-    else this.#busy.set(key, holders);
+  #adjustLock(key: string, by: number): void {
+    const holders = (this.#locks.get(key) ?? 0) + by;
+    if (holders === 0) this.#locks.delete(key);
+    else this.#locks.set(key, holders);
   }
 
   #check(key: string, value: string | null | undefined, floor: number): void {
     const version = Number.parseInt(value ?? "0", 10);
-    if (version >= floor && version <= (this.#ceilings.get(key) ?? version)) return;
+    if (version >= floor && version <= (this.#maxCounts.get(key) ?? version)) return;
     if (this.tally.wrong++ < 5)
       this.findings.push(`${key} is ${version}, at least ${floor} was due`);
   }

@@ -4,7 +4,7 @@
 // are killed; and how many transactions write-behind counters save.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
 import { chosenParts, log, readFlags, runMain } from "../../support/command-line.js";
 import { quantile, rounded } from "../../support/samples.js";
 import { exitCodes, verdictOf } from "../verdict.js";
@@ -23,7 +23,7 @@ const parts = ["updates", "bulk", "chaos", "behind"];
 const savedMin = 20;
 
 /** The time from an UPDATE's commit until no client reads the old row. */
-async function updateToReaders(scene: Scene): Promise<{ p50: number; p99: number }> {
+async function measureUpdateDelay(scene: Scene): Promise<{ p50: number; p99: number }> {
   const times: number[] = [];
   for (let turn = 0; turn < updates; turn++) {
     const id = 1 + (turn % 100);
@@ -46,7 +46,7 @@ async function updateToReaders(scene: Scene): Promise<{ p50: number; p99: number
   return { p50, p99 };
 }
 
-async function bulk(scene: Scene, rows: number) {
+async function measureBulk(scene: Scene, rows: number) {
   const ids = Array.from({ length: 2000 }, (_, at) => 1 + Math.floor((at * rows) / 2000));
   const waiting = ids.values();
   const callers = Array.from({ length: readConcurrency }, () => scene.clients).flat();
@@ -83,27 +83,27 @@ async function main(): Promise<void> {
     "base-port": 9801,
   });
   const only = chosenParts(flags.only, parts) ?? new Set(parts);
-  if (postgresPrograms() === undefined) {
-    process.stderr.write(`demo:origins: ${noPostgres}\n`);
+  if (postgresBinDir() === undefined) {
+    process.stderr.write(`demo:origins: ${noPostgresMessage}\n`);
     process.exit(exitCodes.skipped);
   }
   const rows = Math.max(busyRows, flags.rows);
   const leaseMs = flags.lease || undefined;
   await using scene = await Scene.start(flags["base-port"], rows, leaseMs);
-  const updateToReadersMs = only.has("updates") ? await updateToReaders(scene) : null;
-  const many = only.has("bulk") ? await bulk(scene, rows) : null;
+  const updateToReadersMs = only.has("updates") ? await measureUpdateDelay(scene) : null;
+  const bulkResult = only.has("bulk") ? await measureBulk(scene, rows) : null;
   const chaos = only.has("chaos") ? await storm(scene, flags.seconds) : null;
   if (chaos) log(`${chaos.wrong} items stayed wrong in ${chaos.seconds} s of chaos`);
   const writeBehind = only.has("behind") ? await measureWriteBehind(scene) : null;
   const verdict = verdictOf({
-    isCorrect: (many?.wrong ?? 0) + (chaos?.wrong ?? 0) + (writeBehind?.lost ?? 0) === 0,
-    isDisrupted: (many?.leasesLost ?? 0) > 0,
+    isCorrect: (bulkResult?.wrong ?? 0) + (chaos?.wrong ?? 0) + (writeBehind?.lost ?? 0) === 0,
+    isDisrupted: (bulkResult?.leasesLost ?? 0) > 0,
     meetsTargets:
       (updateToReadersMs?.p99 ?? 0) <= targetMs &&
       chaos?.killed !== 0 &&
       (writeBehind === null || writeBehind.plain >= savedMin * writeBehind.transactions),
   });
-  const result = { updateToReadersMs, bulk: many, chaos, writeBehind };
+  const result = { updateToReadersMs, bulk: bulkResult, chaos, writeBehind };
   process.stdout.write(flags.json ? `${JSON.stringify(result)}\n` : verdict.text);
   process.exitCode = verdict.code;
 }

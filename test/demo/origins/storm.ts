@@ -6,7 +6,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { postgresPrograms } from "../../origin/own-postgres.js";
+import { postgresBinDir } from "../../origin/own-postgres.js";
 import { log, removeOnExit } from "../../support/command-line.js";
 import { accountsName, type Scene, usersName } from "./scene.js";
 import { ThroughWriters, throughRows } from "./through-writers.js";
@@ -26,12 +26,12 @@ export type StormReport = {
 };
 
 export async function storm(scene: Scene, seconds: number): Promise<StormReport> {
-  let isOver = false;
+  let isDone = false;
   const ended = pgbench(scene, seconds);
-  const through = new ThroughWriters(scene);
-  const writing = through.run();
+  const writers = new ThroughWriters(scene);
+  const writing = writers.run();
   const reading = scene.clients.map(async (client) => {
-    while (!isOver) {
+    while (!isDone) {
       // A read may fail while its node is dead.
       await scene.read(client, 1 + Math.floor(Math.random() * busyRows)).catch(() => undefined);
       await delay(1);
@@ -41,7 +41,7 @@ export async function storm(scene: Scene, seconds: number): Promise<StormReport>
   let compared = 0;
   const inspecting = [usersName, accountsName].map(async (namespace) => {
     const { admin } = scene.cluster.client;
-    while (!isOver) {
+    while (!isDone) {
       // There may be no worker, or no primary, at this moment.
       const inspection = await admin
         .inspectOrigin(namespace, { sample: 500 })
@@ -54,22 +54,22 @@ export async function storm(scene: Scene, seconds: number): Promise<StormReport>
   });
   const killing = killAtRandom(scene, ended);
   await ended;
-  isOver = true;
-  through.stop();
+  isDone = true;
+  writers.stop();
   await Promise.all([...reading, ...inspecting, writing]);
   const killed = await killing;
   await scene.untilCaughtUp();
   await delay(1000);
   wrong += await scene.countStale(Array.from({ length: busyRows }, (_, at) => at + 1));
-  await through.verifyTable();
-  wrong += through.wrong.length;
-  for (const one of through.wrong.slice(0, examplesMax)) log(one);
-  const { written, doubtful, refused, read } = through.counts;
+  await writers.verifyTable();
+  wrong += writers.wrong.length;
+  for (const one of writers.wrong.slice(0, examplesMax)) log(one);
+  const { written, doubtful, refused, read } = writers.counts;
   log(`${compared} comparisons while ${killed} processes were killed`);
   log(
     `${written} writes through the cache, ${doubtful} in doubt, ${refused} refused; ${read} reads`,
   );
-  const errors = [...through.errors].toSorted(([, a], [, b]) => b - a);
+  const errors = [...writers.errors].toSorted(([, a], [, b]) => b - a);
   for (const [text, count] of errors.slice(0, examplesMax)) log(`${count} × ${text}`);
   return { seconds, killed, wrong };
 }
@@ -88,7 +88,7 @@ function pgbench({ postgres }: Scene, seconds: number): Promise<void> {
   writeFileSync(script, `${lines.join("\n")}\n`);
   const flags = ["-n", "-c", "4", "-T", `${seconds}`, "-R", `${changesPerSecond}`, "-f", script];
   const program = spawn(
-    join(postgresPrograms() ?? "", "pgbench"),
+    join(postgresBinDir() ?? "", "pgbench"),
     ["-h", "127.0.0.1", "-p", `${postgres.port}`, "-U", "holdfast", ...flags, "postgres"],
     { stdio: "ignore" },
   );
@@ -98,13 +98,13 @@ function pgbench({ postgres }: Scene, seconds: number): Promise<void> {
 /** Kills workers and nodes one at a time until `ended`. Returns the number of kills. */
 async function killAtRandom(scene: Scene, ended: Promise<void>): Promise<number> {
   const { cluster, workers } = scene;
-  let isOver = false;
-  const over = ended.then(() => {
-    isOver = true;
+  let isDone = false;
+  const done = ended.then(() => {
+    isDone = true;
   });
   for (let killed = 0; ; killed++) {
-    await Promise.race([delay(killEveryMs * (0.75 + Math.random() / 2)), over]);
-    if (isOver) return killed;
+    await Promise.race([delay(killEveryMs * (0.75 + Math.random() / 2)), done]);
+    if (isDone) return killed;
     if (killed % 3 === 2) {
       const program = cluster.program(`n${1 + Math.floor(Math.random() * 3)}`);
       program.kill();
@@ -114,7 +114,7 @@ async function killAtRandom(scene: Scene, ended: Promise<void>): Promise<number>
       await cluster.untilHealthy();
     } else {
       workers[killed % 2]?.kill();
-      await Promise.race([scene.untilWorkersReady(), over]);
+      await Promise.race([scene.untilWorkersReady(), done]);
     }
   }
 }

@@ -20,7 +20,10 @@ const concurrency = 64;
 const caughtUpMsMax = 60_000;
 
 /** Runs `work` for each number up to `count`, with bounded concurrency. */
-async function each(count: number, work: (at: number) => Promise<void>): Promise<void> {
+async function forEachConcurrently(
+  count: number,
+  work: (at: number) => Promise<void>,
+): Promise<void> {
   let next = 0;
   const run = async (): Promise<void> => {
     while (next < count) await work(next++);
@@ -65,7 +68,7 @@ export async function measureWriteBehind(scene: Scene): Promise<WriteBehindResul
   };
   const startedAt = performance.now();
   const node = cluster.program("n2");
-  await each(increments, async (at) => {
+  await forEachConcurrently(increments, async (at) => {
     if (at === increments / 4) scene.workers[0]?.kill();
     if (at === increments / 2) node.kill();
     await increment(at);
@@ -88,7 +91,7 @@ export async function measureWriteBehind(scene: Scene): Promise<WriteBehindResul
   await postgres.sql("CREATE TABLE plain AS SELECT i AS id, 0 AS n FROM generate_series(0, 199) i");
   await postgres.sql("ALTER TABLE plain ADD PRIMARY KEY (id)");
   const plainBefore = await transactionCount(scene);
-  await each(acknowledged, async (at) => {
+  await forEachConcurrently(acknowledged, async (at) => {
     await scene.rows.query("UPDATE plain SET n = n + 1 WHERE id = $1", [at % counters]);
   });
   const plain = (await transactionCount(scene)) - plainBefore;

@@ -31,7 +31,7 @@ type Orm = {
 
 const tries = 100;
 
-function paired<Db>(
+function pairQueries<Db>(
   queries: Readonly<Record<string, (from: Db) => PromiseLike<unknown> | undefined>>,
   cached: Db,
   direct: Db,
@@ -50,7 +50,7 @@ function ormsOn(cache: CacheClient): Readonly<Record<"drizzle" | "kysely" | "pri
       open: (url, options) => {
         const pool = poolOf(url);
         const db = drizzle.holdfastCache(cache, drizzleOn(pool), options);
-        return { pairs: paired(drizzleQueries, db, drizzleOn(pool)), close: () => pool.end() };
+        return { pairs: pairQueries(drizzleQueries, db, drizzleOn(pool)), close: () => pool.end() };
       },
     },
     prisma: {
@@ -59,7 +59,7 @@ function ormsOn(cache: CacheClient): Readonly<Record<"drizzle" | "kysely" | "pri
         const direct = newPrisma(url);
         const db = newPrisma(url).$extends(prisma.holdfastCache(cache, options));
         const close = () => Promise.all([db.$disconnect(), direct.$disconnect()]);
-        return { pairs: paired(prismaQueries, db, direct), close };
+        return { pairs: pairQueries(prismaQueries, db, direct), close };
       },
     },
     kysely: {
@@ -74,7 +74,7 @@ function ormsOn(cache: CacheClient): Readonly<Record<"drizzle" | "kysely" | "pri
           return [name, (from: Kysely<Database>) => query(from).execute()] as const;
         });
         const close = () => Promise.all([db.destroy(), direct.destroy()]);
-        return { pairs: paired(Object.fromEntries(queries), db, direct), close };
+        return { pairs: pairQueries(Object.fromEntries(queries), db, direct), close };
       },
     },
   };

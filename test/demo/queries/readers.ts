@@ -19,42 +19,42 @@ const slowPauseMs = 200;
 const smallChange = "UPDATE notes SET page = page WHERE id = 2000";
 
 /** The minimum version (`turn`) that readers must see, by table. */
-class Floors {
-  readonly #turns = new Map<string, number>();
+class MinVersions {
+  readonly #versions = new Map<string, number>();
   readonly #shop: Shop;
-  isOver = false;
+  isStopped = false;
 
   constructor(shop: Shop) {
     this.#shop = shop;
   }
 
   of(table: string): number {
-    return this.#turns.get(table) ?? 0;
+    return this.#versions.get(table) ?? 0;
   }
 
   /** Repeatedly reads the database's state, and waits until it is invalidated that far. */
   async follow(): Promise<void> {
-    const each = allTables.map((table) => {
+    const columns = allTables.map((table) => {
       return `(SELECT COALESCE(min(turn), 0) FROM ${table} WHERE id <= ${pages}) AS ${table}`;
     });
     // The end of the WAL is read last, so it covers everything in the snapshot.
-    const query = `WITH seen AS MATERIALIZED (SELECT ${each.join(", ")})
+    const query = `WITH seen AS MATERIALIZED (SELECT ${columns.join(", ")})
       SELECT *, pg_current_wal_insert_lsn()::text AS at FROM seen`;
-    while (!this.isOver) {
+    while (!this.isStopped) {
       const [row] = await this.#shop.postgres.sql<Record<string, number | string>>(query);
       const { at, ...turns } = row ?? {};
-      await this.#shop.invalidated(`${at}`, 10);
+      await this.#shop.untilInvalidated(`${at}`, 10);
       await delay(10);
-      for (const [table, turn] of Object.entries(turns)) this.#turns.set(table, Number(turn));
+      for (const [table, turn] of Object.entries(turns)) this.#versions.set(table, Number(turn));
     }
   }
 }
 
 /** Changes tables from outside the application, directly and through cascades. */
-async function change(shop: Shop, isOver: () => boolean, reads: () => number): Promise<number> {
+async function change(shop: Shop, isDone: () => boolean, reads: () => number): Promise<number> {
   const sessions = [new Psql(shop.postgres.url), new Psql(shop.postgres.url)];
   for (let turn = 1; ; turn++) {
-    if (isOver()) {
+    if (isDone()) {
       for (const one of sessions) one.end();
       return turn;
     }
@@ -66,7 +66,7 @@ async function change(shop: Shop, isOver: () => boolean, reads: () => number): P
     sessions[1]?.run(`BEGIN; DELETE FROM orders; INSERT INTO orders VALUES ${rows.join(", ")};
       INSERT INTO lines VALUES ${lines.join(", ")}; COMMIT`);
     do await delay(100);
-    while (reads() < turn * readsPerChange && !isOver());
+    while (reads() < turn * readsPerChange && !isDone());
   }
 }
 
@@ -76,15 +76,15 @@ export async function delayP99(shop: Shop, samples: number): Promise<number> {
   const times: number[] = [];
   /** The other samples also wait until PostgreSQL flushes what it logged after the commit. */
   const flushed: number[] = [];
-  const isOver = () => times.length >= samples;
-  const reading = readAtPace(shop, slowPauseMs, isOver);
-  while (!isOver()) {
+  const isDone = () => times.length >= samples;
+  const reading = readAtPace(shop, slowPauseMs, isDone);
+  while (!isDone()) {
     await client.query(smallChange);
     const doneAt = performance.now();
     const { rows } =
       await client.query(`SELECT at::text, at <= pg_current_wal_flush_lsn() AS flushed
       FROM pg_current_wal_insert_lsn() at`);
-    await shop.invalidated(rows[0]?.at, 2);
+    await shop.untilInvalidated(rows[0]?.at, 2);
     times.push(performance.now() - doneAt);
     if (rows[0]?.flushed) flushed.push(performance.now() - doneAt);
     await delay(100);
@@ -99,11 +99,11 @@ export async function delayP99(shop: Shop, samples: number): Promise<number> {
 }
 
 /** Runs all readers at a fixed pace, and returns the number of reads. */
-async function readAtPace(shop: Shop, everyMs: number, isOver: () => boolean): Promise<number> {
+async function readAtPace(shop: Shop, everyMs: number, isDone: () => boolean): Promise<number> {
   let reads = 0;
   const read = async (): Promise<void> => {
     await delay(Math.random() * everyMs);
-    while (!isOver()) {
+    while (!isDone()) {
       const table = allTables[reads++ % allTables.length] ?? "";
       await shop.page(shop.db, table, Math.floor(Math.random() * pages));
       await delay(everyMs);
@@ -120,14 +120,14 @@ export type StalenessResult = {
 
 /** Reads at least `readsMin` times, and counts stale results. */
 export async function checkStaleness(shop: Shop, readsMin: number): Promise<StalenessResult> {
-  const floors = new Floors(shop);
+  const minVersions = new MinVersions(shop);
   let [reads, wrong] = [0, 0];
-  const isOver = () => reads >= readsMin;
+  const isDone = () => reads >= readsMin;
   const read = async (): Promise<void> => {
-    while (!isOver()) {
+    while (!isDone()) {
       const table = allTables[Math.floor(Math.random() * allTables.length)] ?? "";
       const page = Math.floor(Math.random() * pages);
-      const floor = floors.of(table);
+      const floor = minVersions.of(table);
       const [row] = await shop.page(shop.db, table, page);
       if ((row?.turn ?? 0) < floor) {
         wrong++;
@@ -137,10 +137,10 @@ export async function checkStaleness(shop: Shop, readsMin: number): Promise<Stal
       await delay(0);
     }
   };
-  const following = floors.follow();
-  const changing = change(shop, isOver, () => reads);
+  const following = minVersions.follow();
+  const changing = change(shop, isDone, () => reads);
   await Promise.all(Array.from({ length: readers }, read));
-  floors.isOver = true;
+  minVersions.isStopped = true;
   // An idle database delays flushing the end of its WAL.
   const [changes] = await Promise.all([changing, following, shop.postgres.sql(smallChange)]);
   log(`${reads} reads, ${wrong} too old, while psql made ${2 * changes} changes`);
@@ -150,7 +150,7 @@ export async function checkStaleness(shop: Shop, readsMin: number): Promise<Stal
 /** The fraction of the queries that reach the database while a table changes every second. */
 export async function databaseShare(shop: Shop, seconds: number): Promise<number> {
   const endsAt = performance.now() + seconds * 1000;
-  const isOver = () => performance.now() > endsAt;
+  const isDone = () => performance.now() > endsAt;
   for (const table of allTables) {
     for (let page = 0; page < pages; page++) await shop.page(shop.db, table, page);
   }
@@ -159,7 +159,7 @@ export async function databaseShare(shop: Shop, seconds: number): Promise<number
   const changes = setInterval(() => {
     session.run(`UPDATE users SET turn = turn + 1 WHERE id <= ${pages}`);
   }, 1000);
-  const reads = await readAtPace(shop, pauseMs, isOver);
+  const reads = await readAtPace(shop, pauseMs, isDone);
   clearInterval(changes);
   session.end();
   const share = shop.asked / reads;

@@ -4,7 +4,7 @@
 // others.
 
 import { parseArgs } from "node:util";
-import { noPostgres, postgresPrograms } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
 import { exitCodes, verdictOf } from "../verdict.js";
 import { compareOrms } from "./orms.js";
 import { checkStaleness, databaseShare, delayP99, p50Ratio } from "./readers.js";
@@ -30,8 +30,8 @@ async function main(): Promise<void> {
       "base-port": { type: "string", default: "9851" },
     },
   });
-  if (postgresPrograms() === undefined) {
-    process.stderr.write(`demo:queries: ${noPostgres}\n`);
+  if (postgresBinDir() === undefined) {
+    process.stderr.write(`demo:queries: ${noPostgresMessage}\n`);
     process.exit(exitCodes.skipped);
   }
   const leaseMs = values.lease === undefined ? undefined : Number(values.lease);

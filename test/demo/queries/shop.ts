@@ -15,9 +15,9 @@ import {
   databaseIdQuery,
   positionKey,
   type QueryBoard,
-  queriesName,
+  queriesNamespace,
 } from "../../../src/sdk/query-board.js";
-import { postgresPrograms, TestPostgres } from "../../origin/own-postgres.js";
+import { postgresBinDir, TestPostgres } from "../../origin/own-postgres.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { log, removeOnExit } from "../../support/command-line.js";
 import { WorkerProgram } from "../origins/worker-program.js";
@@ -79,7 +79,7 @@ export class Shop implements AsyncDisposable {
   /** A database object with its own pool. @param options undefined disables the cache */
   open<Tables>(options: QueryCacheOptions | undefined): Kysely<Tables> {
     const count = options && (() => void this.asked++);
-    const dialect = new PostgresDialect({ pool: counted(this.postgres.url, 10, count) });
+    const dialect = new PostgresDialect({ pool: countingPool(this.postgres.url, 10, count) });
     return new Kysely({
       dialect: options ? holdfastCache(this.#client, dialect, options) : dialect,
     });
@@ -102,7 +102,7 @@ export class Shop implements AsyncDisposable {
     await postgres.sql(`${moreTables}; ${setup}`);
     const cluster = await BenchCluster.start({ nodes: 3, basePort, leaseMs });
     const endpoints = [...cluster.addresses];
-    const near = { maxBytes: "64mb", namespaces: [queriesName] };
+    const near = { maxBytes: "64mb", namespaces: [queriesNamespace] };
     const client = await connect({ endpoints, near, shared: false });
     const folder = mkdtempSync(join(tmpdir(), "holdfast-queries-"));
     removeOnExit(folder);
@@ -133,19 +133,19 @@ export class Shop implements AsyncDisposable {
 
   /** The WAL position up to which the worker has invalidated all changes. */
   async position(): Promise<string | undefined> {
-    const items = this.cluster.client.namespace(queriesName, { codec: json<string>() });
+    const items = this.cluster.client.namespace(queriesNamespace, { codec: json<string>() });
     return items.get(positionKey(this.#id));
   }
 
   /** Whether the worker skips the table's changes; undefined while it publishes nothing. */
   async isUnread(table: string): Promise<boolean | undefined> {
-    const items = this.cluster.client.namespace(queriesName, { codec: json<QueryBoard>() });
+    const items = this.cluster.client.namespace(queriesNamespace, { codec: json<QueryBoard>() });
     const board = await items.get(boardKey(this.#id));
     return board && `public.${table}` in board.uncached;
   }
 
   /** Waits until the worker has invalidated everything up to a WAL position. */
-  async invalidated(end: string, pollMs: number): Promise<void> {
+  async untilInvalidated(end: string, pollMs: number): Promise<void> {
     const position = async () => (await this.position().catch(() => undefined)) ?? "0/0";
     const deadline = performance.now() + timeoutMs;
     while (parseLsn(await position()) < parseLsn(end)) {
@@ -169,7 +169,7 @@ export class Psql {
   readonly #child: ChildProcess;
 
   constructor(url: string) {
-    const program = join(postgresPrograms() ?? "", "psql");
+    const program = join(postgresBinDir() ?? "", "psql");
     this.#child = spawn(program, ["--quiet", "--no-psqlrc", url], {
       stdio: ["pipe", "ignore", "inherit"],
     });
@@ -185,7 +185,7 @@ export class Psql {
   }
 }
 
-function counted(connectionString: string, max: number, onQuery?: () => void): pg.Pool {
+function countingPool(connectionString: string, max: number, onQuery?: () => void): pg.Pool {
   const pool = new pg.Pool({ connectionString, max });
   pool.on("error", () => undefined);
   pool.on("connect", (client) => {

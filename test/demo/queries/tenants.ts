@@ -58,17 +58,17 @@ async function measureWrites(
   /** Alternates between both, so that they see the same load. */
   const mediansOf = async (write: () => RawBuilder<unknown>): Promise<[number, number]> => {
     const times: [number[], number[]] = [[], []];
-    await atRate(2 * writesPerSecond, seconds, async (turn) => {
+    await runAtRate(2 * writesPerSecond, seconds, async (turn) => {
       const startedAt = performance.now();
       await write().execute(turn % 2 === 0 ? cached : uncached);
       times[turn % 2]?.push(performance.now() - startedAt);
     });
     return [quantile(times[0], 0.5), quantile(times[1], 0.5)];
   };
-  const update = () => sql`UPDATE issues SET votes = votes + 1 WHERE id = ${below(issues)}`;
+  const update = () => sql`UPDATE issues SET votes = votes + 1 WHERE id = ${randomBelow(issues)}`;
   const insert = () => sql`INSERT INTO events DEFAULT VALUES`;
   const whileReading = () =>
-    Promise.all([mediansOf(update), atRate(readsPerSecond, seconds, () => timedRead(cached))]);
+    Promise.all([mediansOf(update), runAtRate(readsPerSecond, seconds, () => timedRead(cached))]);
   const warmUp = async (table: string, isUnread: boolean, work: () => Promise<unknown>) => {
     const deadline = performance.now() + 1000 * seconds + tableStateMsMax;
     do {
@@ -77,13 +77,13 @@ async function measureWrites(
     } while ((await shop.isUnread(table)) !== isUnread);
   };
   await warmUp("issues", false, whileReading);
-  const [[adapted, direct]] = await whileReading();
-  log(`a write takes ${adapted.toFixed(2)} ms, ${direct.toFixed(2)} ms without the cache`);
+  const [[withCache, direct]] = await whileReading();
+  log(`a write takes ${withCache.toFixed(2)} ms, ${direct.toFixed(2)} ms without the cache`);
   await warmUp("events", true, () => mediansOf(insert));
   const [unread, plain] = await mediansOf(insert);
   log(`on an unread table ${unread.toFixed(2)} ms, ${plain.toFixed(2)} ms without the cache`);
   return {
-    writeExtraMs: Number((adapted - direct).toFixed(2)),
+    writeExtraMs: Number((withCache - direct).toFixed(2)),
     unreadWriteRatio: Number((unread / plain).toFixed(3)),
   };
 }
@@ -100,13 +100,13 @@ async function readWhileChanging(
   });
   await using uncached = shop.open<Tables>(undefined);
   const change = () =>
-    sql`UPDATE issues SET votes = votes + 1 WHERE id = ${below(issues)}`.execute(shop.direct);
+    sql`UPDATE issues SET votes = votes + 1 WHERE id = ${randomBelow(issues)}`.execute(shop.direct);
   const p50Of = async (db: Kysely<Tables>): Promise<number> => {
     const times: number[] = [];
     const read = async () => times.push(await timedRead(db));
     await Promise.all([
-      atRate(changesPerSecond, seconds, change),
-      atRate(readsPerSecond, seconds, read),
+      runAtRate(changesPerSecond, seconds, change),
+      runAtRate(readsPerSecond, seconds, read),
     ]);
     return quantile(times, 0.5);
   };
@@ -121,9 +121,9 @@ async function readWhileChanging(
 
 async function timedRead(db: Kysely<Tables>): Promise<number> {
   const startedAt = performance.now();
-  const own = db.selectFrom("issues").where("org_id", "=", below(tenants));
-  if (below(2) === 0) await own.selectAll().orderBy("id", "desc").limit(20).execute();
-  else await own.select((eb) => eb.fn.countAll().as("count")).execute();
+  const tenantQuery = db.selectFrom("issues").where("org_id", "=", randomBelow(tenants));
+  if (randomBelow(2) === 0) await tenantQuery.selectAll().orderBy("id", "desc").limit(20).execute();
+  else await tenantQuery.select((eb) => eb.fn.countAll().as("count")).execute();
   return performance.now() - startedAt;
 }
 
@@ -141,7 +141,7 @@ async function unreadTableCpu(shop: Shop, seconds: number): Promise<number> {
   };
   const insert = () => sql`INSERT INTO events DEFAULT VALUES`.execute(shop.direct);
   const idle = await cpuPct(() => delay(1000 * seconds));
-  const busy = await cpuPct(() => atRate(200, seconds, insert));
+  const busy = await cpuPct(() => runAtRate(200, seconds, insert));
   log(
     `the nodes use ${idle.toFixed(1)} % of a core idle, ${busy.toFixed(1)} % with unread inserts`,
   );
@@ -149,7 +149,7 @@ async function unreadTableCpu(shop: Shop, seconds: number): Promise<number> {
 }
 
 /** Starts operations on schedule, however long earlier ones take. */
-async function atRate(
+async function runAtRate(
   perSecond: number,
   seconds: number,
   operation: (turn: number) => Promise<unknown>,
@@ -165,6 +165,6 @@ async function atRate(
   await Promise.all(started);
 }
 
-function below(limit: number): number {
+function randomBelow(limit: number): number {
   return Math.floor(Math.random() * limit);
 }

@@ -13,6 +13,6 @@ it("lists every error code", () => {
     code(row.redisPrefix),
     row.meaning,
   ]);
-  const heads = ["Code", "Outcome", "Retryable", "gRPC status", "Redis prefix", "Meaning"];
-  expectSection("docs/reference/errors.md", "errors", table(heads, rows));
+  const headers = ["Code", "Outcome", "Retryable", "gRPC status", "Redis prefix", "Meaning"];
+  expectSection("docs/reference/errors.md", "errors", table(headers, rows));
 });

@@ -10,9 +10,9 @@ function count(value: number): string {
 /** Formats a value in the largest unit that divides it, so that nothing is rounded. */
 function exactFormatter(units: Readonly<Record<string, number>>): (value: number) => string {
   return (value) => {
-    const fitting = Object.entries(units).find(([, size]) => value % size === 0);
-    if (fitting === undefined) throw new Error(`no unit divides ${value}`);
-    return `${count(value / fitting[1])} ${fitting[0]}`;
+    const unit = Object.entries(units).find(([, size]) => value % size === 0);
+    if (unit === undefined) throw new Error(`no unit divides ${value}`);
+    return `${count(value / unit[1])} ${unit[0]}`;
   };
 }
 

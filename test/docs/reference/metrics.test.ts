@@ -8,7 +8,7 @@ import { code, expectSection, table } from "../generated.js";
 const page = "docs/reference/metrics.md";
 
 /** The label names of the metrics that have any. All names omit the prefix `holdfast_`. */
-const labelled: Readonly<Record<string, readonly string[]>> = {
+const metricsByLabels: Readonly<Record<string, readonly string[]>> = {
   "door namespace operation": ["request_seconds", "request_failures_total"],
   namespace: [
     ...["namespace_budget_bytes", "expirations_total", "invalidations_total"],
@@ -53,7 +53,7 @@ const deprecated: Readonly<Record<string, string>> = {
 
 function labelsOf(name: string): string[] {
   const short = name.replace("holdfast_", "");
-  const [labels] = Object.entries(labelled).find(([, names]) => names.includes(short)) ?? [];
+  const [labels] = Object.entries(metricsByLabels).find(([, names]) => names.includes(short)) ?? [];
   return labels?.split(" ") ?? [];
 }
 

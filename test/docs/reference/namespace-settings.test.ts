@@ -36,6 +36,6 @@ it("lists every namespace setting with its values and default", () => {
   const rows = settingRows.map(([, setting]) => {
     return [code(setting.name), setting.help, acceptedValues(setting), defaultText(setting)];
   });
-  const heads = ["Setting", "Meaning", "Values", "Default"];
-  expectSection("docs/reference/namespaces.md", "settings", table(heads, rows));
+  const headers = ["Setting", "Meaning", "Values", "Default"];
+  expectSection("docs/reference/namespaces.md", "settings", table(headers, rows));
 });

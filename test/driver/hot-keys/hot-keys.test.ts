@@ -22,17 +22,17 @@ const hotKey = utf8("viral");
 
 /** A node that can serve 10,000 small requests per second, and its clock. */
 function node() {
-  let worked = 0;
+  let requestCount = 0;
   let now = 0;
   const hot = new HotKeys(() => {
-    const busy = Math.min(1, worked / 10_000);
-    worked = 0;
+    const busy = Math.min(1, requestCount / 10_000);
+    requestCount = 0;
     return busy;
   });
   hot.tick(instant(0));
   const request = (key: Uint8Array, kind: "read" | "write" = "read", bytes = 10): void => {
-    worked++;
-    if (hot.sampler.isNext()) hot.sampler[kind](namespace, key, bytes);
+    requestCount++;
+    if (hot.sampler.shouldSample()) hot.sampler[kind](namespace, key, bytes);
   };
   const random = new Random(3);
   return {
@@ -46,7 +46,7 @@ function node() {
         if (i < writes) request(hotKey, "write");
         if (i < others) request(utf8(`other ${random.between(0, 100_000)}`));
       }
-      if (near > 0) hot.sampler.near(namespace, hotKey, near);
+      if (near > 0) hot.sampler.recordNearHits(namespace, hotKey, near);
       now += 1000;
       hot.tick(instant(now));
     },
@@ -57,15 +57,15 @@ function node() {
 }
 
 it("finds any item above the sketch's frequency threshold", () => {
-  const heaviest = new SpaceSaving(8);
+  const sketch = new SpaceSaving(8);
   const random = new Random(1);
   for (let i = 0; i < 20_000; i++) {
     const hash = i % 5 === 0 ? 42 : random.u32();
-    const existing = heaviest.find(hash);
-    heaviest.add(existing >= 0 ? existing : heaviest.take(hash), 1);
+    const existing = sketch.find(hash);
+    sketch.add(existing >= 0 ? existing : sketch.take(hash), 1);
   }
-  expect(heaviest.find(42)).toBeGreaterThanOrEqual(0);
-  expect(heaviest.used).toBe(8);
+  expect(sketch.find(42)).toBeGreaterThanOrEqual(0);
+  expect(sketch.used).toBe(8);
 });
 
 it("estimates each key's share from a small sample", () => {
@@ -73,7 +73,7 @@ it("estimates each key's share from a small sample", () => {
   const requests = 400_000;
   let checks = 0;
   for (let i = 0; i < requests; i++) {
-    if (!sampler.isNext()) continue;
+    if (!sampler.shouldSample()) continue;
     checks++;
     sampler.read(namespace, i % 4 === 0 ? hotKey : utf8(`${i}`), 0);
   }

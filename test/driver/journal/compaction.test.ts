@@ -32,7 +32,7 @@ const largeWrite: MutationRequest = {
 };
 
 /** A journaled replica whose first segment has a synced base. Delayed timers never fire. */
-function journaled() {
+function journaledReplica() {
   const replica = new SingleShard();
   replica.recordsPerCheck = Number.POSITIVE_INFINITY;
   replica.log({ kind: "durable", namespaces: [namespaceId(7)] });
@@ -65,7 +65,7 @@ function journaled() {
       timers: { soon, after: () => ({ cancel: () => undefined }) } as never,
       pace: { slackBytes: 16_384, chunkBytes: 65_536, chunkPauseMs: 0 },
       needsSyncs: () => false,
-      space: { isLow: false, isCompacting: false, review: () => undefined, admit: () => true },
+      space: { isLow: false, isCompacting: false, refresh: () => undefined, reserve: () => true },
       onClosed: () => undefined,
       onError: ({ message }) => expect.unreachable(message),
     },
@@ -90,7 +90,7 @@ function journaled() {
     replica.records.length = 0;
     replica.send(request);
     for (const entry of replica.records) {
-      journal.applied({ time, ...entry }, sequence(entry.sequence - 1));
+      journal.onApplied({ time, ...entry }, sequence(entry.sequence - 1));
     }
     journal.flush();
   };
@@ -98,14 +98,14 @@ function journaled() {
 }
 
 it("does not compact a segment whose size is due to deferred items", () => {
-  const { engine, segment, write } = journaled();
+  const { engine, segment, write } = journaledReplica();
   write(largeWrite);
   expect(segment.state).toBe("open");
   expect(engine.hasDeferred()).toBe(true);
 });
 
 it("compacts at the first write after the deferred items are stored", () => {
-  const { engine, segment, write } = journaled();
+  const { engine, segment, write } = journaledReplica();
   for (let round = 0; round < 10; round++) write(largeWrite);
   expect(segment.state).toBe("open");
   while (engine.hasDeferred()) engine.writeDeferred();
@@ -114,7 +114,7 @@ it("compacts at the first write after the deferred items are stored", () => {
 });
 
 it("compacts a segment that is too large for any deferred record to explain", () => {
-  const { segment, write } = journaled();
+  const { segment, write } = journaledReplica();
   // Simulates a long series of large records, each of which left items deferred.
   segment.bytes += 2 * limits.longStepBytesMax;
   write(largeWrite);

@@ -48,7 +48,7 @@ it("joins Raft only after the bootstrap is durable", () => {
   // A node with a term belongs to a group permanently.
   expect(decodeHardState(writes[0]?.batch.hardState ?? new Uint8Array()).term).toBe(1);
   writes[0]?.done();
-  expect([driver.isOpen, world.raftStarts]).toEqual([false, 1]);
+  expect([driver.isPending, world.raftStarts]).toEqual([false, 1]);
 });
 
 it("keeps waiting, without a second write, when another initial voter has lost its disk", () => {
@@ -61,5 +61,5 @@ it("keeps waiting, without a second write, when another initial voter has lost i
   driver.tick(instant(1));
   expect(writes).toHaveLength(1);
   writes[0]?.done();
-  expect([driver.isOpen, world.raftStarts]).toEqual([true, 0]);
+  expect([driver.isPending, world.raftStarts]).toEqual([true, 0]);
 });

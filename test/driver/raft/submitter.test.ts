@@ -12,14 +12,14 @@ import type { ControlState } from "../../../src/control/state/control-state.js";
 import { PeerCalls } from "../../../src/driver/peer-calls.js";
 import { ControlMachine } from "../../../src/driver/raft/control-machine.js";
 import type { RaftDriver } from "../../../src/driver/raft/raft-driver.js";
-import { type Submitted, Submitter } from "../../../src/driver/raft/submitter.js";
+import { type SubmitResult, Submitter } from "../../../src/driver/raft/submitter.js";
 import { logIndex, type NodeId, nodeId, slot } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type { PeerTransport } from "../../../src/ports/peer-transport.js";
 import { threeNodes } from "../../control/machine.js";
 
 /** An isolated node whose peers accept requests but never respond. */
-function strandedNode(voters: readonly NodeId[], leader?: NodeId, state?: ControlState) {
+function isolatedNode(voters: readonly NodeId[], leader?: NodeId, state?: ControlState) {
   const scheduler = new Scheduler();
   const random = new Random(5);
   const observer = { began: () => undefined, ended: () => undefined };
@@ -27,10 +27,10 @@ function strandedNode(voters: readonly NodeId[], leader?: NodeId, state?: Contro
   const clock = new SimClock({ scheduler, process, rate: 1, offset: 1000, wallOffset: 0 });
   const timers = new SimTimers({ scheduler, process, clock, random, lateMsMax: 0 });
   const recipients: NodeId[] = [];
-  const transport: Pick<PeerTransport, "send" | "onLoss" | "factsOf"> = {
+  const transport: Pick<PeerTransport, "send" | "onLoss" | "peerInfo"> = {
     send: (to) => recipients.push(to) > 0,
     onLoss: () => undefined,
-    factsOf: () => undefined,
+    peerInfo: () => undefined,
   };
   const calls = new PeerCalls({ transport, clock, identity: { unique: () => "0123456789abcdef" } });
   const machine = new ControlMachine(() => expect.unreachable());
@@ -58,7 +58,7 @@ function strandedNode(voters: readonly NodeId[], leader?: NodeId, state?: Contro
 
 it("tries every voter within a second, since followers cannot reply to an unknown node", () => {
   const voters = [nodeId("n1"), nodeId("n2"), nodeId("n3")];
-  const { submitter, recipients, clock, run } = strandedNode(voters);
+  const { submitter, recipients, clock, run } = isolatedNode(voters);
   const submission = {
     command: { kind: "delete-namespace", name: "any" },
     requestId: undefined,
@@ -71,60 +71,60 @@ it("tries every voter within a second, since followers cannot reply to an unknow
 });
 
 it("definitely refuses an admin command before its deadline if there is no leader", () => {
-  const { submitter, recipients, clock, run } = strandedNode([nodeId("n1"), nodeId("n2")]);
-  const ended: Submitted[] = [];
+  const { submitter, recipients, clock, run } = isolatedNode([nodeId("n1"), nodeId("n2")]);
+  const results: SubmitResult[] = [];
   const submission = {
     command: { kind: "delete-namespace", name: "any" },
     requestId: "once",
     basisIndex: 0,
     deadline: after(clock.now(), 2000),
-    leaderBy: after(clock.now(), 1000),
+    leaderDeadline: after(clock.now(), 1000),
   } as const;
-  submitter.submit(submission, (submitted) => ended.push(submitted));
+  submitter.submit(submission, (submitted) => results.push(submitted));
   run(900);
-  expect(ended).toEqual([]);
+  expect(results).toEqual([]);
   run(200);
-  expect(ended).toMatchObject([{ ok: false, error: { code: "NO_LEADER", outcome: "refused" } }]);
+  expect(results).toMatchObject([{ ok: false, error: { code: "NO_LEADER", outcome: "refused" } }]);
   expect(recipients).toEqual([]);
 });
 
 it("does not flood a slow leader with retries", () => {
   const leader = nodeId("n1");
-  const { submitter, recipients, run } = strandedNode([leader], leader);
-  const offerAll = () => {
+  const { submitter, recipients, run } = isolatedNode([leader], leader);
+  const submitAll = () => {
     for (let shard = 0; shard < 1600; shard++) {
       submitter.submitOnce({ kind: "delete-namespace", name: `${shard}` }, 0);
     }
   };
   // Repeat as often as shards retry unapplied proposals.
   for (let turn = 0; turn < 4; turn++) {
-    offerAll();
+    submitAll();
     run(200);
   }
   expect(recipients).toHaveLength(limits.offersMax);
   run(400);
-  offerAll();
+  submitAll();
   expect(recipients).toHaveLength(2 * limits.offersMax);
 });
 
 it("confirms an existing registration without a new log entry", () => {
   const cluster = threeNodes();
   const self = nodeId("n9");
-  const { submitter, clock, run } = strandedNode([], self, cluster.state);
+  const { submitter, clock, run } = isolatedNode([], self, cluster.state);
   const record = cluster.state.nodes.get(nodeId("n1"));
   if (record === undefined) throw new Error("n1 is not registered");
   const { id: node, incarnation, ...fields } = record;
   const register = (bootId: string) => {
-    const ended: Submitted[] = [];
+    const results: SubmitResult[] = [];
     const submission = {
       command: { kind: "register", node, ...fields, bootId },
       requestId: undefined,
       basisIndex: 0,
       deadline: after(clock.now(), 500),
     } as const;
-    submitter.submit(submission, (submitted) => ended.push(submitted));
+    submitter.submit(submission, (submitted) => results.push(submitted));
     run(600);
-    return ended;
+    return results;
   };
   expect(register(record.bootId)).toMatchObject([{ result: { ok: true, value: incarnation } }]);
   // A different process needs a log entry, but this log accepts no proposals.
@@ -132,19 +132,19 @@ it("confirms an existing registration without a new log entry", () => {
 });
 
 it("rejects a command above the current cluster version without crashing", () => {
-  const { submitter, clock, run } = strandedNode([nodeId("n9")], nodeId("n9"));
-  const ended: Submitted[] = [];
+  const { submitter, clock, run } = isolatedNode([nodeId("n9")], nodeId("n9"));
+  const results: SubmitResult[] = [];
   const command = { kind: "begin-merge", at: slot(7), reason: "" } as const;
-  const terms = { requestId: undefined, basisIndex: 0, deadline: after(clock.now(), 500) };
-  submitter.submit({ command, ...terms }, (submitted) => ended.push(submitted));
+  const options = { requestId: undefined, basisIndex: 0, deadline: after(clock.now(), 500) };
+  submitter.submit({ command, ...options }, (submitted) => results.push(submitted));
   run(600);
-  expect(ended).toMatchObject([{ ok: false }]);
+  expect(results).toMatchObject([{ ok: false }]);
 });
 
 it("rejects a command that no node could decode, and sends it nowhere", () => {
   const leader = nodeId("n1");
-  const { submitter, recipients, clock } = strandedNode([leader], leader);
-  const ended: Submitted[] = [];
+  const { submitter, recipients, clock } = isolatedNode([leader], leader);
+  const results: SubmitResult[] = [];
   const commands = [
     { kind: "change-settings", change: { onHomeLost: "never" } },
     { kind: "cancel-operation", id: -1, reason: "" },
@@ -152,12 +152,12 @@ it("rejects a command that no node could decode, and sends it nowhere", () => {
   for (const command of commands) {
     const deadline = after(clock.now(), 2000);
     submitter.submit({ command, requestId: "once", basisIndex: 0, deadline }, (one) =>
-      ended.push(one),
+      results.push(one),
     );
   }
   const rejected = (message: RegExp) => {
     return { result: { code: "INVALID_ARGUMENT", message: expect.stringMatching(message) } };
   };
-  expect(ended).toMatchObject([rejected(/onHomeLost is "never"/), rejected(/id is not a whole/)]);
+  expect(results).toMatchObject([rejected(/onHomeLost is "never"/), rejected(/id is not a whole/)]);
   expect(recipients).toEqual([]);
 });

@@ -11,7 +11,7 @@ it("replicates evictions before the write that waited for them", () => {
   const ignore = (): void => undefined;
   const engine = { needsEviction: true, finishEviction: ignore };
   const victim = { trim: () => events.length === 0 && log("evict") };
-  const memory = { settle: ignore, accounts: { forgetRequests: ignore } };
+  const memory = { settle: ignore, accounts: { clearRequests: ignore } };
   const drivers = new Map([[shardId(0), victim as never]]);
   const evictor = new Evictor(engine as never, drivers, memory as never, () => log("replicate"));
   const error = new CacheError("OVERLOADED", "no room");

@@ -16,7 +16,7 @@ function trackMaps(...maps: Shard[][]) {
   for (const [at, next] of maps.entries()) {
     tracker.reconfigure(next, maps[at - 1] ?? [], (100 * at) as Instant);
   }
-  return (slot: number, now = 0) => [...tracker.of(slot as Slot, now as Instant)];
+  return (slot: number, now = 0) => [...tracker.nodesFor(slot as Slot, now as Instant)];
 }
 
 it("tracks each successive primary, only for the slots that it owned", () => {

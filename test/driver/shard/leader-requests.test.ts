@@ -13,12 +13,12 @@ const now = instant(0);
 /** A primary with a mutable shard record, and a log of its actions. */
 function primary(isTakeoverWaitOver = true) {
   const record = { epoch: 5, configVersion: 20, pendingOp: 11 as number | undefined };
-  const done: unknown[] = [];
+  const actions: unknown[] = [];
   const replica = {
     record,
     replica: { releasing: () => false },
-    beginRelease: (operation: number) => done.push(["release", operation]),
-    removeFromInSync: (one: unknown) => done.push(["drop", one]),
+    beginRelease: (operation: number) => actions.push(["release", operation]),
+    removeFromInSync: (one: unknown) => actions.push(["drop", one]),
   } as unknown as ShardDriver;
   const requests = new LeaderRequests({
     onRelease: () => undefined,
@@ -27,13 +27,13 @@ function primary(isTakeoverWaitOver = true) {
   });
   const release = (at: { epoch: number; operation: number }) => {
     const item = { shard, epoch: epoch(at.epoch), operation: at.operation, to: member };
-    requests.take({ kind: "release-request", items: [item] }, now);
+    requests.receive({ kind: "release-request", items: [item] }, now);
   };
   const drop = (version: number) => {
     const item = { shard, epoch: epoch(5), configVersion: configVersion(version), member };
-    requests.take({ kind: "drop-request", items: [item] }, now);
+    requests.receive({ kind: "drop-request", items: [item] }, now);
   };
-  return { record, done, requests, release, drop };
+  return { record, done: actions, requests, release, drop };
 }
 
 it("drops an in-sync replica only under the intended shard configuration", () => {
@@ -46,8 +46,8 @@ it("drops an in-sync replica only under the intended shard configuration", () =>
   drop(21);
   expect(done).toHaveLength(1);
   record.configVersion = 21;
-  requests.act(now);
-  requests.act(now);
+  requests.processPending(now);
+  requests.processPending(now);
   expect(done).toHaveLength(2);
 });
 
@@ -55,9 +55,9 @@ it("discards a drop request once the shard configuration is newer", () => {
   const { record, done, requests, drop } = primary();
   drop(21);
   record.configVersion = 22;
-  requests.act(now);
+  requests.processPending(now);
   record.configVersion = 21;
-  requests.act(now);
+  requests.processPending(now);
   expect(done).toEqual([]);
 });
 
@@ -67,8 +67,8 @@ it("releases a shard only for the intended epoch and operation", () => {
   release({ epoch: 5, operation: 12 });
   expect(done).toEqual([]);
   record.pendingOp = 12;
-  requests.act(now);
-  requests.act(now);
+  requests.processPending(now);
+  requests.processPending(now);
   expect(done).toEqual([["release", 12]]);
 });
 

@@ -11,7 +11,7 @@ import {
   shardTime,
 } from "../../../src/model/ids.js";
 import type { Member } from "../../../src/model/shard-map.js";
-import { walkEnd } from "../../../src/model/shard-store.js";
+import { scanEnd } from "../../../src/model/shard-store.js";
 import { decodeFrame, type ReplicationFrame } from "../../../src/replication/codec.js";
 import type { Ack, Append, FrameAck } from "../../../src/replication/message.js";
 
@@ -21,7 +21,7 @@ const process = (node: string, number: number): Member => ({
 });
 const [sender, receiver] = [process("n1", 1), process("n2", 2)];
 
-function framesOf(self: Member, version = 3) {
+function createEndpoint(self: Member, version = 3) {
   const payloads: Uint8Array[] = [];
   const send = (_to: unknown, _lane: unknown, { payload }: { payload: Uint8Array }) =>
     payloads.push(payload.slice()) > 0;
@@ -46,24 +46,24 @@ const heartbeat = (shard: number, at: number): Append => ({
   round: shard + 1,
   previous: sequence(at),
   records: [],
-  walked: walkEnd,
+  walked: scanEnd,
   acked: sequence(0),
   time: shardTime(1),
 });
 
 describe("a cumulative acknowledgement", () => {
   it("acknowledges each append once", () => {
-    const { frames, sent, acksOf } = framesOf(sender);
+    const { frames, sent, acksOf } = createEndpoint(sender);
     frames.add(receiver, heartbeat(3, 2 ** 33));
     expect(sent().map(({ number }) => number)).toEqual([1]);
     const ack = { first: 1, last: 1, exceptions: [] };
-    const at = { sequence: 2 ** 33, staged: 2 ** 33, cursor: walkEnd };
+    const at = { sequence: 2 ** 33, staged: 2 ** 33, cursor: scanEnd };
     expect(acksOf(receiver, ack)).toEqual([{ kind: "ack", shard: 3, epoch: 43, round: 4, ...at }]);
     expect(acksOf(receiver, ack)).toEqual([]);
   });
 
   it("finds no ledger once its node was removed", () => {
-    const { frames, sent, acksOf } = framesOf(sender);
+    const { frames, sent, acksOf } = createEndpoint(sender);
     const other = process("n3", 1);
     for (const to of [receiver, other]) frames.add(to, heartbeat(0, 5));
     sent();
@@ -74,7 +74,7 @@ describe("a cumulative acknowledgement", () => {
   });
 
   it("is ignored if its frame is unsent or went to another process", () => {
-    const { frames, sent, acksOf } = framesOf(sender);
+    const { frames, sent, acksOf } = createEndpoint(sender);
     const ack = { first: 1, last: 1, exceptions: [] };
     frames.add(receiver, heartbeat(0, 5));
     expect(acksOf(receiver, ack)).toEqual([]);
@@ -87,7 +87,7 @@ describe("a cumulative acknowledgement", () => {
   });
 
   it("is delayed to the next tick unless a write may be waiting", () => {
-    const { frames, sent } = framesOf(receiver);
+    const { frames, sent } = createEndpoint(receiver);
     frames.queueAck(sender, 4, undefined, false);
     frames.queueAck(sender, 5, undefined, false);
     expect(sent()).toEqual([]);
@@ -98,7 +98,7 @@ describe("a cumulative acknowledgement", () => {
   });
 
   it("covers the newest frames after a long silence of the receiver", () => {
-    const { frames, sent, acksOf } = framesOf(sender);
+    const { frames, sent, acksOf } = createEndpoint(sender);
     for (let frame = 1; frame <= 500; frame++) {
       for (let shard = 0; shard < 100; shard++) frames.add(receiver, heartbeat(shard, frame));
       sent();
@@ -110,7 +110,7 @@ describe("a cumulative acknowledgement", () => {
 });
 
 it("is not used while a node of an earlier release may be present", () => {
-  const { frames, sent } = framesOf(sender, 2);
+  const { frames, sent } = createEndpoint(sender, 2);
   frames.add(receiver, heartbeat(0, 1));
   frames.setClusterVersion(3);
   frames.add(receiver, heartbeat(0, 2));
@@ -122,17 +122,17 @@ it("is not used while a node of an earlier release may be present", () => {
 
 /** Each append has a unique sequence number. Returns the applied and the acknowledged ones. */
 function exchange(random: Random, faults: number) {
-  const [local, remote] = [framesOf(sender), framesOf(receiver)];
+  const [local, remote] = [createEndpoint(sender), createEndpoint(receiver)];
   const [applied, acked] = [new Set<number>(), new Set<number>()];
-  const flights: ReplicationFrame[] = [];
-  const arrive = ({ number = 0, answer, messages }: ReplicationFrame) => {
+  const inFlight: ReplicationFrame[] = [];
+  const deliver = ({ number = 0, answer, messages }: ReplicationFrame) => {
     if (answer !== undefined) {
       for (const ack of local.acksOf(receiver, answer)) acked.add(ack.sequence);
       return;
     }
     const exceptions = [...messages.keys()].filter(() => random.chance(0.1));
-    for (const [place, message] of messages.entries()) {
-      if (!exceptions.includes(place)) applied.add((message as Append).previous);
+    for (const [index, message] of messages.entries()) {
+      if (!exceptions.includes(index)) applied.add((message as Append).previous);
     }
     remote.frames.queueAck(sender, number, exceptions, random.chance(0.2));
   };
@@ -141,11 +141,11 @@ function exchange(random: Random, faults: number) {
       local.frames.add(receiver, heartbeat(random.between(0, 3), next++));
     }
     if (step % 7 === 0) remote.frames.flushAcks();
-    flights.push(...local.sent(), ...remote.sent());
-    for (let left = random.between(1, 3); left > 0 && flights.length > 0; left--) {
-      const at = random.chance(faults) ? random.between(0, flights.length - 1) : 0;
-      const [frame] = random.chance(faults) ? flights.slice(at) : flights.splice(at, 1);
-      if (frame !== undefined && !random.chance(faults)) arrive(frame);
+    inFlight.push(...local.sent(), ...remote.sent());
+    for (let left = random.between(1, 3); left > 0 && inFlight.length > 0; left--) {
+      const at = random.chance(faults) ? random.between(0, inFlight.length - 1) : 0;
+      const [frame] = random.chance(faults) ? inFlight.slice(at) : inFlight.splice(at, 1);
+      if (frame !== undefined && !random.chance(faults)) deliver(frame);
     }
   }
   return { applied, acked };

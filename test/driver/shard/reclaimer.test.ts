@@ -23,7 +23,7 @@ import { configRecord, emptyResult, setRequest } from "../../cache/requests.js";
  */
 function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share = 1) {
   let now = 0;
-  let worked = 0;
+  let workMs = 0;
   let totalFreed = 0;
   let batchMax = 0;
   let longestMs = 0;
@@ -34,13 +34,13 @@ function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share 
       const freed = Math.min(max * share, dead.get(shard) ?? 0);
       batchMax = Math.max(batchMax, freed);
       dead.set(shard, (dead.get(shard) ?? 0) - freed);
-      const began = worked;
-      for (let one = 0; one < freed; one++) worked += costMs(totalFreed++);
-      longestMs = Math.max(longestMs, worked - began);
+      const startedAt = workMs;
+      for (let one = 0; one < freed; one++) workMs += costMs(totalFreed++);
+      longestMs = Math.max(longestMs, workMs - startedAt);
       return freed;
     },
     maintain: () => false,
-    clock: { now: () => instant(now + worked), wall: () => now },
+    clock: { now: () => instant(now + workMs), wall: () => now },
     timers: {
       after: (delay, work) => {
         due.push({ at: now + delay, work });
@@ -122,21 +122,21 @@ it("keeps up with eight thousand sets a second whose sizes change", () => {
     timers: { after: () => ({ cancel: () => undefined }), soon: () => undefined },
   });
   const [random, read, namespace] = [new Random(4), emptyResult(), namespaceId(7)];
-  let worst = 0;
+  let maxOverhead = 0;
   let sets = 0;
   for (const bytes of [64, 4096, 200]) {
     for (let written = 0; written < 1.5 * bytesMax; written += bytes) {
       const request = setRequest(`key-${sets}`, new Uint8Array(bytes));
-      const decided = store.evaluate(request, { now, last: sequence(last) });
-      if (decided.kind === "apply") for (const record of decided.records) log(record);
+      const evaluation = store.evaluate(request, { now, last: sequence(last) });
+      if (evaluation.kind === "apply") for (const record of evaluation.records) log(record);
       // An item that is read stays longer than one that was written at the same time.
       const past = Math.floor((random.float() * bytesMax) / (bytes + 48));
       if (random.chance(0.2)) store.read(namespace, utf8(`key-${sets - past}`), now, read);
       if (++sets % 200 !== 0) continue;
       reclaimer.tick();
       const isFull = engine.bytesUsed() > 0.9 * bytesMax;
-      if (isFull) worst = Math.max(worst, engine.bytesHeld() / engine.bytesUsed() - 1);
+      if (isFull) maxOverhead = Math.max(maxOverhead, engine.bytesHeld() / engine.bytesUsed() - 1);
     }
   }
-  expect(worst).toBeLessThan(0.1);
+  expect(maxOverhead).toBeLessThan(0.1);
 });

@@ -58,8 +58,8 @@ it("fails pending requests as indeterminate when the primary changes", () => {
   const { driver, responses, send } = primary();
   send(increment(1));
   send(get);
-  const taken = { epoch: epoch(9), ordinal: 2, primary: backup, beginning: "kept" } as const;
-  driver.configure(shard(9, [backup], { ...taken, backups: [self] }), state, instant(30));
+  const takeover = { epoch: epoch(9), ordinal: 2, primary: backup, beginning: "kept" } as const;
+  driver.configure(shard(9, [backup], { ...takeover, backups: [self] }), state, instant(30));
   expect(responses).toMatchObject([
     { ok: false, error: { code: "INDETERMINATE" } },
     { ok: false, error: { code: "STALE_EPOCH", outcome: "refused" } },

@@ -2,15 +2,15 @@
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
-import type { FlushEnd } from "../../../src/control/origin/flush-queue.js";
-import type { BehindRequest, RefusedRequest } from "../../../src/model/data-request.js";
+import type { FlushOutcome } from "../../../src/control/origin/flush-queue.js";
+import type { RejectedWritesRequest, WriteBehindRequest } from "../../../src/model/data-request.js";
 import { epoch, namespaceId, slot } from "../../../src/model/ids.js";
 import { primary, self, shard, state } from "./single-primary.js";
 
 const id = namespaceId(2);
-const behind = new Set([id]);
+const writeBehindIds = new Set([id]);
 
-const write: BehindRequest = {
+const write: WriteBehindRequest = {
   ...{ kind: "behind", namespace: "loose", key: utf8("k"), ttl: "none" },
   change: { kind: "set", value: utf8("v"), condition: { kind: "none" } },
   ...{ writeConcern: undefined, identity: undefined },
@@ -18,13 +18,13 @@ const write: BehindRequest = {
 
 /** A primary with an unreplicated change. Its backup never responds and is dropped. */
 function withDirtyItem() {
-  const all = primary();
-  all.send(write);
-  all.driver.configure(shard(6, [self]), state, instant(20));
-  return all;
+  const fixture = primary();
+  fixture.send(write);
+  fixture.driver.configure(shard(6, [self]), state, instant(20));
+  return fixture;
 }
 
-const refused: RefusedRequest = {
+const listRefused: RejectedWritesRequest = {
   ...{ kind: "refused", namespace: "loose", slot: slot(0), action: "list", key: undefined },
 };
 
@@ -41,49 +41,49 @@ describe("the dirty items of a shard", () => {
   it("are sent once every in-sync replica has the batch, with a fence for all slots", () => {
     const { driver, send } = primary();
     send(write);
-    expect(driver.takeFlushes(behind, instant(30))).toEqual([]);
+    expect(driver.takeFlushes(writeBehindIds, instant(30))).toEqual([]);
     driver.configure(shard(6, [self]), state, instant(40));
-    const [flush] = driver.takeFlushes(behind, instant(50));
+    const [flush] = driver.takeFlushes(writeBehindIds, instant(50));
     expect(flush).toMatchObject({ namespace: "loose", fence: { lo: 0, hi: 16_383 } });
     expect(flush?.rows.map(({ value }) => value && fromUtf8(value))).toEqual(["v"]);
-    expect(driver.takeFlushes(behind, instant(60))).toEqual([]);
-    flush?.ended({ kind: "failed" }, instant(60));
+    expect(driver.takeFlushes(writeBehindIds, instant(60))).toEqual([]);
+    flush?.onComplete({ kind: "failed" }, instant(60));
     expect([driver.store.isFenced(id), driver.store.hasDirty()]).toEqual([false, true]);
-    const [again] = driver.takeFlushes(behind, instant(1000));
-    expect(again?.batch).toBeGreaterThan(flush?.batch ?? 0);
-    again?.ended({ kind: "written", refused: new Map() }, instant(1010));
+    const [retry] = driver.takeFlushes(writeBehindIds, instant(1000));
+    expect(retry?.batch).toBeGreaterThan(flush?.batch ?? 0);
+    retry?.onComplete({ kind: "written", refused: new Map() }, instant(1010));
     expect([driver.store.isFenced(id), driver.store.hasDirty()]).toEqual([true, false]);
-    expect(driver.takeFlushes(behind, instant(2000))).toEqual([]);
+    expect(driver.takeFlushes(writeBehindIds, instant(2000))).toEqual([]);
   });
 
   it("are resent by the next epoch's primary, which ignores earlier responses", () => {
     const { driver } = withDirtyItem();
-    const [flush] = driver.takeFlushes(behind, instant(50));
+    const [flush] = driver.takeFlushes(writeBehindIds, instant(50));
     const next = { epoch: epoch(6), ordinal: 2, beginning: "kept" } as const;
     driver.configure(shard(7, [self], next), state, instant(60));
-    flush?.ended({ kind: "written", refused: new Map() }, instant(70));
+    flush?.onComplete({ kind: "written", refused: new Map() }, instant(70));
     expect(driver.store.hasDirty()).toBe(true);
-    expect(driver.takeFlushes(behind, instant(80))).toHaveLength(1);
+    expect(driver.takeFlushes(writeBehindIds, instant(80))).toHaveLength(1);
   });
 
   it("are listed if the origin refused them, and tried again or dropped on demand", () => {
     const { driver, responses, send } = withDirtyItem();
     const refuse = (at: number): void => {
-      const [flush] = driver.takeFlushes(behind, instant(at));
-      const end: FlushEnd = { kind: "written", refused: new Map([[0, "no such column"]]) };
-      flush?.ended(end, instant(at));
+      const [flush] = driver.takeFlushes(writeBehindIds, instant(at));
+      const outcome: FlushOutcome = { kind: "written", refused: new Map([[0, "no such column"]]) };
+      flush?.onComplete(outcome, instant(at));
     };
     responses.length = 0;
     refuse(50);
-    expect(driver.takeFlushes(behind, instant(100))).toEqual([]);
+    expect(driver.takeFlushes(writeBehindIds, instant(100))).toEqual([]);
     expect(driver.flushStats(instant(110))).toMatchObject([
       { namespace: "loose", waiting: 1, refused: 1 },
     ]);
-    send(refused, 1000, 2000);
+    send(listRefused, 1000, 2000);
     expect(responses[0]).toMatchObject({ reply: { items: [{ message: "no such column" }] } });
-    send({ ...refused, action: "retry", key: utf8("k") }, 1000, 2000);
+    send({ ...listRefused, action: "retry", key: utf8("k") }, 1000, 2000);
     refuse(1100);
-    send({ ...refused, action: "drop" }, 1200, 2000);
+    send({ ...listRefused, action: "drop" }, 1200, 2000);
     expect(driver.store.hasDirty()).toBe(false);
     expect(driver.store.copyOf({ namespace: id, key: utf8("k") })).toBeUndefined();
   });

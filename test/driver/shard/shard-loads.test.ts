@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
-import type { Executed } from "../../../src/driver/shard/shard-call.js";
+import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import type { DataRequest, FillRequest, LoadRequest } from "../../../src/model/data-request.js";
 import { epoch, namespaceId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
@@ -11,7 +11,7 @@ import { PlainItem } from "../../../src/model/plain-item.js";
 import { ReadResult } from "../../../src/model/shard-store.js";
 import { backup, primary, self, shard, state } from "./single-primary.js";
 
-function load(more: Partial<LoadRequest> = {}): LoadRequest {
+function load(overrides: Partial<LoadRequest> = {}): LoadRequest {
   return {
     kind: "load",
     namespace: "loose",
@@ -21,11 +21,11 @@ function load(more: Partial<LoadRequest> = {}): LoadRequest {
     waitMs: 400,
     acceptStale: false,
     near: false,
-    ...more,
+    ...overrides,
   };
 }
 
-function fill(lease: number, more: Partial<FillRequest> = {}): FillRequest {
+function fill(lease: number, overrides: Partial<FillRequest> = {}): FillRequest {
   return {
     kind: "fill",
     namespace: "loose",
@@ -38,12 +38,12 @@ function fill(lease: number, more: Partial<FillRequest> = {}): FillRequest {
     graceMs: undefined,
     writeConcern: undefined,
     identity: undefined,
-    ...more,
+    ...overrides,
   };
 }
 
 /** Summarizes a response: its status, its value, and whether it carries a lease. */
-function outcomeOf(executed: Executed | undefined): string {
+function outcomeOf(executed: ShardResult | undefined): string {
   if (executed === undefined) return "nothing";
   if (!executed.ok) return executed.error.code;
   const { reply } = executed;
@@ -53,7 +53,7 @@ function outcomeOf(executed: Executed | undefined): string {
   return `${reply.status}${value}${reply.lease === undefined ? "" : " lease"}`;
 }
 
-function leaseOf(executed: Executed | undefined): number {
+function leaseOf(executed: ShardResult | undefined): number {
   const reply = executed?.ok === true && executed.reply.kind === "get" ? executed.reply : undefined;
   return reply?.lease?.stamp ?? Number.NaN;
 }
@@ -70,25 +70,25 @@ function singlePrimary() {
     world.driver.tick(instant(now));
     world.driver.settleReplies();
   };
-  return { ...world, send, tick, all: () => world.responses.map(outcomeOf) };
+  return { ...world, send, tick, outcomes: () => world.responses.map(outcomeOf) };
 }
 
 it("grants one lease and serves all waiters from its fill, sharing one buffer", () => {
-  const { send, responses, all } = singlePrimary();
+  const { send, responses, outcomes } = singlePrimary();
   for (let i = 0; i < 4; i++) send(load());
-  expect(all()).toEqual(["MISS lease"]);
+  expect(outcomes()).toEqual(["MISS lease"]);
   send(fill(leaseOf(responses[0])));
-  expect(all()).toEqual(["MISS lease", "STORED", "HIT v", "HIT v", "HIT v"]);
+  expect(outcomes()).toEqual(["MISS lease", "STORED", "HIT v", "HIT v", "HIT v"]);
   const values = responses.slice(2).map((one) => one.ok && one.reply.kind === "get" && one.reply);
   expect(new Set(values).size).toBe(1);
 });
 
 it("serves a fresh hit immediately and counts each read once", () => {
-  const { driver, send, responses, all } = singlePrimary();
+  const { driver, send, responses, outcomes } = singlePrimary();
   const seen: string[] = [];
   const [item, out] = [new PlainItem(), new ReadResult()];
   item.namespace = namespaceId(2);
-  item.point(viewOf(utf8("k")), 0, 1);
+  item.setKeyRange(viewOf(utf8("k")), 0, 1);
   const at = (now: number) => {
     const isServed = driver.fastPath.read(item, out, instant(now), true);
     if (isServed) seen.push(out.isHit ? fromUtf8(out.value) : "miss");
@@ -101,13 +101,13 @@ it("serves a fresh hit immediately and counts each read once", () => {
   expect([at(120), at(59_900)]).toEqual([true, false]);
   send(load(), 59_900);
   expect(seen).toEqual(["v"]);
-  expect(all()[0]).toBe("MISS lease");
+  expect(outcomes()[0]).toBe("MISS lease");
   const [counts] = driver.store.stats().filter(({ namespace }) => namespace === 2);
   expect(counts).toMatchObject({ hits: 2, misses: 1 });
 });
 
 it("keeps ticking while a caller waits, to enforce its deadline", () => {
-  const { driver, send, marks, all } = singlePrimary();
+  const { driver, send, marks, outcomes } = singlePrimary();
   send(load());
   driver.tick(instant(20));
   const before = marks.count;
@@ -115,23 +115,23 @@ it("keeps ticking while a caller waits, to enforce its deadline", () => {
   expect(marks.count).toBeGreaterThan(before);
   expect(driver.isIdle).toBe(false);
   driver.tick(instant(91));
-  expect(all()).toEqual(["MISS lease", "LOADING"]);
+  expect(outcomes()).toEqual(["MISS lease", "LOADING"]);
 });
 
 it("grants the next waiter a lease after a failure, expiry or delete", () => {
-  const { send, responses, all, tick } = singlePrimary();
+  const { send, responses, outcomes, tick } = singlePrimary();
   for (let i = 0; i < 4; i++) send(load({ waitMs: 5000 }), 10, 10_000);
   send(fill(leaseOf(responses[0]), { loaded: { kind: "failed" } }));
-  expect(all()).toEqual(["MISS lease", "ENDED", "MISS lease"]);
+  expect(outcomes()).toEqual(["MISS lease", "ENDED", "MISS lease"]);
   tick(511);
-  expect(all().slice(3)).toEqual(["MISS lease"]);
+  expect(outcomes().slice(3)).toEqual(["MISS lease"]);
   send({ kind: "delete", namespace: "loose", key: utf8("k") }, 520);
-  expect(all().slice(4)).toEqual(["delete", "MISS lease"]);
+  expect(outcomes().slice(4)).toEqual(["delete", "MISS lease"]);
   expect(new Set([0, 2, 3, 5].map((at) => leaseOf(responses[at]))).size).toBe(4);
 });
 
 it("serves waiters from any write, and a late load only to its own caller", () => {
-  const { send, responses, all } = singlePrimary();
+  const { send, responses, outcomes } = singlePrimary();
   send(load());
   send(load());
   const set = {
@@ -141,28 +141,28 @@ it("serves waiters from any write, and a late load only to its own caller", () =
     condition: { kind: "none" },
   } as const;
   send({ ...set, loadStamp: undefined });
-  expect(all()).toEqual(["MISS lease", "set", "HIT newer"]);
+  expect(outcomes()).toEqual(["MISS lease", "set", "HIT newer"]);
   send(fill(leaseOf(responses[0])));
   send(load());
-  expect(all().slice(3)).toEqual(["SUPERSEDED", "HIT newer"]);
+  expect(outcomes().slice(3)).toEqual(["SUPERSEDED", "HIT newer"]);
 });
 
 it("notifies a waiter before its deadline that the load is still running", () => {
-  const { send, tick, all } = singlePrimary();
+  const { send, tick, outcomes } = singlePrimary();
   send(load());
   send(load({ waitMs: 0 }));
-  expect(all()).toEqual(["MISS lease", "LOADING"]);
+  expect(outcomes()).toEqual(["MISS lease", "LOADING"]);
   send(load({ waitMs: 100 }), 10);
   send(load({ waitMs: 400 }), 10, 200);
   tick(109);
-  expect(all()).toHaveLength(2);
+  expect(outcomes()).toHaveLength(2);
   tick(110);
   tick(150);
-  expect(all().slice(2)).toEqual(["LOADING", "LOADING"]);
+  expect(outcomes().slice(2)).toEqual(["LOADING", "LOADING"]);
 });
 
 it("serves a stale value during a reload to callers that accept one", () => {
-  const { send, responses, all, tick } = singlePrimary();
+  const { send, responses, outcomes, tick } = singlePrimary();
   send(load());
   send(fill(leaseOf(responses[0]), { ttl: 100, graceMs: 10_000 }));
   tick(200);
@@ -171,18 +171,18 @@ it("serves a stale value during a reload to callers that accept one", () => {
   send(load(stale), 200);
   send(load(stale), 200);
   send(load(), 200);
-  expect(all().slice(2)).toEqual(["STALE v", "STALE v lease", "STALE v"]);
+  expect(outcomes().slice(2)).toEqual(["STALE v", "STALE v lease", "STALE v"]);
   send(fill(leaseOf(responses[3]), { loaded: { kind: "value", value: utf8("w") } }), 210);
-  expect(all().slice(5)).toEqual(["STORED", "HIT w"]);
+  expect(outcomes().slice(5)).toEqual(["STORED", "HIT w"]);
 });
 
 it("caches a negative result for loading reads only", () => {
-  const { send, responses, all } = singlePrimary();
+  const { send, responses, outcomes } = singlePrimary();
   send(load());
   send(load());
   send(fill(leaseOf(responses[0]), { loaded: { kind: "not-found" } }));
   send({ kind: "get", namespace: "loose", key: utf8("k"), readMode: undefined });
-  expect(all()).toEqual(["MISS lease", "STORED", "NEGATIVE", "MISS"]);
+  expect(outcomes()).toEqual(["MISS lease", "STORED", "NEGATIVE", "MISS"]);
 });
 
 it("serves no waiter from a fill that replicas have not acknowledged (I11)", () => {
@@ -199,50 +199,50 @@ it("serves no waiter from a fill that replicas have not acknowledged (I11)", () 
 });
 
 it("rejects all waiters when the primary changes", () => {
-  const { driver, send, all } = singlePrimary();
+  const { driver, send, outcomes } = singlePrimary();
   send(load());
   send(load());
-  const taken = { epoch: epoch(9), ordinal: 2, primary: backup, beginning: "kept" } as const;
-  driver.configure(shard(9, [backup], { ...taken, backups: [self] }), state, instant(30));
-  expect(all()).toEqual(["MISS lease", "STALE_EPOCH"]);
+  const newEpoch = { epoch: epoch(9), ordinal: 2, primary: backup, beginning: "kept" } as const;
+  driver.configure(shard(9, [backup], { ...newEpoch, backups: [self] }), state, instant(30));
+  expect(outcomes()).toEqual(["MISS lease", "STALE_EPOCH"]);
 });
 
 it.each([
   ["clean", "STORED"],
   ["fenced", "SUPERSEDED"],
-] as const)("honours the previous epoch's leases after a %s takeover: %s", (takeover, end) => {
-  const { driver, send, responses, all } = singlePrimary();
+] as const)("honours the previous epoch's leases after a %s takeover: %s", (takeover, expected) => {
+  const { driver, send, responses, outcomes } = singlePrimary();
   send(load());
   const next = { epoch: epoch(9), ordinal: 2, takeover, beginning: "kept", backups: [] } as const;
   driver.configure(shard(9, [self], next), state, instant(30));
   send(fill(leaseOf(responses[0])), 40);
-  expect(all()[1]).toBe(end);
+  expect(outcomes()[1]).toBe(expected);
 });
 
 it("grants no lease to a caller that has disconnected", () => {
-  const { driver, send, responses, all } = singlePrimary();
+  const { driver, send, responses, outcomes } = singlePrimary();
   send(load());
-  const gone: Executed[] = [];
-  const call = { deadline: instant(1000), now: instant(10), isWanted: () => false };
-  driver.execute(load(), { ...call, respond: (executed) => gone.push(executed) });
+  const undelivered: ShardResult[] = [];
+  const call = { deadline: instant(1000), now: instant(10), isAwaited: () => false };
+  driver.execute(load(), { ...call, respond: (executed) => undelivered.push(executed) });
   send(load());
   send(fill(leaseOf(responses[0]), { loaded: { kind: "failed" } }));
-  expect(all()).toEqual(["MISS lease", "ENDED", "MISS lease"]);
-  expect(gone).toEqual([]);
+  expect(outcomes()).toEqual(["MISS lease", "ENDED", "MISS lease"]);
+  expect(undelivered).toEqual([]);
 });
 
 it("revokes a load lease that was not delivered because the node's lease expired", () => {
-  const { driver, send, tick, lease, responses, all } = singlePrimary();
+  const { driver, send, tick, lease, responses, outcomes } = singlePrimary();
   for (let i = 0; i < 3; i++) send(load({ waitMs: 5000, leaseMs: 5000 }), 10, 10_000);
   const before = driver.replica.last();
   // The lease ends after the next caller is granted the load, but before the response.
   const held = () => driver.replica.last() < before + 2;
   Object.defineProperty(lease, "held", { get: held, configurable: true });
   send(fill(leaseOf(responses[0]), { loaded: { kind: "failed" } }), 20);
-  expect(all()).toEqual(["MISS lease", "ENDED", "STALE_EPOCH"]);
+  expect(outcomes()).toEqual(["MISS lease", "ENDED", "STALE_EPOCH"]);
   Object.defineProperty(lease, "held", { value: true });
   tick(30);
-  expect(all().slice(3)).toEqual(["MISS lease"]);
+  expect(outcomes().slice(3)).toEqual(["MISS lease"]);
 });
 
 it("keeps the queue of one key bounded", () => {
@@ -255,7 +255,7 @@ it("keeps the queue of one key bounded", () => {
 });
 
 it("raises concurrency while loads store nothing, so that no waiter starves", () => {
-  const { send, responses, all } = singlePrimary();
+  const { send, responses, outcomes } = singlePrimary();
   const callers = 15;
   for (let i = 0; i < callers; i++) send(load());
   const rounds: number[] = [];
@@ -267,19 +267,19 @@ it("raises concurrency while loads store nothing, so that no waiter starves", ()
     send(fill(leaseOf(holder), { loaded: { kind: "failed" } }));
   }
   expect(rounds).toEqual([1, 1, 2, 4, 7]);
-  expect(all()).not.toContain("LOADING");
+  expect(outcomes()).not.toContain("LOADING");
 });
 
 it("returns to one loader once a load is stored", () => {
-  const { send, responses, all } = singlePrimary();
+  const { send, responses, outcomes } = singlePrimary();
   const fail = () => send(fill(leaseOf(responses.at(-1)), { loaded: { kind: "failed" } }));
   for (let i = 0; i < 9; i++) send(load());
   fail();
   send(fill(leaseOf(responses.at(-1))));
-  expect(all().slice(-7)).toEqual(Array(7).fill("HIT v"));
+  expect(outcomes().slice(-7)).toEqual(Array(7).fill("HIT v"));
   send({ kind: "delete", namespace: "loose", key: utf8("k") });
   const before = responses.length;
   for (let i = 0; i < 9; i++) send(load());
   fail();
-  expect(all().slice(before)).toEqual(["MISS lease", "ENDED", "MISS lease"]);
+  expect(outcomes().slice(before)).toEqual(["MISS lease", "ENDED", "MISS lease"]);
 });

@@ -16,7 +16,7 @@ const written = { kind: "set", namespace: namespaceId(1), key } as unknown as Da
 function shard(stepMs = 0) {
   const list = { length: 0 };
   const responses: string[] = [];
-  const gone = new Set<string>();
+  const disconnected = new Set<string>();
   const tries = { count: 0 };
   const run = (request: StepRequest, call: ShardCall): boolean => {
     tries.count++;
@@ -43,7 +43,11 @@ function shard(stepMs = 0) {
     const respond: ShardCall["respond"] = (executed) => {
       if (!executed.ok) responses.push(`${name} ${executed.error.code}`);
     };
-    const call = { now: instant(10), deadline: instant(500), isWanted: () => !gone.has(name) };
+    const call = {
+      now: instant(10),
+      deadline: instant(500),
+      isAwaited: () => !disconnected.has(name),
+    };
     run({ kind: "step", namespace: "n", key, identity, ...rest }, { ...call, respond });
   };
   const push = (count: number): void => {
@@ -51,7 +55,7 @@ function shard(stepMs = 0) {
     waits.onRecords([written], instant(20));
     waits.serve();
   };
-  return { waits, pop, push, responses, gone, tries };
+  return { waits, pop, push, responses, disconnected, tries };
 }
 
 it("serves the longest waiters first, counting time waited on other nodes", () => {
@@ -69,9 +73,9 @@ it("serves the longest waiters first, counting time waited on other nodes", () =
 });
 
 it("delivers nothing to disconnected callers", () => {
-  const { waits, pop, push, responses, gone } = shard();
+  const { waits, pop, push, responses, disconnected } = shard();
   for (const name of ["gone", "ended", "last"]) pop(name);
-  gone.add("gone");
+  disconnected.add("gone");
   waits.end({ clientId: clientId("ended"), requestSeq: 1 });
   push(1);
   expect(responses.filter((text) => text.endsWith("takes"))).toEqual(["last takes"]);
@@ -87,7 +91,7 @@ it("returns on timeout, and immediately when the shard moves", () => {
   pop("b");
   waits.demote();
   expect(responses.at(-1)).toBe("b STALE_EPOCH");
-  expect(waits.isAwaited).toBe(false);
+  expect(waits.hasWaiters).toBe(false);
 });
 
 it("wakes many waiters in batches, in FIFO order", () => {

@@ -17,7 +17,7 @@ import {
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
 import { RetainedResults } from "../../../src/driver/shard/retained-results.js";
 import { RoomWaits } from "../../../src/driver/shard/room-waits.js";
-import type { Executed } from "../../../src/driver/shard/shard-call.js";
+import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import { ShardDriver, type ShardDriverOptions } from "../../../src/driver/shard/shard-driver.js";
 import { LoadWaiters } from "../../../src/driver/shard/shard-loads.js";
 import { WriteThrottles } from "../../../src/driver/shard/write-throttles.js";
@@ -76,7 +76,7 @@ export const state: ControlState = {
 export function shard(
   version: number,
   inSync: readonly Member[],
-  more: Partial<Shard> = {},
+  overrides: Partial<Shard> = {},
 ): Shard {
   return {
     id: shardId(0),
@@ -92,14 +92,14 @@ export function shard(
     joining: [],
     inSync,
     pendingOp: undefined,
-    ...more,
+    ...overrides,
   };
 }
 
 /** The driver of shard 0 on a node that has nothing else. */
 export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
   const driver: ShardDriver = new ShardDriver({
-    copyOf: () => driver,
+    replicaOf: () => driver,
     send: () => undefined,
     shard: shardId(0),
     self,
@@ -138,7 +138,7 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     trustsOutages: false,
     hasLease: () => true,
     mapVersion: () => mapVersion(5),
-    dirty: () => undefined,
+    markDirty: () => undefined,
     ...parts,
   });
   return driver;
@@ -146,11 +146,14 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
 
 /** A primary whose lease the test switches on and off. */
 export function primary() {
-  const responses: Executed[] = [];
+  const responses: ShardResult[] = [];
   const lease = { held: true };
   /** How often the driver has signaled pending work. */
   const marks = { count: 0 };
-  const driver = standaloneDriver({ hasLease: () => lease.held, dirty: () => void marks.count++ });
+  const driver = standaloneDriver({
+    hasLease: () => lease.held,
+    markDirty: () => void marks.count++,
+  });
   driver.configure(shard(5, [self, backup]), state, instant(0));
   const send = (request: DataRequest, now = 10, deadline = 1000): boolean =>
     driver.execute(request, {

@@ -5,7 +5,7 @@ import type { DataRecord, SetRecord } from "../../../src/model/data-record.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../../src/model/shard-store.js";
 import type { NamespaceStats } from "../../../src/model/statistics/namespace-stats.js";
 import { type Expected, type NaiveItem, naiveFootprint } from "../../cache/naive-shard.js";
-import { check, same } from "./check.js";
+import { check, checkEqual } from "./check.js";
 import type { FuzzModel, FuzzNamespace } from "./fuzz-model.js";
 import type { Replicas } from "./replicas.js";
 
@@ -14,28 +14,28 @@ type Put = Omit<NaiveItem, "version">;
 /** Checks the effect of a set on a namespace's budget. */
 export class BudgetChecker {
   readonly #model: FuzzModel;
-  readonly #copies: Replicas;
+  readonly #replicas: Replicas;
   /** Each replica's namespace statistics before the last set. */
   readonly #before = new Map<ShardStore, NamespaceStats>();
 
-  constructor(model: FuzzModel, copies: Replicas) {
+  constructor(model: FuzzModel, replicas: Replicas) {
     this.#model = model;
-    this.#copies = copies;
+    this.#replicas = replicas;
   }
 
   /** A store's size is at least that of the live items, and at most that of live and dead ones. */
-  bytes({ namespace, name, bytes }: NamespaceStats): void {
+  checkBytes({ namespace, name, bytes }: NamespaceStats): void {
     const modelBytes = this.#model.bytesOf(namespace);
     check(`${name} counts all live items`, bytes >= modelBytes.alive);
     check(`${name} counts only live and dead items`, bytes <= modelBytes.alive + modelBytes.dead);
   }
 
   /** Without eviction, dead items that are not yet freed may cause a rejection. */
-  refusal(put: Put | undefined): void {
+  checkRefusal(put: Put | undefined): void {
     if (put === undefined) throw new Error("out of memory without an allocation");
-    if (this.#copies.isStarved) return;
+    if (this.#replicas.isOutOfMemory) return;
     const namespace = this.#model.byId(put.namespace);
-    same("the policy of a full namespace", namespace.config.eviction, "none");
+    checkEqual("the policy of a full namespace", namespace.config.eviction, "none");
     const { items, bytes } = this.#statsOf(put.namespace);
     const isFull =
       bytes + naiveFootprint(put) > namespace.shareBytes || items >= itemsMax(namespace);
@@ -43,11 +43,11 @@ export class BudgetChecker {
   }
 
   /** Checks that victims exist, exclude the item being replaced, and are all necessary. */
-  victims(put: Put, victims: readonly DataRecord[]): void {
+  checkVictims(put: Put, victims: readonly DataRecord[]): void {
     const model = this.#model;
     const namespace = model.byId(put.namespace);
     const before = this.#statsOf(put.namespace);
-    for (const store of [this.#copies.primary, this.#copies.backup]) {
+    for (const store of [this.#replicas.primary, this.#replicas.backup]) {
       const stats = store.stats().find((one) => one.namespace === put.namespace);
       if (stats !== undefined) this.#before.set(store, stats);
     }
@@ -65,7 +65,7 @@ export class BudgetChecker {
       if (record.kind !== "evict") throw new Error(`a ${record.kind} record before a set`);
       const isFull = bytes > namespace.shareBytes || items > itemsMax(namespace);
       check("every eviction is necessary", isFull || !isExact);
-      const name = nameOf(text(record.key));
+      const name = nameOf(decodeLatin1(record.key));
       const victim = model.alive.get(name) ?? model.dead.get(name);
       if (victim === undefined) throw new Error(`a victim does not exist: ${name}`);
       check("the replaced item is not evicted", victim.key !== put.key);
@@ -75,10 +75,12 @@ export class BudgetChecker {
   }
 
   /** A set leaves the namespace within its share, or no further above it than it was. */
-  room(id: number): void {
+  checkWithinBudget(id: number): void {
     const namespace = this.#model.byId(id);
-    const stores = this.#copies.isPrompt ? [this.#copies.primary, this.#copies.backup] : [];
-    for (const store of [this.#copies.primary, ...stores]) {
+    const stores = this.#replicas.acksImmediately
+      ? [this.#replicas.primary, this.#replicas.backup]
+      : [];
+    for (const store of [this.#replicas.primary, ...stores]) {
       const stats = store.stats().find((one) => one.namespace === id);
       if (stats === undefined) throw new Error("a namespace that takes items has stats");
       // After a budget shrinks, one write need not evict the whole surplus.
@@ -91,7 +93,7 @@ export class BudgetChecker {
   }
 
   #statsOf(id: number): NamespaceStats {
-    const stats = this.#copies.primary.stats().find((one) => one.namespace === id);
+    const stats = this.#replicas.primary.stats().find((one) => one.namespace === id);
     if (stats === undefined) throw new Error(`namespace ${id} has no stats`);
     return stats;
   }
@@ -106,39 +108,43 @@ export function checkEvaluation(
   const isIdentified = "identity" in request && request.identity !== undefined;
   if (expected.kind === "answer" && expected.status !== "REPEATED" && isIdentified) {
     // The result is logged in its own record, to deduplicate retries.
-    same("what is done", evaluation.kind, "apply");
+    checkEqual("what is done", evaluation.kind, "apply");
     if (evaluation.kind !== "apply") return;
-    same("the record's kind", evaluation.records.map((record) => record.kind).join(), "outcome");
-    same("the status", evaluation.outcome.status, expected.status);
-    same("the version", evaluation.outcome.value, expected.version);
+    checkEqual(
+      "the record's kind",
+      evaluation.records.map((record) => record.kind).join(),
+      "outcome",
+    );
+    checkEqual("the status", evaluation.outcome.status, expected.status);
+    checkEqual("the version", evaluation.outcome.value, expected.version);
     return;
   }
-  same("what is done", evaluation.kind, expected.kind);
+  checkEqual("what is done", evaluation.kind, expected.kind);
   if (evaluation.kind === "refuse" && expected.kind === "refuse") {
-    same("the code", evaluation.code, expected.code);
+    checkEqual("the code", evaluation.code, expected.code);
   } else if (evaluation.kind === "answer" && expected.kind === "answer") {
-    same("the status", evaluation.status, expected.status);
-    same("the version", evaluation.version, expected.version);
+    checkEqual("the status", evaluation.status, expected.status);
+    checkEqual("the version", evaluation.version, expected.version);
   } else if (evaluation.kind === "apply" && expected.kind === "apply") {
     // The model cannot know whether a namespace contains only dead items.
-    if (request.kind !== "invalidate") same("existed", evaluation.existed, expected.existed);
-    same("insync", evaluation.insync, expected.insync);
-    same("the status", evaluation.outcome.status, expected.outcome.status);
-    same("the result", evaluation.outcome.value, expected.outcome.value);
-    same("the expiry", evaluation.outcome.expiresAt, expected.outcome.expiresAt);
+    if (request.kind !== "invalidate") checkEqual("existed", evaluation.existed, expected.existed);
+    checkEqual("insync", evaluation.insync, expected.insync);
+    checkEqual("the status", evaluation.outcome.status, expected.outcome.status);
+    checkEqual("the result", evaluation.outcome.value, expected.outcome.value);
+    checkEqual("the expiry", evaluation.outcome.expiresAt, expected.outcome.expiresAt);
   }
 }
 
 /** Converts a set record to a model item. */
 export function itemOf(record: SetRecord): Put {
   const { namespace, expiresAt, stamp, tags, graceMs, sourceVersion, insync } = record;
-  const names = { namespace, key: text(record.key), value: text(record.value) };
+  const names = { namespace, key: decodeLatin1(record.key), value: decodeLatin1(record.value) };
   const isLoaded = record.isLoaded ? true : undefined;
   return { ...names, expiresAt, stamp, tags, graceMs, sourceVersion, isLoaded, insync };
 }
 
 /** Decodes bytes as Latin-1. */
-export function text(bytes: Uint8Array): string {
+export function decodeLatin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
 }
 

@@ -1,14 +1,14 @@
 // Assertions that are cheap when they pass, since dozens run on every step.
 
 /** @throws {Error} when a value is not the expected one */
-export function same(what: string, actual: unknown, expected: unknown): void {
+export function checkEqual(what: string, actual: unknown, expected: unknown): void {
   if (actual === expected) return;
   throw new Error(`${what}: found ${format(actual)}, expected ${format(expected)}`);
 }
 
 /** @throws {Error} if the condition is false */
-export function check(what: string, holds: boolean): void {
-  if (!holds) throw new Error(`it does not hold that ${what}`);
+export function check(what: string, condition: boolean): void {
+  if (!condition) throw new Error(`it does not hold that ${what}`);
 }
 
 function format(value: unknown): string {

@@ -4,12 +4,12 @@
 import { Random } from "../../../src/base/random.js";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import { shardId } from "../../../src/model/ids.js";
-import { check, same } from "./check.js";
+import { check, checkEqual } from "./check.js";
 import type { FuzzLimits } from "./fuzz-model.js";
 import { FuzzNode } from "./fuzz-node.js";
 import { FuzzShard } from "./fuzz-shard.js";
 import { Replicas } from "./replicas.js";
-import { type Swarm, swarmOf } from "./swarm.js";
+import { randomSwarm, type Swarm } from "./swarm.js";
 
 /** The failure, and the number of steps before it. */
 export type Failure = { readonly step: number; readonly error: Error; readonly request: unknown };
@@ -34,7 +34,7 @@ export class Episode {
   constructor(seed: number) {
     this.#random = new Random(seed);
     const random = this.#random;
-    const swarm = swarmOf(random);
+    const swarm = randomSwarm(random);
     this.#swarm = swarm;
     const version = seed % 2 === 0 ? supportedVersions.newest : supportedVersions.oldest;
     const node = () => new FuzzNode(limits, swarm.pageBytes, version);
@@ -42,8 +42,11 @@ export class Episode {
     this.#nodes = [a, b, c];
     const rotations = [[a, b, c] as const, [b, c, a] as const, [c, a, b] as const];
     this.#shards = rotations.slice(0, swarm.shards).map((nodes, at) => {
-      const copies = new Replicas(shardId(at), nodes, { random, isPrompt: swarm.isPrompt });
-      return new FuzzShard(copies, { random, swarm, limits });
+      const replicas = new Replicas(shardId(at), nodes, {
+        random,
+        acksImmediately: swarm.acksImmediately,
+      });
+      return new FuzzShard(replicas, { random, swarm, limits });
     });
   }
 
@@ -57,13 +60,13 @@ export class Episode {
         const kind = this.#swarm.nextKind(this.#random);
         const node = this.#random.pick(this.#nodes);
         if (kind === "tidy") node.engine.maintain();
-        else if (kind === "starve") node.isStarved = !node.isStarved;
+        else if (kind === "starve") node.isOutOfMemory = !node.isOutOfMemory;
         else shard.step(kind);
         if (this.#steps % every === 0 || this.#steps === steps) {
           for (shard of this.#shards) shard.check();
         }
       }
-      this.#end();
+      this.#checkNoLeaks();
       return undefined;
     } catch (error) {
       return { step: this.#steps, error: error as Error, request: shard?.lastRequest };
@@ -71,20 +74,20 @@ export class Episode {
   }
 
   /** Frees the dead items, then all shards, and checks that nothing leaks. */
-  #end(): void {
+  #checkNoLeaks(): void {
     for (const shard of this.#shards) shard.sweepAll();
     for (const { engine } of this.#nodes) while (engine.maintain());
-    const held = this.#shards.flatMap(({ copies }) =>
-      copies.stores().flatMap((one) => one.stats()),
+    const stats = this.#shards.flatMap(({ replicas }) =>
+      replicas.stores().flatMap((one) => one.stats()),
     );
-    const bytes = held.reduce((sum, one) => sum + one.bytes, 0);
+    const bytes = stats.reduce((sum, one) => sum + one.bytes, 0);
     const used = this.#nodes.reduce((sum, { engine }) => sum + engine.bytesUsed(), 0);
-    same("Σ footprint of all nodes", used, bytes);
-    for (const { copies } of this.#shards) copies.dropAll();
+    checkEqual("Σ footprint of all nodes", used, bytes);
+    for (const { replicas } of this.#shards) replicas.dropAll();
     for (const { engine } of this.#nodes) {
       while (engine.maintain());
-      same("bytes used without a shard", engine.bytesUsed(), 0);
-      same("segments of the index without a shard", engine.segmentsHeld(), 0);
+      checkEqual("bytes used without a shard", engine.bytesUsed(), 0);
+      checkEqual("segments of the index without a shard", engine.segmentsHeld(), 0);
       check("memory is given back", engine.bytesHeld() <= sparePages * this.#swarm.pageBytes);
     }
   }
@@ -96,11 +99,11 @@ export class Episode {
  */
 export function shrink(seed: number, failure: Failure, every: number): Failure {
   let earliest = failure;
-  let clean = Math.max(0, (Math.ceil(failure.step / every) - 1) * every);
-  while (earliest.step - clean > 1) {
-    const middle = Math.floor((clean + earliest.step) / 2);
+  let lastPassing = Math.max(0, (Math.ceil(failure.step / every) - 1) * every);
+  while (earliest.step - lastPassing > 1) {
+    const middle = Math.floor((lastPassing + earliest.step) / 2);
     const rerun = new Episode(seed).run(middle, Number.POSITIVE_INFINITY);
-    if (rerun === undefined) clean = middle;
+    if (rerun === undefined) lastPassing = middle;
     else earliest = rerun;
   }
   return earliest;

@@ -117,13 +117,13 @@ export class FuzzModel implements ModelView {
     const namespace = this.byId(id);
     if (tag === undefined) {
       namespace.all = at;
-      this.#kill(at, (item) => item.namespace === id);
+      this.#markDead(at, (item) => item.namespace === id);
       return;
     }
     // Delete first, so that the map stays in stamp order.
     namespace.tags.delete(tag);
     namespace.tags.set(tag, at);
-    this.#kill(at, (item) => item.namespace === id && item.tags.includes(tag));
+    this.#markDead(at, (item) => item.namespace === id && item.tags.includes(tag));
   }
 
   /** May invalidate more items than the tag did, but never fewer. */
@@ -132,7 +132,10 @@ export class FuzzModel implements ModelView {
     namespace.floor = Math.max(namespace.floor, namespace.tags.get(tag) ?? 0);
     namespace.tags.delete(tag);
     const { floor } = namespace;
-    this.#kill(at, (item) => item.namespace === id && item.tags.length > 0 && item.stamp < floor);
+    this.#markDead(
+      at,
+      (item) => item.namespace === id && item.tags.length > 0 && item.stamp < floor,
+    );
   }
 
   tagCount(): number {
@@ -143,25 +146,25 @@ export class FuzzModel implements ModelView {
 
   /** Applies a TIME record. */
   pass(now: number, at: number): void {
-    this.#kill(at, (item) => isPastGrace(item, now));
-    this.dedupe.pass(now);
+    this.#markDead(at, (item) => isPastGrace(item, now));
+    this.dedupe.advanceTime(now);
   }
 
   drop(name: string, id: number, at: number): void {
-    this.#kill(at, (item) => item.namespace === id);
+    this.#markDead(at, (item) => item.namespace === id);
     this.namespaces.delete(name);
   }
 
   /** Counts the dead items that may be freed once `acked` is acknowledged. */
-  deadBy(acked: number): number {
+  countFreeable(acked: number): number {
     let count = 0;
     for (const item of this.dead.values()) if (item.killedAt <= acked) count++;
     return count;
   }
 
-  #kill(killedAt: number, isHit: (item: NaiveItem) => boolean): void {
+  #markDead(killedAt: number, matches: (item: NaiveItem) => boolean): void {
     for (const [name, item] of this.alive) {
-      if (!isHit(item)) continue;
+      if (!matches(item)) continue;
       this.alive.delete(name);
       this.dead.set(name, { ...item, killedAt });
     }
@@ -170,10 +173,10 @@ export class FuzzModel implements ModelView {
   #sum(
     items: ReadonlyMap<string, NaiveItem>,
     namespace: number,
-    of: (item: NaiveItem) => number,
+    weightOf: (item: NaiveItem) => number,
   ): number {
     let sum = 0;
-    for (const item of items.values()) if (item.namespace === namespace) sum += of(item);
+    for (const item of items.values()) if (item.namespace === namespace) sum += weightOf(item);
     return sum;
   }
 

@@ -9,23 +9,23 @@ import type { FuzzLimits } from "./fuzz-model.js";
 export class FuzzNode {
   readonly engine: CacheEngine;
   readonly clusterVersion: ClusterVersion;
-  isStarved = false;
+  isOutOfMemory = false;
 
   /** @param pageBytes small pages are allocated, filled and freed more often */
   constructor(limits: FuzzLimits, pageBytes: number, clusterVersion: ClusterVersion) {
-    const allocate = (bytes: number) => (this.isStarved ? undefined : new ArrayBuffer(bytes));
+    const allocate = (bytes: number) => (this.isOutOfMemory ? undefined : new ArrayBuffer(bytes));
     this.engine = createCacheEngine({ limits, memory: { pageBytes, allocate } });
     this.clusterVersion = clusterVersion;
     this.engine.setClusterVersion(clusterVersion);
   }
 
   /** Applies a change to a replica, retrying with more memory if it runs out. */
-  follow(change: () => void): void {
+  applyWithRetry(change: () => void): void {
     try {
       change();
     } catch (error) {
-      if (!this.isStarved || (error as Error).name !== "OutOfMemory") throw error;
-      this.isStarved = false;
+      if (!this.isOutOfMemory || (error as Error).name !== "OutOfMemory") throw error;
+      this.isOutOfMemory = false;
       change();
     }
   }

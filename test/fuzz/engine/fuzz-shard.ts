@@ -15,8 +15,8 @@ import type { MutationRequest } from "../../../src/model/shard-store.js";
 import { decideOnFastPath, readOnFastPath } from "../../cache/fast-path-forms.js";
 import { expectedOf } from "../../cache/naive-evaluate.js";
 import { configRecord, emptyResult } from "../../cache/requests.js";
-import { BudgetChecker, checkEvaluation, itemOf, text } from "./budget-checker.js";
-import { check, same } from "./check.js";
+import { BudgetChecker, checkEvaluation, decodeLatin1, itemOf } from "./budget-checker.js";
+import { check, checkEqual } from "./check.js";
 import { type FuzzLimits, FuzzModel, type FuzzNamespace } from "./fuzz-model.js";
 import type { Replicas } from "./replicas.js";
 import { RequestMaker } from "./request-maker.js";
@@ -28,15 +28,15 @@ const out = emptyResult();
 export type ShardStep = Exclude<StepKind, "tidy" | "starve">;
 
 export class FuzzShard {
-  readonly copies: Replicas;
+  readonly replicas: Replicas;
   readonly model: FuzzModel;
   readonly #random: Random;
   readonly #swarm: Swarm;
   readonly #requests: RequestMaker;
-  readonly #check: BudgetChecker;
+  readonly #budget: BudgetChecker;
   /** The handler for each kind of step. Some ignore the namespace argument. */
   readonly #steps: Readonly<Record<ShardStep, (name: string) => void>> = {
-    set: (name) => this.#mutate(this.#requests.set(name, this.model, this.copies.last)),
+    set: (name) => this.#mutate(this.#requests.set(name, this.model, this.replicas.last)),
     get: (name) => this.#get(name),
     delete: (name) => this.#mutate(this.#requests.delete(name)),
     touch: (name) => this.#mutate(this.#requests.touch(name)),
@@ -46,7 +46,7 @@ export class FuzzShard {
     },
     invalidateNamespace: (name) => this.#mutate(this.#requests.invalidate(name, 0)),
     wait: () => {
-      this.copies.now += this.#random.between(0, this.#random.chance(0.01) ? 50_000 : 100);
+      this.replicas.now += this.#random.between(0, this.#random.chance(0.01) ? 50_000 : 100);
     },
     time: () => this.#logTime(),
     sweep: () => this.#sweep(),
@@ -55,11 +55,11 @@ export class FuzzShard {
     recreate: (name) => this.#recreate(name),
     refetch: (name) => {
       const key = this.#random.pick(this.#swarm.keys);
-      this.copies.refetch(this.#nameOf(this.#namespace(name).id, key));
+      this.replicas.refetch(this.#nameOf(this.#namespace(name).id, key));
     },
-    tables: () => this.copies.replaceTables(),
-    join: () => this.copies.join(),
-    handOver: () => this.copies.handOver(),
+    tables: () => this.replicas.replaceTables(),
+    join: () => this.replicas.advanceJoin(),
+    handOver: () => this.replicas.handOver(),
   };
   #acked = 0;
   #configVersion = 0;
@@ -68,17 +68,17 @@ export class FuzzShard {
   lastRequest: MutationRequest | string = "";
 
   constructor(
-    copies: Replicas,
+    replicas: Replicas,
     options: { readonly random: Random; readonly swarm: Swarm; readonly limits: FuzzLimits },
   ) {
-    this.copies = copies;
+    this.replicas = replicas;
     this.#random = options.random;
     this.#swarm = options.swarm;
     this.#requests = new RequestMaker(options.random, options.swarm);
     this.model = new FuzzModel(options.limits, (namespace, key) =>
-      copies.primary.hashOf(this.#nameOf(namespace, key)),
+      replicas.primary.hashOf(this.#nameOf(namespace, key)),
     );
-    this.#check = new BudgetChecker(this.model, copies);
+    this.#budget = new BudgetChecker(this.model, replicas);
     for (const name of options.swarm.namespaces) this.#create(name);
   }
 
@@ -89,89 +89,89 @@ export class FuzzShard {
 
   /** Checks all invariants between steps, including the expensive ones. */
   check(): void {
-    const { copies, model } = this;
-    copies.compare();
-    const walked = copies.items();
-    same("items of a full scan", walked.length, model.alive.size);
-    for (const item of walked) {
-      const expected = model.find(item.namespace, text(item.key));
-      if (expected === undefined) throw new Error(`unexpected key ${text(item.key)}`);
-      same(`value of ${expected.key}`, text(item.value), expected.value);
-      same(`version of ${expected.key}`, item.version, expected.version);
-      same(`stamp of ${expected.key}`, item.stamp, expected.stamp);
-      same(`expiry of ${expected.key}`, item.expiresAt, expected.expiresAt);
-      same(`tags of ${expected.key}`, item.tags.join(), expected.tags.join());
-      same(`grace of ${expected.key}`, item.graceMs, expected.graceMs);
-      same(`source version of ${expected.key}`, item.sourceVersion, expected.sourceVersion);
-      same(`concern of ${expected.key}`, item.insync, expected.insync);
+    const { replicas, model } = this;
+    replicas.checkConsistent();
+    const scanned = replicas.items();
+    checkEqual("items of a full scan", scanned.length, model.alive.size);
+    for (const item of scanned) {
+      const expected = model.find(item.namespace, decodeLatin1(item.key));
+      if (expected === undefined) throw new Error(`unexpected key ${decodeLatin1(item.key)}`);
+      checkEqual(`value of ${expected.key}`, decodeLatin1(item.value), expected.value);
+      checkEqual(`version of ${expected.key}`, item.version, expected.version);
+      checkEqual(`stamp of ${expected.key}`, item.stamp, expected.stamp);
+      checkEqual(`expiry of ${expected.key}`, item.expiresAt, expected.expiresAt);
+      checkEqual(`tags of ${expected.key}`, item.tags.join(), expected.tags.join());
+      checkEqual(`grace of ${expected.key}`, item.graceMs, expected.graceMs);
+      checkEqual(`source version of ${expected.key}`, item.sourceVersion, expected.sourceVersion);
+      checkEqual(`concern of ${expected.key}`, item.insync, expected.insync);
     }
-    for (const store of [copies.primary, copies.backup]) {
-      for (const stats of store.stats()) this.#check.bytes(stats);
+    for (const store of [replicas.primary, replicas.backup]) {
+      for (const stats of store.stats()) this.#budget.checkBytes(stats);
     }
   }
 
   #get(name: string): void {
-    const { copies, model } = this;
+    const { replicas, model } = this;
     const key = this.#random.pick(this.#swarm.keys);
     const { id } = this.#namespace(name);
-    const store = this.#random.chance(0.9) ? copies.primary : copies.backup;
+    const store = this.#random.chance(0.9) ? replicas.primary : replicas.backup;
     const bytes = this.#requests.keyBytes(key);
-    const request = { namespace: namespaceId(id), key: bytes, time: copies.now as ShardTime };
+    const request = { namespace: namespaceId(id), key: bytes, time: replicas.now as ShardTime };
     const isHit =
-      copies.last % 2 === 0
+      replicas.last % 2 === 0
         ? readOnFastPath(store, request, out)
         : store.read(request.namespace, bytes, request.time, out);
-    const item = model.live(id, key, copies.now);
-    same(`a hit of ${key}`, isHit, item !== undefined);
+    const item = model.live(id, key, replicas.now);
+    checkEqual(`a hit of ${key}`, isHit, item !== undefined);
     if (item === undefined) {
       check("a miss reveals the delete behind it", out.dependsOn >= model.deletedAt(id, key));
-      check("a miss reveals what happened", out.dependsOn <= copies.last);
+      check("a miss reveals what happened", out.dependsOn <= replicas.last);
       return;
     }
-    same(`value of ${key}`, text(out.value), item.value);
-    same(`version of ${key}`, out.version, item.version);
-    same(`expiry of ${key}`, out.expiresAt, item.expiresAt);
-    same(`what ${key} reveals`, out.dependsOn, item.insync ? item.version : 0);
+    checkEqual(`value of ${key}`, decodeLatin1(out.value), item.value);
+    checkEqual(`version of ${key}`, out.version, item.version);
+    checkEqual(`expiry of ${key}`, out.expiresAt, item.expiresAt);
+    checkEqual(`what ${key} reveals`, out.dependsOn, item.insync ? item.version : 0);
   }
 
   #mutate(request: MutationRequest): void {
-    const { copies, model } = this;
+    const { replicas, model } = this;
     this.lastRequest = request;
-    const moment = { now: copies.now as ShardTime, last: copies.last as Sequence };
-    const { clusterVersion } = copies;
+    const moment = { now: replicas.now as ShardTime, last: replicas.last as Sequence };
+    const { clusterVersion } = replicas;
     const expected = expectedOf(model, request, { ...moment, clusterVersion });
-    const plain = decideOnFastPath(copies.primary, request, moment);
-    const evaluation = copies.primary.evaluate(request, moment);
-    if (plain !== undefined) {
+    const fastRecords = decideOnFastPath(replicas.primary, request, moment);
+    const evaluation = replicas.primary.evaluate(request, moment);
+    if (fastRecords !== undefined) {
       const records = evaluation.kind === "apply" ? evaluation.records : [];
       const lastOf = (all: readonly DataRecord[]) => all.slice(-1).map(recordHash).join();
-      same("the fast path's record", lastOf(plain), lastOf(records));
+      checkEqual("the fast path's record", lastOf(fastRecords), lastOf(records));
       // Each expiry scan resumes where the last one stopped, so the two may pick different victims.
       const put = expected.kind === "apply" ? expected.put : undefined;
-      if (put !== undefined) this.#check.victims(put, plain.slice(0, -1));
-      same("whether the fast path evicts", plain.length > 1, records.length > 1);
+      if (put !== undefined) this.#budget.checkVictims(put, fastRecords.slice(0, -1));
+      checkEqual("whether the fast path evicts", fastRecords.length > 1, records.length > 1);
     }
     const isFull =
       evaluation.kind === "refuse" && /^(OUT_OF_MEMORY|OVERLOADED)$/.test(evaluation.code);
     if (isFull && expected.kind === "apply") {
-      this.#check.refusal(expected.put);
+      this.#budget.checkRefusal(expected.put);
       return;
     }
     checkEvaluation(request, evaluation, expected);
     if (evaluation.kind !== "apply") return;
     const put = expected.kind === "apply" ? expected.put : undefined;
-    if (put !== undefined) this.#check.victims(put, evaluation.records.slice(0, -1));
+    if (put !== undefined) this.#budget.checkVictims(put, evaluation.records.slice(0, -1));
     for (const record of evaluation.records) this.#apply(record);
-    if (put !== undefined) this.#check.room(put.namespace);
+    if (put !== undefined) this.#budget.checkWithinBudget(put.namespace);
   }
 
   /** Logs a record and applies it to the model. */
   #apply(record: DataRecord): void {
     const { model } = this;
     // Decode the key first, before the stores can modify the request's buffers.
-    const key = "key" in record ? text(record.key) : "";
+    const key = "key" in record ? decodeLatin1(record.key) : "";
     const put = record.kind === "set" ? itemOf(record) : undefined;
-    const at = this.copies.log(record);
+    const at = this.replicas.log(record);
     if (put !== undefined) model.put({ ...put, version: at });
     else if (record.kind === "evict") model.remove(record.namespace, key);
     else if (record.kind === "delete") model.delete(record.namespace, key, at);
@@ -189,36 +189,36 @@ export class FuzzShard {
   }
 
   #logTime(): void {
-    const { copies, model } = this;
-    const now = copies.now as ShardTime;
-    model.pass(now, copies.log({ kind: "time", now }));
-    check("nothing is due after its time was logged", !copies.primary.expiryDue(now));
+    const { replicas, model } = this;
+    const now = replicas.now as ShardTime;
+    model.pass(now, replicas.log({ kind: "time", now }));
+    check("nothing is due after its time was logged", !replicas.primary.isExpiryDue(now));
   }
 
   /** The acknowledged sequence never goes back; only items dead by then may be freed. */
   #sweep(): void {
-    const { copies, model } = this;
-    this.#acked = Math.max(this.#acked, copies.last - this.#random.between(0, 50));
-    const freeable = model.deadBy(this.#acked);
-    for (const store of copies.stores()) {
+    const { replicas, model } = this;
+    this.#acked = Math.max(this.#acked, replicas.last - this.#random.between(0, 50));
+    const freeable = model.countFreeable(this.#acked);
+    for (const store of replicas.stores()) {
       const freed = store.sweep(this.#acked as Sequence, this.#random.between(0, 100));
       check(
         "nothing is freed before its removal is acknowledged",
-        copies.isPrompt || freed <= freeable,
+        replicas.acksImmediately || freed <= freeable,
       );
     }
   }
 
   /** Acknowledges everything and frees all dead items. */
   sweepAll(): void {
-    const { copies, model } = this;
-    this.#acked = copies.last;
-    for (const store of copies.stores()) {
-      while (store.sweep(copies.last as Sequence, 1_000_000) > 0);
+    const { replicas, model } = this;
+    this.#acked = replicas.last;
+    for (const store of replicas.stores()) {
+      while (store.sweep(replicas.last as Sequence, 1_000_000) > 0);
     }
     model.dead.clear();
-    for (const store of [copies.primary, copies.backup]) {
-      for (const stats of store.stats()) this.#check.bytes(stats);
+    for (const store of [replicas.primary, replicas.backup]) {
+      for (const stats of store.stats()) this.#budget.checkBytes(stats);
     }
   }
 
@@ -238,7 +238,7 @@ export class FuzzShard {
     const shareBytes = Math.floor(this.#swarm.shareBytesMax * random.float());
     const isFlushed = generation > namespace.generation;
     Object.assign(namespace, { config, generation, shareBytes, shareItems });
-    const at = this.copies.log(this.#configOf(namespace));
+    const at = this.replicas.log(this.#configOf(namespace));
     if (isFlushed) this.model.invalidate(namespace.id, at);
     this.#trim();
   }
@@ -246,7 +246,7 @@ export class FuzzShard {
   /** Evicts what no longer fits, as the driver does at every tick. */
   #trim(): void {
     for (;;) {
-      const records = this.copies.primary.overflow(this.#random.between(1, 50));
+      const records = this.replicas.primary.dueEvictions(this.#random.between(1, 50));
       if (records.length === 0) return;
       for (const record of records) this.#apply(record);
     }
@@ -255,7 +255,7 @@ export class FuzzShard {
   #recreate(name: string): void {
     const { id } = this.#namespace(name);
     const version = ++this.#configVersion;
-    const at = this.copies.log({ kind: "drop", namespace: namespaceId(id), version });
+    const at = this.replicas.log({ kind: "drop", namespace: namespaceId(id), version });
     this.model.drop(name, id, at);
     this.#create(name);
   }
@@ -267,7 +267,7 @@ export class FuzzShard {
     const config = defaultNamespaceConfig;
     const namespace = { id, name, config, shareBytes, shareItems: 0, generation: 1, ...stamps };
     this.model.namespaces.set(name, namespace);
-    this.model.invalidate(id, this.copies.log(this.#configOf(namespace)));
+    this.model.invalidate(id, this.replicas.log(this.#configOf(namespace)));
   }
 
   #configOf(namespace: FuzzNamespace): DataRecord {

@@ -3,17 +3,17 @@
 
 import { Reader, Writer } from "../../../src/base/binary.js";
 import type { Random } from "../../../src/base/random.js";
-import { type DataRecord, itemCopy } from "../../../src/model/data-record.js";
+import { type DataRecord, transferredItem } from "../../../src/model/data-record.js";
 import { decodeDataRecord, encodeDataRecord } from "../../../src/model/data-record-codec.js";
 import { epoch, type Sequence, type ShardId, type ShardTime } from "../../../src/model/ids.js";
 import {
-  type ItemCopy,
-  type KeyName,
+  type NamespacedKey,
   type ShardStore,
-  walkEnd,
+  scanEnd,
+  type TransferredItem,
 } from "../../../src/model/shard-store.js";
 import { asReceived } from "../../cache/fast-path-forms.js";
-import { check, same } from "./check.js";
+import { check, checkEqual } from "./check.js";
 import type { FuzzNode } from "./fuzz-node.js";
 
 type Replica = { readonly node: FuzzNode; readonly store: ShardStore };
@@ -25,7 +25,7 @@ export class Replicas {
   readonly #shard: ShardId;
   readonly #random: Random;
   /** Whether the backup sees acknowledgements immediately, and so never exceeds a budget. */
-  readonly isPrompt: boolean;
+  readonly acksImmediately: boolean;
   #primary: Replica;
   #backup: Replica;
   /** The node without a complete replica. */
@@ -39,11 +39,11 @@ export class Replicas {
   constructor(
     shard: ShardId,
     nodes: readonly [FuzzNode, FuzzNode, FuzzNode],
-    options: { readonly random: Random; readonly isPrompt: boolean },
+    options: { readonly random: Random; readonly acksImmediately: boolean },
   ) {
     this.#shard = shard;
     this.#random = options.random;
-    this.isPrompt = options.isPrompt;
+    this.acksImmediately = options.acksImmediately;
     this.#primary = { node: nodes[0], store: nodes[0].engine.open(shard) };
     this.#backup = { node: nodes[1], store: nodes[1].engine.open(shard) };
     this.#spare = nodes[2];
@@ -63,8 +63,8 @@ export class Replicas {
   }
 
   /** Whether allocations fail on the primary's node. */
-  get isStarved(): boolean {
-    return this.#primary.node.isStarved;
+  get isOutOfMemory(): boolean {
+    return this.#primary.node.isOutOfMemory;
   }
 
   /** All replicas, including the third, which may be incomplete. */
@@ -75,32 +75,32 @@ export class Replicas {
 
   /** Gives a record its sequence and applies it to every replica; returns the sequence. */
   log(record: DataRecord): number {
-    if (this.isPrompt) this.backup.sweep(this.last as Sequence, 0);
+    if (this.acksImmediately) this.backup.sweep(this.last as Sequence, 0);
     const sequence = ++this.last as Sequence;
     const now = this.now as ShardTime;
     // The replicas take the fast path for different records.
     const plain = asReceived(sequence, now, record);
     this.primary.apply(sequence, sequence % 2 === 0 ? plain : record, now);
     const other = sequence % 3 === 0 ? asReceived(sequence, now, record) : record;
-    const received = this.#random.chance(0.05) ? overTheWire(record) : other;
+    const received = this.#random.chance(0.05) ? roundTrip(record) : other;
     for (const { node, store } of [this.#backup, this.#joining ?? []].flat()) {
-      node.follow(() => store.apply(sequence, received, now));
+      node.applyWithRetry(() => store.apply(sequence, received, now));
     }
     return sequence;
   }
 
   /** Starts a third replica, sends it the next chunk, or keeps or drops it once it is complete. */
-  join(): void {
+  advanceJoin(): void {
     const joining = this.#joining;
     if (joining === undefined) {
       const store = this.#spare.engine.open(this.#shard);
       store.importTables(new Uint8Array(this.primary.exportTables()));
       const hottest = this.primary.hottest(this.#random.between(0, 50));
-      const { items } = this.primary.pick(hottest, Number.POSITIVE_INFINITY);
-      this.#spare.follow(() => store.seed(items));
+      const { items } = this.primary.itemsAtHashes(hottest, Number.POSITIVE_INFINITY);
+      this.#spare.applyWithRetry(() => store.seed(items));
       this.#joining = { node: this.#spare, store, hash: 0 };
-    } else if (joining.hash < walkEnd) {
-      this.#walk(joining);
+    } else if (joining.hash < scanEnd) {
+      this.#sendChunk(joining);
     } else if (this.#random.chance(0.5)) {
       this.#drop(joining);
     } else {
@@ -117,10 +117,10 @@ export class Replicas {
   }
 
   /** Overwrites a key on the backup with the primary's item, as a rewind does. */
-  refetch(name: KeyName): void {
+  refetch(name: NamespacedKey): void {
     const item = this.primary.copyOf(name);
     if (item === undefined) this.backup.remove(name);
-    else this.#backup.node.follow(() => this.backup.install(itemOverTheWire(item)));
+    else this.#backup.node.applyWithRetry(() => this.backup.install(roundTripItem(item)));
   }
 
   /** Reimports the primary's tables into the backup, which must change nothing. */
@@ -129,9 +129,9 @@ export class Replicas {
   }
 
   /** All items of the primary, chunk by chunk. */
-  items(): ItemCopy[] {
-    const items: ItemCopy[] = [];
-    for (let hash = 0; hash < walkEnd; ) {
+  items(): TransferredItem[] {
+    const items: TransferredItem[] = [];
+    for (let hash = 0; hash < scanEnd; ) {
       const chunk = this.primary.walk(hash, 1_000_000);
       items.push(...chunk.items);
       hash = chunk.to;
@@ -140,13 +140,13 @@ export class Replicas {
   }
 
   /** Asserts that every complete replica equals the primary. */
-  compare(): void {
+  checkConsistent(): void {
     const now = this.now as ShardTime;
     const digest = this.primary.digest(now);
     for (const store of this.stores()) {
       store.checkInvariants();
-      if (store === this.#joining?.store && this.#joining.hash < walkEnd) continue;
-      same("a copy's digest", store.digest(now), digest);
+      if (store === this.#joining?.store && this.#joining.hash < scanEnd) continue;
+      checkEqual("a copy's digest", store.digest(now), digest);
     }
   }
 
@@ -157,16 +157,16 @@ export class Replicas {
     }
   }
 
-  #walk(joining: Joining): void {
+  #sendChunk(joining: Joining): void {
     const chunk = this.primary.walk(joining.hash, this.#random.between(0, 200_000));
     check("a chunk of a walk goes further", chunk.to > joining.hash);
     for (const item of chunk.items) {
       const at = joining.store.hashOf(item);
       check("items of a chunk lie within it", at >= joining.hash && at < chunk.to);
     }
-    joining.node.follow(() => joining.store.seed(chunk.items));
+    joining.node.applyWithRetry(() => joining.store.seed(chunk.items));
     joining.hash = chunk.to;
-    if (chunk.done && this.#random.chance(0.1)) this.compare();
+    if (chunk.done && this.#random.chance(0.1)) this.checkConsistent();
   }
 
   #drop(replica: Replica): void {
@@ -183,15 +183,15 @@ export class Replicas {
 }
 
 /** A record as it arrives over the wire. */
-function overTheWire(record: DataRecord): DataRecord {
+function roundTrip(record: DataRecord): DataRecord {
   const writer = new Writer();
   encodeDataRecord(writer, record);
   return decodeDataRecord(new Reader(writer.finish()));
 }
 
 /** An item as it arrives over the wire. */
-function itemOverTheWire(item: ItemCopy): ItemCopy {
+function roundTripItem(item: TransferredItem): TransferredItem {
   const writer = new Writer();
-  itemCopy.write(writer, item);
-  return itemCopy.read(new Reader(writer.finish()));
+  transferredItem.write(writer, item);
+  return transferredItem.read(new Reader(writer.finish()));
 }

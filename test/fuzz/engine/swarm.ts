@@ -43,7 +43,7 @@ export type Swarm = {
   /** The maximum byte budget of a namespace per shard. */
   readonly shareBytesMax: number;
   /** Whether backups see acknowledgements immediately, and so never exceed a budget. */
-  readonly isPrompt: boolean;
+  readonly acksImmediately: boolean;
   readonly pageBytes: number;
   /** The next kind of step. */
   readonly nextKind: (random: Random) => StepKind;
@@ -58,7 +58,7 @@ export const policies: readonly EvictionPolicy[] = everyPolicy.filter(
 );
 
 /** Draws a random episode configuration. */
-export function swarmOf(random: Random): Swarm {
+export function randomSwarm(random: Random): Swarm {
   const keys = Array.from({ length: random.pick([10, 100, 1000, 4000]) }, (_, at) =>
     keyText(at, random),
   );
@@ -70,12 +70,12 @@ export function swarmOf(random: Random): Swarm {
     valueBytesMax: random.pick([10, 100, 3000, 40_000, 300_000]),
     shareBytesMax: random.pick([2000, 50_000, 500_000, 4_000_000]),
     pageBytes: random.pick([4096, 4096, 16_384, 262_144]),
-    isPrompt: random.chance(0.5),
-    nextKind: chooser(random),
+    acksImmediately: random.chance(0.5),
+    nextKind: weightedPicker(random),
   };
 }
 
-function chooser(random: Random): (random: Random) => StepKind {
+function weightedPicker(random: Random): (random: Random) => StepKind {
   const kinds = Object.keys(weights) as StepKind[];
   const bounds: number[] = [];
   let sum = 0;

@@ -7,8 +7,15 @@ import {
   decodeResponse,
   encodeRequest,
 } from "../../../src/model/coordination/coordinate.js";
-import { decide, type LockState, unlocked } from "../../../src/model/coordination/lock-queue.js";
-import { type PassedMarks, take } from "../../../src/model/coordination/sliding-window.js";
+import {
+  evaluateLock,
+  type LockState,
+  unlocked,
+} from "../../../src/model/coordination/lock-queue.js";
+import {
+  consumeQuota,
+  type WindowBuckets,
+} from "../../../src/model/coordination/sliding-window.js";
 import type { NamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { StepItems } from "../../../src/model/step.js";
 
@@ -20,22 +27,22 @@ describe("a rate limit", () => {
     const events = fc.array(event, { maxLength: 300 });
     fc.assert(
       fc.property(events, fc.integer({ min: 3, max: 80 }), (all, max) => {
-        let marks: PassedMarks = [];
+        let marks: WindowBuckets = [];
         let now = 5000;
-        const passed: { readonly at: number; readonly cost: number }[] = [];
+        const admitted: { readonly at: number; readonly cost: number }[] = [];
         for (const { after, cost } of all) {
           now += after;
-          const taken = take(marks, { max, periodMs, cost }, now);
-          if (taken.allowed) passed.push({ at: now, cost });
-          marks = taken.marks ?? marks;
-          const within = passed.filter(({ at }) => at > now - periodMs);
+          const result = consumeQuota(marks, { max, periodMs, cost }, now);
+          if (result.allowed) admitted.push({ at: now, cost });
+          marks = result.marks ?? marks;
+          const within = admitted.filter(({ at }) => at > now - periodMs);
           const sum = within.reduce((total, one) => total + one.cost, 0);
           expect(sum).toBeLessThanOrEqual(max);
           expect(marks.length).toBeLessThanOrEqual(34);
           // Capacity is freed at most 1/32 of a period late.
-          const older = passed.filter(({ at }) => at > now - periodMs * (1 + 1 / 32) - 2);
+          const older = admitted.filter(({ at }) => at > now - periodMs * (1 + 1 / 32) - 2);
           const counted = older.reduce((total, one) => total + one.cost, 0);
-          if (!taken.allowed) expect(counted + cost).toBeGreaterThan(max);
+          if (!result.allowed) expect(counted + cost).toBeGreaterThan(max);
         }
       }),
       { seed: 46, numRuns: 200 },
@@ -44,22 +51,22 @@ describe("a rate limit", () => {
 
   it("counts events that were close together until the last is a period old", () => {
     const limit = { max: 40, periodMs, cost: 1 };
-    let marks: PassedMarks = [];
-    for (let at = 0; at < 40; at++) marks = take(marks, limit, 1000 + at).marks ?? marks;
-    expect(take(marks, { ...limit, cost: 0 }, 2010).remaining).toBeLessThanOrEqual(11);
-    expect(take(marks, limit, 2040 + periodMs / 32).remaining).toBe(39);
+    let marks: WindowBuckets = [];
+    for (let at = 0; at < 40; at++) marks = consumeQuota(marks, limit, 1000 + at).marks ?? marks;
+    expect(consumeQuota(marks, { ...limit, cost: 0 }, 2010).remaining).toBeLessThanOrEqual(11);
+    expect(consumeQuota(marks, limit, 2040 + periodMs / 32).remaining).toBe(39);
   });
 
   it("reports an accurate retry time", () => {
     const limit = { max: 3, periodMs, cost: 1 };
-    let marks: PassedMarks = [];
-    for (const now of [0, 100, 250]) marks = take(marks, limit, now).marks ?? marks;
-    const refused = take(marks, limit, 300);
+    let marks: WindowBuckets = [];
+    for (const now of [0, 100, 250]) marks = consumeQuota(marks, limit, now).marks ?? marks;
+    const refused = consumeQuota(marks, limit, 300);
     expect(refused).toMatchObject({ allowed: false, remaining: 0, retryAfterMs: 700 });
-    expect(take(marks, limit, 300 + refused.retryAfterMs - 1).allowed).toBe(false);
-    expect(take(marks, limit, 300 + refused.retryAfterMs).allowed).toBe(true);
-    expect(take(marks, { ...limit, cost: 2 }, 300).retryAfterMs).toBe(800);
-    expect(() => take(marks, { ...limit, cost: 4 }, 300)).toThrow(
+    expect(consumeQuota(marks, limit, 300 + refused.retryAfterMs - 1).allowed).toBe(false);
+    expect(consumeQuota(marks, limit, 300 + refused.retryAfterMs).allowed).toBe(true);
+    expect(consumeQuota(marks, { ...limit, cost: 2 }, 300).retryAfterMs).toBe(800);
+    expect(() => consumeQuota(marks, { ...limit, cost: 4 }, 300)).toThrow(
       "exceeds the rate limit's max of 3",
     );
   });
@@ -72,7 +79,11 @@ describe("a lock", () => {
     let state: LockState = unlocked;
     let fence = 0;
     const send = (owner: string, now: number, want: "take" | "renew" | "leave" = "take") => {
-      const response = decide(state, { ...request, owner, want }, { now, nextFence: ++fence });
+      const response = evaluateLock(
+        state,
+        { ...request, owner, want },
+        { now, nextFence: ++fence },
+      );
       state = response.state ?? state;
       return response;
     };
@@ -99,7 +110,7 @@ describe("a lock", () => {
   });
 
   it("is refused in a namespace that could lose it, naming the required settings", () => {
-    const right = {
+    const validConfig = {
       eviction: "none",
       writeConcern: "insync",
       minInSync: 2,
@@ -109,13 +120,13 @@ describe("a lock", () => {
     let state: unknown;
     const outcomeOf = (config: Partial<NamespaceConfig>): string => {
       const items = {
-        namespace: { name: "jobs", config: { ...right, ...config } },
+        namespace: { name: "jobs", config: { ...validConfig, ...config } },
         key: new Uint8Array(1),
         now: 5,
         last: 77,
         get: () => undefined,
-        set: (_key: unknown, _value: unknown, how: unknown) => {
-          state = how;
+        set: (_key: unknown, _value: unknown, options: unknown) => {
+          state = options;
         },
       } as unknown as StepItems;
       const query: CoordinationRequest = { kind: "lock", owner: "a", ...request };

@@ -1,7 +1,7 @@
 // When a logical replication stream counts as broken, in virtual time.
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { ChangeFeed } from "../../../src/changes/change-feed.js";
-import { snapshotOf } from "../../../src/changes/log-position.js";
+import { parseSnapshot } from "../../../src/changes/log-position.js";
 import { FeedDriver, type FeedPorts } from "../../../src/origin/cdc/feed-driver.js";
 
 beforeEach(() => {
@@ -16,9 +16,9 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-const feedFrom = () => new ChangeFeed({ from: 1n, replicas: 0 });
-const portsWith = (more: Partial<FeedPorts>): FeedPorts => ({
-  snapshot: async () => snapshotOf("100:100:"),
+const createFeed = () => new ChangeFeed({ from: 1n, replicas: 0 });
+const portsWith = (overrides: Partial<FeedPorts>): FeedPorts => ({
+  snapshot: async () => parseSnapshot("100:100:"),
   replicas: 0,
   replayed: async () => 0n,
   invalidate: async () => undefined,
@@ -27,30 +27,30 @@ const portsWith = (more: Partial<FeedPorts>): FeedPorts => ({
   ping: () => undefined,
   isServed: async () => true,
   pause: () => undefined,
-  ...more,
+  ...overrides,
 });
 
 it("keeps a silent stream open while the database is busy with it", async () => {
   let isServed = true;
-  const driver = new FeedDriver(feedFrom(), portsWith({ isServed: async () => isServed }));
-  let end: unknown;
+  const driver = new FeedDriver(createFeed(), portsWith({ isServed: async () => isServed }));
+  let failure: unknown;
   const running = driver.run().catch((error: unknown) => {
-    end = error;
+    failure = error;
   });
-  const isSilentFor = async (ms: number) => {
+  const advanceSilently = async (ms: number) => {
     vi.advanceTimersByTime(ms);
     await vi.advanceTimersByTimeAsync(0);
   };
-  for (let time = 0; time < 10; time++) await isSilentFor(25_000);
-  expect(end).toBeUndefined();
+  for (let time = 0; time < 10; time++) await advanceSilently(25_000);
+  expect(failure).toBeUndefined();
   isServed = false;
-  await isSilentFor(25_000);
+  await advanceSilently(25_000);
   await running;
-  expect(end).toMatchObject({ message: "the database dropped the replication stream" });
+  expect(failure).toMatchObject({ message: "the database dropped the replication stream" });
 });
 
 it("continues with other changes while some wait for a shard without a primary", async () => {
-  const feed = feedFrom();
+  const feed = createFeed();
   const receipts: (() => void)[] = [];
   const sent: string[] = [];
   const invalidate: FeedPorts["invalidate"] = (targets) => {

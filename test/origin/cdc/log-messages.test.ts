@@ -3,17 +3,17 @@
 import type { Pgoutput } from "pg-logical-replication";
 import { expect, it } from "vitest";
 import { ChangeFeed } from "../../../src/changes/change-feed.js";
-import { snapshotOf } from "../../../src/changes/log-position.js";
-import type { SchemaSnapshot, StoredPart } from "../../../src/changes/schema-snapshot.js";
+import { parseSnapshot } from "../../../src/changes/log-position.js";
+import type { SchemaSnapshot, TableRelation } from "../../../src/changes/schema-snapshot.js";
 import { loggedTables, notifyFeed } from "../../../src/origin/cdc/log-messages.js";
 import { originSettings } from "../../../src/origin/origin-options.js";
 
-const part = (oid: string, more: Partial<StoredPart> = {}): StoredPart => ({
+const part = (oid: string, overrides: Partial<TableRelation> = {}): TableRelation => ({
   ...{ oid, name: `part_${oid}`, kind: "r", isLogged: true, loggedAs: oid, isFiltered: false },
   ...{ identity: null, file: null, joined: null },
-  ...more,
+  ...overrides,
 });
-const snapshot = (parts: readonly StoredPart[]): SchemaSnapshot => ({
+const snapshot = (parts: readonly TableRelation[]): SchemaSnapshot => ({
   ...{ schema: "public", table: "events", oid: "1", columns: ["id", "org", "note"], key: [] },
   ...{ shape: "", labels: [], publication: "1", isComplete: true, parts },
 });
@@ -25,13 +25,16 @@ const { tables } = originSettings({
 const relation = { relationOid: 1 } as Pgoutput.MessageRelation;
 
 /** Returns what a message invalidates: keys and tags, or everything. */
-function outdatedBy(message: Partial<Pgoutput.Message>, parts: readonly StoredPart[]): string[] {
+function invalidatedBy(
+  message: Partial<Pgoutput.Message>,
+  parts: readonly TableRelation[],
+): string[] {
   const feed = new ChangeFeed({ from: 0n, replicas: 0 });
   feed.begin(7, 10n);
   const logged = loggedTables(tables, [snapshot(parts)]);
   notifyFeed(feed, logged, { relation, ...message } as Pgoutput.Message);
   feed.commit(11n);
-  feed.onSnapshot(snapshotOf("8:8:"));
+  feed.onSnapshot(parseSnapshot("8:8:"));
   const [target] = feed.take()?.targets.entries() ?? [];
   if (target === undefined) return [];
   return target[1].isWhole ? ["all"] : [...target[1].keys, ...target[1].tags].toSorted();
@@ -39,7 +42,7 @@ function outdatedBy(message: Partial<Pgoutput.Message>, parts: readonly StoredPa
 
 const full = [part("2", { loggedAs: "1" })];
 const mixed = [...full, part("3", { loggedAs: "1", identity: ["id"] })];
-const now = { id: "7", org: "4", note: "" };
+const newRow = { id: "7", org: "4", note: "" };
 
 it.each([
   [
@@ -69,9 +72,9 @@ it.each([
     full,
     ["7", "org:4"],
   ],
-])("determines what an update invalidates when %s", (_when, old, parts, outdated) => {
-  const message = { tag: "update", old: null, key: null, new: now, ...old } as const;
-  expect(outdatedBy(message, parts)).toEqual(outdated);
+])("determines what an update invalidates when %s", (_when, old, parts, expected) => {
+  const message = { tag: "update", old: null, key: null, new: newRow, ...old } as const;
+  expect(invalidatedBy(message, parts)).toEqual(expected);
 });
 
 it("treats a value that is not logged again as unchanged", () => {
@@ -81,11 +84,11 @@ it("treats a value that is not logged again as unchanged", () => {
     old: { id: "7", org: "3" },
     new: { id: "7" },
   } as const;
-  expect(outdatedBy(message, full)).toEqual(["7", "org:3"]);
+  expect(invalidatedBy(message, full)).toEqual(["7", "org:3"]);
 });
 
 it("identifies a table by OID and ignores others", () => {
-  const message = { tag: "insert", new: now } as const;
-  expect(outdatedBy(message, [part("1")])).toEqual(["7", "org:4"]);
-  expect(outdatedBy(message, [part("2")])).toEqual([]);
+  const message = { tag: "insert", new: newRow } as const;
+  expect(invalidatedBy(message, [part("1")])).toEqual(["7", "org:4"]);
+  expect(invalidatedBy(message, [part("2")])).toEqual([]);
 });

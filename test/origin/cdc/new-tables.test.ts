@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { NewTables } from "../../../src/origin/cdc/new-tables.js";
 
 async function settled(tables: NewTables, names: string[], oldest: bigint, next: bigint) {
-  return [...(await tables.settledOf(names, { snapshot: async () => ({ oldest, next }) }))];
+  return [...(await tables.filterCacheable(names, { snapshot: async () => ({ oldest, next }) }))];
 }
 
 it("waits only for the transactions that were open at a table's discovery", async () => {

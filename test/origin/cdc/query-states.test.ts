@@ -3,12 +3,12 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Random } from "../../../src/base/random.js";
-import { logPosition } from "../../../src/changes/log-position.js";
+import { parseLsn } from "../../../src/changes/log-position.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { NearConfirmation } from "../../../src/origin/cdc/near-confirmation.js";
 import {
   QueryHeartbeat,
-  type QueryHeartbeatParts,
+  type QueryHeartbeatDeps,
 } from "../../../src/origin/cdc/query-heartbeat.js";
 import { QueryWatermark } from "../../../src/origin/cdc/query-watermark.js";
 import { UnreadTables } from "../../../src/origin/cdc/unread-tables.js";
@@ -24,7 +24,7 @@ it("never skips a change while a reader may use results from before it", () => {
   for (let now = 0; now < 2_000_000; now += 1000) {
     if (random.float() < 0.2) hasReaders = !hasReaders;
     if (random.float() < 0.05) isBusy = !isBusy;
-    const sent = Array.from({ length: isBusy ? 20 : 1 }, () => tables.changed("t"));
+    const sent = Array.from({ length: isBusy ? 20 : 1 }, () => tables.recordChange("t"));
     if (sent.includes(false)) {
       expect(now - last.active).toBeGreaterThan(3000);
       last.skip = now;
@@ -35,7 +35,7 @@ it("never skips a change while a reader may use results from before it", () => {
       last.generation = tables.generationOf("t");
       last.active = now;
     }
-    tables.review(new Set(hasReaders ? [] : tables.candidates()), now);
+    tables.updateStates(new Set(hasReaders ? [] : tables.candidates()), now);
   }
   expect(last.generation).toBeGreaterThan(20);
 });
@@ -74,7 +74,7 @@ it("never shows a lower watermark, even after evictions and late writes", async 
     if (random.chance(0.3)) late.shift()?.();
     const published = store.item?.value.position;
     if (published === undefined) continue;
-    expect(logPosition(published)).toBe(position);
+    expect(parseLsn(published)).toBe(position);
     visible++;
   }
   expect(visible).toBeGreaterThan(250);
@@ -98,13 +98,13 @@ function nearCaches(fenced: readonly string[]) {
 
 it("continues invalidating while a near cache is frozen, but confirms nothing to writers", async () => {
   const { near, request, confirmed } = nearCaches([]);
-  near.invalidated(1n);
+  near.onInvalidated(1n);
   (await request(0))?.resolve();
   await eventually(() => expect(confirmed).toEqual([1n]));
   const inSync = vi.fn(async () => undefined);
   for (const position of [2n, 3n]) {
     await near.send(["tag"], inSync);
-    near.invalidated(position);
+    near.onInvalidated(position);
   }
   expect(inSync).toHaveBeenCalledTimes(2);
   (await request(1))?.resolve();
@@ -139,7 +139,7 @@ it("combines invalidations, and confirms only what near caches have applied", as
     void near.send([`${at}`], sendInSync).then(() => {
       sent.add(at);
       while (sent.has(seen.invalidated + 1)) seen.invalidated++;
-      near.invalidated(BigInt(seen.invalidated));
+      near.onInvalidated(BigInt(seen.invalidated));
     });
     await vi.advanceTimersByTimeAsync(2);
   }
@@ -152,7 +152,7 @@ it("combines invalidations, and confirms only what near caches have applied", as
 
 it("waits for near caches, but not for fenced nodes", async () => {
   const { near, request, confirmed } = nearCaches(["far"]);
-  near.invalidated(1n);
+  near.onInvalidated(1n);
   for (const [at, missing] of [["far", "client"], [], ["far"]].entries()) {
     const details = { kind: "answered", unreached: [{ missing }] };
     (await request(at))?.reject(new CacheError("INDETERMINATE", "unconfirmed", { details }));
@@ -162,8 +162,8 @@ it("waits for near caches, but not for fenced nodes", async () => {
 });
 
 it("publishes no heartbeat while it is behind, and then one for writers first", async () => {
-  const end = new AbortController();
-  onTestFinished(() => end.abort());
+  const abort = new AbortController();
+  onTestFinished(() => abort.abort());
   const stored: (Heartbeat & { readonly ttl: number })[] = [];
   const set = async (key: string, value: Heartbeat, { ifPresent = false, ttl = "" }) => {
     const isStored = key === heartbeatKey("db") && (!ifPresent || stored.length > 0);
@@ -172,10 +172,10 @@ it("publishes no heartbeat while it is behind, and then one for writers first", 
   };
   const invalidated = vi.fn(() => 4n);
   void new QueryHeartbeat({
-    ...{ databaseId: "db", maxStalenessMs: 60_000, signal: end.signal, invalidated },
+    ...{ databaseId: "db", maxStalenessMs: 60_000, signal: abort.signal, invalidated },
     ...{ database: { rows: async () => [{ at: "0/5" }] }, items: { set } },
     ...{ board: () => ({ id: "board" }), onError: () => undefined },
-  } as unknown as QueryHeartbeatParts).run();
+  } as unknown as QueryHeartbeatDeps).run();
   await eventually(() => expect(invalidated.mock.calls.length).toBeGreaterThan(5));
   expect(stored).toEqual([]);
   invalidated.mockReturnValue(5n);

@@ -2,7 +2,7 @@
 // used.
 import { expect, it } from "vitest";
 import type { LogPosition } from "../../../src/changes/log-position.js";
-import { snapshotOf } from "../../../src/changes/log-position.js";
+import { parseSnapshot } from "../../../src/changes/log-position.js";
 import { TableWatcher } from "../../../src/origin/cdc/table-watcher.js";
 import type { Database } from "../../../src/postgres/database.js";
 
@@ -16,7 +16,7 @@ it("also waits for replicas to replay commits made after the schema snapshot", a
     snapshot: async () => {
       const [text = "8:8:"] = snapshots.splice(0, 1);
       if (text === "8:8:") end = 200n;
-      return snapshotOf(text);
+      return parseSnapshot(text);
     },
     logEnd: async () => end,
     rows: async () => [{ text: "picture" }],
@@ -30,14 +30,14 @@ it("also waits for replicas to replay commits made after the schema snapshot", a
       ...{ nameFor: () => undefined, handoverName: () => "" },
     },
     catalogue: { text: "picture", tables: [] },
-    before: undefined,
-    read: () => undefined,
+    previous: undefined,
+    useSchema: () => undefined,
     isReplayed: async (position) => {
       requested.push(position);
       return requested.length > 3;
     },
     clear: async (suspect) => void cleared.push([...suspect.entries()].map(([name]) => name)),
-    queried: () => [],
+    queryTagsOf: () => [],
     onSettled: () => undefined,
     onFollowing: () => {
       if (requested.length > 3) abort.abort();

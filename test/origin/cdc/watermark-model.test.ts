@@ -18,17 +18,19 @@ const receive: Step = ({ committed }) => ({ sending: committed });
 const publish: Step = ({ sending }) => ({ watermark: sending });
 const invalidate: Step = ({ sending }) => ({ invalidated: sending, cached: -1, hasLease: false });
 const lease: Step = () => ({ hasLease: true });
-const mark: Step = ({ watermark }) => ({ required: watermark < 0 ? commitsMax + 1 : watermark });
-const position: Step = ({ own }) => ({ replayed: own });
+const readWatermark: Step = ({ watermark }) => ({
+  required: watermark < 0 ? commitsMax + 1 : watermark,
+});
+const readPosition: Step = ({ own }) => ({ replayed: own });
 const query: Step = ({ own }) => ({ result: own });
 const fill: Step = ({ hasLease, replayed, required, result, cached }) => ({
   cached: hasLease && replayed >= required ? result : cached,
   ...{ hasLease: false, required: 0, replayed: 0, result: 0 },
 });
 
-function staleStateOf({
+function findStaleState({
   worker = [receive, publish, invalidate],
-  reader = [lease, mark, position, query, fill],
+  reader = [lease, readWatermark, readPosition, query, fill],
 }): State | undefined {
   const states = new Map([["", initial]]);
   for (const state of states.values()) {
@@ -51,23 +53,29 @@ function staleStateOf({
 }
 
 it("never keeps a stale result from a standby", () => {
-  expect(staleStateOf({})).toBeUndefined();
+  expect(findStaleState({})).toBeUndefined();
 });
 
 const readOtherStandby: Step = ({ other }) => ({ replayed: other });
 const trustWatermark: Step = ({ watermark }) => ({ required: watermark });
 it.each([
   ["the worker invalidates first", { worker: [receive, invalidate, publish] }],
-  ["the watermark is read before the lease", { reader: [mark, lease, position, query, fill] }],
-  ["the position is read after the query", { reader: [lease, mark, query, position, fill] }],
+  [
+    "the watermark is read before the lease",
+    { reader: [readWatermark, lease, readPosition, query, fill] },
+  ],
+  [
+    "the position is read after the query",
+    { reader: [lease, readWatermark, query, readPosition, fill] },
+  ],
   [
     "another connection reads the position",
-    { reader: [lease, mark, readOtherStandby, query, fill] },
+    { reader: [lease, readWatermark, readOtherStandby, query, fill] },
   ],
   [
     "an absent watermark counts as reached",
-    { reader: [lease, trustWatermark, position, query, fill] },
+    { reader: [lease, trustWatermark, readPosition, query, fill] },
   ],
 ])("keeps a stale result if %s", (_name, rule) => {
-  expect(staleStateOf(rule)).toBeDefined();
+  expect(findStaleState(rule)).toBeDefined();
 });

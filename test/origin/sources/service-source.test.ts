@@ -153,9 +153,9 @@ it("stops reading an endless response at the item size limit", async () => {
 });
 
 it("reports why a request failed", async () => {
-  const control = new AbortController();
-  handler = () => control.abort();
-  await expect(load(control.signal)).rejects.toThrow("did not respond in time");
+  const controller = new AbortController();
+  handler = () => controller.abort();
+  await expect(load(controller.signal)).rejects.toThrow("did not respond in time");
   const closed = createServer();
   await new Promise<void>((resolve) => closed.listen(0, "127.0.0.1", resolve));
   const url = `${urlOf(closed)}/{key}`;

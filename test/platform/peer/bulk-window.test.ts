@@ -12,13 +12,13 @@ function flood({ bytesPerMs, roundTripMs }: Link): { share: number; queuedMsMax:
   let [freeAt, bytes, queuedMsMax] = [0, 0, 0];
   for (let now = 0; now < 20_000; now++) {
     for (let one = receipts[0]; one !== undefined && one.at <= now; one = receipts[0]) {
-      window.confirmed(one.bytes, now);
+      window.onAck(one.bytes, now);
       if (now >= 10_000) bytes += one.bytes;
       receipts.shift();
     }
-    while (window.admits(window.stepBytes)) {
+    while (window.canSend(window.stepBytes)) {
       const { stepBytes } = window;
-      window.sent(stepBytes, () => now);
+      window.onSent(stepBytes, () => now);
       freeAt = Math.max(freeAt, now) + stepBytes / bytesPerMs;
       receipts.push({ at: freeAt + roundTripMs(now), bytes: stepBytes });
     }
@@ -46,11 +46,11 @@ function trickle(bytesPerMs: number): BulkWindow {
   const window = new BulkWindow();
   let due = 0;
   for (let now = 0; now < 5000; now++) {
-    expect(window.admits(bytesPerMs)).toBe(true);
-    window.sent(bytesPerMs, () => now);
+    expect(window.canSend(bytesPerMs)).toBe(true);
+    window.onSent(bytesPerMs, () => now);
     due += bytesPerMs;
     if (due < window.stepBytes) continue;
-    window.confirmed(due, now);
+    window.onAck(due, now);
     due = 0;
   }
   return window;
@@ -59,7 +59,7 @@ function trickle(bytesPerMs: number): BulkWindow {
 it("does not grow while the link is underused", () => {
   const window = trickle(100);
   let burst = 0;
-  for (; window.admits(1024); burst += 1024) window.sent(1024, () => 5000);
+  for (; window.canSend(1024); burst += 1024) window.onSent(1024, () => 5000);
   expect(burst).toBeLessThanOrEqual(16 * 1024);
 });
 

@@ -9,7 +9,7 @@ import { SharedPort } from "../../../src/api/grpc/shared-port.js";
 import { peerServiceDefinition } from "../../../src/gen/services.js";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import { type NodeId, nodeId } from "../../../src/model/ids.js";
-import { openWindow } from "../../../src/platform/peer/peer-window.js";
+import { enlargeWindow } from "../../../src/platform/peer/peer-window.js";
 import {
   TcpPeerTransport,
   type TcpPeerTransportOptions,
@@ -21,7 +21,12 @@ import type { CloseStatus, FrameStream } from "../../../src/stream/frame-stream.
 import { acceptCall, withFrames } from "../../../src/stream/grpc-stream.js";
 import { eventually } from "../../eventually.js";
 
-export const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
+export const noopLogger: Logger = {
+  debug: () => {},
+  info: () => {},
+  warn: () => {},
+  error: () => {},
+};
 export const n1 = nodeId("n1");
 export const n2 = nodeId("n2");
 
@@ -88,7 +93,7 @@ async function grpcListener(
 ): Promise<Listener> {
   const server = new Server({ "grpc.max_receive_message_length": frameBytesMax });
   const serve = (call: ServerDuplexStream<Buffer, Buffer>): void => {
-    openWindow(call);
+    enlargeWindow(call);
     accept(acceptCall(call));
   };
   server.addService({ exchange }, { exchange: serve });
@@ -107,16 +112,16 @@ type NodeOptions = Partial<Pick<TcpPeerTransportOptions, "queueBytesMax" | "fact
 export async function startNode(
   self: NodeId,
   port = 0,
-  { carrier = "socket", ...more }: NodeOptions = {},
+  { carrier = "socket", ...overrides }: NodeOptions = {},
 ): Promise<Node> {
   const metrics = new DropMetrics();
   const transport = new TcpPeerTransport({
     self,
     address: `${self}.example:7401`,
-    logger: silent,
+    logger: noopLogger,
     metrics,
     facts: { versions: supportedVersions, holdsVersion: false, process: randomUUID() },
-    ...more,
+    ...overrides,
   });
   const received: Node["received"] = [];
   transport.onMessage((from, { kind, payload }) => {
@@ -124,7 +129,7 @@ export async function startNode(
   });
   const open = carrier === "socket" ? socketListener : grpcListener;
   const accepted = new Set<FrameStream>();
-  const listener = await open((stream) => transport.accept(counted(stream, accepted)), port);
+  const listener = await open((stream) => transport.accept(trackOpen(stream, accepted)), port);
   const stop = (): void => {
     transport.close();
     listener.close();
@@ -135,32 +140,35 @@ export async function startNode(
 }
 
 /** Tracks the stream in `open` until it closes. */
-function counted(stream: FrameStream, open: Set<FrameStream>): FrameStream {
+function trackOpen(stream: FrameStream, open: Set<FrameStream>): FrameStream {
   open.add(stream);
   return {
     listen: (listener) => {
-      const closed = (ending: CloseStatus): void => {
+      const closed = (status: CloseStatus): void => {
         open.delete(stream);
-        listener.closed(ending);
+        listener.closed(status);
       };
       stream.listen({ ...listener, closed });
     },
     write: (frame, taken) => stream.write(frame, taken),
     pause: () => stream.pause(),
     resume: () => stream.resume(),
-    end: (ending) => stream.end(ending),
+    end: (status) => stream.end(status),
   };
 }
 
 /** Listens on loopback, and returns the port. */
-export async function listening(server: TcpServer, port = 0): Promise<number> {
+export async function listenOnLoopback(server: TcpServer, port = 0): Promise<number> {
   await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
   const address = server.address();
   return typeof address === "object" && address !== null ? address.port : 0;
 }
 
 export const text = (message: PeerMessage): string => Buffer.from(message.payload).toString();
-export const raft = (body: string): PeerMessage => ({ kind: "raft", payload: Buffer.from(body) });
+export const raftMessage = (body: string): PeerMessage => ({
+  kind: "raft",
+  payload: Buffer.from(body),
+});
 
 export function connect(a: Node, b: Node): void {
   a.transport.setAddress(n2, `127.0.0.1:${b.port}`);
@@ -168,10 +176,10 @@ export function connect(a: Node, b: Node): void {
 }
 
 /** Waits until both have reached each other, and only the connection that n1 opened is left. */
-export function settled(a: Node, b: Node): Promise<void> {
+export function untilSettled(a: Node, b: Node): Promise<void> {
   return eventually(() => {
-    expect(a.transport.factsOf(n2)?.address).toBeDefined();
-    expect(b.transport.factsOf(n1)?.address).toBeDefined();
+    expect(a.transport.peerInfo(n2)?.address).toBeDefined();
+    expect(b.transport.peerInfo(n1)?.address).toBeDefined();
     expect([a.accepted.size, b.accepted.size]).toEqual([0, 1]);
   });
 }

@@ -14,17 +14,17 @@ import { freePort } from "../../support/port-block.js";
 import {
   carriers,
   connect,
-  listening,
+  listenOnLoopback,
   type Node,
   n1,
   n2,
-  raft,
+  noopLogger,
+  raftMessage,
   running,
-  settled,
-  silent,
   startNode,
   stopAll,
   text,
+  untilSettled,
 } from "./peer-nodes.js";
 import { stallingProxy } from "./stalling-proxy.js";
 
@@ -35,7 +35,7 @@ it("reports a broken connection on both nodes, but not one that was retired", as
   const lost: NodeId[] = [];
   for (const { transport } of [a, b]) transport.onLoss((peer) => lost.push(peer));
   connect(a, b);
-  await settled(a, b);
+  await untilSettled(a, b);
   expect(lost).toEqual([]);
   for (const stream of b.accepted) stream.end();
   await eventually(() => expect(new Set(lost)).toEqual(new Set([n1, n2])));
@@ -64,7 +64,7 @@ it.each(["n1", "n2", "both"])(
     }
     connect(a, b);
     const sent: string[] = [];
-    const sending = setInterval(() => {
+    const sendTimer = setInterval(() => {
       const body = String(sent.length);
       sent.push(body);
       // Some messages must be split into parts.
@@ -73,9 +73,9 @@ it.each(["n1", "n2", "both"])(
       b.transport.send(n1, "bulk", { kind: "replication", payload });
     }, 1);
     try {
-      await settled(a, b);
+      await untilSettled(a, b);
     } finally {
-      clearInterval(sending);
+      clearInterval(sendTimer);
     }
     await eventually(() => {
       for (const { received } of [a, b]) {
@@ -91,10 +91,10 @@ it("delivers both ways if only one side can dial, without marking the other reac
   a.transport.setAddress(n2, "127.0.0.1:1");
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-  a.transport.send(n2, "control", raft("to the caller"));
-  b.transport.send(n1, "control", raft("from the caller"));
+  a.transport.send(n2, "control", raftMessage("to the caller"));
+  b.transport.send(n1, "control", raftMessage("from the caller"));
   await eventually(() => expect([a.received.length, b.received.length]).toEqual([1, 1]));
-  expect(a.transport.factsOf(n2)?.address).toBeUndefined();
+  expect(a.transport.peerInfo(n2)?.address).toBeUndefined();
 });
 
 it("sends nothing to an unverified caller that claims the peer's id", async () => {
@@ -103,7 +103,7 @@ it("sends nothing to an unverified caller that claims the peer's id", async () =
   a.transport.onPeerConnect(() => "beside");
   a.transport.setAddress(n2, "127.0.0.1:1");
   foreignNode.transport.setAddress(n1, `127.0.0.1:${a.port}`);
-  foreignNode.transport.send(n1, "control", raft("it is me"));
+  foreignNode.transport.send(n1, "control", raftMessage("it is me"));
   await eventually(() => expect(a.received.length).toBe(1));
   expect(a.transport.isConnected(n2)).toBe(false);
 });
@@ -116,7 +116,7 @@ it("delivers a dialed peer's messages only after the node accepts that process",
   a.transport.setAddress(n2, `127.0.0.1:${b.port}`);
   b.transport.setAddress(n1, "127.0.0.1:1");
   await eventually(() => {
-    b.transport.send(n1, "control", raft(String(handshakes)));
+    b.transport.send(n1, "control", raftMessage(String(handshakes)));
     expect(a.received.length).toBeGreaterThan(0);
   });
   expect(a.received.map(({ message }) => text(message))).not.toContain("3");
@@ -127,7 +127,7 @@ it("lets a control message overtake megabytes of bulk data on a slow link", asyn
   const a = await startNode(n1);
   const b = await startNode(n2);
   const probe = createServer();
-  const port = await listening(probe);
+  const port = await listenOnLoopback(probe);
   await new Promise((resolve) => probe.close(resolve));
   const proxy = await LinkProxy.listen(port, b.port);
   running.push({ stop: () => proxy.close() });
@@ -139,7 +139,7 @@ it("lets a control message overtake megabytes of bulk data on a slow link", asyn
     a.transport.send(n2, "bulk", { kind: "replication", payload: new Uint8Array(size * kib) });
   }
   await eventually(() => expect(b.received.length).toBe(1));
-  a.transport.send(n2, "control", raft("urgent"));
+  a.transport.send(n2, "control", raftMessage("urgent"));
   await eventually(() => expect(b.received.length).toBe(4));
   const sizes = b.received.map(({ message }) => message.payload.length);
   expect(sizes).toEqual([100 * kib, "urgent".length, 3000 * kib, 100 * kib]);
@@ -173,14 +173,14 @@ it("detects a half-open connection and converges on a new one", async () => {
   const proxy = await stallingProxy(b.port, running);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
-  await settled(a, b);
+  await untilSettled(a, b);
   proxy.stuck = true;
   await eventually(() => {
-    b.transport.send(n1, "control", raft("is anybody there?"));
+    b.transport.send(n1, "control", raftMessage("is anybody there?"));
     expect(a.received.length).toBeGreaterThan(0);
   });
   proxy.stuck = false;
-  await settled(a, b);
+  await untilSettled(a, b);
 });
 
 it("drops the connection immediately when the accepting side redials", async () => {
@@ -189,13 +189,13 @@ it("drops the connection immediately when the accepting side redials", async () 
   const proxy = await stallingProxy(b.port, running);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
-  await settled(a, b);
+  await untilSettled(a, b);
   proxy.stuck = true;
   // A new address makes n2 close the connection without n1 noticing.
   b.transport.setAddress(n1, `[::ffff:127.0.0.1]:${a.port}`);
-  b.transport.send(n1, "control", raft("here again"));
+  b.transport.send(n1, "control", raftMessage("here again"));
   await eventually(() => expect(a.received.length).toBe(1));
-  a.transport.send(n2, "control", raft("on the new connection"));
+  a.transport.send(n2, "control", raftMessage("on the new connection"));
   await eventually(() => expect(b.received.length).toBe(1));
 });
 
@@ -205,7 +205,7 @@ it.each(carriers)(
     const a = await startNode(n1);
     const b = await startNode(n2, 0, { carrier });
     connect(a, b);
-    for (let i = 0; i < 1000; i++) a.transport.send(n2, "bulk", raft(`a${i}`));
+    for (let i = 0; i < 1000; i++) a.transport.send(n2, "bulk", raftMessage(`a${i}`));
     b.transport.send(n1, "control", { kind: "lease", payload: Buffer.from("b") });
     await eventually(() => expect(b.received.length).toBe(1000));
     await eventually(() => expect(a.received.length).toBe(1));
@@ -246,7 +246,7 @@ it.each(carriers)("bypasses the proxy configured in the environment (%s)", async
     const a = await startNode(n1);
     const b = await startNode(n2, 0, { carrier });
     connect(a, b);
-    a.transport.send(n2, "control", raft("a"));
+    a.transport.send(n2, "control", raftMessage("a"));
     await eventually(() => expect(b.received.length).toBe(1));
   } finally {
     vi.unstubAllEnvs();
@@ -287,10 +287,10 @@ it.each(carriers)(
 
 it("drops and reports messages to an unknown or unreachable node", async () => {
   const a = await startNode(n1);
-  expect(a.transport.send(n2, "control", raft("x"))).toBe(false);
+  expect(a.transport.send(n2, "control", raftMessage("x"))).toBe(false);
   a.transport.setAddress(n2, "127.0.0.1:1");
   await eventually(() => {
-    expect(a.transport.send(n2, "control", raft("x"))).toBe(false);
+    expect(a.transport.send(n2, "control", raftMessage("x"))).toBe(false);
     expect(a.metrics.dropped.get("disconnected")).toBeGreaterThan(0);
   });
 });
@@ -298,7 +298,7 @@ it("drops and reports messages to an unknown or unreachable node", async () => {
 it("reconnects to a peer that restarts on the same address with any release", async () => {
   const used: unknown[] = [];
   const debug: Logger["debug"] = (_text, fields) => void used.push(fields?.["carrier"]);
-  const a = await startNode(n1, 0, { logger: { ...silent, debug } });
+  const a = await startNode(n1, 0, { logger: { ...noopLogger, debug } });
   let port = 0;
   for (const carrier of ["socket", "grpc", "socket"] as const) {
     const b = await startNode(n2, port, { carrier });
@@ -306,7 +306,7 @@ it("reconnects to a peer that restarts on the same address with any release", as
     connect(a, b);
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
     await eventually(() => expect(used.at(-1)).toBe(carrier));
-    a.transport.send(n2, "control", raft("hello again"));
+    a.transport.send(n2, "control", raftMessage("hello again"));
     await eventually(() => expect(b.received.length).toBe(1));
     b.stop();
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(false));
@@ -330,11 +330,11 @@ it("redials immediately when a restarted peer connects", async () => {
       });
     });
     a.transport.setAddress(n2, `127.0.0.1:${port}`);
-    const isPausing = (): void => {
+    const expectBackoff = (): void => {
       const pauses = attempts.map((at, number) => at - (attempts[number - 1] ?? at));
       expect(Math.max(...pauses)).toBeGreaterThan(900);
     };
-    await eventually(isPausing);
+    await eventually(expectBackoff);
     await new Promise((resolve) => refusing.close(resolve));
     const b = await startNode(n2, port);
     b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
@@ -348,7 +348,7 @@ it("leaks nothing from attempts to reach a peer that is not up yet", async () =>
   const a = await startNode(n1);
   const b = await startNode(n2, 0, { carrier: "grpc" });
   const open = new Set<Socket>();
-  const later = createServer((inner) => {
+  const lateProxy = createServer((inner) => {
     const outer = connectTcp(b.port, "127.0.0.1");
     inner.pipe(outer).pipe(inner);
     for (const socket of [inner, outer]) socket.on("error", () => {});
@@ -356,18 +356,18 @@ it("leaks nothing from attempts to reach a peer that is not up yet", async () =>
     outer.on("close", () => inner.destroy());
     inner.on("close", () => open.delete(inner));
   });
-  const port = await listening(later);
-  await new Promise((resolve) => later.close(resolve));
+  const port = await listenOnLoopback(lateProxy);
+  await new Promise((resolve) => lateProxy.close(resolve));
   a.transport.setAddress(n2, `127.0.0.1:${port}`);
   // Allow time for several attempts.
   await delay(2000);
-  await listening(later, port);
+  await listenOnLoopback(lateProxy, port);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
   // Longer than the default initial backoff of grpc-js.
   await delay(1500);
   const connections = open.size;
   for (const socket of open) socket.destroy();
-  later.close();
+  lateProxy.close();
   expect(connections).toBe(1);
 });
 
@@ -375,13 +375,13 @@ it("follows a peer to a new address", async () => {
   const a = await startNode(n1);
   const b = await startNode(n2);
   connect(a, b);
-  await settled(a, b);
+  await untilSettled(a, b);
   const moved = await startNode(n2);
   // The replaced process still dials.
   a.transport.onPeerConnect(() => "beside");
   a.transport.setAddress(n2, `127.0.0.1:${moved.port}`);
   await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-  await a.transport.send(n2, "control", raft("there"));
+  await a.transport.send(n2, "control", raftMessage("there"));
   await eventually(() => expect(moved.received.length).toBe(1));
   expect(b.received.length).toBe(0);
 });
@@ -405,7 +405,7 @@ it("tries every candidate address of a peer and learns the right one", async () 
 it("warns when a peer can connect but cannot be dialed back", async () => {
   const warnings: unknown[] = [];
   const logger = {
-    ...silent,
+    ...noopLogger,
     warn: (text: string, fields?: object) => warnings.push({ text, ...fields }),
   };
   const a = await startNode(n1, 0, { logger });
@@ -430,11 +430,11 @@ it.each(carriers)(
     a.transport.setAddress(n2, `127.0.0.1:${foreignNode.port}`, `127.0.0.1:${peer.port}`);
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
     // A node without a cluster id may be about to join this cluster.
-    a.transport.send(n2, "control", raft("one"));
+    a.transport.send(n2, "control", raftMessage("one"));
     await eventually(() => expect(foreignNode.received.length).toBe(1));
     foreignNode.transport.setCluster("theirs" as ClusterId);
     await eventually(() => {
-      a.transport.send(n2, "control", raft("two"));
+      a.transport.send(n2, "control", raftMessage("two"));
       expect(peer.received.length).toBeGreaterThan(0);
     });
     expect(foreignNode.received).toHaveLength(1);
@@ -457,7 +457,7 @@ it("rejects a different node at the peer's address", async () => {
   const other = await startNode(nodeId("n3"));
   a.transport.setAddress(n2, `127.0.0.1:${other.port}`);
   await eventually(() => {
-    a.transport.send(n2, "control", raft("x"));
+    a.transport.send(n2, "control", raftMessage("x"));
     expect(a.metrics.dropped.get("disconnected")).toBeGreaterThan(0);
   });
   expect(a.transport.isConnected(n2)).toBe(false);
@@ -471,16 +471,16 @@ it.each(carriers)(
     const facts = { versions: { oldest: 1, newest: 1 }, holdsVersion: true };
     const b = await startNode(n2, 0, { facts, carrier });
     connect(a, b);
-    await eventually(() => expect(a.transport.factsOf(n2)).toMatchObject(facts));
+    await eventually(() => expect(a.transport.peerInfo(n2)).toMatchObject(facts));
     await eventually(() => expect(b.transport.isConnected(n1)).toBe(true));
     a.transport.setVersion(2);
-    expect(a.transport.factsOf(n2)).toBeUndefined();
-    expect(a.transport.send(n2, "control", raft("x"))).toBe(false);
+    expect(a.transport.peerInfo(n2)).toBeUndefined();
+    expect(a.transport.send(n2, "control", raftMessage("x"))).toBe(false);
     await eventually(() => expect(b.transport.isConnected(n1)).toBe(false));
-    const refused = () => expect(b.metrics.dropped.get("disconnected") ?? 0).toBeGreaterThan(2);
+    const expectDrops = () => expect(b.metrics.dropped.get("disconnected") ?? 0).toBeGreaterThan(2);
     await eventually(() => {
-      b.transport.send(n1, "control", raft("y"));
-      refused();
+      b.transport.send(n1, "control", raftMessage("y"));
+      expectDrops();
     });
     expect(a.received).toEqual([]);
   },
@@ -517,12 +517,12 @@ it("closes an unresponsive connection, but not an idle one", async () => {
   const proxy = await stallingProxy(b.port, running);
   a.transport.setAddress(n2, `127.0.0.1:${proxy.port}`);
   b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
-  await settled(a, b);
+  await untilSettled(a, b);
   vi.useFakeTimers({ toFake: ["performance"] });
   try {
     const expectDelivery = async (from: Node, to: Node, name: NodeId) => {
       const before = to.received.length;
-      from.transport.send(name, "control", raft("hello"));
+      from.transport.send(name, "control", raftMessage("hello"));
       await eventually(() => expect(to.received.length).toBe(before + 1));
     };
     for (let second = 0; second < 5; second++) {
@@ -541,7 +541,7 @@ it("closes an unresponsive connection, but not an idle one", async () => {
     }
     expect(a.transport.isConnected(n2)).toBe(true);
     vi.advanceTimersByTime(900);
-    a.transport.send(n2, "control", raft("is anybody there?"));
+    a.transport.send(n2, "control", raftMessage("is anybody there?"));
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(false));
     await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
   } finally {

@@ -88,12 +88,12 @@ export async function firstDifference(
     return replies;
   };
   const compare = async ({ mode, commands }: Step): Promise<Difference | undefined> => {
-    const [theirs, ours] = await Promise.all([
+    const [expected, actual] = await Promise.all([
       run(redis, { mode, commands: commands.map(forRedis) }),
       run(holdfast, { mode, commands }),
     ]);
     for (const [at, command] of commands.entries()) {
-      const [a = "", b = ""] = [theirs, ours].map((replies) =>
+      const [a = "", b = ""] = [expected, actual].map((replies) =>
         normalize(replies[at] ?? "no reply", command, episode.epoch),
       );
       const difference = { command, mode, redis: a, holdfast: b };
@@ -104,10 +104,10 @@ export async function firstDifference(
     return undefined;
   };
   for (const [index, { mode, commands }] of episode.steps.entries()) {
-    const kept = commands.filter((command) => !skips(command, mode));
+    const included = commands.filter((command) => !skips(command, mode));
     const isDumped = (index + 1) % stepsBetweenDumps === 0 || index === episode.steps.length - 1;
     const difference =
-      (await compare({ mode, commands: kept })) ??
+      (await compare({ mode, commands: included })) ??
       (isDumped ? await compare(await dump(redis)) : undefined);
     if (difference !== undefined) return difference;
   }

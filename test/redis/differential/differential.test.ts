@@ -15,14 +15,14 @@ import { report } from "./report.js";
 import { redis8, type Servers, startServers } from "./servers.js";
 import { shrink } from "./shrink.js";
 
-function wholeNumber(text: string): number {
+function positiveInteger(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
   throw new Error(`DIFFERENTIAL_SEEDS and DIFFERENTIAL_EPISODES take positive integers: "${text}"`);
 }
 
-const { DIFFERENTIAL_SEEDS: givenSeeds, DIFFERENTIAL_EPISODES: givenEpisodes } = process.env;
-const seeds = (givenSeeds ?? "1").split(",").map(wholeNumber);
-const episodesPerFamily = wholeNumber(givenEpisodes ?? "5");
+const { DIFFERENTIAL_SEEDS: envSeeds, DIFFERENTIAL_EPISODES: envEpisodes } = process.env;
+const seeds = (envSeeds ?? "1").split(",").map(positiveInteger);
+const episodesPerFamily = positiveInteger(envEpisodes ?? "5");
 
 const listed = Object.entries(documentedDifferences);
 const exemptions = exemptionsOf(listed.map(([, difference]) => difference));
@@ -52,7 +52,7 @@ describe.skipIf(redis8 === undefined)("compared with Redis 8 (see OLD_REDIS_SERV
       }
     }
     // A generator that only provokes errors tests nothing. Other runs may miss a command by chance.
-    if (givenSeeds !== undefined || givenEpisodes !== undefined) return;
+    if (envSeeds !== undefined || envEpisodes !== undefined) return;
     expect(Object.keys(generators).filter((name) => !succeeded.has(name.toUpperCase()))).toEqual(
       [],
     );

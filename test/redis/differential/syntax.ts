@@ -9,7 +9,7 @@
 //   #{ a }    the same, preceded by the number of repetitions
 //   < a >     up to 300 times
 import type { Random } from "../../../src/base/random.js";
-import { below } from "./values.js";
+import { randomBelow } from "./values.js";
 
 type Term = string | { readonly bracket: string; readonly alternatives: readonly Term[][] };
 
@@ -36,7 +36,7 @@ export function expand(
   const repetitions = (bracket: string): number => {
     if (bracket === "(") return 1;
     if (bracket === "[") return random.chance(0.4) ? 1 : 0;
-    if (bracket === "<") return 1 + below(random, random.pick([20, 100, 300]));
+    if (bracket === "<") return 1 + randomBelow(random, random.pick([20, 100, 300]));
     return random.pick([1, 1, 2, 2, 3, 4]);
   };
   const argumentsOf = (term: Term): string[] => {

@@ -4,7 +4,8 @@ import type { Random } from "../../../src/base/random.js";
 export const hourMs = 3_600_000;
 
 /** An integer from 0 to `limit - 1`. */
-export const below = (random: Random, limit: number): number => Math.floor(random.float() * limit);
+export const randomBelow = (random: Random, limit: number): number =>
+  Math.floor(random.float() * limit);
 
 const args = (text: string): string[] => text.split(" ");
 
@@ -59,8 +60,8 @@ export function placeholders(
     random.chance(0.1) ? random.pick(edge) : String(usual());
   const style = random.pick(styles);
   const range = random.pick([6, 30, 150, 600]);
-  const element = mostly(() => style(below(random, range)), edgeStrings);
-  const signed = (limit: number) => below(random, 2 * limit + 1) - limit;
+  const element = mostly(() => style(randomBelow(random, range)), edgeStrings);
+  const signed = (limit: number) => randomBelow(random, 2 * limit + 1) - limit;
   const keyOf = (name: string) => `{k}${name}${random.pick(["", "", "", "\0\xff", "2"])}`;
   const typed = (name: string) => () =>
     random.chance(0.04) ? random.pick(otherKeys) : keyOf(name);
@@ -69,7 +70,7 @@ export function placeholders(
   // No key expires during a run, and no two deadlines are so close that GT or LT depend on timing.
   const usedHours = new Set<number>();
   const lifetimeMs = (): number => {
-    const hours = 24 + below(random, 80_000);
+    const hours = 24 + randomBelow(random, 80_000);
     if (usedHours.has(hours)) return lifetimeMs();
     usedHours.add(hours);
     return hours * hourMs;
@@ -77,7 +78,8 @@ export function placeholders(
   const badTimes = ["0", "-1", "", "x", "1.5", "9223372036854775807", "-9223372036854775808"];
 
   let lastId = 1;
-  const oldId = () => `${Math.max(1, lastId - below(random, range))}-${random.pick([0, 0, 0, 1])}`;
+  const oldId = () =>
+    `${Math.max(1, lastId - randomBelow(random, range))}-${random.pick([0, 0, 0, 1])}`;
   const id = mostly(oldId, edgeIds);
   const nextId = () => `${++lastId}-${random.pick(["0", "0", "*"])}`;
   return {
@@ -88,19 +90,22 @@ export function placeholders(
     payload: () => Buffer.from("000261620900ad48925a37aa84a4", "hex").toString("latin1"),
     number: () => String(signed(20) / 2),
     element,
-    plain: () => style(below(random, range)),
+    plain: () => style(randomBelow(random, range)),
     value: () => (random.chance(0.3) ? String(signed(100)) : element()),
-    text: () => Array.from({ length: below(random, 40) }, one(args("a b c \0"))).join(""),
+    text: () => Array.from({ length: randomBelow(random, 40) }, one(args("a b c \0"))).join(""),
     glob: one(["*", "*1*", "m?", "*[0-4]", "*[^1]", "\\*", "", "a*b", "\xff*"]),
     integer: mostly(() => signed(100), edgeIntegers),
     index: mostly(() => signed(random.pick([3, range])), edgeIntegers),
-    count: mostly(() => below(random, random.pick([4, range])), edgeIntegers),
+    count: mostly(() => randomBelow(random, random.pick([4, range])), edgeIntegers),
     // A huge negative count would produce an endless reply.
     sample: mostly(() => signed(random.pick([3, range])), ["", "x", "2147483648"]),
-    offset: mostly(() => below(random, random.pick([20, 5000])), ["-1", "", "x", "4294967296"]),
-    bit: mostly(() => below(random, 2), ["2", "-1", ""]),
+    offset: mostly(
+      () => randomBelow(random, random.pick([20, 5000])),
+      ["-1", "", "x", "4294967296"],
+    ),
+    bit: mostly(() => randomBelow(random, 2), ["2", "-1", ""]),
     bittype: mostly(one(args("u1 u8 i8 i5 u16 i32 u63 i64")), args("u64 i65 i0 x")),
-    bitoffset: mostly(() => random.pick(["", "#"]) + below(random, 40), ["-1", "#", "x"]),
+    bitoffset: mostly(() => random.pick(["", "#"]) + randomBelow(random, 40), ["-1", "#", "x"]),
     // Binary fractions, which Redis adds without rounding.
     fraction: mostly(() => signed(400) / 8, ["", "x", "inf", "nan", "1e3", "-0", ".5", " 1"]),
     score,

@@ -7,17 +7,17 @@ import { ScriptBudget } from "../../../src/redis/lua/budget.js";
 import { checkScript, runScript } from "../../../src/redis/lua/run-script.js";
 import { sample } from "../../../src/redis/types/random-elements.js";
 import { SmallMembers } from "../../../src/redis/types/small-collections.js";
-import { Work } from "../../../src/redis/types/work.js";
+import { WorkMeter } from "../../../src/redis/types/work.js";
 import { frozenEnv } from "../step-world.js";
 
 const run = (text: string) => {
   const source = Buffer.from(text);
-  const world = {
+  const host = {
     permits: () => 0,
     call: () => null,
     budget: new ScriptBudget(frozenEnv().clock),
   };
-  return runScript({ source, sha: digestOf(source), keys: [], args: [] }, world);
+  return runScript({ source, sha: digestOf(source), keys: [], args: [] }, host);
 };
 
 describe("a script", () => {
@@ -111,13 +111,13 @@ describe("a script", () => {
     const text = (at: number) => Buffer.from(`return ${at} -- ${"x".repeat(10_000)}`);
     for (let at = 0; at < 300; at++) checkScript(text(at), digestOf(text(at)));
     for (const at of [0, 150, 299]) {
-      const world = {
+      const host = {
         permits: () => 0,
         call: () => null,
         budget: new ScriptBudget(frozenEnv().clock),
       };
       const script = { source: text(at), sha: digestOf(text(at)), keys: [], args: [] };
-      expect(runScript(script, world)).toBe(at);
+      expect(runScript(script, host)).toBe(at);
     }
   });
 });
@@ -125,15 +125,15 @@ describe("a script", () => {
 it("samples distinct members uniformly", () => {
   const names = Array.from({ length: 10 }, (_, at) => `${at}`);
   const { random } = frozenEnv();
-  const times = new Map(names.map((name) => [name, 0]));
+  const counts = new Map(names.map((name) => [name, 0]));
   for (let round = 0; round < 10_000; round++) {
-    const chosen = sample(new SmallMembers(names), 3, { work: new Work(1000), random });
+    const chosen = sample(new SmallMembers(names), 3, { work: new WorkMeter(1000), random });
     expect(new Set(chosen).size).toBe(3);
-    for (const name of chosen) times.set(name, (times.get(name) ?? 0) + 1);
+    for (const name of chosen) counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   // Ten standard deviations.
-  for (const count of times.values()) expect(Math.abs(count - 3000)).toBeLessThan(460);
-  expect(sample(new SmallMembers(names), 20, { work: new Work(1000), random }).sort()).toEqual(
+  for (const count of counts.values()) expect(Math.abs(count - 3000)).toBeLessThan(460);
+  expect(sample(new SmallMembers(names), 20, { work: new WorkMeter(1000), random }).sort()).toEqual(
     names,
   );
 });

@@ -111,15 +111,15 @@ const prefills: Readonly<Record<string, (at: number) => string>> = {
   "a large list": (at) => `RPUSH l member:${at}`,
 };
 
-const filled = 400;
+const prefillCount = 400;
 const requests = 900;
 
 export const largeCases: Readonly<Record<string, string>> = Object.fromEntries(
   Object.entries(generators).map(([type, all], seed) => {
     const random = new Random(seed + 1);
-    const first = Array.from({ length: filled }, (_, at) => prefills[type]?.(at) ?? "");
-    const more = Array.from({ length: requests }, () => random.pick(all)(random));
-    const text = [...first, ...more].join("\n");
+    const first = Array.from({ length: prefillCount }, (_, at) => prefills[type]?.(at) ?? "");
+    const randomLines = Array.from({ length: requests }, () => random.pick(all)(random));
+    const text = [...first, ...randomLines].join("\n");
     // All keys are in one slot.
     return [type, text.replace(/(?<= )[zyhgfstulm](?= |$)/gm, "{t}$&")];
   }),

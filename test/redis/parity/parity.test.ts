@@ -9,7 +9,7 @@ import { connect } from "../../../src/sdk/index.js";
 import { eventually } from "../../eventually.js";
 import { RedisProcess, redisPrograms, redisVersion } from "../../support/redis-server.js";
 import { type RedisNode, startRedisNode } from "../redis-node.js";
-import { repliesIn } from "../resp-text.js";
+import { parseReplies } from "../resp-text.js";
 import { blockingCases } from "./blocking.js";
 import { eventCase, extraCases, fieldExpiryCase, geoCases } from "./extras.js";
 import { parityCases } from "./requests.js";
@@ -27,7 +27,7 @@ function send(port: number, lines: readonly string[]): Promise<string[]> {
       output += data.toString("latin1");
       if (output.includes(`${last}\r\n`)) socket.destroy();
     });
-    socket.on("close", () => resolve(repliesIn(output)));
+    socket.on("close", () => resolve(parseReplies(output)));
     socket.on("error", reject);
   });
 }
@@ -43,7 +43,7 @@ function withDoubles(reply: string): string {
 }
 
 /** Generates numbers in [0, 1). */
-function seeded(seed: number): () => number {
+function seededRandom(seed: number): () => number {
   let count = seed;
   return () => (mix32(count++) >>> 0) / 2 ** 32;
 }
@@ -86,9 +86,9 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
   });
 
   it.skipIf(redis8 === undefined)("matches Redis 8 on hash field expiry", async () => {
-    await using newer = await RedisProcess.start({ program: redis8?.program });
+    await using redis8Server = await RedisProcess.start({ program: redis8?.program });
     const lines = fieldExpiryCase.trim().split(/\s*\n\s*/);
-    expect(await send(listener.proxy, lines)).toEqual(await send(newer.port, lines));
+    expect(await send(listener.proxy, lines)).toEqual(await send(redis8Server.port, lines));
   });
 
   it("exchanges HyperLogLogs of every size with Redis, as strings", async () => {
@@ -112,7 +112,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
   });
 
   it("gives the same GEO and LCS results on random data", async () => {
-    const random = seeded(44);
+    const random = seededRandom(44);
     const between = (low: number, high: number) => (low + random() * (high - low)).toFixed(6);
     const point = () => `${between(-180, 180)} ${between(-85, 85)}`;
     const text = () =>
@@ -132,7 +132,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
   });
 
   it("matches on random transactions across slots and databases", async () => {
-    const random = seeded(60);
+    const random = seededRandom(60);
     const pick = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)] as T;
     const key = () => `{${pick(["a", "b", "c"])}}${pick([1, 2])}`;
     const generators = [

@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => node[Symbol.asyncDispose]());
 
-const many = Array.from({ length: 6000 }, (_, at) => at).join(" ");
+const manyArgs = Array.from({ length: 6000 }, (_, at) => at).join(" ");
 /** Commands that build the key `k`. The last one reads what DEBUG DIGEST leaves out. */
 const values = [
   "SET k 12; GET k",
@@ -23,7 +23,7 @@ const values = [
   "HSET k a 1 b 2; HPEXPIREAT k 2000000000000 FIELDS 1 a; HPEXPIRETIME k FIELDS 2 a b",
   "XADD k 1-1 a 1; XADD k 2-0 b 2; XGROUP CREATE k g 0; XREADGROUP GROUP g c STREAMS k >; " +
     "XDEL k 1-1; XPENDING k g",
-  ...["RPUSH", "SADD", "ZADD", "HSET"].map((name) => `${name} k ${many}; TYPE k`),
+  ...["RPUSH", "SADD", "ZADD", "HSET"].map((name) => `${name} k ${manyArgs}; TYPE k`),
 ].map((text) => text.split("; ").map((line) => line.split(" ") as [string, ...string[]]));
 
 it.skipIf(redis8 === undefined)("transfers every type from Redis and back", async () => {

@@ -26,7 +26,7 @@ function run(shard: SingleShard, ...args: readonly string[]): string {
     .trim();
 }
 
-const pagesIn = ({ store }: SingleShard) =>
+const countPages = ({ store }: SingleShard) =>
   [...store.walkAll(0, Number.POSITIVE_INFINITY).items].filter(({ key }) => isPageKey(key)).length;
 
 const members = Array.from({ length: 500 }, (_, at) => `member:${at}`);
@@ -38,16 +38,16 @@ describe("a collection", () => {
     run(shard, "SADD", "{k}s", ...members);
     run(shard, "RPUSH", "{k}l", ...members);
     run(shard, "ZADD", "{k}z", ...members.flatMap((one, at) => [`${at % 7}`, one]));
-    expect(pagesIn(shard)).toBe(0);
+    expect(countPages(shard)).toBe(0);
     shard.engine.setClusterVersion(3);
     expect(run(shard, "HGET", "{k}h", "member:7")).toBe("$1 v");
     expect(run(shard, "ZRANK", "{k}z", "member:7")).toBe(":66");
-    expect(pagesIn(shard)).toBe(0);
+    expect(countPages(shard)).toBe(0);
     expect(run(shard, "HSET", "{k}h", "new", "v")).toBe(":1");
     expect(run(shard, "SADD", "{k}s", "new")).toBe(":1");
     expect(run(shard, "LPUSH", "{k}l", "new")).toBe(":501");
     expect(run(shard, "ZADD", "{k}z", "0", "new")).toBe(":1");
-    expect(pagesIn(shard)).toBeGreaterThan(12);
+    expect(countPages(shard)).toBeGreaterThan(12);
     expect(run(shard, "HLEN", "{k}h")).toBe(":501");
     expect(run(shard, "SISMEMBER", "{k}s", "member:499")).toBe(":1");
     expect(run(shard, "LINDEX", "{k}l", "-1")).toBe("$10 member:499");
@@ -68,7 +68,7 @@ describe("a collection", () => {
     run(shard, "SET", "{k}copy", "text", "KEEPTTL");
     run(shard, "DEL", "{k}moved");
     for (let i = 0; i < 3; i++) shard.store.sweep(sequence(shard.last), 1000);
-    expect(pagesIn(shard)).toBe(0);
+    expect(countPages(shard)).toBe(0);
     expect(shard.stats()?.items).toBe(1);
   });
 

@@ -37,11 +37,13 @@ describe("a query", () => {
   });
 
   it("with an invalid timeout is rejected, regardless of the clock", async () => {
-    const never = { timeoutMs: Number.NaN };
-    const wrong = { code: "INVALID_ARGUMENT" };
-    await expect(client.admin.status(never)).rejects.toMatchObject(wrong);
-    await expect(client.admin.flushNamespace("default", never)).rejects.toMatchObject(wrong);
-    await expect(client.admin.raftStatus("n1", { timeoutMs: -1 })).rejects.toMatchObject(wrong);
+    const invalidTimeout = { timeoutMs: Number.NaN };
+    const invalid = { code: "INVALID_ARGUMENT" };
+    await expect(client.admin.status(invalidTimeout)).rejects.toMatchObject(invalid);
+    await expect(client.admin.flushNamespace("default", invalidTimeout)).rejects.toMatchObject(
+      invalid,
+    );
+    await expect(client.admin.raftStatus("n1", { timeoutMs: -1 })).rejects.toMatchObject(invalid);
     expect(await client.admin.status({ timeoutMs: Number.POSITIVE_INFINITY })).toBeDefined();
   });
 
@@ -64,9 +66,9 @@ describe("a query", () => {
 
 describe("a change", () => {
   it("is retried elsewhere with the same request id and applied once", async () => {
-    const handle = cluster.change.bind(cluster);
+    const handle = cluster.applyChange.bind(cluster);
     const ids: string[] = [];
-    cluster.change = (requestId, apply) => {
+    cluster.applyChange = (requestId, apply) => {
       ids.push(requestId);
       const index = handle(requestId, apply);
       // The change is applied, but the first response is lost.
@@ -85,7 +87,7 @@ describe("a change", () => {
 
   it("that conflicts is returned to the caller", async () => {
     let calls = 0;
-    cluster.change = () => {
+    cluster.applyChange = () => {
       calls++;
       throw new Refusal("CONFLICT", "it changed");
     };
@@ -96,17 +98,17 @@ describe("a change", () => {
   });
 
   it("that flushes is done when every shard has done it", async () => {
-    cluster.effective = false;
+    cluster.isEffective = false;
     const early = client.admin.flushNamespace("default", { timeoutMs: 1000 });
     await expect(early).rejects.toMatchObject({ code: "INDETERMINATE" });
     await client.admin.flushNamespace("default", { wait: false });
-    cluster.effective = true;
+    cluster.isEffective = true;
     await client.admin.flushNamespace("default");
   });
 
   it("is retried until its deadline while there is no leader", async () => {
     let calls = 0;
-    cluster.change = () => {
+    cluster.applyChange = () => {
       calls++;
       throw new Refusal("NO_LEADER", "no leader");
     };
@@ -116,21 +118,21 @@ describe("a change", () => {
   });
 
   it("is not sent to hung nodes, so that the others' refusal is definite", async () => {
-    const [here, ...hung] = cluster.nodes;
+    const [live, ...hung] = cluster.nodes;
     for (const node of hung) node.hung = true;
-    cluster.change = () => {
+    cluster.applyChange = () => {
       throw new Refusal("NO_LEADER", "no leader");
     };
     const change = client.admin.flushNamespace("default", { timeoutMs: 1500 });
     await expect(change).rejects.toMatchObject({ code: "NO_LEADER", outcome: "refused" });
     const changes = (node: FakeNode | undefined) =>
       node?.calls.filter(({ method }) => method === "flushNamespace").length;
-    expect(changes(here)).toBeGreaterThan(1);
+    expect(changes(live)).toBeGreaterThan(1);
     expect(hung.map(changes)).toEqual([0, 0]);
   });
 
   it("fails with a node's error in preference to a connection error", async () => {
-    cluster.change = () => {
+    cluster.applyChange = () => {
       for (const node of cluster.nodes) setImmediate(() => void node.stop());
       throw new Refusal("NO_LEADER", "no leader");
     };

@@ -19,7 +19,7 @@ beforeEach(() => {
   health = new NodeHealth();
   const make = (): Client => {
     const channel = new SimulatedChannel(node, time);
-    const close = (): void => void node.linked.delete(channel);
+    const close = (): void => void node.openChannels.delete(channel);
     return { getChannel: () => channel, close } as unknown as Client;
   };
   isMember = true;
@@ -37,21 +37,21 @@ const connect = (): void => void pool.channel("n1").getChannel().getConnectivity
 it("connects once for all calls", () => {
   connect();
   connect();
-  time.passUntil(100);
-  expect(node.linked.size).toBe(1);
+  time.advanceTo(100);
+  expect(node.openChannels.size).toBe(1);
   expect(attempts()).toBe(1);
 });
 
 it("keeps reconnecting to a dead node until it leaves the cluster", () => {
   connect();
-  time.passUntil(100);
+  time.advanceTo(100);
   node.alive = false;
   node.disconnect();
-  time.passUntil(60_000);
+  time.advanceTo(60_000);
   expect(attempts()).toBeGreaterThan(4);
   pool.forget("n1");
   const before = attempts();
-  time.passUntil(200_000);
+  time.advanceTo(200_000);
   expect(attempts()).toBe(before);
   expect(health.anySuspect(time.now)).toBe(false);
 });
@@ -60,6 +60,6 @@ it("dials a non-member only on demand", () => {
   isMember = false;
   node.alive = false;
   connect();
-  time.passUntil(60_000);
+  time.advanceTo(60_000);
   expect(attempts()).toBe(1);
 });

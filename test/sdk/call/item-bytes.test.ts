@@ -19,11 +19,11 @@ it("is unaffected by the caller's later mutations and by later calls", () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(keys, values), { maxLength: 60, size: "max" }), (calls) => {
       const encoded = calls.map(([key, value]) => {
-        const wanted = cache.v1.SetRequest.encode({ key: Buffer.from(key), value }).finish();
+        const expected = cache.v1.SetRequest.encode({ key: Buffer.from(key), value }).finish();
         const borrowed = Buffer.from(value);
         const item = itemBytes(key, borrowed);
         borrowed.fill(255);
-        return { item, wanted, slot: slotOf(Buffer.from(key)) };
+        return { item, wanted: expected, slot: slotOf(Buffer.from(key)) };
       });
       for (const { item, wanted, slot } of encoded) {
         expect(Buffer.compare(bytesIn(item.view, item.at, item.at + item.length), wanted)).toBe(0);

@@ -50,7 +50,7 @@ function unblockedStream() {
 }
 
 it("stops encoding under backpressure and resumes on drain", () => {
-  const taken: (() => void)[] = [];
+  const writeCallbacks: (() => void)[] = [];
   let bytes = 0;
   const connection = new Duplex({
     objectMode: true,
@@ -58,7 +58,7 @@ it("stops encoding under backpressure and resumes on drain", () => {
     read: () => undefined,
     write: (frame: Buffer, _encoding, done) => {
       bytes += frame.length;
-      taken.push(done);
+      writeCallbacks.push(done);
     },
   });
   const stream = streamOver(connection);
@@ -75,11 +75,11 @@ it("stops encoding under backpressure and resumes on drain", () => {
     },
     read: () => undefined,
   } as const;
-  const owner = { deadline: 1e12, over: false } as Attempt["owner"];
+  const owner = { deadline: 1e12, isDone: false } as Attempt["owner"];
   const route = { address: "a:1", epoch: 1, settled: true };
   for (let n = 0; n < 100; n++) stream.submit(new Attempt(owner, operation, route, 0, 1e12));
   expect(encoded).toBeLessThanOrEqual(16);
-  while (taken.length > 0) taken.shift()?.();
+  while (writeCallbacks.length > 0) writeCallbacks.shift()?.();
   expect(encoded).toBe(100);
   expect(bytes).toBeGreaterThan(100 * value.length);
 });
@@ -109,21 +109,21 @@ it("allows a large operation time for the data ahead of it, then retries elsewhe
   const overdue: number[] = [];
   const route = { address: "a:1", epoch: 1, settled: true };
   for (let n = 0; n < 10; n++) {
-    const callbacks = { overdue: () => void overdue.push(n), isOvertaken: () => false };
-    const owner = { deadline: 1e12, over: false, ...callbacks } as unknown as Attempt["owner"];
+    const callbacks = { onOverdue: () => void overdue.push(n), isRouteStale: () => false };
+    const owner = { deadline: 1e12, isDone: false, ...callbacks } as unknown as Attempt["owner"];
     stream.submit(new Attempt(owner, operation, route, 0, 600));
   }
   await eventually(() => expect(written).toBe(10));
-  const at = (time: number): readonly number[] => {
+  const sweepAt = (time: number): readonly number[] => {
     turn.time = time;
     stream.sweep(time);
     return overdue;
   };
   // Each takes 183 ms at the minimum supported bandwidth.
-  expect(at(780)).toEqual([]);
-  expect(at(1000)).toEqual([0, 1]);
-  expect(at(2400)).toHaveLength(9);
-  expect(at(2500)).toHaveLength(10);
+  expect(sweepAt(780)).toEqual([]);
+  expect(sweepAt(1000)).toEqual([0, 1]);
+  expect(sweepAt(2400)).toHaveLength(9);
+  expect(sweepAt(2500)).toHaveLength(10);
 });
 
 it("starts with a small window that grows with responses, and sends retries immediately", async () => {
@@ -136,15 +136,15 @@ it("starts with a small window that grows with responses, and sends retries imme
     write,
     read: () => undefined,
   } as const;
-  const callbacks = { answered: () => {}, failed: () => {} };
-  const owner = { deadline: 1e12, over: false, ...callbacks } as unknown as Attempt["owner"];
+  const callbacks = { onResponse: () => {}, onFailure: () => {} };
+  const owner = { deadline: 1e12, isDone: false, ...callbacks } as unknown as Attempt["owner"];
   const route = { address: "a:1", epoch: 1, settled: true };
   const attempt = () => new Attempt(owner, operation, route, 0, 1e12);
   for (let n = 0; n < 5000; n++) stream.submit(attempt());
   const initialCount = tags.length;
   expect(initialCount).toBeLessThan(1000);
   const repeated = attempt();
-  repeated.isRepetition = true;
+  repeated.isRetry = true;
   stream.submit(repeated);
   expect(tags.length).toBe(initialCount + 1);
   const results = tags.map((tag) => ({ tag, delete: { existed: true } }));
@@ -163,12 +163,12 @@ it("counts load waiters against the window until the node has accepted them", as
     write,
     read: () => undefined,
   } as const;
-  const owner = { deadline: 1e12, over: false } as Attempt["owner"];
+  const owner = { deadline: 1e12, isDone: false } as Attempt["owner"];
   const route = { address: "a:1", epoch: 1, settled: true };
   for (let n = 0; n < 2000; n++) {
     const attempt = new Attempt(owner, operation, route, performance.now(), 1e12);
     // A storm of retries after rejections must not flood the node either.
-    attempt.isRepetition = n % 2 === 0;
+    attempt.isRetry = n % 2 === 0;
     stream.submit(attempt);
   }
   const initialCount = tags.length;

@@ -19,8 +19,8 @@ it("sends nothing after reporting a refusal to its caller", async () => {
     const { owner, address } = attempt;
     // The first address is unreachable, and the second has too many queued requests.
     if (contacted.length === 1)
-      queueMicrotask(() => owner.failed(attempt, unsentError(address, "no")));
-    else owner.failed(attempt, new CacheError("OVERLOADED", "too many wait"));
+      queueMicrotask(() => owner.onFailure(attempt, unsentError(address, "no")));
+    else owner.onFailure(attempt, new CacheError("OVERLOADED", "too many wait"));
   };
   const health = new NodeHealth();
   const parts = {

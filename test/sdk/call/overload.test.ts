@@ -21,7 +21,7 @@ class SlowNode {
   ends: Record<string, number> = {};
   sawShedding = false;
   readonly #queue: { readonly tag: number }[] = [];
-  readonly #atEnd: (() => void)[] = [];
+  readonly #endOfTurn: (() => void)[] = [];
   #listener: FrameListener | undefined;
   readonly #connection: Pick<FrameStream, "listen" | "write"> = {
     listen: (listener) => {
@@ -32,13 +32,13 @@ class SlowNode {
       // Touches represent operations on a stalled shard.
       this.#queue.push(...operations.filter(({ touch }) => !touch));
       this.sawShedding ||= hasShed;
-      this.#atEnd.push(taken);
+      this.#endOfTurn.push(taken);
     },
   };
   readonly #stream = new NodeStream("a:1", {
     pool: { requestStream: () => this.#connection as FrameStream },
     health: new NodeHealth(),
-    turn: { now: () => this.now, atEnd: (then): void => void this.#atEnd.push(then) } as Turn,
+    turn: { now: () => this.now, atEnd: (then): void => void this.#endOfTurn.push(then) } as Turn,
     tryTimeoutMs: 600,
     ackedUpTo: () => 0,
     onMapVersion: () => undefined,
@@ -54,18 +54,18 @@ class SlowNode {
       read: () => undefined,
     };
     for (let left = count; left > 0; left--) {
-      const end = (how: string): void => {
-        owner.over = true;
-        this.ends[`${kind} ${how}`] = (this.ends[`${kind} ${how}`] ?? 0) + 1;
+      const end = (outcome: string): void => {
+        owner.isDone = true;
+        this.ends[`${kind} ${outcome}`] = (this.ends[`${kind} ${outcome}`] ?? 0) + 1;
       };
-      const owner: AttemptOwner & { over: boolean } = {
+      const owner: AttemptOwner & { isDone: boolean } = {
         deadline: this.now + timeoutMs,
-        over: false,
-        answered: () => end("ok"),
-        failed: (_, { code }) => end(code),
-        expired: () => end("late"),
-        overdue: () => undefined,
-        isOvertaken: () => false,
+        isDone: false,
+        onResponse: () => end("ok"),
+        onFailure: (_, { code }) => end(code),
+        onDeadline: () => end("late"),
+        onOverdue: () => undefined,
+        isRouteStale: () => false,
       };
       const route = { address: "a:1", epoch: 1, settled: true };
       this.#stream.submit(new Attempt(owner, operation, route, this.now, this.now + 600));
@@ -77,7 +77,7 @@ class SlowNode {
     const steps = this.turnMs / stepMs;
     for (const end = this.now + ms; this.now < end; ) {
       this.call("get", load * steps, 1000);
-      while (this.#atEnd.length > 0) this.#atEnd.shift()?.();
+      while (this.#endOfTurn.length > 0) this.#endOfTurn.shift()?.();
       this.now += this.turnMs;
       if (this.sweepsFirst) this.#stream.sweep(this.now);
       const results = this.#queue.splice(0, steps).map(({ tag }) => ({ tag, get: {} }));
@@ -141,6 +141,6 @@ it("does not let operations that the node holds fill a narrow window", () => {
 it("retries one shed request for every ten that succeed", () => {
   const budget = new RetryBudget();
   while (budget.spendOnShed());
-  for (let count = 0; count < 15; count++) budget.earn();
+  for (let count = 0; count < 15; count++) budget.recordSuccess();
   expect([budget.spendOnShed(), budget.spendOnShed()]).toEqual([true, false]);
 });

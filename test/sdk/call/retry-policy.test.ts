@@ -40,8 +40,8 @@ describe("the retry budget", () => {
     expect([budget.spend(0), budget.spend(0), budget.spend(0)]).toEqual([true, true, false]);
     expect(budget.spend(50)).toBe(false);
     expect(budget.spend(100)).toBe(true);
-    budget.earn();
-    budget.earn();
+    budget.recordSuccess();
+    budget.recordSuccess();
     expect(budget.spend(100)).toBe(true);
   });
 });
@@ -51,11 +51,11 @@ describe("identities", () => {
     const source = new IdentitySource(clientId("c"));
     for (let round = 0; round < 3; round++) {
       const [first, second] = [source.nextSeq(), source.nextSeq()];
-      for (let n = 0; n < 5000; n++) source.conclude(source.nextSeq());
+      for (let n = 0; n < 5000; n++) source.complete(source.nextSeq());
       expect(source.ackedUpTo).toBe(first - 1);
-      source.conclude(first);
+      source.complete(first);
       expect(source.ackedUpTo).toBe(first);
-      source.conclude(second);
+      source.complete(second);
       expect([source.ackedUpTo, source.pending]).toEqual([second + 5000, 0]);
     }
   });
@@ -69,7 +69,7 @@ describe("identities", () => {
       fc.property(order, (ended) => {
         const source = new IdentitySource(clientId("c"));
         for (let n = 1; n <= 30; n++) expect(source.next().requestSeq).toBe(n);
-        for (const requestSeq of ended) source.conclude(requestSeq);
+        for (const requestSeq of ended) source.complete(requestSeq);
         let run = 0;
         while (ended.includes(run + 1)) run++;
         expect(source.ackedUpTo).toBe(run);

@@ -105,13 +105,13 @@ it("waits through a failover, and holds a lock of many weeks", async () => {
 
 it("stops reporting leadership when the lock is lost but the work continues", async () => {
   const cache = new FakeCache();
-  const ended = new AbortController();
-  const work = () => untilAborted({ fence: 0, signal: ended.signal });
+  const stopWork = new AbortController();
+  const work = () => untilAborted({ fence: 0, signal: stopWork.signal });
   const leader = cache.namespace("locks").leader("cron", work, { ttl: "1s", onError: () => {} });
   await eventually(() => expect(leader.isLeader).toBe(true));
   cache.refuse("NO_PRIMARY");
   await eventually(() => expect(leader.isLeader).toBe(false));
-  ended.abort();
+  stopWork.abort();
   await leader.stop();
 });
 

@@ -14,8 +14,8 @@ beforeAll(async () => {
 });
 afterAll(async () => listener[Symbol.asyncDispose]());
 
-const localClient = (more: Partial<FetchOptions> = {}) =>
-  connect({ endpoints: [listener.url], ...more });
+const localClient = (overrides: Partial<FetchOptions> = {}) =>
+  connect({ endpoints: [listener.url], ...overrides });
 
 describe("conformance", () =>
   clientConformance(() => localClient({ timeoutMs: 60_000 }), { json, text }));
@@ -55,12 +55,12 @@ it("coalesces loads, caches negative results and invalidates by tag", async () =
   await items.invalidateTags(["x"]);
   expect(await others.getOrLoad("k", load)).toBe("loaded 2");
   let requestCount = 0;
-  const nothing = () => {
+  const loadNothing = () => {
     requestCount++;
     return undefined;
   };
-  expect(await items.getOrLoad("none", nothing)).toBeUndefined();
-  expect(await others.getOrLoad("none", nothing)).toBeUndefined();
+  expect(await items.getOrLoad("none", loadNothing)).toBeUndefined();
+  expect(await others.getOrLoad("none", loadNothing)).toBeUndefined();
   expect(requestCount).toBe(1);
   const failing = items.getOrLoad("bad", () => Promise.reject(new Error("no database")));
   await expect(failing).rejects.toThrow("no database");
@@ -82,16 +82,22 @@ it("serves the stale value while reloading in the background", async () => {
 });
 
 it("fails over to the next node, and to the origin when all are down", async () => {
-  const gone = `http://127.0.0.1:${await freePort()}`;
-  const items = connect({ endpoints: [gone, listener.url] }).namespace("default", { codec: text });
+  const deadEndpoint = `http://127.0.0.1:${await freePort()}`;
+  const items = connect({ endpoints: [deadEndpoint, listener.url] }).namespace("default", {
+    codec: text,
+  });
   await items.set("b", "1");
   expect(await items.get("b")).toBe("1");
-  const lost = connect({ endpoints: [gone], timeoutMs: 100 }).namespace("default", { codec: text });
-  const refused = await lost.get("b").catch((error: unknown) => error);
+  const unreachable = connect({ endpoints: [deadEndpoint], timeoutMs: 100 }).namespace("default", {
+    codec: text,
+  });
+  const refused = await unreachable.get("b").catch((error: unknown) => error);
   expect(refused).toBeInstanceOf(CacheError);
   expect(refused).toMatchObject({ code: "NO_PRIMARY", retryable: true });
-  expect(await lost.getOrLoad("b", () => "from the origin")).toBe("from the origin");
-  await expect(lost.getOrLoad("b", () => "x", { strict: true })).rejects.toThrow(gone);
+  expect(await unreachable.getOrLoad("b", () => "from the origin")).toBe("from the origin");
+  await expect(unreachable.getOrLoad("b", () => "x", { strict: true })).rejects.toThrow(
+    deadEndpoint,
+  );
 });
 
 it("never returns the value of a load that began before an invalidation", async () => {

@@ -31,11 +31,11 @@ it("does not give a caller a value read before an earlier invalidation", async (
     // The node responds immediately, but the response arrives later.
     const response = cache.v1.SessionResult.encode(store.execute(sent)).finish();
     void transit.then(() => {
-      if (attempt.owner.over) return;
+      if (attempt.owner.isDone) return;
       const [reader, result] = [new FrameReader(), new ResultFrame()];
       reader.open(Buffer.from(response));
       result.read(reader, response.length);
-      attempt.owner.answered(attempt, attempt.operation.read(reader, result, "n1"));
+      attempt.owner.onResponse(attempt, attempt.operation.read(reader, result, "n1"));
     });
   };
   const run: Invalidator["run"] = async (name, targets) => {

@@ -31,7 +31,7 @@ function fake() {
 }
 
 /** A loader that completes on demand. */
-function gated() {
+function gatedLoader() {
   let open: (value: string) => void = () => {};
   const gate = new Promise<string>((resolve) => {
     open = resolve;
@@ -63,7 +63,7 @@ describe("without the cache", () => {
     const fallback = new Fallback();
     for (let failures = 0; failures < 5; failures++) {
       expect(fallback.isOpen).toBe(false);
-      fallback.failed(0, 10);
+      fallback.recordFailure(0, 10);
     }
     expect(fallback.isOpen).toBe(true);
     const probes = [999, 1000, 1001, 2000].map((at) => fallback.mayProbe(at));
@@ -71,7 +71,7 @@ describe("without the cache", () => {
     fallback.recordSuccess();
     expect(fallback.isOpen).toBe(false);
     // A caller that has already waited a long time need not wait again.
-    fallback.failed(0, 5000);
+    fallback.recordFailure(0, 5000);
     expect(fallback.isOpen).toBe(true);
     let running = 0;
     let max = 0;
@@ -144,7 +144,7 @@ describe("without the cache", () => {
     cache.refuse("NO_PRIMARY");
     for (let failures = 0; failures < 5; failures++) await one.getOrLoad(`${failures}`, () => "v");
     cache.refuse(undefined);
-    const { load, open } = gated();
+    const { load, open } = gatedLoader();
     const before = one.getOrLoad("k", load);
     await eventually(() => expect(load).toHaveBeenCalled());
     await one.invalidateKeys(["k"]);
@@ -170,7 +170,7 @@ describe("a caller waiting for another's load", () => {
     node.calls.filter((call) => call.method === method).length;
 
   /** Starts a caller that waits at n1. */
-  async function waitingAt(cluster: FakeCluster, client: CacheClient) {
+  async function startWaiter(cluster: FakeCluster, client: CacheClient) {
     const [key = ""] = cluster.keysOn("n1", 1);
     cluster.loading.add(key);
     const load = vi.fn(() => "loaded here");
@@ -184,7 +184,7 @@ describe("a caller waiting for another's load", () => {
     await using cluster = await FakeCluster.start();
     const { endpoints } = cluster;
     await using client = await connect({ endpoints, tryTimeoutMs: 100, timeoutMs: 500 });
-    const { key, load, node, value } = await waitingAt(cluster, client);
+    const { key, load, node, value } = await startWaiter(cluster, client);
     await until("the node was asked twice", () => countOf(node, "none") === 2);
     node.hung = true;
     const silentAt = performance.now();
@@ -199,7 +199,7 @@ describe("a caller waiting for another's load", () => {
   it("keeps waiting while the node shows that it is alive", async () => {
     await using cluster = await FakeCluster.start();
     await using client = await connect({ endpoints: cluster.endpoints, tryTimeoutMs: 100 });
-    const { load, node } = await waitingAt(cluster, client);
+    const { load, node } = await startWaiter(cluster, client);
     await until("the node was asked three times", () => countOf(node, "none") === 3);
     expect(cluster.nodes.map((one) => countOf(one, "get"))).toEqual([2, 0, 0]);
     expect(load).not.toHaveBeenCalled();
@@ -232,7 +232,7 @@ describe("a load", () => {
   ])("superseded by %s serves only earlier callers", async (_, change) => {
     const { items } = fake();
     const one = items();
-    const { load, open } = gated();
+    const { load, open } = gatedLoader();
     const options = { tags: ["t"] };
     const before = [one.getOrLoad("k", load, options), one.getOrLoad("k", load, options)];
     await eventually(() => expect(load).toHaveBeenCalled());
@@ -255,12 +255,12 @@ describe("a load", () => {
   it("continues for other callers when one aborts", async () => {
     const { items } = fake();
     const one = items();
-    const { load, open } = gated();
+    const { load, open } = gatedLoader();
     const caller = new AbortController();
-    const given = one.getOrLoad("k", load, { signal: caller.signal });
+    const aborted = one.getOrLoad("k", load, { signal: caller.signal });
     const other = one.getOrLoad("k", load);
     caller.abort(new Error("enough"));
-    await expect(given).rejects.toThrow("enough");
+    await expect(aborted).rejects.toThrow("enough");
     open("v");
     expect(await other).toBe("v");
     expect(load).toHaveBeenCalledTimes(1);
@@ -268,7 +268,7 @@ describe("a load", () => {
 
   it("rejects with the reason of its signal, whenever that is aborted", async () => {
     const { items } = fake();
-    const { load } = gated();
+    const { load } = gatedLoader();
     const loadMany = async () => [await load()];
     const calls = [
       (signal: AbortSignal) => items().getOrLoad("k", load, { signal }),
@@ -278,10 +278,10 @@ describe("a load", () => {
       const early = AbortSignal.abort();
       await expect(call(early)).rejects.toBe(early.reason);
       const caller = new AbortController();
-      const ended = expect(call(caller.signal)).rejects.toMatchObject({ name: "AbortError" });
+      const rejection = expect(call(caller.signal)).rejects.toMatchObject({ name: "AbortError" });
       await eventually(() => expect(load).toHaveBeenCalled());
       caller.abort();
-      await ended;
+      await rejection;
     }
   });
 
@@ -290,14 +290,14 @@ describe("a load", () => {
     const options = { ttl: 10, grace: "1h" } as const;
     await items().getOrLoad("k", () => "old", options);
     cache.advance(10);
-    const { load, open } = gated();
+    const { load, open } = gatedLoader();
     expect(await items().getOrLoad("k", load, { ...options, softTimeout: 5 })).toBe("old");
     expect(await items().getOrLoad("k", load, options)).toBe("old");
     open("new");
     await eventually(async () => expect(await items().get("k")).toBe("new"));
     cache.advance(10);
-    const fails = () => Promise.reject(new Error("no database"));
-    expect(await items().getOrLoad("k", fails, options)).toBe("new");
+    const failingLoader = () => Promise.reject(new Error("no database"));
+    expect(await items().getOrLoad("k", failingLoader, options)).toBe("new");
     await eventually(() => expect(problems).toEqual(["served-stale"]));
     expect(load).toHaveBeenCalledTimes(1);
   });
@@ -427,7 +427,7 @@ describe("a loaded value", () => {
   const ada = (): User => ({ name: "Ada", roles: [] });
 
   /** Mutates each value in turn, and expects the others to be unaffected. */
-  function changeEach(values: readonly (User | undefined)[]): void {
+  function expectUnshared(values: readonly (User | undefined)[]): void {
     for (const user of values) {
       expect(user).toEqual(ada());
       user?.roles.push("admin");
@@ -440,21 +440,23 @@ describe("a loaded value", () => {
     const load = vi.fn(() => shared);
     const loadThrice = () =>
       [1, 2, 3].map(() => items.getOrLoad("k", load, { ttl: 1000, grace: "1h" }));
-    changeEach(await Promise.all(loadThrice()));
-    changeEach(await Promise.all(loadThrice()));
+    expectUnshared(await Promise.all(loadThrice()));
+    expectUnshared(await Promise.all(loadThrice()));
     expect(load).toHaveBeenCalledTimes(1);
     expect(shared, "the loader's own object").toEqual(ada());
-    changeEach(await items.getOrLoadMany(["k", "l", "k", "l"], (keys) => keys.map(() => shared)));
+    expectUnshared(
+      await items.getOrLoadMany(["k", "l", "k", "l"], (keys) => keys.map(() => shared)),
+    );
     cache.advance(2000);
     const stale = vi.fn(({ stale: old }: { readonly stale: User | undefined }) => {
       old?.roles.push("editor");
       return shared;
     });
     const options = { ttl: 1000, grace: "1h" };
-    changeEach([await items.getOrLoad("k", stale, options)]);
+    expectUnshared([await items.getOrLoad("k", stale, options)]);
     expect(stale).toHaveBeenCalledTimes(1);
     cache.refuse("NO_PRIMARY");
-    changeEach(await Promise.all([1, 2, 3].map(() => items.getOrLoad("m", () => shared))));
+    expectUnshared(await Promise.all([1, 2, 3].map(() => items.getOrLoad("m", () => shared))));
   });
 
   it("is the same on a miss and on a hit", async () => {
@@ -491,9 +493,9 @@ describe("a load of many keys", () => {
     await expect(bad).rejects.toMatchObject({ code: "KEY_TOO_LARGE" });
     const caller = new AbortController();
     const { signal } = caller;
-    const given = items().getOrLoadMany(["a", "b"], load, { signal });
+    const aborted = items().getOrLoadMany(["a", "b"], load, { signal });
     caller.abort(new Error("enough"));
-    await expect(given).rejects.toThrow("enough");
+    await expect(aborted).rejects.toThrow("enough");
     expect(await items().getOrLoad("a", () => "v")).toBe("v");
     expect(load).not.toHaveBeenCalled();
   });
@@ -514,8 +516,8 @@ describe("a load of many keys", () => {
     await items().getOrLoadMany(["a"], () => ["old"], options);
     cache.advance(10);
     const longTimeout = { ...options, softTimeout: "1m" } as const;
-    const fails = () => Promise.reject(new Error("no database"));
-    expect(await items().getOrLoadMany(["a"], fails, longTimeout)).toEqual(["old"]);
+    const failingLoader = () => Promise.reject(new Error("no database"));
+    expect(await items().getOrLoadMany(["a"], failingLoader, longTimeout)).toEqual(["old"]);
     expect(problems).toEqual(["served-stale"]);
     expect(await items().getOrLoadMany(["a"], async () => ["new"], longTimeout)).toEqual(["new"]);
   });

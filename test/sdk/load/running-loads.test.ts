@@ -8,7 +8,7 @@ import { eventually } from "../../eventually.js";
 import { startOneNode } from "../../server/one-node.js";
 
 type Items = NamespaceClient<string>;
-const waitsForItself = {
+const deadlockError = {
   code: "INVALID_ARGUMENT",
   message: expect.stringMatching(/wait for itself/),
 };
@@ -42,7 +42,7 @@ describe("a loader that requests its own key gets an error", () => {
 
   it.each(Object.entries(calls))("%s", async (_, call) => {
     const { cache, items } = fake();
-    await expect(call(items, cache)).rejects.toMatchObject(waitsForItself);
+    await expect(call(items, cache)).rejects.toMatchObject(deadlockError);
     // The load lease was released.
     expect(await items.getOrLoad("k", () => "next")).toBe("next");
   });
@@ -51,22 +51,22 @@ describe("a loader that requests its own key gets an error", () => {
     const { cache, items } = fake();
     cache.refuse("NO_PRIMARY");
     const nested = items.getOrLoad("k", () => items.getOrLoad("k", () => "v"));
-    await expect(nested).rejects.toMatchObject(waitsForItself);
+    await expect(nested).rejects.toMatchObject(deadlockError);
   });
 
   it("when two loaders wait for each other", async () => {
     const { items } = fake();
-    const began: string[] = [];
+    const started: string[] = [];
     const load = async (own: string, other: string): Promise<string | undefined> => {
-      began.push(own);
-      await eventually(() => expect(began).toHaveLength(2));
+      started.push(own);
+      await eventually(() => expect(started).toHaveLength(2));
       return items.getOrLoad(other, () => "never");
     };
-    const ended = await Promise.allSettled([
+    const results = await Promise.allSettled([
       items.getOrLoad("a", () => load("a", "b")),
       items.getOrLoad("b", () => load("b", "a")),
     ]);
-    for (const one of ended) expect(one).toMatchObject({ reason: waitsForItself });
+    for (const one of results) expect(one).toMatchObject({ reason: deadlockError });
   });
 });
 
@@ -84,7 +84,7 @@ it("lets loaders ask for other keys, and for their own old value", async () => {
 describe("a failing origin with a stale value available", () => {
   const options = { ttl: 10, grace: "1h" } as const;
 
-  it.each(["one key", "many keys"])("is called at most once a second: %s", async (how) => {
+  it.each(["one key", "many keys"])("is called at most once a second: %s", async (variant) => {
     const { cache, items } = fake();
     const problems: ClientEvents["loadTrouble"][] = [];
     cache.on("loadTrouble", (problem) => void problems.push(problem));
@@ -92,7 +92,7 @@ describe("a failing origin with a stale value available", () => {
     cache.advance(10);
     const fail = vi.fn((): Promise<never> => Promise.reject(new Error("origin is down")));
     const request = async (): Promise<void> => {
-      if (how === "one key") expect(await items.getOrLoad("k", fail, options)).toBe("old");
+      if (variant === "one key") expect(await items.getOrLoad("k", fail, options)).toBe("old");
       else expect(await items.getOrLoadMany(["k"], fail, options)).toEqual(["old"]);
       await new Promise(setImmediate);
     };
@@ -115,24 +115,24 @@ describe("a failing origin with a stale value available", () => {
     const endpoints = [node.address];
     await using one = await connect({ endpoints });
     await using other = await connect({ endpoints });
-    const [mine, theirs] = [one, other].map((client) =>
+    const [first, second] = [one, other].map((client) =>
       client.namespace("default", { codec: text }),
     );
-    if (mine === undefined || theirs === undefined) throw new Error("two clients");
-    await mine.set("k", "old", { ttl: 1, graceMs: 3_600_000 });
-    await eventually(async () => expect(await mine.get("k")).toBeUndefined());
+    if (first === undefined || second === undefined) throw new Error("two clients");
+    await first.set("k", "old", { ttl: 1, graceMs: 3_600_000 });
+    await eventually(async () => expect(await first.get("k")).toBeUndefined());
     const fail = vi.fn((): Promise<never> => Promise.reject(new Error("origin is down")));
     for (let failures = 1; failures <= 2; failures++) {
       const failed = new Promise((resolve) => one.on("loadTrouble", resolve));
-      expect(await mine.getOrLoad("k", fail, options)).toBe("old");
+      expect(await first.getOrLoad("k", fail, options)).toBe("old");
       await failed;
-      await mine.get("k");
+      await first.get("k");
     }
-    const never = vi.fn(() => "too early");
-    expect(await theirs.getOrLoad("k", never, options)).toBe("old");
-    expect(never).not.toHaveBeenCalled();
-    await theirs.invalidateKeys(["k"]);
-    expect(await theirs.getOrLoad("k", () => "new", options)).toBe("new");
+    const unusedLoader = vi.fn(() => "too early");
+    expect(await second.getOrLoad("k", unusedLoader, options)).toBe("old");
+    expect(unusedLoader).not.toHaveBeenCalled();
+    await second.invalidateKeys(["k"]);
+    expect(await second.getOrLoad("k", () => "new", options)).toBe("new");
   });
 });
 

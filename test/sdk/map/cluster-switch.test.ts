@@ -30,7 +30,7 @@ async function clusterAfter(phases: readonly string[]): Promise<string> {
   const pool = {
     channel,
     trackCall: ignore,
-    ended: ignore,
+    untrackCall: ignore,
     isClosed: false,
   } as unknown as CallPool;
   const router = new Router(endpoints, new NodeHealth(), { region: "", zone: "" });

@@ -56,7 +56,7 @@ function map(version: number, shards: ShardView[]): ClusterMap {
 function routerWith(version = 10): { router: Router; health: NodeHealth } {
   const health = new NodeHealth();
   const router = new Router(["seed:1"], health, { region: "r", zone: "b" });
-  router.learn(map(version, [shard(0, "n1", 5), shard(1, "n2", 6)]), 0);
+  router.updateMap(map(version, [shard(0, "n1", 5), shard(1, "n2", 6)]), 0);
   return { router, health };
 }
 
@@ -86,35 +86,35 @@ describe("routing", () => {
 
   it("routes directly to a new primary, despite failures under the old one", () => {
     const { router } = routerWith();
-    router.learnShard(shard(0, "n3", 20), 0);
+    router.updateShard(shard(0, "n3", 20), 0);
     const failed = [{ address: "n3:1", epoch: epoch(5) }];
     expect(router.route(low, failed, 0)).toMatchObject({ address: "n3:1", epoch: 20 });
   });
 
   it("isolates requests that a fenced takeover may delay until the primary responds", () => {
     const { router } = routerWith();
-    router.learnShard(shard(0, "n3", 20, true), 0);
+    router.updateShard(shard(0, "n3", 20, true), 0);
     expect(router.route(low, [], 1).settled).toBe(false);
     expect(router.route(high, [], 1).settled).toBe(true);
-    router.answered(low);
+    router.markSettled(low);
     expect(router.route(low, [], 1).settled).toBe(true);
   });
 
   it("avoids an unresponsive primary until it responds or the suspicion expires", () => {
     const { router, health } = routerWith();
-    health.silent("n1:1", 0, 100);
+    health.recordTimeout("n1:1", 0, 100);
     expect(router.route(low, [], 200).address).toBe("n3:1");
     expect(router.route(low, [], 1200).address).toBe("n1:1");
     expect(router.route(low, [], 1200).address).toBe("n3:1");
-    health.silent("n1:1", 1300, 1400);
-    health.answered("n1:1", 1500);
+    health.recordTimeout("n1:1", 1300, 1400);
+    health.recordResponse("n1:1", 1500);
     expect(router.route(low, [], 1600).address).toBe("n1:1");
   });
 
   it("does not suspect a node that has responded since the attempt began", () => {
     const { router, health } = routerWith();
-    health.answered("n1:1", 150);
-    health.silent("n1:1", 100, 700);
+    health.recordResponse("n1:1", 150);
+    health.recordTimeout("n1:1", 100, 700);
     expect(router.route(low, [], 701).address).toBe("n1:1");
   });
 
@@ -127,22 +127,22 @@ describe("routing", () => {
 describe("map updates", () => {
   it("ignores an older map and an older record", () => {
     const { router } = routerWith(10);
-    router.learn(map(9, [shard(0, "n2", 4), shard(1, "n1", 4)]), 0);
-    expect(router.learnShard(shard(0, "n2", 4), 0)).toBe(false);
+    router.updateMap(map(9, [shard(0, "n2", 4), shard(1, "n1", 4)]), 0);
+    expect(router.updateShard(shard(0, "n2", 4), 0)).toBe(false);
     expect(router.route(low, [], 0).address).toBe("n1:1");
   });
 
   it("keeps a record from a refusal that a newer map does not have yet", () => {
     const { router } = routerWith(10);
-    expect(router.learnShard(shard(0, "n3", 30), 0)).toBe(true);
-    router.learn(map(20, [shard(0, "n1", 5), shard(1, "n1", 15)]), 0);
+    expect(router.updateShard(shard(0, "n3", 30), 0)).toBe(true);
+    router.updateMap(map(20, [shard(0, "n1", 5), shard(1, "n1", 15)]), 0);
     expect(router.route(low, [], 0)).toMatchObject({ address: "n3:1", epoch: 30 });
     expect(router.route(high, [], 0)).toMatchObject({ address: "n1:1", epoch: 15 });
   });
 
   it("ignores the map of another cluster", () => {
     const { router } = routerWith(10);
-    router.learn({ ...map(99, []), clusterId: "other" }, 0);
+    router.updateMap({ ...map(99, []), clusterId: "other" }, 0);
     expect(router.map.mapVersion).toBe(10);
   });
 });
@@ -152,10 +152,10 @@ describe("another cluster at the same addresses", () => {
 
   it("is adopted once the known one has been silent for a while, at any map version", () => {
     const { router } = routerWith(10);
-    expect(router.learn(other(3), 1000)).toBe(false);
-    expect(router.learn(other(3), 2500)).toBe(false);
+    expect(router.updateMap(other(3), 1000)).toBe(false);
+    expect(router.updateMap(other(3), 2500)).toBe(false);
     expect(router.map).toMatchObject({ clusterId: "c", mapVersion: 10 });
-    expect(router.learn(other(3), 3000)).toBe(true);
+    expect(router.updateMap(other(3), 3000)).toBe(true);
     expect(router.map).toMatchObject({ clusterId: "d", mapVersion: 3 });
     expect(router.route(low, [], 3000)).toMatchObject({ address: "n2:1", epoch: 1 });
   });
@@ -163,8 +163,8 @@ describe("another cluster at the same addresses", () => {
   it("is ignored while the known one still responds", () => {
     const { router } = routerWith(10);
     for (let now = 0; now < 10_000; now += 1000) {
-      expect(router.learn(other(3), now)).toBe(false);
-      expect(router.learn(map(10, [shard(0, "n1", 5)]), now + 500)).toBe(true);
+      expect(router.updateMap(other(3), now)).toBe(false);
+      expect(router.updateMap(map(10, [shard(0, "n1", 5)]), now + 500)).toBe(true);
     }
   });
 });

@@ -89,22 +89,22 @@ it("bypasses the near cache on request, and caches values per codec", async () =
 
 it("stops caching and drops its entries when the namespace disallows it", async () => {
   await node.call("AdminService.CreateNamespace", { name: "private" });
-  const mine = near.namespace("private", { codec: text });
-  await eventually(() => mine.set("a", "1"));
+  const privateItems = near.namespace("private", { codec: text });
+  await eventually(() => privateItems.set("a", "1"));
   await eventually(async () => {
     const before = hits();
-    await mine.get("a");
+    await privateItems.get("a");
     expect(hits()).toBe(before + 1);
   });
   const { index } = await other.admin.setNamespace("private", { near_allowed: "false" });
   await other.admin.waitEffective("private", index);
   await eventually(async () => {
     const before = hits();
-    await mine.get("a");
+    await privateItems.get("a");
     expect(hits()).toBe(before);
   });
   const before = hits();
-  for (let i = 0; i < 10; i++) await mine.get("a");
+  for (let i = 0; i < 10; i++) await privateItems.get("a");
   expect(hits()).toBe(before);
 });
 

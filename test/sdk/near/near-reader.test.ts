@@ -40,7 +40,12 @@ it("drops a key whose receipt part is not the first for its shard", () => {
   const done = { achieved: 2, outcome: "DONE", missing: [] } as const;
   const part = { shard: shardId(0), epoch: epoch(1), slots, ...done };
   const shards = [5, 9].map((last) => ({ ...part, sequence: last }));
-  reader.invalidatedKeys([utf8("a"), utf8("b")], { id: "", shards, appliedMs: {}, mapVersion: 1 });
+  reader.onKeysInvalidated([utf8("a"), utf8("b")], {
+    id: "",
+    shards,
+    appliedMs: {},
+    mapVersion: 1,
+  });
   expect(reader.find("b", {})).toBeUndefined();
 });
 

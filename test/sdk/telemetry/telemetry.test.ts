@@ -168,14 +168,14 @@ it("counts hits and misses, and measures how long calls take", async () => {
   } as never);
   await users.set("a", "1");
   await users.getMany(["a", "b", "c"]);
-  const about = { "db.namespace": "metered" };
+  const labels = { "db.namespace": "metered" };
   await eventually(async () => {
     const reads = (await pointsOf("holdfast.client.reads")).filter(
       ({ attributes }) => attributes["db.namespace"] === "metered",
     );
     expect(reads.map(({ attributes, value }) => [attributes, value])).toEqual([
-      [{ ...about, "holdfast.hit": true }, 1],
-      [{ ...about, "holdfast.hit": false }, 2],
+      [{ ...labels, "holdfast.hit": true }, 1],
+      [{ ...labels, "holdfast.hit": false }, 2],
     ]);
   });
   const durations = await pointsOf("db.client.operation.duration");

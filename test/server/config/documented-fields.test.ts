@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import { type ConnectOptions, connect, text } from "../../../src/sdk/index.js";
-import { type CapturedProcess, endOf, launch, programs } from "../../built-programs.js";
+import { type CapturedProcess, exitStatusOf, launch, programs } from "../../built-programs.js";
 import { eventually } from "../../eventually.js";
-import { home } from "../../house/scratch.js";
-import { postgresPrograms, TestPostgres } from "../../origin/own-postgres.js";
+import { repoRoot } from "../../house/scratch.js";
+import { postgresBinDir, TestPostgres } from "../../origin/own-postgres.js";
 import { PortBlock } from "../../support/port-block.js";
 import { RedisProcess, redisVersion } from "../../support/redis-server.js";
 
@@ -39,7 +39,7 @@ const errorsOf = (program: CapturedProcess): string =>
 
 /** The output of a program that exits successfully. */
 async function outputOf(program: CapturedProcess): Promise<string> {
-  expect({ code: await endOf(program), stderr: errorsOf(program) }).toEqual({
+  expect({ code: await exitStatusOf(program), stderr: errorsOf(program) }).toEqual({
     code: 0,
     stderr: "",
   });
@@ -52,9 +52,9 @@ async function stop(program: CapturedProcess): Promise<void> {
 }
 
 /** Retries a check until it passes or the program exits. */
-async function whileRunning(program: CapturedProcess, check: () => unknown): Promise<void> {
-  await eventually(async () => void (program.isOver() || (await check())));
-  expect({ isOver: program.isOver(), stderr: errorsOf(program) }).toEqual({
+async function untilOrExit(program: CapturedProcess, check: () => unknown): Promise<void> {
+  await eventually(async () => void (program.hasExited() || (await check())));
+  expect({ isOver: program.hasExited(), stderr: errorsOf(program) }).toEqual({
     isOver: false,
     stderr: "",
   });
@@ -85,14 +85,14 @@ function expectAllFields(config: object, documentation: string, pattern: RegExp)
   expect(documented.filter((name) => !namesIn(config).includes(name))).toEqual([]);
 }
 
-const page = (name: string): string => readFileSync(join(home, "docs", name), "utf8");
+const page = (name: string): string => readFileSync(join(repoRoot, "docs", name), "utf8");
 
 /** Runs a worker until it is ready. */
 async function runWorker(command: string, config: { readonly http: string }): Promise<void> {
   const file = join(folder, `${command}.yaml`);
   writeFileSync(file, stringify(config));
   const worker = start(command, "--config", file);
-  await whileRunning(worker, async () => {
+  await untilOrExit(worker, async () => {
     const response = await fetch(`http://${config.http}/readyz`);
     expect(response.ok, await response.text()).toBe(true);
   });
@@ -124,7 +124,7 @@ function nodeFlagsOf(data: string, base: number) {
 }
 
 /** The same settings in a configuration file. */
-function inFile(flags: Flags): Flags {
+function asConfigFile(flags: Flags): Flags {
   const fields = Object.entries(flags).map(([name, value]) => {
     const field = name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
     const [id = "", address] = String(value).split(/[@=]/);
@@ -143,12 +143,13 @@ it.each(["flags", "a file"])("a node accepts every setting from %s", async (form
   const ids = ["n1", "n2"];
   await Promise.all(ids.map((id) => outputOf(start("cert", "node", id, "--dir", data))));
   const { voter, joiner } = nodeFlagsOf(data, ports.base);
-  const startNode = (flags: Flags) => start(...argsOf(form === "flags" ? flags : inFile(flags)));
+  const startNode = (flags: Flags) =>
+    start(...argsOf(form === "flags" ? flags : asConfigFile(flags)));
   const endpoints = [local(ports.base)];
   const first = startNode(voter);
-  await whileRunning(first, () => setAndGet({ endpoints }));
+  await untilOrExit(first, () => setAndGet({ endpoints }));
   const second = startNode(joiner);
-  await whileRunning(second, async () => {
+  await untilOrExit(second, async () => {
     await using client = await connect({ endpoints });
     expect((await client.admin.status()).nodes.map(({ id }) => id)).toEqual(ids);
   });
@@ -161,7 +162,7 @@ it.each(["flags", "a file"])("a node accepts every setting from %s", async (form
     { id: "n1", data: join(data, "recovered"), "recover-from": join(data, "n1") },
   ];
   await Promise.all(once.map((flags) => outputOf(start(...argsOf(flags)))));
-  await expectAllFlags([], voter, joiner, inFile(voter), ...once);
+  await expectAllFlags([], voter, joiner, asConfigFile(voter), ...once);
 });
 
 const linkedFlags = { linked: "eu,us", shards: "4", memory: "256mb", "lease-ms": "10000" };
@@ -170,7 +171,7 @@ it("holdfast dev links the clusters of several regions", async () => {
   await using ports = await PortBlock.reserve(11);
   const location = { data: join(folder, "linked"), "base-port": `${ports.base}` };
   const regions = start("dev", ...argsOf({ ...linkedFlags, ...location }));
-  await whileRunning(regions, () => expect(regions.output()).toContain("2 linked clusters"));
+  await untilOrExit(regions, () => expect(regions.output()).toContain("2 linked clusters"));
   {
     await using eu = await connect({ endpoints: [local(ports.base)] });
     await using us = await connect({ endpoints: [local(ports.base + 10)] });
@@ -200,7 +201,7 @@ describe("with a local cluster", () => {
       ...{ memory: "1gb", "lease-ms": "10000", secure: true },
     };
     cluster = launch(programs.node, ["dev", ...argsOf(flags)], folder);
-    await whileRunning(cluster, () =>
+    await untilOrExit(cluster, () =>
       setAndGet({ endpoints: [local(ports.base)], ...credentials() }),
     );
   });
@@ -243,7 +244,7 @@ describe("with a local cluster", () => {
     await runWorker("purge", config);
   });
 
-  const lacksServers = postgresPrograms() === undefined || redisVersion() === undefined;
+  const lacksServers = postgresBinDir() === undefined || redisVersion() === undefined;
   it.skipIf(lacksServers)("an origin worker accepts every field", async () => {
     await using postgres = await TestPostgres.start();
     await postgres.sql("CREATE TABLE users (id int PRIMARY KEY, name text)");

@@ -73,8 +73,8 @@ it("reads a file from any folder, and lets flags override it", () => {
 
 it("takes its advertised address from --voters when bound to all interfaces", () => {
   const voters = "n1@[fd00:9::1]:7401,n2@[fd00:9::2]:7401";
-  const wide = "--insecure --listen [::]:7401 --voters";
-  expect(read(`--id n2 --data d ${wide} ${voters}`).advertise).toBe("[fd00:9::2]:7401");
+  const wildcard = "--insecure --listen [::]:7401 --voters";
+  expect(read(`--id n2 --data d ${wildcard} ${voters}`).advertise).toBe("[fd00:9::2]:7401");
   const named = `--listen 127.0.0.1:7402 --voters ${voters}`;
   expect(read(`--id n2 --data d ${named}`).advertise).toBe("127.0.0.1:7402");
 });
@@ -84,12 +84,12 @@ it("substitutes environment variables and rejects unset ones", () => {
   process.env["TEST_ZONE"] = "rack-7";
   expect(read(`--id n1 --data d ${file({ zone })}`).zone).toBe("rack-7");
   delete process.env["TEST_ZONE"];
-  const lacking = usageErrorOf(() => read(`--id n1 --data d ${file({ zone })}`));
-  expect(lacking).toMatch(
+  const unsetError = usageErrorOf(() => read(`--id n1 --data d ${file({ zone })}`));
+  expect(unsetError).toMatch(
     /config.json needs TEST_ZONE, but that environment variable is unset or empty/,
   );
-  const unfilled = usageErrorOf(() => read("--id n1 --data d --zone $(ZONE)"));
-  expect(unfilled).toBe('--zone is "$(ZONE)", but the variable $(ZONE) was not expanded');
+  const unexpandedError = usageErrorOf(() => read("--id n1 --data d --zone $(ZONE)"));
+  expect(unexpandedError).toBe('--zone is "$(ZONE)", but the variable $(ZONE) was not expanded');
 });
 
 it("reads the number of processes from the file, too", () => {
@@ -133,9 +133,9 @@ describe("configuration file variants", () => {
   });
 
   it("with other programs' size formats and quoted numbers", () => {
-    const given = { id: "n1", data: "d", shards: "16" };
+    const base = { id: "n1", data: "d", shards: "16" };
     for (const memory of ["64mb", "64MiB", "64Mi", " 64 MB ", 67_108_864]) {
-      expect(read(file({ ...given, memory }))).toMatchObject({ memoryBytes: 2 ** 26, shards: 16 });
+      expect(read(file({ ...base, memory }))).toMatchObject({ memoryBytes: 2 ** 26, shards: 16 });
     }
   });
 });
@@ -146,35 +146,35 @@ it("advertises a reachable address when bound to all interfaces", () => {
 });
 
 describe("a one-line error for", () => {
-  const given = "--id n1 --data d";
+  const base = "--id n1 --data d";
   const cases: [words: string, text: RegExp][] = [
     ["--data d", /node ID is required: --id/],
     ["--id n1", /data directory is required: --data/],
     ["--id N_1 --data d", /--id "N_1" is not/],
-    [`${given} --oops 1`, /unknown option '--oops'; see --help/],
-    [`${given} --memroy 1gb`, /Did you mean --memory/],
-    [`${given} --token=kiwi`, /^unknown option '--token'; see --help$/],
-    [`${given} --id n2`, /--id is given twice/],
-    [`${given} --zone`, /'--zone <NAME>' argument missing/],
-    [`${given} --zone --id`, /--zone requires a value/],
-    [`${given} loose`, /unexpected argument "loose"/],
-    [`${given} --format=yes`, /--format takes no value/],
-    [`${given} --listen 7401`, /--listen is "7401"; it must be host:port/],
-    [`${given} --listen 127.0.0.1:99999`, /host:port/],
-    [`${given} --listen 0.0.0.0:7401`, /has no authentication.*--tls-cert.*--insecure/],
-    [`${given} --http 10.0.0.1:80`, /has no authentication/],
-    [`${given} --memory much`, /--memory is "much"; it must be a size/],
-    [`${given} --memory 1mb`, /is "1mb"; it must be a size of at least 16mb/],
-    [`${given} --advertise 0.0.0.0:7401`, /--advertise is "0.0.0.0:7401", a wildcard address/],
-    [`${given} --advertise [::]:7401`, /a wildcard address; give the address/],
-    [`${given} --advertise n1:0`, /--advertise is "n1:0"; it needs a port/],
-    [`${given} --lease-ms 5`, /--lease-ms is "5"; it must be from 200 to 60000/],
-    [`${given} --shards 0`, /--shards is "0"; it must be an integer from 1 to 16384/],
-    [`${given} --peers n2`, /--peers: n2 is ""; it must be host:port/],
-    [`${given} --voters n1=short@h:1`, /--voters: .*id=storeId@host:port/],
-    [`${given} --voters n1@a:1,n2=${store}@b:2`, /give a store ID for every voter, or for none/],
-    [`${given} --voters n1@a:1,n1@b:2`, /--voters: n1 is listed twice/],
-    [`${given} --voters n1@0.0.0.0:1`, /n1 is "0.0.0.0:1", a wildcard address/],
+    [`${base} --oops 1`, /unknown option '--oops'; see --help/],
+    [`${base} --memroy 1gb`, /Did you mean --memory/],
+    [`${base} --token=kiwi`, /^unknown option '--token'; see --help$/],
+    [`${base} --id n2`, /--id is given twice/],
+    [`${base} --zone`, /'--zone <NAME>' argument missing/],
+    [`${base} --zone --id`, /--zone requires a value/],
+    [`${base} loose`, /unexpected argument "loose"/],
+    [`${base} --format=yes`, /--format takes no value/],
+    [`${base} --listen 7401`, /--listen is "7401"; it must be host:port/],
+    [`${base} --listen 127.0.0.1:99999`, /host:port/],
+    [`${base} --listen 0.0.0.0:7401`, /has no authentication.*--tls-cert.*--insecure/],
+    [`${base} --http 10.0.0.1:80`, /has no authentication/],
+    [`${base} --memory much`, /--memory is "much"; it must be a size/],
+    [`${base} --memory 1mb`, /is "1mb"; it must be a size of at least 16mb/],
+    [`${base} --advertise 0.0.0.0:7401`, /--advertise is "0.0.0.0:7401", a wildcard address/],
+    [`${base} --advertise [::]:7401`, /a wildcard address; give the address/],
+    [`${base} --advertise n1:0`, /--advertise is "n1:0"; it needs a port/],
+    [`${base} --lease-ms 5`, /--lease-ms is "5"; it must be from 200 to 60000/],
+    [`${base} --shards 0`, /--shards is "0"; it must be an integer from 1 to 16384/],
+    [`${base} --peers n2`, /--peers: n2 is ""; it must be host:port/],
+    [`${base} --voters n1=short@h:1`, /--voters: .*id=storeId@host:port/],
+    [`${base} --voters n1@a:1,n2=${store}@b:2`, /give a store ID for every voter, or for none/],
+    [`${base} --voters n1@a:1,n1@b:2`, /--voters: n1 is listed twice/],
+    [`${base} --voters n1@0.0.0.0:1`, /n1 is "0.0.0.0:1", a wildcard address/],
     ["--config missing.json", /cannot read .*missing.json: ENOENT/],
   ];
   it.each(cases)("%s", (args, text) => {

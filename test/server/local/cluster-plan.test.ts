@@ -17,18 +17,18 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(data, { recursive: true, force: true }));
 
-const request = (more: Partial<ClusterSpec> = {}): ClusterSpec => ({
+const request = (overrides: Partial<ClusterSpec> = {}): ClusterSpec => ({
   nodes: 1,
   shards: undefined,
   data,
   basePort: 15_101,
   memory: undefined,
   leaseMs: undefined,
-  ...more,
+  ...overrides,
 });
 
-async function prepared(more: Partial<ClusterSpec>) {
-  const requested = request(more);
+async function prepare(overrides: Partial<ClusterSpec>) {
+  const requested = request(overrides);
   const ignored = await prepareCluster(requested, planCluster(requested));
   const read = (id: string) => JSON.parse(readFileSync(join(data, id, "config.json"), "utf8"));
   return { ignored, read };
@@ -38,25 +38,25 @@ it("creation-time settings persist, and a later flag for one is reported", async
   expect(existsSync(join(data, "n1"))).toBe(false);
   planCluster(request());
   expect(existsSync(join(data, "n1"))).toBe(false);
-  const first = await prepared({ shards: 8, leaseMs: 2000 });
+  const first = await prepare({ shards: 8, leaseMs: 2000 });
   expect(first.ignored).toEqual([]);
   expect(first.read("n1")).toMatchObject({ shards: 8, leaseMs: 2000, memory: "1gb" });
-  const again = await prepared({ shards: 16, leaseMs: 500, memory: "256mb", nodes: 2 });
-  const made = `is ignored: the cluster in ${data} was made with`;
-  expect(again.ignored).toEqual([
-    `--shards 16 ${made} 8; to create a new cluster, use another --data`,
-    `--lease-ms 500 ${made} 2000; to create a new cluster, use another --data`,
+  const second = await prepare({ shards: 16, leaseMs: 500, memory: "256mb", nodes: 2 });
+  const notice = `is ignored: the cluster in ${data} was made with`;
+  expect(second.ignored).toEqual([
+    `--shards 16 ${notice} 8; to create a new cluster, use another --data`,
+    `--lease-ms 500 ${notice} 2000; to create a new cluster, use another --data`,
   ]);
   for (const id of ["n1", "n2"]) {
-    expect(again.read(id)).toMatchObject({ shards: 8, leaseMs: 2000, memory: "256mb" });
+    expect(second.read(id)).toMatchObject({ shards: 8, leaseMs: 2000, memory: "256mb" });
   }
-  expect((await prepared({})).ignored).toEqual([]);
+  expect((await prepare({})).ignored).toEqual([]);
 });
 
 it("flags override a file written before the cluster exists", async () => {
   mkdirSync(join(data, "n1"));
   writeFileSync(join(data, "n1", "config.json"), JSON.stringify({ zone: "z1", leaseMs: 3000 }));
-  const first = await prepared({ shards: 8, leaseMs: 500 });
+  const first = await prepare({ shards: 8, leaseMs: 500 });
   expect(first.ignored).toEqual([]);
   expect(first.read("n1")).toMatchObject({ zone: "z1", shards: 8, leaseMs: 500 });
 });
@@ -66,25 +66,25 @@ it("an invalid file is rejected before anything is written", async () => {
   const path = join(data, "n2", "config.json");
   const text = '{"zone": ""}';
   writeFileSync(path, text);
-  await expect(prepared({ nodes: 2 })).rejects.toThrow(`${path}: zone is empty`);
+  await expect(prepare({ nodes: 2 })).rejects.toThrow(`${path}: zone is empty`);
   expect(readFileSync(path, "utf8")).toBe(text);
   expect(existsSync(join(data, "n1"))).toBe(false);
 });
 
 it("a running cluster's files are not modified", async () => {
-  const first = await prepared({ nodes: 2 });
+  const first = await prepare({ nodes: 2 });
   const running = await openLogStore(join(data, "n2"));
   const refusal = `${join(data, "n2")} is in use by another process`;
-  await expect(prepared({ nodes: 2, basePort: 15_201 })).rejects.toThrow(refusal);
+  await expect(prepare({ nodes: 2, basePort: 15_201 })).rejects.toThrow(refusal);
   await running.close();
   for (const id of ["n1", "n2"]) expect(first.read(id).listen).toMatch(/^127.0.0.1:151/);
 });
 
 it("the banner counts the nodes that are alive", () => {
   const nodes = planCluster(request({ nodes: 3 }));
-  const facts = { shards: 64, seconds: 1, data, basePort: 15_101, started: 3 };
-  expect(banner({ ...facts, nodes })).toContain("3 nodes, 64 shards");
-  const alive = banner({ ...facts, nodes: nodes.slice(0, 2) });
+  const info = { shards: 64, seconds: 1, data, basePort: 15_101, started: 3 };
+  expect(banner({ ...info, nodes })).toContain("3 nodes, 64 shards");
+  const alive = banner({ ...info, nodes: nodes.slice(0, 2) });
   expect(alive).toContain("2 of 3 nodes, 64 shards");
   expect(alive).not.toContain("127.0.0.1:15103");
 });

@@ -21,7 +21,7 @@ function leader(settings = defaultSettings) {
   const node = { self: "n1", leader: "n1", state: { settings, clusterVersion: 3 }, onTick };
   const change = vi.fn();
   const clock = { now: () => now as Instant, wall: () => now };
-  const end = adaptLeases(node as never, { change }, clock as never);
+  const stop = adaptLeases(node as never, { change }, clock as never);
   /** Advances by one tick interval, plus a process pause of `lateMs`. */
   const tick = (lateMs = 0): void => {
     now += 50;
@@ -34,7 +34,7 @@ function leader(settings = defaultSettings) {
     for (let passed = 0; passed < ms; passed += 100) tick();
   };
   const changes = () => change.mock.calls.map(([command]) => command.change);
-  return { tick, idle, changes, end };
+  return { tick, idle, changes, stop };
 }
 
 it("needs no timer while ticks are on time, and only for a while after a late one", () => {
@@ -48,13 +48,13 @@ it("needs no timer while ticks are on time, and only for a while after a late on
 });
 
 it("lengthens leases after two long pauses, the first while idle", () => {
-  const { tick, idle, changes, end } = leader();
+  const { tick, idle, changes, stop } = leader();
   tick(300);
   idle(2000);
   expect(changes()).toEqual([]);
   tick(300);
   expect(changes()).toMatchObject([{ leaseMs: 4000, leaseUsualMs: 1000 }]);
-  end();
+  stop();
   expect(vi.getTimerCount()).toBe(0);
 });
 

@@ -18,9 +18,9 @@ const running = new Map<string, RunningNode>();
 
 beforeAll(async () => {
   data = mkdtempSync(join(tmpdir(), "holdfast-founding-"));
-  const taken = new Map<string, number>();
-  for (const id of ["n1", "n2", "n3", "n4"]) taken.set(id, await freePort());
-  ports = taken;
+  const allocated = new Map<string, number>();
+  for (const id of ["n1", "n2", "n3", "n4"]) allocated.set(id, await freePort());
+  ports = allocated;
 });
 
 afterAll(async () => {
@@ -31,8 +31,8 @@ afterAll(async () => {
 /** Starts a node from the configuration template that all nodes share. */
 async function start(id: string): Promise<RunningNode> {
   const voters = ["n1", "n2", "n3"].map((name) => `${name}@127.0.0.1:${ports.get(name)}`);
-  const own = { id, data: join(data, id), listen: `127.0.0.1:${ports.get(id)}` };
-  const flags = { ...own, http: "none", voters: voters.join(","), shards: "4" };
+  const identity = { id, data: join(data, id), listen: `127.0.0.1:${ports.get(id)}` };
+  const flags = { ...identity, http: "none", voters: voters.join(","), shards: "4" };
   const log = join(data, `${id}.log`);
   const config = readNodeConfig(new Map(Object.entries({ ...flags, log })), "/");
   const node = await startNode(await withClusterVoters(config), (reason) =>
@@ -77,10 +77,10 @@ it("a shared voter list creates one cluster once all voters are up", async () =>
   await client.admin.setCluster({ auto_voters: "off" });
   await stop("n3");
   rmSync(join(data, "n3"), { recursive: true });
-  const again = await start("n3");
-  await eventually(() => expect(again.node.member).toBeDefined());
-  expect(again.node.state.clusterId).toBe(clusterId);
-  expect(again.node.raftStatus()).toMatchObject({ role: "learner", rightfulVoter: false });
+  const rejoined = await start("n3");
+  await eventually(() => expect(rejoined.node.member).toBeDefined());
+  expect(rejoined.node.state.clusterId).toBe(clusterId);
+  expect(rejoined.node.raftStatus()).toMatchObject({ role: "learner", isValidVoter: false });
   await eventually(() => expect(n1.node.lostVotes).toEqual(["n3"]));
   await eventually(() => expect([warnings("n1"), warnings("n3")]).toEqual([["n3"], ["n3"]]));
 
@@ -93,19 +93,19 @@ it("a shared voter list creates one cluster once all voters are up", async () =>
 });
 
 it("a mistyped store id is reported immediately by the affected node", async () => {
-  const own = { id: "n5", data: join(data, "n5"), listen: `127.0.0.1:${await freePort()}` };
-  const storeId = await formatStore(own.data);
+  const identity = { id: "n5", data: join(data, "n5"), listen: `127.0.0.1:${await freePort()}` };
+  const storeId = await formatStore(identity.data);
   const wrong = `${storeId.startsWith("0") ? "1" : "0"}${storeId.slice(1)}`;
   const log = join(data, "n5.log");
-  const logOf = async (store: string) => {
-    const flags = { ...own, http: "none", log, voters: `n5=${store}@${own.listen}` };
+  const lostVotesWith = async (store: string) => {
+    const flags = { ...identity, http: "none", log, voters: `n5=${store}@${identity.listen}` };
     const config = readNodeConfig(new Map(Object.entries(flags)), "/");
     const { node, stop: end } = await startNode(config, (reason) => expect.unreachable(reason));
     const lost = node.lostVotes;
     await end();
     return lost;
   };
-  expect(await logOf(wrong)).toEqual(["n5"]);
+  expect(await lostVotesWith(wrong)).toEqual(["n5"]);
   expect(warnings("n5")).toEqual(["n5"]);
-  expect(await logOf(storeId)).toEqual([]);
+  expect(await lostVotesWith(storeId)).toEqual([]);
 });

@@ -51,8 +51,8 @@ describe("--join", () => {
     await expect(withClusterVoters(await configOf("n1", first.address))).rejects.toThrow(
       /n1 is in use at 127/,
     );
-    const again = await withClusterVoters(await configOf("n2", "127.0.0.1:1"));
-    expect(again.voters).toMatchObject([{ id: "n1", address: first.address }]);
+    const restarted = await withClusterVoters(await configOf("n2", "127.0.0.1:1"));
+    expect(restarted.voters).toMatchObject([{ id: "n1", address: first.address }]);
   });
 
   it("logs what it waits for, and leaves a directory in use unchanged", async () => {

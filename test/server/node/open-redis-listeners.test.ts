@@ -10,7 +10,7 @@ it("binds the port once it is free, and logs hourly until then", async () => {
   const log = (text: string) => void lines.push(text);
   const logger = { debug: log, info: log, warn: log, error: log };
   const listen = vi.fn().mockRejectedValue(new Error("EADDRINUSE"));
-  const end = await openRedisListeners(
+  const close = await openRedisListeners(
     { listen },
     { redis: "", redisProxy: "127.0.0.1:1" },
     logger,
@@ -20,5 +20,5 @@ it("binds the port once it is free, and logs hourly until then", async () => {
   listen.mockResolvedValue(undefined);
   await vi.advanceTimersByTimeAsync(60_000);
   expect(lines.slice(2)).toEqual(["Redis listener bound"]);
-  end();
+  close();
 });

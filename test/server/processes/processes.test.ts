@@ -6,12 +6,12 @@ import { expect, it } from "vitest";
 import { CacheClient } from "../../../src/sdk/index.js";
 import { parseFlags } from "../../../src/server/config/flags.js";
 import { nodeFlags, readNodeConfig } from "../../../src/server/config/node-config.js";
-import { planProcesses, processesOf } from "../../../src/server/processes/plan.js";
-import { endOf, launch, programs } from "../../built-programs.js";
+import { parseProcessCount, planProcesses } from "../../../src/server/processes/plan.js";
+import { exitStatusOf, launch, programs } from "../../built-programs.js";
 import { eventually } from "../../eventually.js";
 import { PortBlock } from "../../support/port-block.js";
 
-function planned(processes: number, ...args: string[]): string[] {
+function planFlags(processes: number, ...args: string[]): string[] {
   const flags = parseFlags(["--id", "a", "--data", "/d", ...args], nodeFlags);
   return planProcesses(flags, readNodeConfig(flags, "/"), processes, (path) =>
     path.includes("node-"),
@@ -29,7 +29,7 @@ it("divides memory and gives each node its own id, ports, directory and certific
   ];
   const voters = "a@10.0.0.1:7401,b@10.0.0.2:7401,c@10.0.0.3:7401";
   const listen = ["--listen", "10.0.0.1:7401", "--voters", voters, "--memory", "1gb"];
-  const [first, second, more] = planned(2, ...listen, ...tls);
+  const [first, second, more] = planFlags(2, ...listen, ...tls);
   expect(more).toBeUndefined();
   const shared = `voters=${voters} memory=536870912`;
   expect(first).toBe(
@@ -45,16 +45,16 @@ it("divides memory and gives each node its own id, ports, directory and certific
 
 it("shares a given zone, and the machine's certificate", () => {
   const tls = ["--tls-cert", "/c/a.pem", "--tls-key", "/c/a.key", "--tls-ca", "/c/ca.pem"];
-  const [, second] = planned(2, "--zone", "rack-1", ...tls);
+  const [, second] = planFlags(2, "--zone", "rack-1", ...tls);
   expect(second).toContain("zone=rack-1 tls-cert=/c/a.pem tls-key=/c/a.key");
 });
 
 it("rejects memory, ports and counts that cannot be divided", () => {
-  expect(() => planned(8, "--memory", "64mb")).toThrow(/too small for 8 processes/);
-  expect(() => planned(2, "--memory", "64gb")).toThrow(/exceeds the 31gb/);
-  expect(planned(2, "--memory", "62gb")).toHaveLength(2);
-  expect(() => planned(2, "--http", "127.0.0.1:7402")).toThrow(/would use port 7402/);
-  expect(() => processesOf("many")).toThrow(/--processes is "many"/);
+  expect(() => planFlags(8, "--memory", "64mb")).toThrow(/too small for 8 processes/);
+  expect(() => planFlags(2, "--memory", "64gb")).toThrow(/exceeds the 31gb/);
+  expect(planFlags(2, "--memory", "62gb")).toHaveLength(2);
+  expect(() => planFlags(2, "--http", "127.0.0.1:7402")).toThrow(/would use port 7402/);
+  expect(() => parseProcessCount("many")).toThrow(/--processes is "many"/);
 });
 
 it("runs two nodes of one cluster, restarts a crashed one and stops both on SIGTERM", async () => {
@@ -66,14 +66,14 @@ it("runs two nodes of one cluster, restarts a crashed one and stops both on SIGT
   const group = launch(programs.node, [...args, ...more]);
   const client = new CacheClient({ endpoints: [listen] });
   try {
-    const expectHealthy = async (without?: number | null): Promise<number | null | undefined> => {
+    const expectHealthy = async (oldPid?: number | null): Promise<number | null | undefined> => {
       const { nodes, shards } = await client.admin.status();
       expect(nodes.map(({ id, zone, pid }) => [id, zone, pid !== null])).toEqual([
         ["a", "a", true],
         ["a-2", "a", true],
       ]);
       expect(shards).toMatchObject({ total: 4, serving: 4, underReplicated: 0 });
-      expect(nodes[1]?.pid).not.toBe(without);
+      expect(nodes[1]?.pid).not.toBe(oldPid);
       return nodes[1]?.pid;
     };
     const second = await eventually(() => expectHealthy());
@@ -82,12 +82,12 @@ it("runs two nodes of one cluster, restarts a crashed one and stops both on SIGT
     expect(group.errors()).toContain("holdfast: a-2 exited (SIGKILL); restarting it\n");
     await client.close();
     group.child.kill("SIGTERM");
-    expect(await endOf(group)).toBe(0);
+    expect(await exitStatusOf(group)).toBe(0);
     expect(group.output()).toMatch(/"node":"a-2".*"msg":"node stopped"/);
   } finally {
     await client.close();
     group.child.kill("SIGTERM");
-    await endOf(group);
+    await exitStatusOf(group);
     await ports[Symbol.asyncDispose]();
     rmSync(folder, { recursive: true, force: true });
   }

@@ -16,20 +16,20 @@ function problemsOf(...nodes: ((second: number, meter: DelayMeter) => number)[])
   return slowNodeProblems(delays).map(({ text }) => text);
 }
 
-const punctual = (): number => 2;
+const onTime = (): number => 2;
 const slow = (): number => 80;
 
 it("reports a node that stays slower than its peers, but not one pause or a busy machine", () => {
-  expect(problemsOf(punctual, slow, punctual)).toEqual([
+  expect(problemsOf(onTime, slow, onTime)).toEqual([
     "n2 is slow: its event loop lags 80 ms, its peers' 2 ms",
   ]);
-  expect(problemsOf(punctual, (second) => (second === 8 ? 5000 : 2))).toEqual([]);
+  expect(problemsOf(onTime, (second) => (second === 8 ? 5000 : 2))).toEqual([]);
   expect(problemsOf(slow, slow, slow)).toEqual([]);
 });
 
 it("reports sustained queueing, but not a burst", () => {
   const queuesFrom = (first: number) => (second: number, meter: DelayMeter) => {
-    if (second >= first) meter.queued(1500);
+    if (second >= first) meter.recordQueueTime(1500);
     return 0;
   };
   expect(problemsOf(queuesFrom(7), queuesFrom(8))).toEqual([

@@ -3,9 +3,9 @@ import { expect, it } from "vitest";
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import type { NodeId, ShardId } from "../../../src/model/ids.js";
 import {
-  type NodeWork,
+  type NodeUtilization,
   needsOffload,
-  offloadOf,
+  planOffload,
 } from "../../../src/service/admin/hot-node-offload.js";
 
 const [hot, idle, busy] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];
@@ -20,7 +20,7 @@ function stateOf(...shards: readonly (readonly NodeId[])[]): ControlState {
   return { shards: records, nodes } as unknown as ControlState;
 }
 
-function workOf(...shards: readonly number[]): Map<NodeId, NodeWork> {
+function workOf(...shards: readonly number[]): Map<NodeId, NodeUtilization> {
   const none = { hot: 0, hotShards: new Set<ShardId>() };
   return new Map([
     [hot, { busy: 0.9, hot: 0.6, hotShards: new Set(shards as ShardId[]) }],
@@ -33,12 +33,12 @@ const requests = new Map([10, 500, 900, 700].map((count, id) => [id as ShardId, 
 
 it("picks the busiest other shard with a replica on a less busy node", () => {
   const state = stateOf([hot, idle], [hot, idle], [hot, busy], [idle, hot]);
-  expect(offloadOf(hot, state, workOf(0), requests)).toEqual({ shard: 1, from: hot, to: idle });
+  expect(planOffload(hot, state, workOf(0), requests)).toEqual({ shard: 1, from: hot, to: idle });
 });
 
 it("skips the hot key's shard and shards without an eligible target", () => {
   const state = stateOf([hot, busy], [hot, idle], [hot], [idle, hot]);
-  expect(offloadOf(hot, state, workOf(1), requests)).toBeUndefined();
+  expect(planOffload(hot, state, workOf(1), requests)).toBeUndefined();
 });
 
 it("offloads only a node that is busy because of a hot key", () => {

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
 import type { NodeDriver } from "../../../src/driver/node.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../../src/model/ids.js";
-import { countedByRole } from "../../../src/service/admin/namespace-statistics.js";
+import { statsByRole } from "../../../src/service/admin/namespace-statistics.js";
 import { configRecord, emptyResult, firstEpoch } from "../../cache/requests.js";
 
 const namespaces = 20;
@@ -30,13 +30,13 @@ function node(replicas: number) {
 
 it.each([10, 100])("adds up unused namespaces once for all of %i replicas", (replicas) => {
   const { stores, driver } = node(replicas);
-  const rows = [...countedByRole(driver)];
+  const rows = [...statsByRole(driver)];
   expect(rows).toHaveLength(2 * namespaces);
   const shares = rows.map(({ stats, times }) => stats.shareBytes * times);
   expect(new Set(shares)).toEqual(new Set([(100 * replicas) / 2]));
   // A replica that was read has its own counts.
   stores[0]?.read(namespaceId(10), Buffer.from("k"), shardTime(1), emptyResult());
-  const after = [...countedByRole(driver)];
+  const after = [...statsByRole(driver)];
   expect(after).toHaveLength(2 * namespaces + 1);
   expect(after.reduce((sum, { stats, times }) => sum + stats.misses * times, 0)).toBe(1);
 });

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { missingForLiveness } from "../../../jepsen-like/invariants/liveness.js";
 import { directedKnobs } from "../../../jepsen-like/scenarios/directed/directed.js";
 import { SimCluster } from "../../../jepsen-like/world/sim/sim-cluster.js";
-import { shardsReadFor } from "../../../src/api/grpc/admin/operation-messages.js";
+import { requiredShards } from "../../../src/api/grpc/admin/operation-messages.js";
 import { after } from "../../../src/base/time.js";
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import type { ShardId } from "../../../src/model/ids.js";
@@ -12,7 +12,7 @@ import { replicasOf } from "../../../src/model/shard-map.js";
 it("queries only the primaries of the requested moves' shards", () => {
   const knobs = { ...directedKnobs(5), shards: 12, nodes: 4 };
   const cluster = new SimCluster({ seed: 5, knobs, isInsync: () => false });
-  cluster.network.calm = true;
+  cluster.network.faultsDisabled = true;
   cluster.bootAll();
   cluster.runFor(8000);
   expect(missingForLiveness(cluster)).toBeUndefined();
@@ -55,11 +55,11 @@ it("queries only the primaries of the requested moves' shards", () => {
     cluster.runFor(50);
     return { shards, asked: [...contacted] };
   };
-  expect(send((state) => shardsReadFor({ ids, ended: false }, state))).toEqual({
+  expect(send((state) => requiredShards({ ids, ended: false }, state))).toEqual({
     shards: [shard?.id],
     asked: [to],
   });
-  const inFlight = send((state) => shardsReadFor({ ids: [], ended: false }, state));
+  const inFlight = send((state) => requiredShards({ ids: [], ended: false }, state));
   expect(inFlight).toEqual({ shards: [], asked: [] });
   expect(send().shards).toHaveLength(12);
 });

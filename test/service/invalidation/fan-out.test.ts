@@ -4,7 +4,7 @@ import { type Instant, instant } from "../../../src/base/time.js";
 import { initialControlState } from "../../../src/control/state/control-state.js";
 import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
 import { PeerCalls } from "../../../src/driver/peer-calls.js";
-import type { Executed } from "../../../src/driver/shard/shard-call.js";
+import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import {
@@ -21,7 +21,7 @@ import type { DataNode } from "../../../src/service/data-node.js";
 import { FanOut } from "../../../src/service/invalidation/fan-out.js";
 
 const shardCount = 8;
-const slotsEach = 16_384 / shardCount;
+const slotsPerShard = 16_384 / shardCount;
 const [requester, ...others] = ["n1", "n2", "n3"].map(nodeId);
 
 /** Primaries alternate between n2 and n3. */
@@ -29,7 +29,7 @@ const shards = Array.from({ length: shardCount }, (_, at): Shard => {
   const primary = { node: nodeId(`n${2 + (at % 2)}`), incarnation: incarnation(1) };
   return {
     id: shardId(at),
-    slots: { lo: slot(at * slotsEach), hi: slot((at + 1) * slotsEach - 1) },
+    slots: { lo: slot(at * slotsPerShard), hi: slot((at + 1) * slotsPerShard - 1) },
     epoch: epoch(5),
     coldEpoch: epoch(5),
     ordinal: 1,
@@ -46,9 +46,9 @@ const shards = Array.from({ length: shardCount }, (_, at): Shard => {
 const map = shardMapOf({ ...initialControlState, shards, mapVersion: mapVersion(5) });
 const shared = { kind: "invalidate", namespace: "n", tags: ["t"], wait: "PRIMARY" } as const;
 
-function invalidated(request: DataRequest): Executed {
+function successFor(request: DataRequest): ShardResult {
   if (request.kind !== "invalidate") throw new Error(`a ${request.kind} comes here`);
-  const shard = shardId(request.slots.lo / slotsEach);
+  const shard = shardId(request.slots.lo / slotsPerShard);
   const fence = { shard, epoch: epoch(5), mapVersion: mapVersion(5), sequence: 7 };
   const { slots } = request;
   return {
@@ -70,7 +70,7 @@ function setUp(refused: number, clusterVersion: number) {
       identity: { unique: () => "0".repeat(32) },
       transport: {
         onLoss: () => undefined,
-        factsOf: () => undefined,
+        peerInfo: () => undefined,
         send: (to, _lane, { kind, payload }) => {
           if (kind === "call") sent.push(to);
           const peer = all.get(to);
@@ -85,7 +85,7 @@ function setUp(refused: number, clusterVersion: number) {
     });
     all.set(self, calls);
   }
-  const fanOutOf = (self: string, execute: (request: DataRequest) => Executed): FanOut => {
+  const fanOutOf = (self: string, execute: (request: DataRequest) => ShardResult): FanOut => {
     const clock = { now: () => now };
     const isCutOffFrom = (): boolean => false;
     const node = { self, clock, calls: all.get(self), map: () => map, isCutOffFrom };
@@ -94,32 +94,32 @@ function setUp(refused: number, clusterVersion: number) {
     return new FanOut(
       { ...node, ...idle } as unknown as DataNode,
       { execute: (request, _options, respond) => respond(execute(request)) },
-      { concernsOthers: () => false, isDelivered: () => true },
+      { hasOtherRecipients: () => false, isDelivered: () => true },
     );
   };
   fanOutOf("n2", (request) => {
-    const executed = invalidated(request);
+    const executed = successFor(request);
     const isRefused = executed.ok && executed.reply.fence.shard === refused;
     const error = new CacheError("STALE_EPOCH", "the shard has moved on");
     return isRefused ? { ok: false, error } : executed;
   });
   const fanOut = fanOutOf("n1", (request) => {
-    const executed = invalidated(request);
+    const executed = successFor(request);
     if (executed.ok) retried.push(executed.reply.fence.shard);
     return executed;
   });
-  const pass = async (ms: number): Promise<void> => {
+  const advance = async (ms: number): Promise<void> => {
     for (let turn = 0; turn < 5; turn++) await Promise.resolve();
     now = instant(now + ms);
     for (const calls of all.values()) calls.tick(now);
   };
-  return { fanOut, sent, alone: retried, pass };
+  return { fanOut, sent, retried, advance };
 }
 
 it.each([3, 4, 5])(
   "calls each node once, and retries failed shards (version %i)",
   async (version) => {
-    const { fanOut, sent, alone, pass } = setUp(4, version);
+    const { fanOut, sent, retried, advance } = setUp(4, version);
     const received: number[] = [];
     fanOut.execute(shared, { deadline: instant(5000), isBarrier: true }, (parts) => {
       for (const { shard, ...part } of parts) {
@@ -135,11 +135,11 @@ it.each([3, 4, 5])(
       }
     });
     expect(sent).toEqual(["n2", "n3"]);
-    await pass(10);
+    await advance(10);
     // n2 completed three of its four shards, and the rejected one was retried.
-    expect(alone).toEqual([4]);
-    await pass(version < 5 ? 1000 : 5000);
-    expect(alone).toEqual([4, 1, 3, 5, 7]);
+    expect(retried).toEqual([4]);
+    await advance(version < 5 ? 1000 : 5000);
+    expect(retried).toEqual([4, 1, 3, 5, 7]);
     expect(received.toSorted()).toEqual([0, 1, 2, 3, 4, 5, 6, 7]);
   },
 );

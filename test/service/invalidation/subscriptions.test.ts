@@ -119,7 +119,7 @@ function write(key: string): void {
 }
 
 /** A subscriber to the shard that can apply backpressure. */
-function follow(
+function subscribe(
   from = { epoch: epoch(0), sequence: sequence(0) },
   namespaces?: ReadonlySet<string>,
 ) {
@@ -142,7 +142,7 @@ function follow(
 }
 
 it("reads the log once for all subscribers to the same namespaces", () => {
-  const [one, other] = [1, 2].map(() => follow(undefined, new Set(["users", "orders"])));
+  const [one, other] = [1, 2].map(() => subscribe(undefined, new Set(["users", "orders"])));
   write("a");
   progress();
   expect(one?.keys()).toEqual(["a"]);
@@ -150,7 +150,7 @@ it("reads the log once for all subscribers to the same namespaces", () => {
 });
 
 it("buffers nothing for a blocked subscriber, which later gets the rest or a gap", () => {
-  const slow = follow();
+  const slow = subscribe();
   slow.reader.hasRoom = false;
   write("a");
   progress();
@@ -169,7 +169,7 @@ it("buffers nothing for a blocked subscriber, which later gets the rest or a gap
 });
 
 it("responds to a probe after all earlier events, and only for shards that it may serve", () => {
-  const near = follow();
+  const near = subscribe();
   write("a");
   near.subscribed.probe(1);
   expect(near.keys()).toEqual(["a"]);
@@ -186,7 +186,7 @@ it("resumes from the subscriber's position on the first tick after the shard is 
   const position = { epoch: driver.replica.epoch(), sequence: driver.replica.last() };
   write("b");
   hasLease = false;
-  const near = follow(position);
+  const near = subscribe(position);
   tick();
   expect(near.shardUpdates()).toEqual([]);
   hasLease = true;
@@ -196,7 +196,7 @@ it("resumes from the subscriber's position on the first tick after the shard is 
 });
 
 it("reports the records that a new epoch lost, and continues", () => {
-  const near = follow();
+  const near = subscribe();
   write("a");
   progress();
   const last = driver.replica.last();
@@ -209,7 +209,7 @@ it("reports the records that a new epoch lost, and continues", () => {
 });
 
 it("sends a heartbeat after an idle period", () => {
-  const near = follow();
+  const near = subscribe();
   const before = near.updates.length;
   now = instant(300);
   tick();
@@ -229,7 +229,7 @@ it.each([5, 50])(
       lists++;
       return list.call(store);
     };
-    const near = Array.from({ length: count }, () => follow());
+    const near = Array.from({ length: count }, () => subscribe());
     expect(lists).toBe(1);
     progress();
     clockReads = 0;
@@ -243,11 +243,11 @@ it.each([5, 50])(
 );
 
 it("names a namespace created after the first subscription, even once it is dropped", () => {
-  const near = follow();
+  const near = subscribe();
   const later = { ...namespace, id: namespaceId(8), name: "later", version: 8 };
   const namespaces = new Map([...state.namespaces, ["later", later]]);
   driver.logConfigs({ ...state, appliedIndex: 8, namespaces }, now);
-  const second = follow();
+  const second = subscribe();
   driver.logConfigs({ ...state, appliedIndex: 9 }, now);
   progress();
   for (const one of [near, second]) {
@@ -256,7 +256,7 @@ it("names a namespace created after the first subscription, even once it is drop
 });
 
 it("delivers all changes of an atomic operation together", () => {
-  const { shardUpdates } = follow();
+  const { shardUpdates } = subscribe();
   const request = {
     kind: "step",
     namespace: "users",

@@ -51,7 +51,7 @@ function candidate(
     return 10 + 990 * Math.max(0, 1 - (scale * sizeMib) / readMib);
   });
   const curve = { observedMs, sampledReads: 1e5, readsPerSecond: 1000, missesPerSecond };
-  return { name, maxBytes: sizeMib * mib, bytes: sizeMib * mib, curve, keptBytes: 16 * mib };
+  return { name, maxBytes: sizeMib * mib, bytes: sizeMib * mib, curve, minBytes: 16 * mib };
 }
 
 describe("advice", () => {
@@ -67,7 +67,7 @@ describe("advice", () => {
   it("is withheld between equals, for unevictable data and for insignificant gains", () => {
     const [pages, users] = [candidate("pages", 1000, 100), candidate("users", 200, 400)];
     expect(adviceFor([candidate("a", 200, 400), users])).toEqual([]);
-    expect(adviceFor([{ ...pages, keptBytes: pages.maxBytes }, users])).toEqual([]);
+    expect(adviceFor([{ ...pages, minBytes: pages.maxBytes }, users])).toEqual([]);
     const curve = users.curve && { ...users.curve, sampledReads: 40 };
     expect(adviceFor([pages, { ...users, curve }])).toEqual([]);
   });
@@ -89,12 +89,12 @@ describe("the balancer", () => {
     for (let minute = 0; minute < minutes; minute++) {
       const observedMs = (minute - (steps.at(-1)?.minute ?? 0)) * minuteMs;
       const all = Object.entries(needs(minute)).map(([name, readMib]) => {
-        return { ...candidate(name, sizes[name] ?? 0, readMib, observedMs), keptBytes: 100 * mib };
+        return { ...candidate(name, sizes[name] ?? 0, readMib, observedMs), minBytes: 100 * mib };
       });
       const now = (minute * minuteMs) as Instant;
       const step = balancer.check(all, now);
       if (step === undefined) continue;
-      balancer.moved(step, now);
+      balancer.recordMove(step, now);
       steps.push({ ...step, minute, fromMib: sizes[step.from] ?? 0 });
       sizes[step.from] = (sizes[step.from] ?? 0) - step.bytes / mib;
       sizes[step.to] = (sizes[step.to] ?? 0) + step.bytes / mib;
@@ -157,9 +157,9 @@ describe("paced work", () => {
       };
       world.timers.push(() => work.run(request, steps(), respond));
       for (let turn = world.timers.shift(); turn !== undefined; turn = world.timers.shift()) {
-        const began = world.now;
+        const startedAt = world.now;
         turn();
-        world.longestMs = Math.max(world.longestMs, world.now - began);
+        world.longestMs = Math.max(world.longestMs, world.now - startedAt);
       }
       return response;
     };

@@ -6,7 +6,7 @@ import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import { WriteThrough } from "../../../src/service/origin/write-through.js";
 
 /** A node's write listener, with a fake clock. */
-function listenerWith() {
+function setUp() {
   let now = instant(1000);
   let tick = (_now: Instant): void => undefined;
   const clock = { now: () => now } as ConstructorParameters<typeof OriginWorkers>[0];
@@ -22,31 +22,36 @@ function listenerWith() {
   const request = { kind: "set", namespace: "users", condition: { kind: "none" } } as SetRequest;
   const options = { deadline: after(now, 5000), mayForward: true, epoch: 0 };
   writes.write(request, options, (executed) => results.push(executed));
-  const pass = (ms: number) => {
+  const advance = (ms: number) => {
     now = after(now, ms);
     tick(now);
   };
-  return { workers, requests, results, pass };
+  return { workers, requests, results, advance };
 }
 
 it("refuses a write that no worker can handle, and leaves the item unchanged", () => {
-  const { requests, results, pass } = listenerWith();
-  pass(300);
+  const { requests, results, advance } = setUp();
+  advance(300);
   expect(results).toEqual([]);
-  pass(200);
+  advance(200);
   const error = { code: "ORIGIN_FAILED", outcome: "refused" };
   expect(results).toMatchObject([{ ok: false, error }]);
   expect(requests).toEqual([]);
 });
 
 it("starts a write once a suitable worker connects", () => {
-  const { workers, requests, results, pass } = listenerWith();
+  const { workers, requests, results, advance } = setUp();
   const worker = workers.join(() => undefined);
-  worker.show({ name: "starting", loadsFor: ["users"], writesFor: [], flushesFor: [] });
-  pass(300);
+  worker.updateView({ name: "starting", loadsFor: ["users"], writesFor: [], flushesFor: [] });
+  advance(300);
   expect(requests).toEqual([]);
-  worker.show({ name: "following", loadsFor: ["users"], writesFor: ["users"], flushesFor: [] });
-  pass(5000);
+  worker.updateView({
+    name: "following",
+    loadsFor: ["users"],
+    writesFor: ["users"],
+    flushesFor: [],
+  });
+  advance(5000);
   expect(requests).toEqual(["delete"]);
   expect(results).toEqual([]);
 });

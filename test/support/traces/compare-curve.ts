@@ -3,7 +3,7 @@
 
 import { plainFootprint } from "../../../src/cache/footprint.js";
 import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
-import { curveScales, presentScale } from "../../../src/model/statistics/miss-curve.js";
+import { currentScaleIndex, curveScales } from "../../../src/model/statistics/miss-curve.js";
 import { PrimaryShards } from "../../cache/primary-shards.js";
 import type { Trace } from "./trace.js";
 
@@ -51,7 +51,7 @@ export function compare(trace: Trace, setting: Setting, truth?: readonly number[
     curveScales.map((scale, at) => {
       const items = setting.items * scale;
       const { hits, reads } =
-        at === presentScale ? node : replay(trace, { ...setting, items }, false);
+        at === currentScaleIndex ? node : replay(trace, { ...setting, items }, false);
       return hits / reads;
     });
   const error = 100 * Math.max(...real.map((one, at) => Math.abs(one - (estimated[at] ?? 0))));

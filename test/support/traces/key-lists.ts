@@ -6,8 +6,8 @@ const nowhere = -1;
 /** A set of key lists, each ordered from coldest to hottest. */
 export class KeyLists {
   readonly #next: Int32Array;
-  readonly #before: Int32Array;
-  readonly #where: Int8Array;
+  readonly #previous: Int32Array;
+  readonly #listOf: Int8Array;
   /** The two ends and the length of each. */
   readonly #coldest: number[];
   readonly #hottest: number[];
@@ -15,8 +15,8 @@ export class KeyLists {
 
   constructor(keys: number, lists: number) {
     this.#next = new Int32Array(keys).fill(nowhere);
-    this.#before = new Int32Array(keys).fill(nowhere);
-    this.#where = new Int8Array(keys).fill(nowhere);
+    this.#previous = new Int32Array(keys).fill(nowhere);
+    this.#listOf = new Int8Array(keys).fill(nowhere);
     this.#coldest = new Array<number>(lists).fill(nowhere);
     this.#hottest = new Array<number>(lists).fill(nowhere);
     this.#size = new Array<number>(lists).fill(0);
@@ -24,7 +24,7 @@ export class KeyLists {
 
   /** The list that contains a key, or −1. */
   of(key: number): number {
-    return this.#where[key] as number;
+    return this.#listOf[key] as number;
   }
 
   size(list: number): number {
@@ -40,24 +40,24 @@ export class KeyLists {
   put(key: number, list: number): void {
     if (this.of(key) !== nowhere) this.drop(key);
     const last = this.#hottest[list] as number;
-    this.#before[key] = last;
+    this.#previous[key] = last;
     this.#next[key] = nowhere;
     if (last === nowhere) this.#coldest[list] = key;
     else this.#next[last] = key;
     this.#hottest[list] = key;
-    this.#where[key] = list;
+    this.#listOf[key] = list;
     this.#size[list] = this.size(list) + 1;
   }
 
   drop(key: number): void {
     const list = this.of(key);
-    const before = this.#before[key] as number;
+    const previous = this.#previous[key] as number;
     const next = this.#next[key] as number;
-    if (before === nowhere) this.#coldest[list] = next;
-    else this.#next[before] = next;
-    if (next === nowhere) this.#hottest[list] = before;
-    else this.#before[next] = before;
-    this.#where[key] = nowhere;
+    if (previous === nowhere) this.#coldest[list] = next;
+    else this.#next[previous] = next;
+    if (next === nowhere) this.#hottest[list] = previous;
+    else this.#previous[next] = previous;
+    this.#listOf[key] = nowhere;
     this.#size[list] = this.size(list) - 1;
   }
 }

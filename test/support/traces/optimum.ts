@@ -11,14 +11,14 @@ export function optimalHits(trace: Trace, capacity: number): number {
   const resident = new Uint8Array(distinct);
   // The next uses of resident keys. Stale entries are in the past, so they never reach the top.
   const heap = new MaxHeap(length);
-  let held = 0;
+  let size = 0;
   let hits = 0;
   for (let at = 0; at < length; at++) {
     const key = requests[at] as number;
     if (resident[key] === 1) {
       hits++;
     } else {
-      if (held < capacity) held++;
+      if (size < capacity) size++;
       else resident[keyAt(requests, heap.pop(), length)] = 0;
       resident[key] = 1;
     }
@@ -50,8 +50,8 @@ class MaxHeap {
   readonly #values: Int32Array;
   #size = 0;
 
-  constructor(most: number) {
-    this.#values = new Int32Array(most + 1);
+  constructor(capacity: number) {
+    this.#values = new Int32Array(capacity + 1);
   }
 
   push(value: number): void {

@@ -90,9 +90,9 @@ export class OrderCache {
 
   /** Starts with another cache's contents, like a new replica of a shard. */
   copy(other: OrderCache): void {
-    const held: [Handle, number][] = [];
-    other.#order.visitHottest((item) => held.push([item, other.#order.frequency(item)]) > 0);
-    for (const [item, frequency] of held) {
+    const entries: [Handle, number][] = [];
+    other.#order.visitHottest((item) => entries.push([item, other.#order.frequency(item)]) > 0);
+    for (const [item, frequency] of entries) {
       this.#order.seed(item, frequency);
       this.#resident[item] = 1;
       this.#bytes += this.#items.bytes(item);
@@ -100,11 +100,11 @@ export class OrderCache {
   }
 
   #makeRoom(bytes: number): void {
-    let lacking = this.#bytes + bytes - this.#capacity;
+    let bytesNeeded = this.#bytes + bytes - this.#capacity;
     this.#order.visit((victim) => {
       this.#victims.push(victim);
-      lacking -= this.#items.bytes(victim);
-      return lacking > 0;
+      bytesNeeded -= this.#items.bytes(victim);
+      return bytesNeeded > 0;
     });
     for (const victim of this.#victims) {
       this.#order.remove(victim, true);

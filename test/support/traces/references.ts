@@ -5,13 +5,13 @@ import { mix32 } from "../../../src/base/hash.js";
 import { KeyLists } from "./key-lists.js";
 
 /** A cache of key numbers. */
-export type Simulated = {
+export type SimulatedCache = {
   /** Reads a key, inserting it on a miss. Returns whether it was a hit. */
   request(key: number): boolean;
 };
 
 /** ARC. Source: Megiddo, Modha (FAST 2003), figure 4. */
-export class Arc implements Simulated {
+export class Arc implements SimulatedCache {
   static readonly #t1 = 0;
   static readonly #t2 = 1;
   static readonly #b1 = 2;
@@ -77,7 +77,7 @@ export class Arc implements Simulated {
 }
 
 /** S3-FIFO. Source: Yang et al. (SOSP 2023), algorithm 1. */
-export class S3Fifo implements Simulated {
+export class S3Fifo implements SimulatedCache {
   static readonly #small = 0;
   static readonly #main = 1;
   static readonly #ghost = 2;
@@ -131,7 +131,7 @@ export class S3Fifo implements Simulated {
 }
 
 /** W-TinyLFU with its window at 1 %. Source: Einziger, Friedman, Manes (2017). */
-export class WTinyLfu implements Simulated {
+export class WTinyLfu implements SimulatedCache {
   static readonly #window = 0;
   static readonly #probation = 1;
   static readonly #protected = 2;
@@ -173,8 +173,8 @@ export class WTinyLfu implements Simulated {
   #leaveWindow(): void {
     const lists = this.#lists;
     const candidate = lists.coldest(WTinyLfu.#window);
-    const held = lists.size(WTinyLfu.#probation) + lists.size(WTinyLfu.#protected);
-    if (held < this.#mainMax) {
+    const mainSize = lists.size(WTinyLfu.#probation) + lists.size(WTinyLfu.#protected);
+    if (mainSize < this.#mainMax) {
       lists.put(candidate, WTinyLfu.#probation);
       return;
     }
@@ -203,11 +203,11 @@ export class WTinyLfu implements Simulated {
   }
 
   #estimate(key: number): number {
-    let least = 15;
+    let min = 15;
     for (let row = 1; row <= 4; row++) {
-      least = Math.min(least, this.#counters[this.#cell(key, row)] as number);
+      min = Math.min(min, this.#counters[this.#cell(key, row)] as number);
     }
-    return least;
+    return min;
   }
 
   #cell(key: number, row: number): number {

@@ -5,7 +5,7 @@ import { LiveOrder } from "../../../src/cache/eviction/live-order.js";
 import { slotCount } from "../../../src/model/slot.js";
 import { optimalHits } from "./optimum.js";
 import { ItemArrays, OrderCache } from "./order-cache.js";
-import { Arc, S3Fifo, type Simulated, WTinyLfu } from "./references.js";
+import { Arc, S3Fifo, type SimulatedCache, WTinyLfu } from "./references.js";
 import type { Trace } from "./trace.js";
 
 /** Holdfast's policies, by their names in a namespace's config. */
@@ -60,7 +60,7 @@ export function simulate(
   return { hits, hitBytes, bytes, tableBytes: cache instanceof OrderCache ? cache.tableBytes : 0 };
 }
 
-function cacheOf(trace: Trace, policy: PolicyName, capacity: number, sizes: Sizes): Simulated {
+function cacheOf(trace: Trace, policy: PolicyName, capacity: number, sizes: Sizes): SimulatedCache {
   const keys = trace.distinct;
   if (policy === "ref-arc") return new Arc(keys, capacity);
   if (policy === "ref-s3fifo") return new S3Fifo(keys, capacity);
@@ -81,13 +81,13 @@ export function sharded(trace: Trace, shards: number, sizes: Sizes): [Trace, Siz
   }
   const requests: number[][] = Array.from({ length: shards }, () => []);
   for (const key of trace.requests) requests[shardOf(key)]?.push(local[key] as number);
-  return keys.map((own, shard) => [
+  return keys.map((shardKeys, shard) => [
     {
       name: trace.name,
       requests: Int32Array.from(requests[shard] ?? []),
-      distinct: own.length,
-      slots: Uint16Array.from(own, (key) => trace.slots[key] as number),
+      distinct: shardKeys.length,
+      slots: Uint16Array.from(shardKeys, (key) => trace.slots[key] as number),
     },
-    sizes === undefined ? undefined : Uint32Array.from(own, (key) => sizes[key] as number),
+    sizes === undefined ? undefined : Uint32Array.from(shardKeys, (key) => sizes[key] as number),
   ]);
 }

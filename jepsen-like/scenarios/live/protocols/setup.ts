@@ -2,7 +2,7 @@
 
 import { queueSettings } from "../../../../cli/commands/queue-preset.js";
 import type { NamespaceId } from "../../../../src/model/ids.js";
-import { homeSlotOf } from "../../../../src/model/one-slot.js";
+import { namespaceSlotOf } from "../../../../src/model/one-slot.js";
 import { databases, type Namespace } from "../../../protocols/ports.js";
 import { fullCacheBytes } from "../../../protocols/workloads/full-cache.js";
 import { smallCacheBytes } from "../../../protocols/workloads/tracking.js";
@@ -24,7 +24,7 @@ export async function setUp(cluster: LiveCluster, settings: Settings): Promise<n
   await operator.setNamespace("default", changes);
   const queue = await operator.createNamespace("jobs", jobs);
   for (const [name, config] of Object.entries(others)) await operator.createNamespace(name, config);
-  return homeSlotOf(queue as NamespaceId);
+  return namespaceSlotOf(queue as NamespaceId);
 }
 
 export function namespaceConfigs(settings: Settings): Record<Namespace, Record<string, string>> {

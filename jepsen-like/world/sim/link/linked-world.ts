@@ -38,7 +38,7 @@ export class LinkedWorld {
     this.#replay();
   }
 
-  reaches(a: LinkedRegion, b: LinkedRegion): boolean {
+  canReach(a: LinkedRegion, b: LinkedRegion): boolean {
     return a === b || !(a.isPartitioned || b.isPartitioned);
   }
 
@@ -78,21 +78,21 @@ export class LinkedWorld {
   ): void {
     const { scheduler, random } = this;
     const timeout = scheduler.after(timeoutMs, () => done(new Error("timed out")));
-    const travel = (arrive: () => void): void => {
+    const transmit = (arrive: () => void): void => {
       const ms = from === to || !this.hasWanDelay ? 0.5 : 40 + random.float() * 60;
-      scheduler.after(ms, () => this.reaches(from, to) && arrive());
+      scheduler.after(ms, () => this.canReach(from, to) && arrive());
     };
     const respond = (result: Result): void => {
       if (timeout.work === undefined) return;
       scheduler.cancel(timeout);
       done(result);
     };
-    travel(() => serve((result) => travel(() => respond(result))));
+    transmit(() => serve((result) => transmit(() => respond(result))));
   }
 
   #replay(): void {
     const { database, random } = this;
-    for (const region of this.regions.filter((one) => this.reaches(one, this.home))) {
+    for (const region of this.regions.filter((one) => this.canReach(one, this.home))) {
       for (const replica of region.replicas) {
         if (replica.isStalled || !random.chance(0.3)) continue;
         replica.replayed += Math.ceil(random.float() * (database.position - replica.replayed));

@@ -36,7 +36,7 @@ export class SimFailoverClient {
   readonly #plan: FailoverPlan;
   readonly #machine: FailoverMachine;
   /** By key, the row of the client's last acknowledged change. */
-  readonly #own = new Map<string, number>();
+  readonly #lastWritten = new Map<string, number>();
   /** The regions that this client alone cannot reach. */
   readonly unreachable = new Set<number>();
   /** Whether requests to those fail at once, instead of timing out. */
@@ -68,25 +68,25 @@ export class SimFailoverClient {
       soft: false,
     };
     this.#admit(key, (cluster) => {
-      const ended = (result: unknown): void => {
+      const onDone = (result: unknown): void => {
         const isOk = result !== undefined;
         const isForwarded = isOk && (by !== "set" || this.#plan.link === "writes");
-        this.#machine.changed(cluster, change, isForwarded, this.#world.scheduler.now);
-        if (isOk) this.#own.set(key, row);
+        this.#machine.recordChange(cluster, change, isForwarded, this.#world.scheduler.now);
+        if (isOk) this.#lastWritten.set(key, row);
         done(isOk);
       };
       const set = { kind: "set", value: utf8(`${row}`), condition: { kind: "none" } } as const;
       const request = { ...itemOf(key), ...set, loadStamp: undefined };
       if (by === "set")
-        this.#call(cluster, (at, reply) => this.#request(at, request, reply), ended);
-      else this.#invalidate(cluster, change, false, ended);
+        this.#call(cluster, (at, reply) => this.#request(at, request, reply), onDone);
+      else this.#invalidate(cluster, change, false, onDone);
     });
   }
 
   read(key: string, done: (result: ReadResult) => void): void {
-    const own = this.#own.get(key) ?? 0;
+    const own = this.#lastWritten.get(key) ?? 0;
     this.#admit(key, (cluster, isBypassed) => {
-      const ended = (result: ReadResult = "failed"): void => {
+      const onDone = (result: ReadResult = "failed"): void => {
         if (typeof result === "number" && result < own) {
           this.#plan.onStale(
             `the client reads row ${result} of ${key} in r${cluster} after ${own}`,
@@ -95,14 +95,14 @@ export class SimFailoverClient {
         done(result);
       };
       if (isBypassed) done("bypass");
-      else this.#call<ReadResult>(cluster, (at, reply) => this.load(at, key, reply), ended);
+      else this.#call<ReadResult>(cluster, (at, reply) => this.load(at, key, reply), onDone);
     });
   }
 
   /** `getOrLoad` within a region, as any application there calls it. */
   load(at: LinkedRegion, key: string, done: (result: ReadResult) => void): void {
-    const terms = { lease: "if-miss", leaseMs: 1000, waitMs: 0, acceptStale: false } as const;
-    const request = { kind: "load", namespace, key: utf8(key), near: false, ...terms } as const;
+    const options = { lease: "if-miss", leaseMs: 1000, waitMs: 0, acceptStale: false } as const;
+    const request = { kind: "load", namespace, key: utf8(key), near: false, ...options } as const;
     this.#request(at, request, (reply) => {
       if (reply?.kind !== "get") return done("failed");
       if (reply.status === "HIT") return done(Number(fromUtf8(reply.value)));
@@ -123,7 +123,7 @@ export class SimFailoverClient {
   #tick(): void {
     const { scheduler } = this.#world;
     if (this.isStopped) return;
-    for (const task of this.#machine.ready(scheduler.now)) this.#perform(task);
+    for (const task of this.#machine.dueTasks(scheduler.now)) this.#perform(task);
     scheduler.after(failoverTickMs, () => this.#tick());
   }
 
@@ -132,16 +132,16 @@ export class SimFailoverClient {
     if (task.kind === "switched") this.switches.push(task);
     else if (task.kind === "repeat") {
       const { cluster, replay } = task;
-      const ended = (isOk = false) => machine.replayed(cluster, replay, isOk, scheduler.now);
-      if (this.losesReplays) scheduler.after(requestMs, () => ended());
-      else this.#invalidate(cluster, replay.change, true, ended);
+      const onDone = (isOk = false) => machine.onReplayDone(cluster, replay, isOk, scheduler.now);
+      if (this.losesReplays) scheduler.after(requestMs, () => onDone());
+      else this.#invalidate(cluster, replay.change, true, onDone);
     } else if (task.kind === "measure") {
-      const ended = (lags?: LinkLag[]) => machine.measured(task.cluster, lags);
-      this.#call<LinkLag[]>(task.cluster, (at, reply) => this.#measure(at, reply), ended);
+      const onDone = (lags?: LinkLag[]) => machine.onLagMeasured(task.cluster, lags);
+      this.#call<LinkLag[]>(task.cluster, (at, reply) => this.#measure(at, reply), onDone);
     } else {
-      const ended = (result: ProbeResult = "silent") =>
-        machine.probed(task.cluster, result, scheduler.now);
-      this.#call<ProbeResult>(task.cluster, probe, ended, probeTimeoutMs);
+      const onDone = (result: ProbeResult = "silent") =>
+        machine.onProbeResult(task.cluster, result, scheduler.now);
+      this.#call<ProbeResult>(task.cluster, probe, onDone, probeTimeoutMs);
     }
   }
 
@@ -199,7 +199,7 @@ export class SimFailoverClient {
 
 function probe({ cluster }: LinkedRegion, reply: (result: ProbeResult) => void): void {
   let result: ProbeResult = "silent";
-  let open = cluster.nodes.size;
+  let pending = cluster.nodes.size;
   const ask: AdminHandler = ({ driver }, _deadline, respond) => {
     const isReady = driver.leader !== undefined && driver.holdsLease();
     if (result !== "serving") result = isReady ? "serving" : "unready";
@@ -207,7 +207,7 @@ function probe({ cluster }: LinkedRegion, reply: (result: ProbeResult) => void):
   };
   for (const id of cluster.nodes.keys()) {
     cluster.listener.ask(id, { kind: "admin", ask }, probeTimeoutMs / 2, () => {
-      if (--open === 0) reply(result);
+      if (--pending === 0) reply(result);
     });
   }
 }

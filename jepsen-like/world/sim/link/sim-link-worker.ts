@@ -149,7 +149,11 @@ export class SimLinkWorker {
         call<Delivery | Error>(target, (reply) => this.#deliver(target, names, reply), done);
       },
       heartbeat: (beat, done) => {
-        call<HeartbeatReply | Error>(target, (reply) => this.#beat(target, beat, reply), done);
+        call<HeartbeatReply | Error>(
+          target,
+          (reply) => this.#sendHeartbeat(target, beat, reply),
+          done,
+        );
       },
       position: (done) => call(world.home, (reply) => reply(BigInt(database.position)), done),
       replayed: (replica, done) => {
@@ -163,7 +167,11 @@ export class SimLinkWorker {
     };
   }
 
-  #beat(target: LinkedRegion, beat: Heartbeat, reply: (end: HeartbeatReply | Error) => void): void {
+  #sendHeartbeat(
+    target: LinkedRegion,
+    beat: Heartbeat,
+    reply: (end: HeartbeatReply | Error) => void,
+  ): void {
     let result: HeartbeatReply | Error = new Error("the target did not respond");
     const ask: Extract<SimRequest, { kind: "admin" }>["ask"] = (node, deadline, respond) => {
       const sender = { by: undefined, writable: undefined, deadline };

@@ -4,7 +4,7 @@
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { Instant } from "../../../base/time.js";
 import type { cache } from "../../../gen/messages.js";
-import type { AdminChangeOptions, Changed } from "../../../service/admin/admin-service.js";
+import type { AdminChangeOptions, ChangeResult } from "../../../service/admin/admin-service.js";
 import { type CallContext, type Reply, unary } from "../unary.js";
 
 /** The fields that identify a change, so that retries are deduplicated. */
@@ -16,14 +16,14 @@ export function changeHandler<Request extends ChangeFields>(
   work: (
     request: Request,
     options: AdminChangeOptions,
-    respond: (changed: Changed) => void,
+    respond: (result: ChangeResult) => void,
   ) => void,
 ): UntypedServiceImplementation[string] {
   return unary<Request, cache.v1.AdminChange.$Properties>(
     context,
     (request, deadline, reply, { name: by }) => {
       const options = { ...changeOptions(request, deadline), by };
-      work(request, options, (changed) => respondChange(reply, changed));
+      work(request, options, (result) => respondChange(reply, result));
     },
   );
 }
@@ -44,11 +44,11 @@ function changeOptions(request: ChangeFields, deadline: Instant): AdminChangeOpt
   return { requestId: request.requestId, basisIndex: request.basisIndex, deadline };
 }
 
-function respondChange(reply: Reply<cache.v1.AdminChange.$Properties>, changed: Changed): void {
-  if (!changed.ok) {
-    reply.fail(changed.error);
+function respondChange(reply: Reply<cache.v1.AdminChange.$Properties>, result: ChangeResult): void {
+  if (!result.ok) {
+    reply.fail(result.error);
     return;
   }
-  const { index, conflicts, value } = changed.result;
+  const { index, conflicts, value } = result.result;
   reply.ok({ index, conflicts: [...conflicts], id: value });
 }

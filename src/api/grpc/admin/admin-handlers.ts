@@ -12,7 +12,7 @@ import type { RaftStatus } from "../../../raft/status.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
 import type { ChangePropagation } from "../../../service/admin/change-propagation.js";
 import type { ClusterAdmin } from "../../../service/admin/cluster-admin.js";
-import { refusalAsOf } from "../../../service/admin/control-reader.js";
+import { flagIfUnconfirmed } from "../../../service/admin/control-reader.js";
 import type { HotKeyReports } from "../../../service/admin/hot-key-reports.js";
 import type { NamespaceStatistics } from "../../../service/admin/namespace-statistics.js";
 import type { Policies } from "../../../service/admin/policies.js";
@@ -21,7 +21,7 @@ import type { Resharding } from "../../../service/admin/resharding.js";
 import type { ShardExports } from "../../../service/admin/shard-exports.js";
 import type { MemoryReports } from "../../../service/memory/memory-reports.js";
 import type { ItemInspector } from "../../resp/item-inspector.js";
-import { refusal, throwUnimplemented } from "../request-fields.js";
+import { requestError, throwUnimplemented } from "../request-fields.js";
 import { nodeStateOf } from "../topology-messages.js";
 import { type CallContext, unary } from "../unary.js";
 import { type ChangeFields, changeHandler, respondWith } from "./admin-change.js";
@@ -116,7 +116,7 @@ function readHandlers(context: CallContext, backend: NodeBackend): UntypedServic
           try {
             return { ...respond(state, request), asOf: asOfMessage(asOf, self) };
           } catch (error) {
-            throw error instanceof CacheError ? refusalAsOf(error, asOf) : error;
+            throw error instanceof CacheError ? flagIfUnconfirmed(error, asOf) : error;
           }
         });
       });
@@ -191,7 +191,7 @@ function changeHandlers(context: CallContext, backend: AdminBackend): UntypedSer
           admin.change(nodeStateCommand(request, state), options, respond);
         } catch (error) {
           if (!(error instanceof CacheError)) throw error;
-          respond({ ok: false, error: refusalAsOf(error, asOf) });
+          respond({ ok: false, error: flagIfUnconfirmed(error, asOf) });
         }
       });
     }),
@@ -256,7 +256,7 @@ function voterHandlers(
 
 function nodeName(text: string): NodeId {
   if (isNodeId(text)) return text;
-  throw refusal(`invalid node name "${text}": use 1–64 characters of [a-z0-9-]`);
+  throw requestError(`invalid node name "${text}": use 1–64 characters of [a-z0-9-]`);
 }
 
 /** @throws {CacheError} when the node cannot enter that state */
@@ -266,14 +266,14 @@ export function nodeStateCommand(
 ): Command {
   const state = nodeStateOf(request.state);
   if (state === undefined || state === "FENCED") {
-    throw refusal(`node state ${request.state} cannot be set; use ACTIVE, DRAINING or GONE`);
+    throw requestError(`node state ${request.state} cannot be set; use ACTIVE, DRAINING or GONE`);
   }
   const record = isNodeId(request.node) ? current.nodes.get(request.node) : undefined;
   if (record === undefined)
-    throw refusal(`node "${request.node}" does not exist; see cachectl status`, "NOT_FOUND");
+    throw requestError(`node "${request.node}" does not exist; see cachectl status`, "NOT_FOUND");
   if (record.state === "FENCED" && state !== "GONE") {
     const hint = "it rejoins automatically once it is reachable";
-    throw refusal(
+    throw requestError(
       `node ${record.id} is fenced because the leader cannot reach it; ${hint}`,
       "CONFLICT",
     );
@@ -289,7 +289,7 @@ function selectShards(state: ControlState, ids: readonly number[]): ControlState
     const shard = state.shards[id];
     if (shard !== undefined) return shard;
     const range = `the cluster has shards 0 to ${state.shards.length - 1}`;
-    throw refusal(`shard ${id} does not exist; ${range}`, "NOT_FOUND");
+    throw requestError(`shard ${id} does not exist; ${range}`, "NOT_FOUND");
   });
 }
 

@@ -15,7 +15,7 @@ import { stateHash } from "../../../control/state/state-hash.js";
 import { cache } from "../../../gen/messages.js";
 import type { NodeId } from "../../../model/ids.js";
 import { configToMessage } from "../../../model/namespace-schema.js";
-import { leftOutOf, type Settings } from "../../../model/settings.js";
+import { excludedRegionsOf, type Settings } from "../../../model/settings.js";
 import { hasMember, type Member, type Shard, sameMember } from "../../../model/shard-map.js";
 import type { GroupMember as RaftMember } from "../../../raft/membership.js";
 import type { Role } from "../../../raft/ready.js";
@@ -52,7 +52,7 @@ export function statusMessage(
     delays = [],
     disks = [],
     linkProblems = [],
-  } = healthFacts({ ...status, asked: status });
+  } = healthFacts({ ...status, polled: status });
   return {
     clusterId: state.clusterId ?? "",
     leader: leader ?? null,
@@ -85,14 +85,14 @@ export function statusMessage(
 
 export function regionSettingsMessage(settings: Settings): cache.v1.RegionSettings.$Properties {
   const { home, survive, followers, regionPatienceMs, onHomeLost, nextRegion, givenUp } = settings;
-  const timeouts = {
+  const failover = {
     regionPatience: regionPatienceMs,
     onHomeLost,
     nextRegion,
     lostRegion: givenUp,
-    leftOut: leftOutOf(settings),
+    leftOut: excludedRegionsOf(settings),
   };
-  return { home, survive, followers, ...timeouts };
+  return { home, survive, followers, ...failover };
 }
 
 export function asOfMessage(asOf: StateAge, self: string): cache.v1.AsOf.$Properties {

@@ -21,7 +21,7 @@ export function itemHandlers(
         if (request.namespaces.length === 0)
           throw new CacheError("INVALID_ARGUMENT", "namespaces must not be empty");
         for (const name of request.namespaces) {
-          const refusal = context.guard.mayDo(caller, "read", namespaceName(name));
+          const refusal = context.guard.checkAccess(caller, "read", namespaceName(name));
           if (refusal !== undefined) throw refusal;
         }
         reply.ok(exports.next(request));
@@ -30,7 +30,7 @@ export function itemHandlers(
     describeItem: unary<cache.v1.DescribeItemRequest, object>(
       context,
       (request, deadline, reply, caller) => {
-        context.limiters?.caller(reply.peer, caller.name)?.take(1);
+        context.limiters?.forAddress(reply.peer, caller.name)?.take(1);
         const item = { namespace: namespaceName(request.namespace), key: keyField(request.key) };
         inspector
           .describe({ ...item, elementsMax }, deadline)

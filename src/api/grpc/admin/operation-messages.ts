@@ -10,10 +10,10 @@ import {
 } from "../../../control/state/operation.js";
 import type { cache } from "../../../gen/messages.js";
 import type { ShardId } from "../../../model/ids.js";
-import { refusalAsOf, type StateAge } from "../../../service/admin/control-reader.js";
+import { flagIfUnconfirmed, type StateAge } from "../../../service/admin/control-reader.js";
 import { type RebalancePlan, stepOf } from "../../../service/admin/resharding.js";
 import type { ShardReport } from "../../../service/admin/transfer-report.js";
-import { refusal } from "../request-fields.js";
+import { requestError } from "../request-fields.js";
 
 type Reports = ReadonlyMap<ShardId, ShardReport>;
 type Progress = cache.v1.OperationProgress.$Properties;
@@ -32,14 +32,14 @@ export function operationMessages(
 ): cache.v1.Operation.$Properties[] {
   for (const id of filter.ids) {
     if (state.operations.has(id)) continue;
-    throw refusalAsOf(refusal(`operation ${id} not found`, "NOT_FOUND"), asOf);
+    throw flagIfUnconfirmed(requestError(`operation ${id} not found`, "NOT_FOUND"), asOf);
   }
-  return matching(state, filter).map((one) => operationMessage(one, state, reports));
+  return selectOperations(state, filter).map((one) => operationMessage(one, state, reports));
 }
 
 /** The shards whose reports {@link operationMessages} reads. */
-export function shardsReadFor(filter: OperationFilter, state: ControlState): ReadonlySet<ShardId> {
-  const ids = new Set(matching(state, filter).map(({ id }) => id));
+export function requiredShards(filter: OperationFilter, state: ControlState): ReadonlySet<ShardId> {
+  const ids = new Set(selectOperations(state, filter).map(({ id }) => id));
   const shards = new Set<ShardId>();
   for (const one of state.operations.values()) {
     if (one.kind === "move" && (ids.has(one.id) || ids.has(one.parent))) shards.add(one.shard);
@@ -47,7 +47,7 @@ export function shardsReadFor(filter: OperationFilter, state: ControlState): Rea
   return shards;
 }
 
-function matching(
+function selectOperations(
   state: ControlState,
   { ids, ended }: OperationFilter,
 ): readonly OperationRecord[] {
@@ -84,18 +84,18 @@ function operationMessage(
         shard,
         other,
         renumbered,
-        progress: progressOf(partsOf(id, state), reports),
+        progress: progressOf(childMoves(id, state), reports),
       };
     }
     case "drain":
     case "rebalance": {
       const node = kind === "drain" ? operation.node : "";
-      return { ...head, node, progress: progressOf(partsOf(id, state), reports) };
+      return { ...head, node, progress: progressOf(childMoves(id, state), reports) };
     }
   }
 }
 
-function partsOf(id: number, { operations }: ControlState): readonly MoveRecord[] {
+function childMoves(id: number, { operations }: ControlState): readonly MoveRecord[] {
   const moves = [...operations.values()].filter((one) => one.kind === "move");
   return moves.filter(({ parent }) => parent === id);
 }

@@ -4,7 +4,7 @@ import type { UntypedServiceImplementation } from "@grpc/grpc-js";
 import type { cache } from "../../../gen/messages.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { Policies, PolicyRequest } from "../../../service/admin/policies.js";
-import { refusal } from "../request-fields.js";
+import { requestError } from "../request-fields.js";
 import { type CallContext, unary } from "../unary.js";
 import { changeHandler } from "./admin-change.js";
 import { grantOf } from "./user-handlers.js";
@@ -46,7 +46,7 @@ function requestOf(
   caller: string | undefined,
 ): PolicyRequest {
   const { policy, pruneNamespaces, pruneUsers, force } = request;
-  if (!policy) throw refusal("policy is required");
+  if (!policy) throw requestError("policy is required");
   const namespaces = policy.namespaces as cache.v1.PolicyNamespace[];
   const users = (policy.users as cache.v1.PolicyUser[]).map(({ name, grants }) => {
     return { name, grants: grants.map(grantOf) };

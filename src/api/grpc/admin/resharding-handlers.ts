@@ -8,7 +8,7 @@ import type { RebalancePlan, Resharding } from "../../../service/admin/reshardin
 import { type CallContext, type Reply, unary } from "../unary.js";
 import { changeHandler, respondWith } from "./admin-change.js";
 import { asOfMessage } from "./admin-messages.js";
-import { operationMessages, planMessage, shardsReadFor } from "./operation-messages.js";
+import { operationMessages, planMessage, requiredShards } from "./operation-messages.js";
 
 type Plan = cache.v1.PlanRebalanceResponse.$Properties;
 
@@ -64,7 +64,7 @@ export function reshardingHandlers(
             asOf: asOfMessage(asOf, self),
           }));
         },
-        (state) => shardsReadFor(request, state),
+        (state) => requiredShards(request, state),
       );
     }),
   };

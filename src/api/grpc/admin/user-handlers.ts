@@ -5,7 +5,7 @@ import type { cache } from "../../../gen/messages.js";
 import { type Grant, isRole, roles, type User } from "../../../model/user.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
 import type { ChangePropagation } from "../../../service/admin/change-propagation.js";
-import { refusal } from "../request-fields.js";
+import { requestError } from "../request-fields.js";
 import { type CallContext, unary } from "../unary.js";
 import { changeHandler, respondWith } from "./admin-change.js";
 import { asOfMessage } from "./admin-messages.js";
@@ -66,7 +66,7 @@ export function userHandlers(
 export function grantOf({ role, namespaces }: cache.v1.Grant.$Properties): Grant {
   const given = role ?? "";
   if (isRole(given)) return { role: given, namespaces: namespaces ?? "" };
-  throw refusal(`unknown role ${JSON.stringify(given.slice(0, 64))}; use ${roles.join(", ")}`);
+  throw requestError(`unknown role ${JSON.stringify(given.slice(0, 64))}; use ${roles.join(", ")}`);
 }
 
 function userMessage(user: User): cache.v1.User.$Properties {

@@ -12,11 +12,11 @@ import type { FrameReader } from "../../../wire/frame-reader.js";
 import { resultStatus, writeHit, writeMiss, writeStored } from "../../../wire/reply-frames.js";
 import type { ItemFrame } from "../../../wire/request-frames.js";
 import { writeConcerns } from "../request-fields.js";
-import { RepeatedText } from "./frame-fields.js";
+import { CachedString } from "./frame-fields.js";
 import type { OutgoingFrames } from "./outgoing-frames.js";
 
-export type SessionFastPathParts = {
-  readonly plain: FastPath;
+export type SessionFastPathDeps = {
+  readonly fastPath: FastPath;
   readonly reader: FrameReader;
   /** The fields of the current operation. */
   readonly fields: ItemFrame;
@@ -30,32 +30,32 @@ export type SessionFastPathParts = {
 export class SessionFastPath {
   /** Whether the client understands hints about hot keys. */
   acceptsHints = false;
-  readonly #parts: SessionFastPathParts;
-  readonly #plain: FastPath;
-  readonly #clientIds = new RepeatedText();
+  readonly #deps: SessionFastPathDeps;
+  readonly #fastPath: FastPath;
+  readonly #clientIds = new CachedString();
   /** The offset of the batch's first response; −1 outside a batch. */
-  #from = -1;
+  #batchStart = -1;
   /** The tags of completed requests. A set's tag is stored as its complement. */
   readonly #tags: number[] = [];
   #served = 0;
 
-  constructor(parts: SessionFastPathParts) {
-    this.#parts = parts;
-    this.#plain = parts.plain;
+  constructor(deps: SessionFastPathDeps) {
+    this.#deps = deps;
+    this.#fastPath = deps.fastPath;
   }
 
   /** Serves the current get locally. Returns false if it needs the general path. */
   get(tag: number, namespace: string, mayLoad: boolean): boolean {
-    const { fields, reader, out, connection } = this.#parts;
-    const { item, result } = this.#plain;
+    const { fields, reader, out, connection } = this.#deps;
+    const { item, result } = this.#fastPath;
     const route = this.#routeOf(namespace);
-    item.point(reader.view, fields.keyAt, fields.keyEnd);
+    item.setKeyRange(reader.view, fields.keyAt, fields.keyEnd);
     // The primary's response satisfies every read mode.
-    const shard = route && this.#plain.read(route, fields.epoch, mayLoad);
+    const shard = route && this.#fastPath.read(route, fields.epoch, mayLoad);
     if (shard === undefined) return false;
     this.#tags[this.#served++] = tag;
     if (!result.isHit) {
-      writeMiss(out.results, tag, shard.loadStamp(this.#plain.now));
+      writeMiss(out.results, tag, shard.loadStamp(this.#fastPath.now));
       return true;
     }
     const { expiresAt } = result;
@@ -73,7 +73,7 @@ export class SessionFastPath {
    * @param mayWait whether the stream is below its limit of pending operations
    */
   set(tag: number, namespace: string, mayWait: boolean): boolean {
-    const { fields, reader, out } = this.#parts;
+    const { fields, reader, out } = this.#deps;
     const { ttlMs, requestSeq, ackedUpTo, writeConcern, clientIdAt, clientIdEnd } = fields;
     const idBytes = clientIdEnd - clientIdAt;
     // Without an identity, a set whose outcome is in doubt could not be repeated.
@@ -83,8 +83,8 @@ export class SessionFastPath {
     const client = this.#clientIds.read(reader, clientIdAt, clientIdEnd);
     const route = this.#routeOf(namespace);
     if (route === undefined) return false;
-    const { item } = this.#plain;
-    item.point(reader.view, fields.keyAt, fields.keyEnd);
+    const { item } = this.#fastPath;
+    item.setKeyRange(reader.view, fields.keyAt, fields.keyEnd);
     item.valueAt = fields.valueAt;
     item.valueEnd = fields.valueEnd;
     item.ttl = ttlMs > 0 ? ttlMs : ttlMs < 0 ? "none" : "default";
@@ -95,9 +95,9 @@ export class SessionFastPath {
     item.clientEnd = clientIdEnd;
     item.requestSeq = requestSeq;
     item.ackedUpTo = ackedUpTo;
-    const shard = this.#plain.write(route, fields.epoch, mayWait);
+    const shard = this.#fastPath.write(route, fields.epoch, mayWait);
     if (shard === undefined) return false;
-    if (item.insync) this.#parts.awaitReplicas(tag, shard, route);
+    if (item.insync) this.#deps.awaitReplicas(tag, shard, route);
     else {
       this.#tags[this.#served++] = -1 - tag;
       writeStored(out.results, tag, resultStatus.stored, item.sequence, 1);
@@ -107,25 +107,25 @@ export class SessionFastPath {
 
   /** Ends the batch. Call this before writing any other response or sending the frame. */
   end(): void {
-    const from = this.#from;
+    const from = this.#batchStart;
     if (from < 0) return;
     const served = this.#served;
-    this.#from = -1;
+    this.#batchStart = -1;
     this.#served = 0;
-    if (this.#plain.end()) return;
-    this.#parts.out.results.cut(from);
+    if (this.#fastPath.end()) return;
+    this.#deps.out.results.truncate(from);
     for (const tag of this.#tags.slice(0, served)) {
-      if (tag >= 0) this.#parts.refuse(tag, readLeaseExpired());
-      else this.#parts.refuse(-1 - tag, leaseExpired());
+      if (tag >= 0) this.#deps.refuse(tag, readLeaseExpired());
+      else this.#deps.refuse(-1 - tag, leaseExpired());
     }
   }
 
   /** Starts a batch if needed. Returns undefined if it cannot, or if the namespace is unknown. */
   #routeOf(namespace: string): FastPathRoute | undefined {
-    if (this.#from < 0) {
-      if (!this.#plain.begin()) return undefined;
-      this.#from = this.#parts.out.results.length;
+    if (this.#batchStart < 0) {
+      if (!this.#fastPath.begin()) return undefined;
+      this.#batchStart = this.#deps.out.results.length;
     }
-    return this.#plain.routeOf(namespace);
+    return this.#fastPath.routeOf(namespace);
   }
 }

@@ -8,16 +8,16 @@ import {
   type DeleteRequest,
   type FillRequest,
   type LoadRequest,
-  noItemNumbers,
+  noNumericOptions,
 } from "../../../model/data-request.js";
 import { limits } from "../../../model/limits.js";
 import type { FrameReader } from "../../../wire/frame-reader.js";
 import type { ItemFrame } from "../../../wire/request-frames.js";
-import { loadRequest, stampOf } from "../load-translation.js";
+import { loadRequest, parseLeaseToken } from "../load-translation.js";
 import {
   identityOf,
   keyField,
-  refusal,
+  requestError,
   tagsField,
   ttlChoice,
   valueField,
@@ -25,7 +25,7 @@ import {
 } from "../request-fields.js";
 
 /** Decodes a string that usually repeats, reusing the previous result when it does. */
-export class RepeatedText {
+export class CachedString {
   readonly #check: (text: string) => string;
   #bytes: DataView = emptyView;
   #length = -1;
@@ -43,27 +43,27 @@ export class RepeatedText {
       return this.#text;
     }
     const bytes = frame.copy(at, end);
-    this.#text = this.#check(textIn(bytes));
+    this.#text = this.#check(decodeUtf8(bytes));
     this.#bytes = viewOf(bytes);
     this.#length = length;
     return this.#text;
   }
 }
 
-const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
  * @throws {CacheError} INVALID_ARGUMENT, since lenient decoding would make different bytes equal
  */
-function textIn(bytes: Uint8Array): string {
+function decodeUtf8(bytes: Uint8Array): string {
   try {
-    return strict.decode(bytes);
+    return strictDecoder.decode(bytes);
   } catch {
-    throw refusal("a string field of the request is not valid UTF-8");
+    throw requestError("a string field of the request is not valid UTF-8");
   }
 }
 
-/** Whether {@link plainLoad} accepts the read's lease options. */
+/** Whether {@link decodeLoad} accepts the read's lease options. */
 export function isLoadInRange({ lease, leaseMs, waitMs }: ItemFrame): boolean {
   const isKnown = lease <= cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
   return isKnown && leaseMs <= limits.loadLeaseMsMax && waitMs <= limits.loadWaitMsMax;
@@ -73,7 +73,7 @@ export function isLoadInRange({ lease, leaseMs, waitMs }: ItemFrame): boolean {
  * A read that may get a load lease. The key is copied, since the caller may have to wait.
  * @throws {CacheError} when a field is out of range
  */
-export function plainLoad(frame: FrameReader, item: ItemFrame, namespace: string): LoadRequest {
+export function decodeLoad(frame: FrameReader, item: ItemFrame, namespace: string): LoadRequest {
   const { readMode, lease, leaseMs, waitMs } = item;
   const key = frame.copy(item.keyAt, item.keyEnd);
   const acceptStale = item.acceptStale !== 0;
@@ -82,7 +82,11 @@ export function plainLoad(frame: FrameReader, item: ItemFrame, namespace: string
 }
 
 /** @throws {CacheError} when the key is invalid */
-export function plainDelete(frame: FrameReader, item: ItemFrame, namespace: string): DeleteRequest {
+export function decodeDelete(
+  frame: FrameReader,
+  item: ItemFrame,
+  namespace: string,
+): DeleteRequest {
   return {
     kind: "delete",
     namespace,
@@ -91,7 +95,7 @@ export function plainDelete(frame: FrameReader, item: ItemFrame, namespace: stri
 }
 
 /** @throws {CacheError} when a field is out of range */
-export function plainFill(
+export function decodeFill(
   frame: FrameReader,
   item: ItemFrame,
   namespace: string,
@@ -103,12 +107,12 @@ export function plainFill(
     kind: "fill",
     namespace,
     key: keyField(pooledCopy(frame.buffer, item.keyAt, item.keyEnd)),
-    lease: stampOf(bytesIn(frame.view, item.tokenAt, item.tokenEnd)),
+    lease: parseLeaseToken(bytesIn(frame.view, item.tokenAt, item.tokenEnd)),
     loaded: { kind: "value", value: valueField(value) },
     ttl: ttlChoice({ ttlMs: ttlMs > 0 ? ttlMs : undefined, noTtl: ttlMs < 0 }),
     tags: tagsField(item.tags),
     writeConcern: writeConcernOf(item.writeConcern),
     identity: identityOf({ clientId, requestSeq, ackedUpTo }),
-    ...noItemNumbers,
+    ...noNumericOptions,
   };
 }

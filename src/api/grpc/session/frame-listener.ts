@@ -3,7 +3,7 @@
 
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
-import { writeAllAtOnce } from "../../../stream/descriptor.js";
+import { tryWritev } from "../../../stream/descriptor.js";
 import type { FrameStream } from "../../../stream/frame-stream.js";
 import { decodeOpening, encodeAcceptance } from "../../../stream/packets.js";
 import { takeOver } from "../../../stream/read-buffer.js";
@@ -11,7 +11,7 @@ import { SocketStream, type Timeouts } from "../../../stream/socket-stream.js";
 import type { AccessGuard, Caller } from "../../admission/guard.js";
 import { certificateOf, credentialsFrom } from "../../admission/presented-credentials.js";
 import { asCacheError, errorCloseStatus } from "../error-status.js";
-import { admit } from "../guarded.js";
+import { authorizeStream } from "../guarded.js";
 
 /** Serves a stream whose caller has been authorized. */
 export type StreamHandler = (stream: FrameStream, caller: Caller) => void;
@@ -30,8 +30,8 @@ export type FrameListenerOptions = {
 };
 
 /** Memory and time limits for a caller that is not yet authenticated. */
-const openingBytesMax = 8 * 1024;
-const openingMsMax = 10_000;
+const handshakeBytesMax = 8 * 1024;
+const handshakeMsMax = 10_000;
 
 /** An application may block its event loop for seconds, and pings first when it is idle. */
 const timeouts: Timeouts = { pingTicks: 5, silentTicksMax: 8 };
@@ -52,8 +52,8 @@ export class FrameListener {
   }
 
   #serve(socket: Socket): void {
-    const stream = new SocketStream(socket, timeouts, openingBytesMax, writeAllAtOnce);
-    const handshakeTimer = setTimeout(() => stream.destroy(), openingMsMax);
+    const stream = new SocketStream(socket, timeouts, handshakeBytesMax, tryWritev);
+    const handshakeTimer = setTimeout(() => stream.destroy(), handshakeMsMax);
     this.#streams.set(stream, false);
     socket.once("close", () => {
       clearTimeout(handshakeTimer);
@@ -85,12 +85,12 @@ export class FrameListener {
 
   #open(stream: SocketStream, socket: Socket, bytes: Buffer): void {
     const { guard, clusterId, handlers, frameBytesMax } = this.#options;
-    const opening = decodeOpening(bytes);
-    if (opening === undefined) {
+    const handshake = decodeOpening(bytes);
+    if (handshake === undefined) {
       stream.end({ code: status.INVALID_ARGUMENT, details: "malformed stream handshake" });
       return;
     }
-    const handle = handlers.get(opening.path);
+    const handle = handlers.get(handshake.path);
     if (handle === undefined) {
       stream.end({
         code: status.UNIMPLEMENTED,
@@ -100,9 +100,9 @@ export class FrameListener {
     }
     let caller: Caller;
     try {
-      caller = admit(guard, opening.path, () => {
+      caller = authorizeStream(guard, handshake.path, () => {
         const address = socket.remoteAddress ?? "";
-        return credentialsFrom(address, opening.authorization, () => certificateOf(socket));
+        return credentialsFrom(address, handshake.authorization, () => certificateOf(socket));
       });
     } catch (error) {
       stream.end(errorCloseStatus(asCacheError(error)));

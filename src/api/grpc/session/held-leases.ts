@@ -2,30 +2,30 @@
 // releases them when it disconnects so that a waiting caller can take over the load.
 
 import { byteText } from "../../../base/bytes.js";
-import type { Executed } from "../../../driver/shard/shard-call.js";
+import type { ShardResult } from "../../../driver/shard/shard-call.js";
 import type { DataRequest, LoadRequest } from "../../../model/data-request.js";
 import { limits } from "../../../model/limits.js";
 import { leaseOf } from "../../../service/cache-service.js";
 import type { ClientConnection } from "../../../service/client-connection.js";
 
-type Held = { readonly request: LoadRequest; readonly lease: number };
+type HeldLease = { readonly request: LoadRequest; readonly lease: number };
 
 export class HeldLeases {
   readonly #connection: Pick<ClientConnection, "releaseLease">;
   /** Keyed by stamp and key, since stamps are unique only within a shard. */
-  readonly #held = new Map<string, Held>();
+  readonly #held = new Map<string, HeldLease>();
 
   constructor(connection: Pick<ClientConnection, "releaseLease">) {
     this.#connection = connection;
   }
 
   /** Records a reply that the client has received. */
-  record(request: DataRequest, executed: Executed): void {
+  record(request: DataRequest, executed: ShardResult): void {
     const isFinal = executed.ok || !executed.error.retryable;
-    if (request.kind === "fill" && isFinal) this.#held.delete(nameOf(request, request.lease));
+    if (request.kind === "fill" && isFinal) this.#held.delete(leaseKey(request, request.lease));
     const lease = leaseOf(executed);
     if (request.kind !== "load" || lease === undefined) return;
-    this.#held.set(nameOf(request, lease), { request, lease });
+    this.#held.set(leaseKey(request, lease), { request, lease });
     if (this.#held.size <= limits.sessionOperationsMax) return;
     // The oldest was probably redeemed on another stream.
     for (const oldest of this.#held.keys()) {
@@ -35,13 +35,13 @@ export class HeldLeases {
   }
 
   /** Releases the lease of a reply that could not be delivered. */
-  onUndelivered(request: DataRequest, executed: Executed): void {
+  onUndelivered(request: DataRequest, executed: ShardResult): void {
     const lease = leaseOf(executed);
     if (request.kind === "load" && lease !== undefined) this.#releaseLease(request, lease);
   }
 
   /** Releases all leases. Call this when the client disconnects. */
-  giveBack(): void {
+  releaseAll(): void {
     const held = [...this.#held.values()];
     this.#held.clear();
     for (const { request, lease } of held) this.#releaseLease(request, lease);
@@ -52,6 +52,9 @@ export class HeldLeases {
   }
 }
 
-function nameOf({ namespace, key }: { namespace: string; key: Uint8Array }, lease: number): string {
+function leaseKey(
+  { namespace, key }: { namespace: string; key: Uint8Array },
+  lease: number,
+): string {
   return `${lease} ${namespace} ${byteText(key)}`;
 }

@@ -2,18 +2,18 @@
 // acknowledge them. They are rows of parallel arrays, to avoid allocation. Writes that one
 // acknowledgement completes get their responses in one frame. Hot path: bench:sdk.
 
-import { type Instant, longAgo } from "../../../base/time.js";
+import { distantPast, type Instant } from "../../../base/time.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import type { Waiter } from "../../../driver/shard/held-replies.js";
 import type { CacheError } from "../../../model/cache-error.js";
 import type { Sequence, ShardId } from "../../../model/ids.js";
 import type { MeteredRequests } from "../../../service/traffic/request-meter.js";
 
-export type HeldSetsParts = {
+export type HeldSetsDeps = {
   readonly now: () => Instant;
   /** @param achieved the number of replicas that have the write */
-  readonly stored: (tag: number, version: Sequence, achieved: number) => void;
-  readonly failed: (tag: number, error: CacheError, shard: ShardId) => void;
+  readonly onStored: (tag: number, version: Sequence, achieved: number) => void;
+  readonly onFailed: (tag: number, error: CacheError, shard: ShardId) => void;
 };
 
 /** The sentinel tag of a row that has no waiter. */
@@ -21,19 +21,19 @@ const noTag = -1;
 
 export class HeldSets implements Waiter {
   /** The number of sets that the client is still waiting for. */
-  open = 0;
-  readonly #parts: HeldSetsParts;
+  pendingCount = 0;
+  readonly #deps: HeldSetsDeps;
   /**
    * Parallel arrays, indexed by ticket. A row remains until its write completes, even if cancelled.
    */
   readonly #tags: number[] = [];
-  readonly #since: Instant[] = [];
+  readonly #startedAt: Instant[] = [];
   readonly #shards: (ShardFastPath | undefined)[] = [];
   readonly #meters: (MeteredRequests | undefined)[] = [];
   readonly #freeTickets: number[] = [];
 
-  constructor(parts: HeldSetsParts) {
-    this.#parts = parts;
+  constructor(deps: HeldSetsDeps) {
+    this.#deps = deps;
   }
 
   /** Returns the ticket to give to the shard. */
@@ -41,14 +41,14 @@ export class HeldSets implements Waiter {
     tag: number,
     shard: ShardFastPath,
     meter: MeteredRequests | undefined,
-    since: Instant,
+    startedAt: Instant,
   ): number {
     const ticket = this.#freeTickets.pop() ?? this.#tags.length;
     this.#tags[ticket] = tag;
-    this.#since[ticket] = since;
+    this.#startedAt[ticket] = startedAt;
     this.#shards[ticket] = shard;
     this.#meters[ticket] = meter;
-    this.open++;
+    this.pendingCount++;
     return ticket;
   }
 
@@ -56,13 +56,13 @@ export class HeldSets implements Waiter {
     const shard = this.#shards[ticket];
     const tag = this.#complete(ticket, undefined);
     if (tag === noTag || shard === undefined) return;
-    this.#parts.stored(tag, version, shard.replica.achieved(version));
+    this.#deps.onStored(tag, version, shard.replica.achieved(version));
   }
 
   fail(error: CacheError, ticket: number): void {
     const shard = this.#shards[ticket];
     const tag = this.#complete(ticket, error);
-    if (tag !== noTag && shard !== undefined) this.#parts.failed(tag, error, shard.shard);
+    if (tag !== noTag && shard !== undefined) this.#deps.onFailed(tag, error, shard.shard);
   }
 
   /** Cancels a held set, freeing its tag. Returns false if no set has this tag. */
@@ -70,25 +70,28 @@ export class HeldSets implements Waiter {
     const ticket = this.#tags.indexOf(tag);
     if (ticket < 0) return false;
     this.#tags[ticket] = noTag;
-    this.open--;
+    this.pendingCount--;
     return true;
   }
 
   /** Call this when all callers have disconnected. */
   abandon(): void {
     this.#tags.fill(noTag);
-    this.open = 0;
+    this.pendingCount = 0;
   }
 
   /** Records a set's metrics, removes it, and returns its tag. */
   #complete(ticket: number, error: CacheError | undefined): number {
-    this.#meters[ticket]?.add(this.#parts.now() - (this.#since[ticket] ?? longAgo), error?.code);
+    this.#meters[ticket]?.add(
+      this.#deps.now() - (this.#startedAt[ticket] ?? distantPast),
+      error?.code,
+    );
     const tag = this.#tags[ticket] ?? noTag;
     this.#tags[ticket] = noTag;
     // A stream may outlive the replica of a shard.
     this.#shards[ticket] = undefined;
     this.#freeTickets.push(ticket);
-    if (tag !== noTag) this.open--;
+    if (tag !== noTag) this.pendingCount--;
     return tag;
   }
 }

@@ -6,12 +6,12 @@ import type { FrameStream } from "../../../stream/frame-stream.js";
 import { FrameWriter } from "../../../wire/frame-writer.js";
 
 /** The fields of a frame besides its responses. */
-export type FrameParts = { readonly node: string; readonly mapVersion: () => number };
+export type FrameDeps = { readonly node: string; readonly mapVersion: () => number };
 
 export class OutgoingFrames {
   readonly #stream: FrameStream;
-  readonly #envelope: FrameParts;
-  readonly #soon: (work: () => void) => void;
+  readonly #envelope: FrameDeps;
+  readonly #defer: (work: () => void) => void;
   readonly #onSent: () => void;
   /** The frame that responses are written to. */
   results = new FrameWriter();
@@ -23,22 +23,22 @@ export class OutgoingFrames {
   /** @param onSent called after a frame was sent, when there is room again */
   constructor(
     stream: FrameStream,
-    envelope: FrameParts,
-    soon: (work: () => void) => void,
+    envelope: FrameDeps,
+    defer: (work: () => void) => void,
     onSent: () => void,
   ) {
-    this.#soon = soon;
+    this.#defer = defer;
     this.#stream = stream;
     this.#envelope = envelope;
     this.#onSent = onSent;
   }
 
   /** Whether the response queue is full, so that the stream should stop reading requests. */
-  get full(): boolean {
+  get isFull(): boolean {
     return this.results.length >= limits.sessionReplyBytesMax;
   }
 
-  get idle(): boolean {
+  get isIdle(): boolean {
     return !this.#busy && this.results.length === 0;
   }
 
@@ -55,20 +55,20 @@ export class OutgoingFrames {
     this.results = this.#sending;
     this.#sending = frame;
     this.#busy = true;
-    this.#stream.write(frame.written, this.#sent);
+    this.#stream.write(frame.written, this.#afterWrite);
   }
 
   /** Sends at the end of this turn, so that its responses share a frame. */
   sendSoon(): void {
     if (this.#busy || this.#scheduled) return;
     this.#scheduled = true;
-    this.#soon(() => {
+    this.#defer(() => {
       this.#scheduled = false;
       this.send();
     });
   }
 
-  readonly #sent = (): void => {
+  readonly #afterWrite = (): void => {
     this.#busy = false;
     this.#sending.reset();
     this.send();

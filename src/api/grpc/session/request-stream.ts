@@ -3,9 +3,9 @@
 // read; all others take the same path as unary calls. Hot path: bench:sdk.
 
 import { LoadShedder } from "../../../base/load-shedder.js";
-import { type Instant, longAgo } from "../../../base/time.js";
+import { distantPast, type Instant } from "../../../base/time.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
-import type { Executed } from "../../../driver/shard/shard-call.js";
+import type { ShardResult } from "../../../driver/shard/shard-call.js";
 import { cache } from "../../../gen/messages.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { DataReply, DataRequest, GetReply } from "../../../model/data-request.js";
@@ -29,25 +29,31 @@ import {
   writeStored,
 } from "../../../wire/reply-frames.js";
 import { ItemFrame, OperationFrame, operationField } from "../../../wire/request-frames.js";
-import { dataRefusal, lateRefusal } from "../../admission/data-access.js";
+import { checkDataAccess, recheckDataAccess } from "../../admission/data-access.js";
 import type { Caller } from "../../admission/guard.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";
-import type { TurnShare } from "../../admission/turn-share.js";
+import type { TurnBudget } from "../../admission/turn-budget.js";
 import { errorCloseStatus, errorMessage } from "../error-status.js";
 import { type Invalidations, runInvalidation, writeReceipt } from "../invalidate-call.js";
 import { batchResult } from "../reply-translation.js";
 import { keyField, namespaceName } from "../request-fields.js";
 import { batchItem } from "../request-translation.js";
-import { type CallContext, reported, respondBy } from "../unary.js";
+import { type CallContext, reportError, responseDeadline } from "../unary.js";
 import { SessionFastPath } from "./fast-path.js";
-import { isLoadInRange, plainDelete, plainFill, plainLoad, RepeatedText } from "./frame-fields.js";
+import {
+  CachedString,
+  decodeDelete,
+  decodeFill,
+  decodeLoad,
+  isLoadInRange,
+} from "./frame-fields.js";
 import { HeldLeases } from "./held-leases.js";
 import { HeldSets } from "./held-sets.js";
 import { OutgoingFrames } from "./outgoing-frames.js";
 
 export type RequestStreamBackend = {
   readonly cache: ClientCache;
-  readonly plain: FastPath;
+  readonly fastPath: FastPath;
   readonly invalidations: Invalidations;
   /** Called once for each stream. */
   readonly connect: () => ClientConnection;
@@ -56,12 +62,12 @@ export type RequestStreamBackend = {
   readonly map: () => ShardMap;
 };
 
-type RequestStreamParts = {
+type RequestStreamDeps = {
   readonly context: CallContext;
   readonly backend: RequestStreamBackend;
-  readonly share: Pick<TurnShare, "isSpent" | "await">;
+  readonly share: Pick<TurnBudget, "isSpent" | "enqueue">;
   /** Runs work once the current callback has ended. */
-  readonly soon: (work: () => void) => void;
+  readonly defer: (work: () => void) => void;
   readonly onClosed: () => void;
 };
 
@@ -99,33 +105,33 @@ export class RequestStream {
   readonly #caller: Caller;
   readonly #backend: RequestStreamBackend;
   readonly #connection: ClientConnection;
-  readonly #share: RequestStreamParts["share"];
+  readonly #share: RequestStreamDeps["share"];
   readonly #out: OutgoingFrames;
   readonly #reader = new FrameReader();
   readonly #operation = new OperationFrame();
   readonly #item = new ItemFrame();
   readonly #fastPath: SessionFastPath;
-  readonly #namespaces = new RepeatedText(namespaceName);
-  readonly #clientIds = new RepeatedText();
+  readonly #namespaces = new CachedString(namespaceName);
+  readonly #clientIds = new CachedString();
   /** Unordered. A Map would create much garbage as operations are added and removed. */
-  readonly #open: Pending[] = [];
-  readonly #held: HeldSets;
+  readonly #pending: Pending[] = [];
+  readonly #heldSets: HeldSets;
   /** The bytes of pending large writes, by tag. */
-  readonly #large = new Map<number, number>();
+  readonly #largeWrites = new Map<number, number>();
   readonly #leases: HeldLeases;
   readonly #rateLimiter: RateLimiter | undefined;
   /** Whether a frame is being read. Its responses are sent together at its end. */
   #reading = false;
   readonly #shedder = new LoadShedder();
   /** When the current frame first had to wait, and how long ago that was when reading resumed. */
-  #queuedAt: Instant = longAgo;
+  #queuedAt: Instant = distantPast;
   #queuedMs = 0;
   #yielding = false;
   #ending = false;
   #ended = false;
 
-  constructor(stream: FrameStream, caller: Caller, parts: RequestStreamParts) {
-    const { context, backend, share, soon, onClosed } = parts;
+  constructor(stream: FrameStream, caller: Caller, deps: RequestStreamDeps) {
+    const { context, backend, share, defer, onClosed } = deps;
     this.#share = share;
     this.#stream = stream;
     this.#context = context;
@@ -135,17 +141,17 @@ export class RequestStream {
     this.#connection = backend.connect();
     this.#leases = new HeldLeases(this.#connection);
     const envelope = { node: backend.self, mapVersion: () => backend.map().mapVersion };
-    this.#out = new OutgoingFrames(stream, envelope, soon, () => this.#resume());
-    this.#held = new HeldSets({
+    this.#out = new OutgoingFrames(stream, envelope, defer, () => this.#resume());
+    this.#heldSets = new HeldSets({
       now: () => context.clock.now(),
-      stored: (tag, version, achieved) => {
+      onStored: (tag, version, achieved) => {
         writeStored(this.#out.results, tag, resultStatus.stored, version, achieved);
         this.#flushResponse(tag);
       },
-      failed: (tag, error, shard) => this.#refuse(tag, withShard(error, backend.map(), shard)),
+      onFailed: (tag, error, shard) => this.#refuse(tag, withShard(error, backend.map(), shard)),
     });
     this.#fastPath = new SessionFastPath({
-      plain: backend.plain,
+      fastPath: backend.fastPath,
       reader: this.#reader,
       fields: this.#item,
       out: this.#out,
@@ -179,7 +185,7 @@ export class RequestStream {
       this.#yield();
     } else this.#read();
     if (this.#reader.at < frame.length) this.#queuedAt = this.#context.clock.now();
-    this.#reader.keepRest();
+    this.#reader.copyRemaining();
   }
 
   /**
@@ -192,7 +198,7 @@ export class RequestStream {
     let isSpent = false;
     this.#reading = true;
     try {
-      for (let taken = 1; reader.at < limit && !this.#out.full; taken++) {
+      for (let taken = 1; reader.at < limit && !this.#out.isFull; taken++) {
         const key = reader.varint();
         if (key === 0x0a) {
           const end = reader.end(limit);
@@ -203,7 +209,7 @@ export class RequestStream {
           const end = reader.end(limit);
           this.#receiveNearReads(reader.copy(reader.at, end));
           reader.at = end;
-        } else if (key === 0x20) this.#connection.delays.queued(reader.varint());
+        } else if (key === 0x20) this.#connection.delays.recordQueueTime(reader.varint());
         else if (key === 0x28) {
           if (reader.varint() !== 0) this.#connection.delays.shed();
         } else reader.skip(key, limit);
@@ -226,21 +232,21 @@ export class RequestStream {
    * queue and the backup's buffers.
    */
   #isCongested(): boolean {
-    if (this.#large.size === 0) return false;
+    if (this.#largeWrites.size === 0) return false;
     let bytes = 0;
-    for (const one of this.#large.values()) bytes += one;
+    for (const one of this.#largeWrites.values()) bytes += one;
     return bytes > limits.sessionLargeBytesMax;
   }
 
   #trackLargeWrite(tag: number): void {
     const { at, end } = this.#operation;
-    if (end - at > largeWriteBytes) this.#large.set(tag, end - at);
+    if (end - at > largeWriteBytes) this.#largeWrites.set(tag, end - at);
   }
 
   /** Yields to timers and other streams. */
   #yield(): void {
     this.#yielding = true;
-    this.#share.await(() => {
+    this.#share.enqueue(() => {
       this.#yielding = false;
       this.#resume();
     });
@@ -251,11 +257,12 @@ export class RequestStream {
     if (this.#ended || this.#yielding) return;
     if (this.#reader.at < this.#reader.buffer.length) {
       this.#queuedMs = this.#context.clock.now() - this.#queuedAt;
-      this.#connection.delays.queued(this.#queuedMs);
+      this.#connection.delays.recordQueueTime(this.#queuedMs);
       this.#read();
     }
-    const isRead = this.#reader.at >= this.#reader.buffer.length;
-    if (isRead && !this.#yielding && !this.#ending && !this.#isCongested()) this.#stream.resume();
+    const isConsumed = this.#reader.at >= this.#reader.buffer.length;
+    if (isConsumed && !this.#yielding && !this.#ending && !this.#isCongested())
+      this.#stream.resume();
     this.#endIfDone();
   }
 
@@ -263,7 +270,7 @@ export class RequestStream {
   #receiveNearReads(bytes: Uint8Array): void {
     try {
       const { namespace, key, reads } = cache.v1.NearReads.decode(bytes);
-      const refusal = this.#context.guard.mayDo(this.#caller, "read", namespace);
+      const refusal = this.#context.guard.checkAccess(this.#caller, "read", namespace);
       if (refusal !== undefined) return;
       this.#connection.recordNearReads(namespaceName(namespace), keyField(key), reads);
     } catch (error) {
@@ -289,7 +296,7 @@ export class RequestStream {
       else this.#executeGeneric(tag, start, end);
     } catch (error) {
       this.#fastPath.end();
-      const refusal = reported(this.#context, path, error);
+      const refusal = reportError(this.#context, path, error);
       this.#refuse(tag, refusal);
       // The client reconnects with its current credentials.
       if (refusal.code === "UNAUTHENTICATED") this.finish();
@@ -302,7 +309,7 @@ export class RequestStream {
     if (deadlineMs === 0 || !sheddable.has(field)) return false;
     const waitedMs = this.#queuedMs;
     const now = this.#queuedAt + waitedMs;
-    if (waitedMs >= deadlineMs) this.#shedder.missed(deadlineMs, now);
+    if (waitedMs >= deadlineMs) this.#shedder.recordMiss(deadlineMs, now);
     else if (!this.#shedder.sheds(waitedMs, deadlineMs, now)) return false;
     this.#fastPath.end();
     this.#connection.delays.shed();
@@ -343,14 +350,18 @@ export class RequestStream {
     const isLoad = item.lease !== 0;
     if (isLoad && item.readMode > readModes.linearizable) return false;
     if (!isLoad || isLoadInRange(item)) {
-      const refusal = this.#context.guard.mayDo(this.#caller, isLoad ? "write" : "read", namespace);
+      const refusal = this.#context.guard.checkAccess(
+        this.#caller,
+        isLoad ? "write" : "read",
+        namespace,
+      );
       if (refusal !== undefined) throw refusal;
       // A traced read is logged, so it takes the general path.
       const isPlain = this.#operation.traceEnd === 0 && !(isLoad && this.#isRateDue(namespace));
       if (isPlain && this.#fastPath.get(tag, namespace, isLoad)) return true;
     }
     if (!isLoad) return false;
-    this.#execute(tag, plainLoad(reader, item, namespace), item.epoch);
+    this.#execute(tag, decodeLoad(reader, item, namespace), item.epoch);
     return true;
   }
 
@@ -364,32 +375,33 @@ export class RequestStream {
     const item = this.#item;
     if (this.#operation.traceEnd !== 0 || !this.#fitsFastPath()) return false;
     const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
-    if (this.#context.guard.mayDo(this.#caller, "write", namespace) !== undefined) return false;
+    if (this.#context.guard.checkAccess(this.#caller, "write", namespace) !== undefined)
+      return false;
     return this.#fastPath.set(tag, namespace, this.#pendingCount() < limits.sessionOperationsMax);
   }
 
   #awaitReplicas(tag: number, shard: ShardFastPath, route: FastPathRoute): void {
-    const sets = this.#backend.plain.meterOf(route, "set");
-    const { item, now } = this.#backend.plain;
-    const deadline = respondBy(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
+    const sets = this.#backend.fastPath.meterOf(route, "set");
+    const { item, now } = this.#backend.fastPath;
+    const deadline = responseDeadline(this.#operation.deadlineMs || limits.defaultDeadlineMs, now);
     this.#trackLargeWrite(tag);
-    shard.awaitReplicas(item, deadline, this.#held, this.#held.add(tag, shard, sets, now));
+    shard.awaitReplicas(item, deadline, this.#heldSets, this.#heldSets.add(tag, shard, sets, now));
   }
 
   /** The number of operations that await a response. */
   #pendingCount(): number {
-    return this.#open.length + this.#held.open;
+    return this.#pending.length + this.#heldSets.pendingCount;
   }
 
   /** Executes an operation outside the batch. @throws {CacheError} when it is refused */
   #executeGeneric(tag: number, start: number, end: number): void {
-    const direct = this.#deleteOrFill();
+    const direct = this.#decodeDeleteOrFill();
     if (direct !== undefined) {
       this.#execute(tag, direct, this.#item.epoch);
       return;
     }
     const bytes = Buffer.from(this.#reader.buffer.subarray(start, end));
-    const operation = decoded(bytes);
+    const operation = decodeOperation(bytes);
     if (operation.invalidate) this.#invalidate(tag, operation.invalidate);
     else {
       const { request, epoch } = batchItem(operation);
@@ -400,19 +412,19 @@ export class RequestStream {
   #invalidate(tag: number, request: cache.v1.InvalidateRequest): void {
     const { invalidations, map } = this.#backend;
     const namespace = namespaceName(request.namespace);
-    const refusal = this.#context.guard.mayDo(this.#caller, "write", namespace);
+    const refusal = this.#context.guard.checkAccess(this.#caller, "write", namespace);
     if (refusal !== undefined) throw refusal;
     const options = { deadline: this.#admit(), trace: this.#traceOf(this.#operation) };
-    const open: Pending = { tag, isDone: false, at: -1 };
+    const pending: Pending = { tag, isDone: false, at: -1 };
     runInvalidation(invalidations, request, options, (result) => {
-      if (open.isDone) return;
-      this.#close(open);
+      if (pending.isDone) return;
+      this.#removePending(pending);
       if (result instanceof CacheError) return this.#refuse(tag, result);
       writeReceipt(this.#out.results, tag, result, map().mapVersion);
       this.#flushResponse(tag);
     });
-    if (open.isDone) return;
-    open.at = this.#open.push(open) - 1;
+    if (pending.isDone) return;
+    pending.at = this.#pending.push(pending) - 1;
   }
 
   /** The deadline of the current operation. @throws {CacheError} when too many are pending */
@@ -424,39 +436,39 @@ export class RequestStream {
       throw new CacheError("OVERLOADED", text);
     }
     const { deadlineMs } = this.#operation;
-    return respondBy(deadlineMs || limits.defaultDeadlineMs, this.#context.clock.now());
+    return responseDeadline(deadlineMs || limits.defaultDeadlineMs, this.#context.clock.now());
   }
 
   /** Returns undefined if the operation needs the generated code. */
-  #deleteOrFill(): DataRequest | undefined {
+  #decodeDeleteOrFill(): DataRequest | undefined {
     const { field } = this.#operation;
     if (field !== operationField.delete && field !== operationField.fill) return undefined;
     if (!this.#fitsFastPath()) return undefined;
     const reader = this.#reader;
     const item = this.#item;
     const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
-    if (field === operationField.delete) return plainDelete(reader, item, namespace);
+    if (field === operationField.delete) return decodeDelete(reader, item, namespace);
     const clientId = this.#clientIds.read(reader, item.clientIdAt, item.clientIdEnd);
-    return plainFill(reader, item, namespace, clientId);
+    return decodeFill(reader, item, namespace, clientId);
   }
 
   /** @throws {CacheError} when permission is denied or too many requests are pending */
   #execute(tag: number, request: DataRequest, epoch: number): void {
     this.#fastPath.end();
-    const refusal = dataRefusal(this.#context.guard, this.#caller, request);
+    const refusal = checkDataAccess(this.#context.guard, this.#caller, request);
     if (refusal !== undefined) throw refusal;
     const trace = this.#traceOf(this.#operation);
     const deadline = this.#admit();
-    const open: Pending = { tag, isDone: false, at: -1 };
-    const isWanted = () => !open.isDone;
-    const options = { deadline, mayForward: true, epoch, isWanted, trace };
+    const pending: Pending = { tag, isDone: false, at: -1 };
+    const isAwaited = () => !pending.isDone;
+    const options = { deadline, mayForward: true, epoch, isAwaited, trace };
     this.#backend.cache.execute(request, options, (executed) => {
-      if (open.isDone) {
+      if (pending.isDone) {
         this.#leases.onUndelivered(request, executed);
         return;
       }
-      this.#close(open);
-      const revoked = lateRefusal(this.#context.guard, this.#caller, request);
+      this.#removePending(pending);
+      const revoked = recheckDataAccess(this.#context.guard, this.#caller, request);
       if (revoked !== undefined) {
         this.#leases.onUndelivered(request, executed);
         this.#respond(tag, { ok: false, error: revoked }, epoch, undefined);
@@ -467,8 +479,8 @@ export class RequestStream {
         request.kind === "load" || (request.kind === "get" && request.loader !== undefined);
       this.#respond(tag, executed, epoch, mayLoad ? request.namespace : undefined);
     });
-    if (open.isDone) return;
-    open.at = this.#open.push(open) - 1;
+    if (pending.isDone) return;
+    pending.at = this.#pending.push(pending) - 1;
     // A step may block until a later request of this stream wakes it.
     if (request.kind !== "step") this.#trackLargeWrite(tag);
   }
@@ -480,26 +492,26 @@ export class RequestStream {
   }
 
   /** Removes a pending operation by moving the last one into its place. */
-  #close(open: Pending): void {
-    open.isDone = true;
-    if (open.at < 0) return;
-    const last = this.#open.pop();
-    if (last === undefined || last === open) return;
-    last.at = open.at;
-    this.#open[open.at] = last;
+  #removePending(pending: Pending): void {
+    pending.isDone = true;
+    if (pending.at < 0) return;
+    const last = this.#pending.pop();
+    if (last === undefined || last === pending) return;
+    last.at = pending.at;
+    this.#pending[pending.at] = last;
   }
 
-  /** @param loads the namespace from whose origin the caller may load */
-  #respond(tag: number, executed: Executed, epoch: number, loads?: string): void {
+  /** @param loadNamespace the namespace from whose origin the caller may load */
+  #respond(tag: number, executed: ShardResult, epoch: number, loadNamespace?: string): void {
     if (this.#ended) return;
     if (!executed.ok) {
       this.#refuse(tag, executed.error);
       return;
     }
     const { reply } = executed;
-    if (reply.fence.epoch !== epoch || !this.#writeShort(tag, reply, loads)) {
+    if (reply.fence.epoch !== epoch || !this.#writeShort(tag, reply, loadNamespace)) {
       const result = batchResult(reply, this.#backend.region, this.#fastPath.acceptsHints);
-      if (result.get) result.get.loadRate = this.#loadRate(loads) ?? 0;
+      if (result.get) result.get.loadRate = this.#loadRate(loadNamespace) ?? 0;
       this.#out.results.bytes(0x0a, cache.v1.SessionResult.encode({ tag, ...result }).finish());
     }
     this.#flushResponse(tag);
@@ -509,7 +521,7 @@ export class RequestStream {
    * Writes a common result at the epoch of its request. Returns false if it needs the generated
    * code.
    */
-  #writeShort(tag: number, reply: DataReply, loads: string | undefined): boolean {
+  #writeShort(tag: number, reply: DataReply, loadNamespace: string | undefined): boolean {
     const { results } = this.#out;
     if (reply.kind === "set") {
       const { status, version, achieved } = reply;
@@ -517,20 +529,21 @@ export class RequestStream {
       writeStored(results, tag, number, version, achieved);
     } else if (reply.kind === "delete") writeDeleted(results, tag, reply);
     else if (reply.kind === "fill" && reply.status === "STORED") writeFilled(results, tag, reply);
-    else return reply.kind === "get" && this.#writeShortRead(tag, reply, loads);
+    else return reply.kind === "get" && this.#writeShortRead(tag, reply, loadNamespace);
     return true;
   }
 
-  #writeShortRead(tag: number, reply: GetReply, loads: string | undefined): boolean {
+  #writeShortRead(tag: number, reply: GetReply, loadNamespace: string | undefined): boolean {
     const { status, servedBy, lease } = reply;
     if (servedBy.node !== this.#backend.self || servedBy.role !== "primary") return false;
     const hot = this.#fastPath.acceptsHints ? reply.hot : undefined;
     if (lease !== undefined) {
-      if (status !== "MISS" || hot !== undefined || this.#loadRate(loads)) return false;
+      if (status !== "MISS" || hot !== undefined || this.#loadRate(loadNamespace)) return false;
       writeLeased(this.#out.results, tag, lease, reply.fence);
       return true;
     }
-    if (status !== "HIT" || (loads !== undefined && this.#isRateDue(loads))) return false;
+    if (status !== "HIT" || (loadNamespace !== undefined && this.#isRateDue(loadNamespace)))
+      return false;
     const { value: bytes, version, ttlMs = -1, ageMs, near } = reply;
     const hit = { bytes, start: 0, length: bytes.length, version };
     writeHit(this.#out.results, tag, hit, ttlMs, ageMs, near, hot);
@@ -551,22 +564,22 @@ export class RequestStream {
 
   /** Sends an encoded response with the frame being read, or at the end of the turn. */
   #flushResponse(tag: number): void {
-    if (this.#large.size > 0) this.#large.delete(tag);
+    if (this.#largeWrites.size > 0) this.#largeWrites.delete(tag);
     if (!this.#reading) this.#out.sendSoon();
   }
 
   /** Cancels an operation. Its tag is freed even if the operation is still running. */
   #cancel(tag: number): void {
-    const open = this.#open.find((one) => one.tag === tag);
-    if (open !== undefined) this.#close(open);
-    else if (!this.#held.cancel(tag)) return;
+    const pending = this.#pending.find((one) => one.tag === tag);
+    if (pending !== undefined) this.#removePending(pending);
+    else if (!this.#heldSets.cancel(tag)) return;
     this.#refuse(tag, new CacheError("INDETERMINATE", "cancelled by the caller"));
   }
 
   #endIfDone(): void {
-    const isRead = this.#reader.at >= this.#reader.buffer.length;
-    if (!this.#ending || this.#ended || !isRead) return;
-    if (this.#pendingCount() > 0 || !this.#out.idle) return;
+    const isConsumed = this.#reader.at >= this.#reader.buffer.length;
+    if (!this.#ending || this.#ended || !isConsumed) return;
+    if (this.#pendingCount() > 0 || !this.#out.isIdle) return;
     this.#ended = true;
     this.#stream.end();
   }
@@ -576,7 +589,7 @@ export class RequestStream {
     const failure =
       error instanceof FrameError
         ? new CacheError("INVALID_ARGUMENT", `malformed request: ${error.message}`)
-        : reported(this.#context, path, error);
+        : reportError(this.#context, path, error);
     this.#abandon();
     this.#stream.end(errorCloseStatus(failure));
   }
@@ -584,10 +597,10 @@ export class RequestStream {
   #abandon(): void {
     this.#ended = true;
     this.#reader.at = this.#reader.buffer.length;
-    for (const open of this.#open) open.isDone = true;
-    this.#open.length = 0;
-    this.#held.abandon();
-    this.#leases.giveBack();
+    for (const pending of this.#pending) pending.isDone = true;
+    this.#pending.length = 0;
+    this.#heldSets.abandon();
+    this.#leases.releaseAll();
     this.#connection.close();
   }
 }
@@ -604,7 +617,7 @@ function withShard(error: CacheError, map: ShardMap, id: ShardId): CacheError {
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the bytes are not an operation */
-function decoded(bytes: Buffer): cache.v1.SessionOperation {
+function decodeOperation(bytes: Buffer): cache.v1.SessionOperation {
   try {
     return cache.v1.SessionOperation.decode(bytes);
   } catch (error) {

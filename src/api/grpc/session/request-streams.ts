@@ -3,7 +3,7 @@
 
 import type { FrameStream } from "../../../stream/frame-stream.js";
 import type { Caller } from "../../admission/guard.js";
-import { TurnShare } from "../../admission/turn-share.js";
+import { TurnBudget } from "../../admission/turn-budget.js";
 import type { CallContext } from "../unary.js";
 import { RequestStream, type RequestStreamBackend } from "./request-stream.js";
 
@@ -11,7 +11,7 @@ export class RequestStreams {
   readonly #context: CallContext;
   readonly #backend: RequestStreamBackend;
   readonly #streams = new Set<RequestStream>();
-  readonly #share = new TurnShare();
+  readonly #share = new TurnBudget();
 
   constructor(context: CallContext, backend: RequestStreamBackend) {
     this.#context = context;
@@ -22,7 +22,7 @@ export class RequestStreams {
     const requests: RequestStream = new RequestStream(stream, caller, {
       context: this.#context,
       backend: this.#backend,
-      soon: (work) => process.nextTick(work),
+      defer: (work) => process.nextTick(work),
       share: this.#share,
       onClosed: () => this.#streams.delete(requests),
     });

@@ -23,7 +23,7 @@ import { runBatchedScript } from "./batched-script.js";
 import { Operation } from "./operation.js";
 
 /** The elements that consecutive operations may process, and how often a peer's frame may. */
-const slice = 1024;
+const sliceElements = 1024;
 const frameSlicesMax = 128;
 /** A larger value is read alone, under its connection's flow control. */
 const forwardedValueBytesMax = 32 * 1024;
@@ -51,7 +51,7 @@ export class BatchExecutor implements FrameExecutor {
 
   /** Whether the batch has done so much work that other clients should have a turn. */
   get isSpent(): boolean {
-    return this.#items !== undefined && this.#items.work.sliceLeft < slice / 2;
+    return this.#items !== undefined && this.#items.work.sliceLeft < sliceElements / 2;
   }
 
   begin(namespace: string): boolean {
@@ -80,10 +80,10 @@ export class BatchExecutor implements FrameExecutor {
     const { batch, route } = this;
     const { isPlain, isRead, keys } = this.operation;
     if (isPlain) {
-      if (!(isRead ? route.isRead : route.isWritten)) return undefined;
+      if (!(isRead ? route.allowsReads : route.allowsWrites)) return undefined;
       this.shard = batch.primary(route, 0);
     } else {
-      if (!route.isBatched || !this.#view.open(route, keys[0] ?? emptyBytes, scope, isRead)) {
+      if (!route.isBatchable || !this.#view.open(route, keys[0] ?? emptyBytes, scope, isRead)) {
         return undefined;
       }
       this.shard = this.#view.primary;
@@ -92,7 +92,7 @@ export class BatchExecutor implements FrameExecutor {
   }
 
   serve(command: ReceivedCommand, replies: ReplyWriter): Sequence | undefined {
-    if (this.#slices > frameSlicesMax || !this.route.isBatched) return undefined;
+    if (this.#slices > frameSlicesMax || !this.route.isBatchable) return undefined;
     if (!this.decode(command.view, command.at, command.end)) return undefined;
     if (this.locate("slot") === undefined || !this.shard?.servesAt(command.epoch)) return undefined;
     // ⚑ forwarded-command-is-new
@@ -113,7 +113,7 @@ export class BatchExecutor implements FrameExecutor {
     if (!isPlain) sequence = this.#run(replies, client, identity);
     else if (isRead) sequence = this.#get(shard, replies, peer !== undefined);
     else sequence = this.#set(shard, replies, identity);
-    if (sequence !== undefined) this.batch.served();
+    if (sequence !== undefined) this.batch.markServed();
     return sequence;
   }
 
@@ -121,13 +121,13 @@ export class BatchExecutor implements FrameExecutor {
   read(command: Command, args: Args): Reply | undefined {
     const reply = this.#evaluate(command, args, undefined);
     if (reply === undefined) this.#view.uncount();
-    else this.batch.served();
+    else this.batch.markServed();
     return reply;
   }
 
   #get(shard: ShardFastPath, replies: ReplyWriter, isForwarded: boolean): Sequence | undefined {
     const { item, result, now } = this.batch;
-    if (!shard.read(item, result, now, this.route.isLoaded)) return undefined;
+    if (!shard.read(item, result, now, this.route.isReadThrough)) return undefined;
     const { isHit, bytes, view, start, length } = result;
     const isTooLarge = isForwarded && length > forwardedValueBytesMax;
     if (!isHit) replies.null();
@@ -142,7 +142,7 @@ export class BatchExecutor implements FrameExecutor {
     const { item, now } = this.batch;
     item.clientId = noClient;
     item.replyCode = from === undefined ? 0 : okCode;
-    if (from !== undefined) item.identify(from, from.clientAt, from.clientEnd);
+    if (from !== undefined) item.setIdentity(from, from.clientAt, from.clientEnd);
     if (!shard.set(item, now, false)) return undefined;
     replies.ok();
     return item.sequence;
@@ -154,7 +154,7 @@ export class BatchExecutor implements FrameExecutor {
     const view = this.#view;
     const before = replies.length;
     if (candidate.form === "transaction") {
-      acceptQueued(replies, calls.length);
+      writeQueuedReplies(replies, calls.length);
       replies.arrayHeader(calls.length);
     }
     let reply: Reply | undefined;
@@ -169,7 +169,7 @@ export class BatchExecutor implements FrameExecutor {
         ? noSequence
         : this.batch.item.sequence;
     }
-    replies.cut(before);
+    replies.truncate(before);
     view.uncount();
     return undefined;
   }
@@ -179,7 +179,7 @@ export class BatchExecutor implements FrameExecutor {
       const elementsMax = this.route.record.config.maxStepElements;
       this.#items = new Items(this.#view, this.#wall(), {
         random: this.#random,
-        slice,
+        slice: sliceElements,
         elementsMax,
       });
       this.#slices++;
@@ -197,7 +197,7 @@ export class BatchExecutor implements FrameExecutor {
 }
 
 /** Writes the replies to MULTI and the commands after it. */
-export function acceptQueued(replies: ReplyWriter, commands: number): void {
+export function writeQueuedReplies(replies: ReplyWriter, commands: number): void {
   replies.ok();
   for (let i = 0; i < commands; i++) replies.reply(queued);
 }

@@ -2,7 +2,7 @@
 // it throw, and the general path repeats the script with all its rules. Hot path: bench:mix.
 
 import { performance } from "node:perf_hooks";
-import { malformed } from "../../../redis/commands/command.js";
+import { syntaxProblem } from "../../../redis/commands/command.js";
 import { invoke } from "../../../redis/commands/invoke.js";
 import { itemCommand } from "../../../redis/commands/item-commands.js";
 import { ScriptBudget, type ScriptClock } from "../../../redis/lua/budget.js";
@@ -13,7 +13,7 @@ import type { Items } from "../../../redis/types/items.js";
 import { isError, type Reply } from "../../../resp/reply.js";
 import { decline } from "../../../service/batch/batch-view.js";
 import type { Client } from "../client.js";
-import { scriptCallOf } from "../commands/scripting.js";
+import { parseScriptCall } from "../commands/scripting.js";
 
 /** Elapsed time is cheaper to read than CPU time, and ending a script too early is harmless. */
 const clock: ScriptClock = { now: () => performance.now(), cpuMs: () => performance.now() };
@@ -21,12 +21,12 @@ const clock: ScriptClock = { now: () => performance.now(), cpuMs: () => performa
 const instructionsPerElement = 16;
 
 export function runBatchedScript(client: Client, items: Items, request: Args): Reply {
-  const script = scriptCallOf(client, request) ?? decline();
+  const script = parseScriptCall(client, request) ?? decline();
   items.work.charge(request.length / 2);
   const isRead = script.isRead || parseShebang(script.source).isRead;
   const call = (args: Args): Reply => {
     const command = itemCommand(args[0]) ?? decline();
-    if (malformed(command, args) !== undefined || (isRead && command.writes)) decline();
+    if (syntaxProblem(command, args) !== undefined || (isRead && command.writes)) decline();
     const reply = invoke(items, command, args);
     return isError(reply) ? decline() : reply;
   };

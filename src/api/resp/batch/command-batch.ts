@@ -23,8 +23,8 @@ import { callOf } from "../command-stats.js";
 import { errorOf } from "../data.js";
 import type { NamespaceMeta } from "../namespace-meta.js";
 import { mayJoin } from "../shared-steps.js";
-import { acceptQueued, type BatchExecutor } from "./batch-executor.js";
-import type { Candidate } from "./operation.js";
+import { type BatchExecutor, writeQueuedReplies } from "./batch-executor.js";
+import type { BatchCommand } from "./operation.js";
 import { PendingRun } from "./pending-run.js";
 
 /** These bound the duration of a batch. A plain operation has weight 1. */
@@ -45,10 +45,10 @@ export class CommandBatch {
   readonly #forwarder: RunForwarder;
   readonly #writer: ReplyWriter;
   readonly #scratch = new ReplyWriter();
-  readonly #exec: Candidate;
+  readonly #exec: BatchCommand;
   /** For each slot, the number of the last operation that forwarded a read of it. */
-  readonly #readIn = new Float64Array(slotCount);
-  #number = 0;
+  readonly #lastReadBySlot = new Float64Array(slotCount);
+  #operationId = 0;
   /** Requests of one client that are left to the caller, so that it can join them. */
   #skips = 0;
   #skippedClient = 0;
@@ -57,7 +57,7 @@ export class CommandBatch {
   #meta!: NamespaceMeta;
   #earlier: PendingCommands | undefined;
   #run: PendingRun | undefined;
-  #firstNumber = 0;
+  #firstOperationId = 0;
   #mayRead = false;
   #mayWrite = false;
   #lastKey: Uint8Array | undefined;
@@ -67,7 +67,7 @@ export class CommandBatch {
     this.#executor = executor;
     this.#forwarder = forwarder;
     this.#writer = writer;
-    this.#exec = executor.operation.named(bytesOf("exec"));
+    this.#exec = executor.operation.lookup(bytesOf("exec"));
   }
 
   /**
@@ -87,7 +87,7 @@ export class CommandBatch {
     }
     const [executor, writer] = [this.#executor, this.#writer];
     const { operation, batch } = executor;
-    const { view, unreadAt: start, unreadEnd } = parser;
+    const { view, unreadStart: start, unreadEnd } = parser;
     if (!this.#select(client)) return false;
     // Commands such as PING are not batched, and should not pay for the clock and the lease.
     const item = this.#meta.tag === undefined ? batch.item : undefined;
@@ -111,10 +111,13 @@ export class CommandBatch {
     this.#run = undefined;
     this.#earlier = undefined;
     const hasLease = executor.end();
-    client.services.completion.endBatch(client.namespace, hasLease ? batch.eachMs : undefined);
+    client.services.completion.endBatch(
+      client.namespace,
+      hasLease ? batch.perRequestMs : undefined,
+    );
     if (!hasLease) {
       // Local writes have taken effect, so only the operations after the last one can run again.
-      writer.cut(written);
+      writer.truncate(written);
       this.#fail(client, view, start, writesEnd);
       at = writesEnd;
       run = undefined;
@@ -140,7 +143,7 @@ export class CommandBatch {
   }
 
   /** One admitted command as a run; undefined if it cannot be forwarded in one. */
-  runOf(client: Client, args: Args, slot: Slot): PendingRun | undefined {
+  createRun(client: Client, args: Args, slot: Slot): PendingRun | undefined {
     let bytes = 0;
     for (const arg of args) bytes += arg.length;
     if (bytes > forwardedBytesMax || !this.#beginOne(client, args)) return undefined;
@@ -165,7 +168,7 @@ export class CommandBatch {
   #begin(client: Client, earlier: PendingCommands | undefined): boolean {
     if (!this.#executor.begin(client.namespace)) return false;
     this.#earlier = earlier;
-    this.#firstNumber = this.#number;
+    this.#firstOperationId = this.#operationId;
     this.#mayRead = false;
     this.#mayWrite = false;
     this.#lastKey = undefined;
@@ -174,7 +177,7 @@ export class CommandBatch {
 
   #beginOne(client: Client, args: Args): boolean {
     const { operation } = this.#executor;
-    if (!operation.assign(operation.named(args[0]), args)) return false;
+    if (!operation.assign(operation.lookup(args[0]), args)) return false;
     return this.#select(client) && this.#begin(client, undefined) && this.#admits(client);
   }
 
@@ -215,21 +218,21 @@ export class CommandBatch {
   #route(client: Client, at: number): boolean {
     const executor = this.#executor;
     const { isPlain, keys, candidate, isRead, end } = executor.operation;
-    const hasKeys = !isPlain && keys.length > 1;
-    const slot = executor.locate(!hasKeys ? "key" : client.kind === "proxy" ? "node" : "slot");
+    const isMultiKey = !isPlain && keys.length > 1;
+    const slot = executor.locate(!isMultiKey ? "key" : client.kind === "proxy" ? "node" : "slot");
     if (slot === undefined) return false;
     // ⚑ batch-follows-earlier-commands
     const isBehind = this.#earlier?.blocks(slot) === true;
     if (isBehind) return false;
-    if (hasKeys && this.#isSpread(keys, slot)) return this.#spread(client, at);
+    if (isMultiKey && this.#spansSlots(keys, slot)) return this.#splitMget(client, at);
     if (executor.shard !== undefined) return this.#serveLocally(client);
     // If the response were lost, the repeated read would see this write.
     // ⚑ forwarded-read-is-last
-    const followsRead = !isRead && (this.#readIn[slot] ?? 0) > this.#firstNumber;
+    const followsRead = !isRead && (this.#lastReadBySlot[slot] ?? 0) > this.#firstOperationId;
     const shard = followsRead ? undefined : this.#forwarder.targetOf(slot);
     if (shard === undefined || end - at > forwardedBytesMax) return false;
     if (!this.#mayForward(client)) return false;
-    if (isRead) this.#readIn[slot] = ++this.#number;
+    if (isRead) this.#lastReadBySlot[slot] = ++this.#operationId;
     this.#run ??= new PendingRun(client, executor.batch.mapVersion);
     const { length } = this.#writer;
     this.#run.add(this.#run.request(candidate, at, end, length), shard, slot, length);
@@ -238,7 +241,7 @@ export class CommandBatch {
 
   #mayForward(client: Client): boolean {
     const { operation, route } = this.#executor;
-    if (client.kind !== "proxy" || !client.isOrdered || !route.isBatched) return false;
+    if (client.kind !== "proxy" || !client.isOrdered || !route.isBatchable) return false;
     if (this.#run === undefined && !this.#forwarder.isAvailable) return false;
     // Other reads may be served by a local replica.
     if (operation.isRead && client.readMode !== "linearizable") return false;
@@ -249,7 +252,7 @@ export class CommandBatch {
   }
 
   /** Whether the keys are in several slots, not all of which can be read locally at once. */
-  #isSpread(keys: Args, first: Slot): boolean {
+  #spansSlots(keys: Args, first: Slot): boolean {
     const { batch, shard } = this.#executor;
     if (this.#earlier === undefined && batch.leadsAll) return false;
     return keys.some((key) => {
@@ -260,12 +263,12 @@ export class CommandBatch {
   }
 
   /** Reads the local keys of an MGET, and adds the others to the run. */
-  #spread(client: Client, at: number): boolean {
+  #splitMget(client: Client, at: number): boolean {
     const [executor, writer] = [this.#executor, this.#writer];
     const { operation, batch } = executor;
     const { candidate, keys, calls, end } = operation;
     if (candidate.spread !== "list" || !this.#mayForward(client)) return false;
-    const number = ++this.#number;
+    const number = ++this.#operationId;
     const name = calls[0]?.args[0] as Uint8Array;
     const slots = keys.map(this.#meta.slotOf);
     const shards = slots.map((slot) => this.#forwarder.targetOf(slot));
@@ -273,16 +276,17 @@ export class CommandBatch {
     for (let i = 0; i < keys.length; i++) {
       const slot = slots[i] as Slot;
       // Keys of one slot must be read atomically, also if they are repeated.
-      if (this.#earlier?.blocks(slot) === true || this.#readIn[slot] === number) return false;
+      if (this.#earlier?.blocks(slot) === true || this.#lastReadBySlot[slot] === number)
+        return false;
       if (shards[i] === undefined) local.push(keys[i] as Uint8Array);
-      else this.#readIn[slot] = number;
+      else this.#lastReadBySlot[slot] = number;
     }
     if (local.length > keys.length) return false;
     let values: Reply | undefined = [];
     if (local.length > 1) {
       operation.keys = local.slice(1, 2);
-      const isHere = executor.locate("node") !== undefined && executor.shard !== undefined;
-      values = isHere ? executor.read(candidate.command, local) : undefined;
+      const isLocal = executor.locate("node") !== undefined && executor.shard !== undefined;
+      values = isLocal ? executor.read(candidate.command, local) : undefined;
     }
     if (!Array.isArray(values)) return false;
     this.#run ??= new PendingRun(client, batch.mapVersion);
@@ -296,7 +300,8 @@ export class CommandBatch {
       const [key, shard] = [keys[i] as Uint8Array, shards[i]];
       const keyEnd = offset + key.byteOffset + key.length;
       if (shard === undefined) writer.reply(values[next++]);
-      else this.#run.add(request, shard, slots[i] as Slot, writer.length).onlyKey(i, keyAt, keyEnd);
+      else
+        this.#run.add(request, shard, slots[i] as Slot, writer.length).selectKey(i, keyAt, keyEnd);
       keyAt = keyEnd;
     }
     request.outputEnd = writer.length;
@@ -309,10 +314,10 @@ export class CommandBatch {
     const { candidate, isPlain } = operation;
     if (shard === undefined || !(isPlain || candidate.local.admits())) return false;
     const sequence = executor.execute(writer, client);
-    if (!isPlain) candidate.local.note(sequence !== undefined);
+    if (!isPlain) candidate.local.record(sequence !== undefined);
     if (sequence === undefined) return false;
     if (sequence !== noSequence) {
-      client.noteWrite(route.name, batch.slot, shard.shard, sequence, batch.mapVersion);
+      client.recordWrite(route.name, batch.slot, shard.shard, sequence, batch.mapVersion);
     }
     return true;
   }
@@ -342,7 +347,7 @@ export class CommandBatch {
       const { candidate, calls, isRead } = operation;
       const isTransaction = candidate.form === "transaction";
       const error = errorOf(isRead ? readLeaseExpired() : leaseExpired());
-      if (isTransaction) acceptQueued(this.#writer, calls.length);
+      if (isTransaction) writeQueuedReplies(this.#writer, calls.length);
       this.#writer.reply(error);
       const { command, name } = isTransaction ? this.#exec : candidate;
       client.services.completion.end(callOf(client, command, [bytesOf(name)]), error);

@@ -16,7 +16,7 @@ import type { SlotCommand } from "../slot-queues.js";
 const joinedMax = 64;
 const joinedBytesMax = 64 * 1024;
 /** Slots that are tracked at once. This bounds the work at the end of an iteration. */
-const laneCount = 16;
+const bucketCount = 16;
 
 /** The step of a group, as one of its members sees it. */
 export type JoinedStep = {
@@ -28,18 +28,18 @@ export type JoinedStep = {
 };
 
 /** One connection's consecutive commands in a group. */
-export type Member = {
+export type GroupWriter = {
   readonly client: Client;
   readonly slot: Slot;
   readonly commands: SlotCommand[];
-  readonly started: (member: Member, step: JoinedStep) => void;
+  readonly onStart: (member: GroupWriter, step: JoinedStep) => void;
 };
 
 /** A hash bucket of slots. It holds at most one pending group. */
-class Lane {
+class Bucket {
   lastHash = -1;
   lastClient = 0;
-  members: Member[] = [];
+  members: GroupWriter[] = [];
   /** The only key of the group's commands; undefined if they have several. */
   key: Uint8Array | undefined = undefined;
   count = 0;
@@ -47,16 +47,16 @@ class Lane {
 }
 
 export class JoinedWrites {
-  readonly #lanes = Array.from({ length: laneCount }, () => new Lane());
+  readonly #buckets = Array.from({ length: bucketCount }, () => new Bucket());
   #isScheduled = false;
 
   /** Records a write. Returns whether the key's previous one came from another connection. */
   isContended(slot: Slot, key: Uint8Array, { id }: Client): boolean {
-    const lane = this.#laneOf(slot);
+    const bucket = this.#bucketOf(slot);
     const hash = hash32(key, 0);
-    const isContended = lane.lastHash === hash && lane.lastClient !== id;
-    lane.lastHash = hash;
-    lane.lastClient = id;
+    const isContended = bucket.lastHash === hash && bucket.lastClient !== id;
+    bucket.lastHash = hash;
+    bucket.lastClient = id;
     return isContended;
   }
 
@@ -66,23 +66,23 @@ export class JoinedWrites {
    * @param key undefined if the command has several
    */
   prepare(client: Client, slot: Slot, key: Uint8Array | undefined): void {
-    const lane = this.#laneOf(slot);
-    const [first] = lane.members;
+    const bucket = this.#bucketOf(slot);
+    const [first] = bucket.members;
     if (first !== undefined && hasTarget(first, client, slot)) {
-      if (key !== undefined && lane.key !== undefined && bytesEqual(key, lane.key)) return;
-      lane.key = undefined;
-      if (first.client === client && lane.members.length === 1) return;
+      if (key !== undefined && bucket.key !== undefined && bytesEqual(key, bucket.key)) return;
+      bucket.key = undefined;
+      if (first.client === client && bucket.members.length === 1) return;
     }
-    start(lane);
-    lane.key = key;
+    start(bucket);
+    bucket.key = key;
   }
 
   /** Call {@link prepare} first. The group starts when it is full, or after the iteration. */
-  add(member: Member, one: SlotCommand): void {
-    const lane = this.#laneOf(member.slot);
-    if (member.commands.push(one) === 1) lane.members.push(member);
-    lane.bytes += one.due?.bytes ?? 0;
-    if (++lane.count === joinedMax || lane.bytes > joinedBytesMax) start(lane);
+  add(member: GroupWriter, one: SlotCommand): void {
+    const bucket = this.#bucketOf(member.slot);
+    if (member.commands.push(one) === 1) bucket.members.push(member);
+    bucket.bytes += one.replyEntry?.bytes ?? 0;
+    if (++bucket.count === joinedMax || bucket.bytes > joinedBytesMax) start(bucket);
     else if (!this.#isScheduled) {
       this.#isScheduled = true;
       setImmediate(this.#startAll);
@@ -90,59 +90,59 @@ export class JoinedWrites {
   }
 
   /** Starts the member's group now, since its connection continues with another command. */
-  startWith({ slot }: Member): void {
-    start(this.#laneOf(slot));
+  startGroup({ slot }: GroupWriter): void {
+    start(this.#bucketOf(slot));
   }
 
   readonly #startAll = (): void => {
     this.#isScheduled = false;
-    for (const lane of this.#lanes) if (lane.count > 0) start(lane);
+    for (const bucket of this.#buckets) if (bucket.count > 0) start(bucket);
   };
 
-  #laneOf(slot: Slot): Lane {
-    return this.#lanes[slot % laneCount] as Lane;
+  #bucketOf(slot: Slot): Bucket {
+    return this.#buckets[slot % bucketCount] as Bucket;
   }
 }
 
-function hasTarget(member: Member, client: Client, slot: Slot): boolean {
+function hasTarget(member: GroupWriter, client: Client, slot: Slot): boolean {
   const { namespace, version } = member.client;
   return member.slot === slot && namespace === client.namespace && version === client.version;
 }
 
-function start(lane: Lane): void {
-  const { members } = lane;
+function start(bucket: Bucket): void {
+  const { members } = bucket;
   const [first] = members;
   const command = first?.commands[0];
   if (first === undefined || command === undefined) return;
-  lane.members = [];
-  lane.key = undefined;
-  lane.count = 0;
-  lane.bytes = 0;
+  bucket.members = [];
+  bucket.key = undefined;
+  bucket.count = 0;
+  bucket.bytes = 0;
   const { data } = first.client.services;
-  const { primaryOf, writesInWait } = data.options;
+  const { primaryOf, deferredWrites } = data.options;
   const all: Args[] = [];
   for (const { commands } of members) for (const { args } of commands) all.push(args);
   const key = keysOf(command.command, command.args)[0] ?? emptyBytes;
-  const before = writesInWait();
+  const before = deferredWrites();
   let response: MaybeAsync<StepResponse>;
   try {
     response = data.step(clientOf(first, members), key, { work: commandsOf(all), isRead: false });
   } catch (error) {
     response = Promise.reject(error);
   }
-  const isApplied = writesInWait() === before && primaryOf(first.slot)?.mayServe() === true;
+  const isApplied = deferredWrites() === before && primaryOf(first.slot)?.mayServe() === true;
   let from = 0;
   for (const member of members) {
-    member.started(member, { response, from, isApplied });
+    member.onStart(member, { response, from, isApplied });
     from += member.commands.length;
   }
 }
 
 /** Represents all members, and records the write for WAIT and read-your-writes. */
-function clientOf({ client }: Member, members: readonly Member[]): DataClient {
+function clientOf({ client }: GroupWriter, members: readonly GroupWriter[]): DataClient {
   const { namespace, version } = client;
-  const noteWrite: Client["noteWrite"] = (name, slot, shard, sequence, map) => {
-    for (const member of members) member.client.noteWrite(name, slot, shard, sequence, map);
+  const recordWrite: Client["recordWrite"] = (name, slot, shard, sequence, map) => {
+    for (const member of members) member.client.recordWrite(name, slot, shard, sequence, map);
   };
-  return { namespace, version, kind: "proxy", tracker: undefined, noteWrite };
+  return { namespace, version, kind: "proxy", tracker: undefined, recordWrite };
 }

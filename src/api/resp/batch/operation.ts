@@ -3,7 +3,7 @@
 
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import type { PlainItem } from "../../../model/plain-item.js";
-import { keysOf, malformed } from "../../../redis/commands/command.js";
+import { keysOf, syntaxProblem } from "../../../redis/commands/command.js";
 import { CommandIndex } from "../../../redis/commands/command-index.js";
 import { type Args, bytesOf } from "../../../redis/types/args.js";
 import { Lookahead } from "../../../resp/lookahead.js";
@@ -27,14 +27,14 @@ export class Backoff {
     return false;
   }
 
-  note(hasSucceeded: boolean): void {
+  record(hasSucceeded: boolean): void {
     if (!hasSucceeded) this.#skips = this.#length;
     this.#length = hasSucceeded ? this.#length >> 1 : Math.min(backoffMax, 2 * this.#length + 1);
   }
 }
 
 /** A command with its batch statistics. */
-export class Candidate implements Tally {
+export class BatchCommand implements Tally {
   readonly name: string;
   readonly command: Command;
   /** How a batch runs the command. */
@@ -55,12 +55,12 @@ export class Candidate implements Tally {
   }
 }
 
-type Call = { readonly candidate: Candidate; readonly args: Args };
+type Call = { readonly candidate: BatchCommand; readonly args: Args };
 
 /** Reused: its fields describe the operation that was decoded last. */
 export class Operation {
   /** The command, or MULTI. */
-  candidate: Candidate;
+  candidate: BatchCommand;
   /** Whether it was decoded into the batch's item. Then `calls` and `keys` are not set. */
   isPlain = false;
   isRead = false;
@@ -72,17 +72,17 @@ export class Operation {
   end = 0;
   readonly #input = new Lookahead();
   readonly #plain = new PlainCommands();
-  readonly #index = new CommandIndex(allCommands.map((command) => new Candidate(command)));
-  readonly #get = this.named(bytesOf("get"));
-  readonly #set = this.named(bytesOf("set"));
+  readonly #index = new CommandIndex(allCommands.map((command) => new BatchCommand(command)));
+  readonly #get = this.lookup(bytesOf("get"));
+  readonly #set = this.lookup(bytesOf("set"));
 
   constructor() {
     this.candidate = this.#get;
   }
 
   /** Looks up a command that is known to exist. */
-  named(name: Uint8Array = emptyBytes): Candidate {
-    return this.#index.find(name, 0, name.length) as Candidate;
+  lookup(name: Uint8Array = emptyBytes): BatchCommand {
+    return this.#index.find(name, 0, name.length) as BatchCommand;
   }
 
   /**
@@ -103,9 +103,9 @@ export class Operation {
   }
 
   /** Takes a command that is already decoded. Returns false if it cannot run in a batch. */
-  assign(candidate: Candidate, args: Args): boolean {
+  assign(candidate: BatchCommand, args: Args): boolean {
     const { command, form, spread } = candidate;
-    if (form === "none" || malformed(command, args) !== undefined) return false;
+    if (form === "none" || syntaxProblem(command, args) !== undefined) return false;
     const keys = keysOf(command, args);
     this.candidate = candidate;
     this.isPlain = false;
@@ -123,25 +123,27 @@ export class Operation {
     const candidate = this.#nextCandidate();
     if (candidate === undefined || candidate.form === "none") return false;
     const isOperation =
-      candidate.form === "transaction" ? this.#transaction(candidate) : this.#command(candidate);
+      candidate.form === "transaction"
+        ? this.#decodeTransaction(candidate)
+        : this.#decodeCommand(candidate);
     this.end = input.at;
     return isOperation;
   }
 
-  #command(candidate: Candidate): boolean {
+  #decodeCommand(candidate: BatchCommand): boolean {
     const args = this.#input.args();
     return args !== undefined && this.assign(candidate, args);
   }
 
-  #transaction(multi: Candidate): boolean {
-    if (!this.#input.isBare) return false;
+  #decodeTransaction(multi: BatchCommand): boolean {
+    if (!this.#input.hasNoArgs) return false;
     const calls: Call[] = [];
     let key: Uint8Array | undefined;
     let isRead = true;
     for (let next = this.#nextCandidate(); next?.name !== "exec"; next = this.#nextCandidate()) {
       if (next?.form !== "data" || next.command.precheck || calls.length === queuedMax)
         return false;
-      if (!this.#command(next) || this.keys.length > 1) return false;
+      if (!this.#decodeCommand(next) || this.keys.length > 1) return false;
       const own = this.keys[0] as Uint8Array;
       if (key !== undefined && !bytesEqual(own, key)) return false;
       key ??= own;
@@ -152,11 +154,13 @@ export class Operation {
     this.calls = calls;
     this.isRead = isRead;
     this.cost = calls.length + 1;
-    return key !== undefined && this.#input.isBare;
+    return key !== undefined && this.#input.hasNoArgs;
   }
 
-  #nextCandidate(): Candidate | undefined {
+  #nextCandidate(): BatchCommand | undefined {
     const input = this.#input;
-    return input.name() ? this.#index.find(input.bytes, input.argAt, input.argEnd) : undefined;
+    return input.readName()
+      ? this.#index.find(input.bytes, input.argStart, input.argEnd)
+      : undefined;
   }
 }

@@ -22,11 +22,11 @@ import { andThen } from "../maybe-async.js";
 import type { ReplyEntry } from "../reply-queue.js";
 import type { SlotCommand, SlotQueues } from "../slot-queues.js";
 import { runPerSlot } from "../spread.js";
-import type { Candidate } from "./operation.js";
+import type { BatchCommand } from "./operation.js";
 
 /** A client's request, with its place in the run's input and among the local replies. */
 type Request = {
-  readonly candidate: Candidate;
+  readonly candidate: BatchCommand;
   readonly at: number;
   readonly end: number;
   readonly outputAt: number;
@@ -40,7 +40,7 @@ export class RunCommand extends RemoteCommand {
   outputAt = 0;
   keyIndex = 0;
 
-  onlyKey(index: number, at: number, end: number): void {
+  selectKey(index: number, at: number, end: number): void {
     this.isKey = true;
     this.keyIndex = index;
     this.at = at;
@@ -52,9 +52,9 @@ export class RunCommand extends RemoteCommand {
 export type RunOutput = {
   /** Reserves a place for a reply before those that remain in the run. */
   open(call?: Call): ReplyEntry;
-  complete(due: ReplyEntry, reply: Reply): void;
-  /** Queues a command again. Its reply completes `due`. */
-  repeat(command: RunCommand, args: Args, due: ReplyEntry): SlotCommand;
+  complete(entry: ReplyEntry, reply: Reply): void;
+  /** Queues a command again. Its reply completes `entry`. */
+  retry(command: RunCommand, args: Args, entry: ReplyEntry): SlotCommand;
   readonly queues: Pick<SlotQueues, "resume" | "remove">;
 };
 
@@ -86,7 +86,7 @@ export class PendingRun implements Run {
     return this.input.byteLength + this.#local.byteLength;
   }
 
-  request(candidate: Candidate, at: number, end: number, outputAt: number): Request {
+  request(candidate: BatchCommand, at: number, end: number, outputAt: number): Request {
     return { candidate, at, end, outputAt, outputEnd: outputAt };
   }
 
@@ -137,21 +137,21 @@ export class PendingRun implements Run {
         if (isSlow) stats.observe(this.#callOf(request, ms), ms);
         this.#write(from, to);
       } else {
-        if (writer.length > 0) output.complete(output.open(), take());
-        this.#separate(from, to, ms, output);
+        if (writer.length > 0) output.complete(output.open(), takeReply());
+        this.#detach(from, to, ms, output);
       }
       isSlow = false;
     }
     completion.endBatch(this.namespace, ms);
     this.#writeLocal(written, this.#outputAt + this.#local.byteLength);
-    return take();
+    return takeReply();
   }
 
   /** The reply of a run of one command; undefined if that has to be repeated. */
   finishOne(): Reply | undefined {
-    if (!this.#record(0, 1)) return timeoutOf(this.commands);
+    if (!this.#record(0, 1)) return timeoutError(this.commands);
     this.#write(0, 1);
-    return take();
+    return takeReply();
   }
 
   /** Records the outcome of a request's commands. Returns whether all have replies. */
@@ -161,10 +161,10 @@ export class PendingRun implements Run {
     let hasReplies = true;
     for (let at = from; at < to; at++) hasReplies &&= commands[at]?.outcome === "answered";
     if (hasReplies && sequence !== noSequence) {
-      this.#client.noteWrite(namespace, slot, shard.id, sequence, this.#mapVersion);
+      this.#client.recordWrite(namespace, slot, shard.id, sequence, this.#mapVersion);
     }
     // Later failures may only be consequences of the first.
-    if (!this.#hasFailed) request.candidate.remote.note(hasReplies);
+    if (!this.#hasFailed) request.candidate.remote.record(hasReplies);
     this.#hasFailed ||= !hasReplies;
     return hasReplies;
   }
@@ -185,20 +185,20 @@ export class PendingRun implements Run {
     if (end > at) writer.encoded(this.#local, at - this.#outputAt, end - at);
   }
 
-  #separate(from: number, to: number, ms: number, output: RunOutput): void {
+  #detach(from: number, to: number, ms: number, output: RunOutput): void {
     const commands = this.commands.slice(from, to);
     const first = commands[0] as RunCommand;
     const call = this.#callOf(first.request, ms);
-    const due = output.open(call);
-    const error = timeoutOf(commands);
+    const entry = output.open(call);
+    const error = timeoutError(commands);
     const missing = commands.filter(({ outcome }) => outcome !== "answered");
-    if (error !== undefined) output.complete(due, error);
-    else if (missing.length > 0 && !first.isKey) output.repeat(first, call.args, due);
+    if (error !== undefined) output.complete(entry, error);
+    else if (missing.length > 0 && !first.isKey) output.retry(first, call.args, entry);
     else {
       for (const command of missing) command.replyLength = 0;
       this.#write(from, to);
-      if (missing.length === 0) output.complete(due, take());
-      else readMissingKeys(call, missing, take(), due, output);
+      if (missing.length === 0) output.complete(entry, takeReply());
+      else readMissingKeys(call, missing, takeReply(), entry, output);
     }
   }
 
@@ -212,19 +212,19 @@ export class PendingRun implements Run {
 
 /**
  * Completes an MGET. Its keys may have been declined for their size, so they are read in rounds.
- * @param known the reply without those keys
+ * @param partial the reply without those keys
  */
 function readMissingKeys(
   { command, args }: Call,
   missing: readonly RunCommand[],
-  known: Reply,
-  due: ReplyEntry,
+  partial: Reply,
+  entry: ReplyEntry,
   output: RunOutput,
 ): void {
   const others = new Set([...args.keys()].slice(1));
   const parts = missing.map((one) => {
     const [at, key] = [one.keyIndex + 1, args[one.keyIndex + 1] ?? emptyBytes];
-    const queued = output.repeat(one, [args[0] ?? emptyBytes, key], due);
+    const queued = output.retry(one, [args[0] ?? emptyBytes, key], entry);
     const reply = new Promise<Reply>((resolve) => {
       queued.resolve = resolve;
     });
@@ -237,19 +237,19 @@ function readMissingKeys(
   const combined = runPerSlot(command as ItemCommand, args, shares, () => {
     const part = parts[started++];
     if (part !== undefined) output.queues.resume(part.queued);
-    return part?.reply ?? known;
+    return part?.reply ?? partial;
   });
   void andThen(combined, (reply) => {
     for (const { queued } of parts.slice(started)) output.queues.remove(queued);
-    output.complete(due, reply);
+    output.complete(entry, reply);
   });
 }
 
-function take(): Reply {
+function takeReply(): Reply {
   return { kind: "encoded", bytes: writer.takeFrom(0) };
 }
 
-function timeoutOf(commands: readonly RunCommand[]): ReturnType<typeof errorOf> | undefined {
+function timeoutError(commands: readonly RunCommand[]): ReturnType<typeof errorOf> | undefined {
   const late = commands.find(({ outcome }) => outcome === "timed-out");
   if (late === undefined) return undefined;
   const text = `the primary on ${late.shard.primary?.node} did not respond in time`;

@@ -23,7 +23,7 @@ const invalidationChannel = "__redis__:invalidate";
 type TrackingOptions = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoop">;
 
 /** @throws {CommandError} when the options are malformed or conflict */
-function optionsOf(client: Client, args: Args): TrackingOptions {
+function parseOptions(client: Client, args: Args): TrackingOptions {
   const flags = new Set<string>();
   const prefixes: string[] = [];
   let redirect = 0;
@@ -82,10 +82,10 @@ function requireDisjoint(existing: readonly string[], added: readonly string[]):
   }
 }
 
-export function track(client: Client, args: Args): Reply | Promise<Reply> {
+export function setTracking(client: Client, args: Args): Reply | Promise<Reply> {
   const { tracking } = client.services;
   const state = upper(args[2]);
-  const options = optionsOf(client, args);
+  const options = parseOptions(client, args);
   if (state !== "ON" && state !== "OFF") return errorReply(syntaxError);
   const { tracker } = client;
   if (state === "OFF") {
@@ -114,9 +114,9 @@ async function enableTracking(client: Client, options: TrackingOptions): Promise
   const tracker: Tracker = {
     ...options,
     // As in Redis, a client is notified of keys in all databases that it may read.
-    follows: (namespace) =>
+    tracksNamespace: (namespace) =>
       client.may("read", namespace) && (!client.isImporter || namespace === client.namespace),
-    own: new OwnChanges(),
+    ownWrites: new OwnChanges(),
     changed: [],
     caching: undefined,
     cachesReads: options.mode !== "optin",
@@ -142,7 +142,7 @@ async function enableTracking(client: Client, options: TrackingOptions): Promise
   return ok;
 }
 
-export function caching({ tracker }: Client, choice: string): Reply {
+export function setCaching({ tracker }: Client, choice: string): Reply {
   const mode = tracker?.mode;
   if (tracker === undefined || (mode !== "optin" && mode !== "optout")) {
     const needed = "in tracking mode with OPTIN or OPTOUT mode enabled";

@@ -12,7 +12,7 @@ import {
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { isVisible, mayControl, viewerOf } from "../client-visibility.js";
-import { caching, track, trackingInfo } from "./client-tracking.js";
+import { setCaching, setTracking, trackingInfo } from "./client-tracking.js";
 
 const none = emptyBytes;
 const otherUserError = errorReply(
@@ -20,7 +20,7 @@ const otherUserError = errorReply(
 );
 
 /** @throws {CommandError} when the name has characters that would break CLIENT LIST */
-export function nameOf(arg: Uint8Array | undefined): string {
+export function parseClientName(arg: Uint8Array | undefined): string {
   const name = textOf(arg ?? none);
   if (/^[!-~]*$/.test(name)) return name;
   throw new CommandError("ERR Client names cannot contain spaces, newlines or special characters.");
@@ -39,7 +39,7 @@ function flagsOf({ subscribed, transaction, tracker, waits }: Client): string {
 }
 
 /** Formats the fields in Redis's order, since tools parse them. Buffer fields are always 0. */
-export function lineOf(client: Client): string {
+export function clientInfoLine(client: Client): string {
   const { id, address, localAddress, name, since, database, subscribed, lastCommand, version } =
     client;
   const seconds = Math.floor((Date.now() - since) / 1000);
@@ -181,7 +181,7 @@ async function list(self: Client, args: Args): Promise<Reply> {
     (one) =>
       isVisible(one, viewer) && (filters.length === 0 || filters.some((filter) => filter(one))),
   );
-  return { kind: "text", text: matches.map((one) => `${lineOf(one)}\n`).join("") };
+  return { kind: "text", text: matches.map((one) => `${clientInfoLine(one)}\n`).join("") };
 }
 
 const modes = { ON: "yes", OFF: "no", SKIP: "not the next" } as const;
@@ -190,7 +190,7 @@ const modes = { ON: "yes", OFF: "no", SKIP: "not the next" } as const;
 function reply(self: Client, args: Args): Reply | undefined {
   const mode = upper(args[2]);
   if (mode !== "ON" && mode !== "OFF" && mode !== "SKIP") return errorReply(syntaxError);
-  if (mode !== "SKIP" || self.wantsReplies === "yes") self.wantsReplies = modes[mode];
+  if (mode !== "SKIP" || self.replyMode === "yes") self.replyMode = modes[mode];
   return mode === "ON" ? ok : undefined;
 }
 
@@ -206,12 +206,12 @@ function client(self: Client, args: Args): Reply | undefined | Promise<Reply> {
     case "GETNAME":
       return self.name === "" ? null : self.name;
     case "SETNAME":
-      self.name = nameOf(args[2]);
+      self.name = parseClientName(args[2]);
       return ok;
     case "SETINFO":
       return setInfo(self, args);
     case "INFO":
-      return { kind: "text", text: `${lineOf(self)}\n` };
+      return { kind: "text", text: `${clientInfoLine(self)}\n` };
     case "LIST":
       return list(self, args);
     case "KILL":
@@ -219,9 +219,9 @@ function client(self: Client, args: Args): Reply | undefined | Promise<Reply> {
     case "REPLY":
       return reply(self, args);
     case "TRACKING":
-      return track(self, args);
+      return setTracking(self, args);
     case "CACHING":
-      return caching(self, upper(args[2]));
+      return setCaching(self, upper(args[2]));
     case "GETREDIR":
       return self.tracker === undefined ? -1 : self.tracker.redirect;
     case "TRACKINGINFO":

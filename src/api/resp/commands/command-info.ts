@@ -87,7 +87,7 @@ function docsOf({ name, summary, group }: Command): readonly [Reply, Reply] {
 export function command(client: Client, args: Args): Reply {
   const { commands } = client.services;
   const names = args.slice(2).map((arg) => textOf(arg).toLowerCase());
-  const named = (name: string) => commands.find((one) => one.name === name);
+  const lookup = (name: string) => commands.find((one) => one.name === name);
   switch (upper(args[1])) {
     case "":
       return commands.map(describeCommand);
@@ -98,17 +98,17 @@ export function command(client: Client, args: Args): Reply {
     case "INFO": {
       if (names.length === 0) return commands.map(describeCommand);
       return names.map((name): Reply => {
-        const command = named(name);
+        const command = lookup(name);
         return command === undefined ? null : describeCommand(command);
       });
     }
     case "DOCS": {
-      const selected = names.length === 0 ? commands : names.flatMap((name) => named(name) ?? []);
+      const selected = names.length === 0 ? commands : names.flatMap((name) => lookup(name) ?? []);
       return { kind: "map", entries: selected.map(docsOf) };
     }
     // GETKEYS
     default: {
-      const command = named(names[0] ?? "");
+      const command = lookup(names[0] ?? "");
       if (command === undefined) return errorReply("ERR Invalid command specified");
       const rest = args.slice(2);
       const keys = keyIndexesOf(command, rest).map((at) => rest[at] ?? none);

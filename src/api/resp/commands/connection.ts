@@ -5,7 +5,7 @@ import { type Args, CommandError, syntaxError, textOf, upper } from "../../../re
 import { redisVersion } from "../../../redis/types/version.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
-import { clientCommand, nameOf } from "./client.js";
+import { clientCommand, parseClientName } from "./client.js";
 
 const none = emptyBytes;
 const pong: Reply = { kind: "status", text: "PONG" };
@@ -15,7 +15,7 @@ function ping(client: Client, args: Args): Reply | Promise<Reply> {
   const { isSubscriber, version, isImporter, services } = client;
   // As with Redis, an importer has received all earlier changes when it gets the reply.
   if (isImporter && client.tracker !== undefined) {
-    return services.tracking.caughtUp().then(() => pong);
+    return services.tracking.catchUp().then(() => pong);
   }
   const error = services.readiness.error(client.kind, client.readsReplicas);
   if (error !== undefined) return error;
@@ -24,7 +24,7 @@ function ping(client: Client, args: Args): Reply | Promise<Reply> {
 }
 
 function select(client: Client, [, number]: Args): Reply {
-  const { database, namespace } = client.services.databases.named(number, client.kind);
+  const { database, namespace } = client.services.databases.parseIndex(number, client.kind);
   client.database = database;
   client.namespace = namespace;
   return ok;
@@ -43,7 +43,7 @@ function hello(client: Client, args: Args): Reply {
     if (option === "AUTH" && at + 2 < args.length) {
       const [user, password] = [args[++at] ?? none, args[++at] ?? none].map(textOf);
       credentials = [user, password ?? ""];
-    } else if (option === "SETNAME" && at + 1 < args.length) name = nameOf(args[++at]);
+    } else if (option === "SETNAME" && at + 1 < args.length) name = parseClientName(args[++at]);
     else return errorReply(`ERR Syntax error in HELLO option '${textOf(args[at] ?? none)}'`);
   }
   // Authenticate last, so that a malformed request does not change the connection's user.
@@ -73,7 +73,7 @@ function reset(self: Client): Reply {
   self.services.stats.monitors.remove(self);
   if (self.tracker !== undefined) tracking.end(self.tracker);
   self.tracker = undefined;
-  self.wantsReplies = "yes";
+  self.replyMode = "yes";
   self.transaction = undefined;
   self.watched = [];
   self.version = 2;
@@ -85,10 +85,10 @@ function reset(self: Client): Reply {
   return { kind: "status", text: "RESET" };
 }
 
-const forSubscribers = { isForSubscribers: true } as const;
+const forSubscribers = { allowsSubscribers: true } as const;
 
 const ownCommands = clientCommands("connection", {
-  ping: [-1, "Returns PONG, or the given message.", { isForSubscribers: true, serve: ping }],
+  ping: [-1, "Returns PONG, or the given message.", { allowsSubscribers: true, serve: ping }],
   echo: [2, "Returns the given message.", { serve: (_client, args) => args[1] ?? null }],
   auth: [
     -2,

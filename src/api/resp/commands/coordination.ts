@@ -2,11 +2,11 @@
 
 import { CacheError } from "../../../model/cache-error.js";
 import {
+  buildLimitRequest,
+  buildLockRequest,
   type CoordinationRequest,
   coordinationStep,
   decodeResponse,
-  limitQuery,
-  lockQuery,
 } from "../../../model/coordination/coordinate.js";
 import { parseDuration } from "../../../model/quantity.js";
 import { type Args, CommandError, integerOf, textOf, upper } from "../../../redis/types/args.js";
@@ -15,7 +15,7 @@ import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 
 /** How long a waiter keeps its queue position without polling. */
-const placeMs = 5000;
+const queueTtlMs = 5000;
 const lockActions = ["TAKE", "RENEW", "LEAVE"];
 
 function durationOf(arg: Uint8Array | undefined): number {
@@ -32,7 +32,7 @@ async function execute(
   const { namespace, services, readYourWrites } = client;
   try {
     const request = coordinationStep({ namespace, key: key ?? new Uint8Array(0) }, query());
-    const moved = services.data.redirection(client, request.key);
+    const moved = services.data.checkRedirect(client, request.key);
     if (moved !== undefined) return moved;
     const reply = await services.data.execute(request, { readYourWrites });
     if (reply instanceof CacheError) return errorOf(reply);
@@ -49,7 +49,7 @@ async function execute(
 
 function limit(client: Client, [, key, max, period, cost]: Args): Promise<Reply> {
   return execute(client, key, () =>
-    limitQuery({
+    buildLimitRequest({
       max: integerOf(max),
       periodMs: durationOf(period),
       cost: cost === undefined ? undefined : integerOf(cost),
@@ -57,13 +57,13 @@ function limit(client: Client, [, key, max, period, cost]: Args): Promise<Reply>
   );
 }
 
-function lock(client: Client, [, want, key, owner, ttl]: Args): Promise<Reply> {
+function lock(client: Client, [, action, key, owner, ttl]: Args): Promise<Reply> {
   return execute(client, key, () =>
-    lockQuery({
+    buildLockRequest({
       owner: textOf(owner ?? new Uint8Array(0)),
-      want: lockActions.indexOf(upper(want)),
+      want: lockActions.indexOf(upper(action)),
       ttlMs: ttl === undefined ? 0 : durationOf(ttl),
-      placeMs,
+      placeMs: queueTtlMs,
     }),
   );
 }

@@ -51,9 +51,11 @@ const unsubscribe =
   };
 
 /** Subscriptions are confirmed even if replies are turned off. */
-function pushCommand(pushes: Pushes): Pick<ClientCommand, "serve" | "pushes" | "isForSubscribers"> {
+function pushCommand(
+  pushes: Pushes,
+): Pick<ClientCommand, "serve" | "pushes" | "allowsSubscribers"> {
   return {
-    isForSubscribers: true,
+    allowsSubscribers: true,
     pushes,
     serve: (client, args) => {
       for (const one of pushes(client, args)) client.push(one);
@@ -71,7 +73,7 @@ function subscribeCommand(kind: ChannelKind): ReturnType<typeof pushCommand> {
     // Reserve the empty reply's position first, so that later pushes queue behind it.
     await Promise.resolve();
     row.serve(client, args);
-    await client.services.pubsub.remote.propagated();
+    await client.services.pubsub.remote.awaitPropagation();
     return { kind: "encoded", bytes: none };
   };
   const serve: ClientCommand["serve"] = (client, args) => {

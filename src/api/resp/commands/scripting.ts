@@ -36,7 +36,7 @@ export type ScriptCall = {
 };
 
 /** Validates a script's size. @throws {CacheError} if it is too long */
-function sourceIn(arg: Uint8Array = none): Uint8Array {
+function checkSource(arg: Uint8Array = none): Uint8Array {
   if (arg.length <= limits.respScriptBytesMax) return arg;
   throw unsupported(`ERR the script exceeds the limit of ${limits.respScriptBytesMax} bytes`);
 }
@@ -45,12 +45,12 @@ function sourceIn(arg: Uint8Array = none): Uint8Array {
  * Parses EVAL or one of its variants; undefined if the script is not cached here.
  * @throws {CommandError} when the number of keys is wrong
  */
-export function scriptCallOf(client: Client, argv: Args): ScriptCall | undefined {
+export function parseScriptCall(client: Client, argv: Args): ScriptCall | undefined {
   const { scripts } = client.services;
   const [first, arg = none] = argv;
   const name = upper(first);
   const isHash = name.startsWith("EVALSHA");
-  const sha = isHash ? textOf(arg).toLowerCase() : scripts.add(sourceIn(arg));
+  const sha = isHash ? textOf(arg).toLowerCase() : scripts.add(checkSource(arg));
   const source = isHash ? scripts.get(sha) : arg;
   if (source === undefined) return undefined;
   const count = integerOf(argv[2]);
@@ -62,7 +62,7 @@ export function scriptCallOf(client: Client, argv: Args): ScriptCall | undefined
   return { source, sha, keys, args, isRead: name.endsWith("_RO") };
 }
 
-function foreignKeys(keys: Args, slotOf: SlotOf): Args {
+function crossSlotKeys(keys: Args, slotOf: SlotOf): Args {
   const home = slotOf(keys[0] ?? none);
   return keys.filter((key) => slotOf(key) !== home);
 }
@@ -78,20 +78,29 @@ export function mayUseSeveralSlots(client: Client, args: Args, slotOf: SlotOf): 
   const source = isHash ? client.services.scripts.get(textOf(arg).toLowerCase()) : arg;
   if (source === undefined) return false;
   const keys = args.slice(3, 3 + Number(textOf(count ?? none)));
-  return mayPrefetch(client, source, foreignKeys(keys, slotOf));
+  return mayPrefetch(client, source, crossSlotKeys(keys, slotOf));
 }
 
 function run(client: Client, argv: Args): MaybeAsync<Reply> {
-  const call = scriptCallOf(client, argv);
+  const call = parseScriptCall(client, argv);
   if (call === undefined) return errorReply(noScript);
   const { data } = client.services;
   const [key = none] = call.keys;
-  const others = foreignKeys(call.keys, data.options.slots.slotsOf(client.namespace));
+  const others = crossSlotKeys(call.keys, data.options.slots.slotsOf(client.namespace));
   const { source, sha, keys, args, isRead } = call;
-  return andThen(others.length === 0 ? [] : prefetch(client, source, others), (borrowed) => {
-    if (borrowed === undefined) throw unsupported(crossSlot);
-    if (!Array.isArray(borrowed)) return borrowed;
-    const work = { kind: "script", source, sha, keys, args, isRead, home: key, borrowed } as const;
+  return andThen(others.length === 0 ? [] : prefetch(client, source, others), (prefetched) => {
+    if (prefetched === undefined) throw unsupported(crossSlot);
+    if (!Array.isArray(prefetched)) return prefetched;
+    const work = {
+      kind: "script",
+      source,
+      sha,
+      keys,
+      args,
+      isRead,
+      home: key,
+      borrowed: prefetched,
+    } as const;
     const options = { work, isRead, isCached: cachesReads(client) };
     return andThen(data.step(client, key, options), onlyReply);
   });
@@ -109,7 +118,7 @@ async function prefetch(
 ): Promise<{ key: Uint8Array; value: Uint8Array | undefined }[] | ErrorReply | undefined> {
   if (!mayPrefetch(client, source, keys)) return undefined;
   const { data } = client.services;
-  const borrowed: { key: Uint8Array; value: Uint8Array | undefined }[] = [];
+  const prefetched: { key: Uint8Array; value: Uint8Array | undefined }[] = [];
   for (const key of keys) {
     const work = { kind: "commands", commands: [[get, key]] } as const;
     const response = await data.step(client, key, { work, isRead: true });
@@ -118,9 +127,9 @@ async function prefetch(
     if (bytes[0] === minus) return undefined;
     // "$5\r\nhello\r\n"; a missing value has only the first line.
     const start = bytes.indexOf(newline) + 1;
-    borrowed.push({ key, value: start < bytes.length ? bytes.subarray(start, -2) : undefined });
+    prefetched.push({ key, value: start < bytes.length ? bytes.subarray(start, -2) : undefined });
   }
-  return borrowed;
+  return prefetched;
 }
 
 /** Whether the command runs a script. */
@@ -133,7 +142,7 @@ async function script(client: Client, args: Args): Promise<Reply> {
   const [, , ...rest] = args;
   switch (upper(args[1])) {
     case "LOAD":
-      return scripts.load(sourceIn(rest[0]));
+      return scripts.load(checkSource(rest[0]));
     case "EXISTS":
       return rest.map((sha) => (scripts.get(textOf(sha).toLowerCase()) === undefined ? 0 : 1));
     case "FLUSH":
@@ -150,7 +159,7 @@ async function script(client: Client, args: Args): Promise<Reply> {
 
 const parts = { load: 3, exists: -3, flush: -2, kill: 2 };
 const byHash = { keys: { count: 2 }, operation: "step", serve: run } as const;
-const bySource = { ...byHash, precheck: ([, source]: Args) => void sourceIn(source) };
+const bySource = { ...byHash, precheck: ([, source]: Args) => void checkSource(source) };
 
 export const scriptingCommands = clientCommands("scripting", {
   eval: [-3, "Runs a Lua script.", { ...bySource, writes: true }],

@@ -23,7 +23,7 @@ async function scan(client: Client, args: Args): Promise<Reply> {
   const page = await keyspace.scan(client, cursor, count, filter);
   const next = page instanceof CacheError ? 0 : page.cursor;
   if (client.kind === "cluster" && !cluster.continuesScan(client, cursor, next))
-    return slotsChanged(client);
+    return abortScan(client);
   if (page instanceof CacheError) return errorOf(page);
   const { keys, kinds } = page;
   const items = kinds ? keys.flatMap((key, at) => [key, kinds[at] ?? "none"]) : keys;
@@ -31,7 +31,7 @@ async function scan(client: Client, args: Args): Promise<Reply> {
 }
 
 /** Most cluster clients refresh their slot map only after a redirection or a lost connection. */
-function slotsChanged(client: Client): Reply {
+function abortScan(client: Client): Reply {
   client.end();
   return errorReply(
     "CLUSTERDOWN this node's slots have changed; refresh the slot map and scan again",
@@ -51,7 +51,7 @@ async function flush(client: Client, args: Args, all: readonly string[]): Promis
   }
   await client.services.keyspace.awaitFreed(all);
   // Invalidate local tracking clients before the reply becomes visible.
-  await client.services.tracking.caughtUp();
+  await client.services.tracking.catchUp();
   return ok;
 }
 
@@ -90,7 +90,7 @@ export const serverCommands = clientCommands("server", {
         const filter = { ...allKeysFilter, pattern, prefix: literalPrefix(pattern) };
         const keys = await client.services.keyspace.all(client, filter);
         if (client.kind === "cluster" && !client.services.cluster.continuesScan(client, 0, 0))
-          return slotsChanged(client);
+          return abortScan(client);
         return keys instanceof CacheError ? errorOf(keys) : keys;
       },
     },
@@ -156,10 +156,10 @@ export const serverCommands = clientCommands("server", {
         // Job queues and tag-aware caches check the policy of their database.
         const overrides = {
           maxmemory_policy: redisPolicyOf(databases.configOf(client.namespace)),
-          connected_slaves: `${client.services.cluster.fewestBackups()}`,
+          connected_slaves: `${client.services.cluster.minInSyncBackups()}`,
         };
         const isVisible = (namespace: string): boolean => client.may("see", namespace);
-        return { kind: "text", text: info.text(sections, items, overrides, isVisible) };
+        return { kind: "text", text: info.format(sections, items, overrides, isVisible) };
       },
     },
   ],

@@ -13,13 +13,13 @@ function slowlog(client: Client, args: Args): Reply {
   const { stats } = client.services;
   const action = upper(args[1]);
   if (action === "RESET") {
-    stats.slow = stats.slow.filter(
+    stats.slowLog = stats.slowLog.filter(
       ({ namespace }) => !client.may("write", namespace) && !client.may("operate", namespace),
     );
     return ok;
   }
   // Entries show keys and values.
-  const entries = stats.slow.filter(({ namespace }) => client.may("read", namespace));
+  const entries = stats.slowLog.filter(({ namespace }) => client.may("read", namespace));
   if (action === "LEN") return entries.length;
   const count = args[2] === undefined ? defaultCount : Number(bigintOf(args[2], invalidCount));
   if (count < -1) return errorReply(invalidCount);

@@ -8,7 +8,7 @@ import { type Client, clientCommands, type WatchedKey } from "../client.js";
 import { encodedText } from "../data.js";
 import { withCleanup } from "../maybe-async.js";
 import { runTransaction } from "../transaction-run.js";
-import { namesIn, recordFailedWatch } from "../transaction-watch.js";
+import { recordFailedWatch, watchedNames } from "../transaction-watch.js";
 
 const execAborted = "EXECABORT Transaction discarded because of previous errors.";
 
@@ -37,7 +37,7 @@ function exec(client: Client): Reply | Promise<Reply> {
 async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {
   if (client.transaction !== undefined) return errorReply("ERR WATCH inside MULTI is not allowed");
   const { watched, namespace, services } = client;
-  const watchedKeys = namesIn(
+  const watchedKeys = watchedNames(
     watched.filter(({ failure }) => failure === undefined),
     namespace,
   );
@@ -65,7 +65,7 @@ async function watch(client: Client, [, ...keys]: Args): Promise<Reply> {
       marked.push({ key, namespace, mark: encodedText(response.replies[at] ?? null) });
     }
   }
-  const retried = namesIn(marked, namespace);
+  const retried = watchedNames(marked, namespace);
   const others = watched.filter(
     (one) => one.namespace !== namespace || !retried.has(textOf(one.key)),
   );

@@ -1,6 +1,6 @@
 // WAIT and WAITAOF: block until enough replicas have the connection's writes.
 
-import { needsVersion } from "../../../model/cluster-version.js";
+import { versionRequiredError } from "../../../model/cluster-version.js";
 import { limits } from "../../../model/limits.js";
 import { type Args, bigintOf, CommandError, integerOf } from "../../../redis/types/args.js";
 import type { Reply } from "../../../resp/reply.js";
@@ -15,10 +15,10 @@ async function wait(client: Client, [, count, timeout]: Args): Promise<Reply> {
 }
 
 /** Only with `journal=synced` does an acknowledgement mean that a write is on disk. */
-async function waitForDisks(client: Client, [, local, count, timeout]: Args): Promise<Reply> {
-  const [isLocal, wanted] = [integerOf(local) > 0, integerOf(count)];
+async function waitAof(client: Client, [, local, count, timeout]: Args): Promise<Reply> {
+  const [isLocal, required] = [integerOf(local) > 0, integerOf(count)];
   if (client.services.data.options.meta.of(client.namespace).isSynced) {
-    const acked = await awaitReplicas(client, wanted, timeout);
+    const acked = await awaitReplicas(client, required, timeout);
     return acked < 0 ? [0, 0] : [1, acked];
   }
   if (!isLocal && integerOf(timeout) >= 0) return [0, 0];
@@ -30,7 +30,7 @@ async function waitForDisks(client: Client, [, local, count, timeout]: Args): Pr
 
 async function awaitReplicas(
   client: Client,
-  wanted: number,
+  required: number,
   timeout: Uint8Array | undefined,
 ): Promise<number> {
   const ms = Number(bigintOf(timeout, "ERR timeout is not an integer or out of range"));
@@ -38,13 +38,14 @@ async function awaitReplicas(
   if (ms >= 2 ** 63 - Date.now()) throw new CommandError("ERR timeout is out of range");
   const { data } = client.services;
   const present = data.options.clusterVersion();
-  if (present < versionNeeded) throw needsVersion("WAIT", { needed: versionNeeded, present });
+  if (present < versionNeeded)
+    throw versionRequiredError("WAIT", { needed: versionNeeded, present });
   // A transaction waits for the current in-sync replicas, but not for additional ones.
   const mayWait = !client.isExecuting;
   const waiter = client.waits.begin(mayWait ? Math.min(ms, timerMsMax) : limits.defaultDeadlineMs);
   try {
     return await client.written.countReplicas(data, {
-      wanted: mayWait ? wanted : 0,
+      wanted: mayWait ? required : 0,
       signal: waiter.signal,
     });
   } finally {
@@ -54,5 +55,5 @@ async function awaitReplicas(
 
 export const waitCommands = clientCommands("server", {
   wait: [3, "Waits until enough replicas have the connection's writes.", { serve: wait }],
-  waitaof: [4, "Waits until the connection's writes are synced to disk.", { serve: waitForDisks }],
+  waitaof: [4, "Waits until the connection's writes are synced to disk.", { serve: waitAof }],
 });

@@ -7,12 +7,12 @@ import { isEventEnabled, type KeyEvent } from "../../../redis/key-events.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { OneSlots } from "../../../service/one-slots.js";
 import type { Databases } from "../databases.js";
-import type { Published } from "../peers.js";
+import type { PubSubMessage } from "../peers.js";
 import type { PubSub } from "./pubsub.js";
 
 export type NotificationsOptions = {
   readonly databases: Pick<Databases, "configOf" | "numberOf">;
-  readonly slots: Pick<OneSlots, "shown">;
+  readonly slots: Pick<OneSlots, "clientKey">;
   readonly pubsub: Pick<PubSub, "remote" | "send">;
 };
 
@@ -30,7 +30,7 @@ const messageBytes = 256;
 
 export class Notifications implements RemovalListener {
   readonly #options: NotificationsOptions;
-  readonly #waiting: Published[] = [];
+  readonly #waiting: PubSubMessage[] = [];
   #bytes = 0;
   /** Messages dropped because the queue was full. */
   dropped = 0;
@@ -39,14 +39,14 @@ export class Notifications implements RemovalListener {
     this.#options = options;
   }
 
-  wants(namespace: string): boolean {
+  isSubscribed(namespace: string): boolean {
     const { databases, pubsub } = this.#options;
     const isEnabled = databases.configOf(namespace).keyspaceEvents !== "none";
     return isEnabled && pubsub.remote.hasEventSubscribers();
   }
 
-  removed(namespace: string, stored: Uint8Array, cause: RemovalCause): void {
-    const key = this.#options.slots.shown(namespace, stored).slice();
+  onRemoved(namespace: string, stored: Uint8Array, cause: RemovalCause): void {
+    const key = this.#options.slots.clientKey(namespace, stored).slice();
     this.announce(namespace, { key, ...eventOfCause[cause] });
   }
 
@@ -55,20 +55,20 @@ export class Notifications implements RemovalListener {
    */
   announce(namespace: string, { letter, name, key }: KeyEvent): void {
     const { databases } = this.#options;
-    const { keyspaceEvents: letters, import: phase } = databases.configOf(namespace);
+    const { keyspaceEvents: flags, import: phase } = databases.configOf(namespace);
     // These changes only copy keys. The importer forwards the source server's events instead.
     if (phase === "following") return;
     const database = databases.numberOf(namespace);
-    if (database === undefined || !isEventEnabled(letters, letter)) return;
+    if (database === undefined || !isEventEnabled(flags, letter)) return;
     const add = (channel: Uint8Array, message: Uint8Array): void =>
       this.#add({ namespace, channel, message, isSharded: false });
-    if (letters.includes("K")) {
+    if (flags.includes("K")) {
       add(concatBytes([bytesOf(`__keyspace@${database}__:`), key]), bytesOf(name));
     }
-    if (letters.includes("E")) add(bytesOf(`__keyevent@${database}__:${name}`), key);
+    if (flags.includes("E")) add(bytesOf(`__keyevent@${database}__:${name}`), key);
   }
 
-  #add(published: Published): void {
+  #add(published: PubSubMessage): void {
     if (this.#bytes > waitingBytesMax) {
       this.dropped++;
       return;
@@ -85,12 +85,12 @@ export class Notifications implements RemovalListener {
   }
 }
 
-function sizeOf({ channel, message }: Published): number {
+function sizeOf({ channel, message }: PubSubMessage): number {
   return channel.length + message.length + messageBytes;
 }
 
 /** Returns a keyspace notification's key, or undefined for other messages. */
-export function announcedKey({ channel, message }: Published): Uint8Array | undefined {
+export function notificationKey({ channel, message }: PubSubMessage): Uint8Array | undefined {
   const [prefix, kind] = /^__key(space|event)@\d+__:/.exec(textOf(channel.subarray(0, 32))) ?? [];
   return kind === "event"
     ? message

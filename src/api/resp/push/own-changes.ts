@@ -17,7 +17,7 @@ export class OwnChanges {
   readonly #records = new Set<string>();
   /** Writes in flight, by number, oldest first. */
   readonly #writes = new Set<number>();
-  #last = 0;
+  #lastWriteId = 0;
   #waiting: { readonly name: string; readonly write: number; readonly notify: () => void }[] = [];
 
   /** Whether no write is in flight or recorded. */
@@ -27,11 +27,11 @@ export class OwnChanges {
 
   /** Call before sending a write. Then call the returned function with its log record, if any. */
   begin(): (record: ShardRecord | undefined) => void {
-    const write = ++this.#last;
+    const write = ++this.#lastWriteId;
     this.#writes.add(write);
     return (record) => {
       this.#writes.delete(write);
-      if (record !== undefined) this.#records.add(nameOf(record));
+      if (record !== undefined) this.#records.add(recordKey(record));
       if (this.#records.size > recordsMax) {
         for (const oldest of this.#records) {
           this.#records.delete(oldest);
@@ -44,7 +44,7 @@ export class OwnChanges {
 
   /** Calls `notify`, now or soon, unless the client has written the record. */
   onRecord(record: ShardRecord, notify: () => void): void {
-    this.#waiting.push({ name: nameOf(record), write: this.#last, notify });
+    this.#waiting.push({ name: recordKey(record), write: this.#lastWriteId, notify });
     this.#release();
   }
 
@@ -61,6 +61,6 @@ export class OwnChanges {
   }
 }
 
-function nameOf({ shard, sequence }: ShardRecord): string {
+function recordKey({ shard, sequence }: ShardRecord): string {
   return `${shard} ${sequence}`;
 }

@@ -5,7 +5,7 @@ import type { NearConnect, NearConnection } from "../../../near/invalidation-fol
 import type { StreamUpdate } from "../../../near/near-stream.js";
 import type { Clock } from "../../../ports/clock.js";
 import type { Timer, Timers } from "../../../ports/timers.js";
-import type { PeerPolls, SentUpdate } from "../../../service/invalidation/peer-polls.js";
+import type { PeerPolls, PolledUpdate } from "../../../service/invalidation/peer-polls.js";
 import type { ReadPosition } from "../../../service/invalidation/subscription.js";
 
 export type PollPorts = {
@@ -28,7 +28,7 @@ export class PollConnection implements NearConnection {
   readonly #requested = new Map<ShardId, ReadPosition>();
   /** The shards that the node served in its last response. */
   #served = new Set<ShardId>();
-  #following = 0;
+  #subscriptionId = 0;
   /** The latest probe that has not been sent in a poll; 0 means none. */
   #probe = 0;
   /** The poll in flight. Responses to other polls are ignored. */
@@ -47,7 +47,7 @@ export class PollConnection implements NearConnection {
       const at = { shard, epoch: epoch(one.epoch ?? 0), sequence: sequence(one.sequence ?? 0) };
       this.#requested.set(shard, at);
     }
-    this.#following = following ?? this.#following;
+    this.#subscriptionId = following ?? this.#subscriptionId;
     // A probe comes after every follow request.
     if (!probe) return;
     if (this.#probe === 0 && this.#current?.isLong !== false) this.#schedule(0);
@@ -68,7 +68,7 @@ export class PollConnection implements NearConnection {
     const { polls, clock } = this.#ports;
     for (const [shard, position] of this.#requested) this.#positions.set(shard, position);
     this.#requested.clear();
-    const echoed = { following: this.#following, answers: this.#probe, mark: 0 };
+    const echoed = { following: this.#subscriptionId, answers: this.#probe, mark: 0 };
     const isLong = this.#probe === 0 && polls.hasLongPolls;
     const poll = { positions: [...this.#positions.values()], isLong };
     const sentAt = clock.now();
@@ -86,7 +86,7 @@ export class PollConnection implements NearConnection {
     });
   }
 
-  #advance(updates: readonly SentUpdate[]): StreamUpdate[] {
+  #advance(updates: readonly PolledUpdate[]): StreamUpdate[] {
     const shards: StreamUpdate[] = [];
     const ended = new Set(this.#served);
     this.#served = new Set();
@@ -112,7 +112,7 @@ export class PollConnection implements NearConnection {
   }
 }
 
-function eventOf(event: SentUpdate["events"][number]): StreamUpdate["events"][number] {
+function eventOf(event: PolledUpdate["events"][number]): StreamUpdate["events"][number] {
   if (event.kind !== "lost") return { soft: false, ...event };
   return { soft: false, namespace: "", sequence: event.sequence, lostAfter: event.after };
 }

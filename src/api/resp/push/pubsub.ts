@@ -3,10 +3,10 @@
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { matchesGlob } from "../../../model/glob.js";
-import type { Audience } from "../../../redis/executor.js";
+import type { SubscriberQuery } from "../../../redis/executor.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { Reply } from "../../../resp/reply.js";
-import type { PeerRows, Peers, Published, Viewer } from "../peers.js";
+import type { PeerRows, Peers, PubSubMessage, Viewer } from "../peers.js";
 import { Deliveries, type Delivery } from "./deliveries.js";
 import { PatternIndex } from "./pattern-index.js";
 import {
@@ -46,7 +46,7 @@ const pushMicros = (bytes: number): number => 20 + bytes / 500;
 export class PubSub {
   readonly remote: RemoteSubscribers;
   /** Whether a message is withheld from the clients of the cluster port. */
-  isForOtherNode: (message: Published) => boolean = () => false;
+  isForOtherNode: (message: PubSubMessage) => boolean = () => false;
   readonly #peers: Peers;
   readonly #mayRead: (user: string, namespace: string) => boolean;
   readonly #deliveries = new Deliveries();
@@ -92,7 +92,7 @@ export class PubSub {
   }
 
   /** Sends messages to all nodes. Resolves with the number of subscribers that got them. */
-  async publish(messages: readonly Published[]): Promise<number> {
+  async publish(messages: readonly PubSubMessage[]): Promise<number> {
     const [local, remote] = await Promise.all([
       this.deliver(messages),
       this.#peers.publish(messages),
@@ -101,14 +101,14 @@ export class PubSub {
   }
 
   /** Publishes without waiting. Undelivered messages are not retried. */
-  send(messages: readonly Published[]): void {
+  send(messages: readonly PubSubMessage[]): void {
     this.publish(messages).catch(() => undefined);
   }
 
   /** Delivers messages to local subscribers. Resolves with the number of receivers. */
-  deliver(messages: readonly Published[]): Promise<number> {
+  deliver(messages: readonly PubSubMessage[]): Promise<number> {
     const { channel: channels, pattern, shard } = this.#subscribers;
-    const mayHaveSubscribers = ({ channel, isSharded }: Published): boolean =>
+    const mayHaveSubscribers = ({ channel, isSharded }: PubSubMessage): boolean =>
       isSharded ? shard.has(textOf(channel)) : pattern.size > 0 || channels.has(textOf(channel));
     let bytes = 0;
     // The bytes may be borrowed, and the delivery may have to wait.
@@ -120,7 +120,7 @@ export class PubSub {
     return this.#deliveries.add(this.#delivery(retained), bytes);
   }
 
-  *#delivery(messages: readonly Published[]): Delivery {
+  *#delivery(messages: readonly PubSubMessage[]): Delivery {
     let receivers = 0;
     for (const published of messages) {
       const { namespace, channel, message, isSharded } = published;
@@ -155,7 +155,7 @@ export class PubSub {
   }
 
   /** How many subscribers in the cluster a message would reach. Counts from other nodes may lag. */
-  subscribers({ namespace, channel, isSharded }: Audience): number {
+  subscribers({ namespace, channel, isSharded }: SubscriberQuery): number {
     let count = this.remote.count(channel, isSharded, (user) => this.#mayRead(user, namespace));
     for (const { glob, value: subscribers } of this.#candidates(channel, isSharded)) {
       if (glob !== undefined && !matchesGlob(glob, channel)) continue;

@@ -6,14 +6,14 @@
 import {
   bytes,
   counter,
+  enumOf,
   flag,
   list,
   struct,
   text,
   type ValueOf,
-  word,
 } from "../../../base/shape.js";
-import { type Instant, isSameInterval, longAgo } from "../../../base/time.js";
+import { distantPast, type Instant, isSameInterval } from "../../../base/time.js";
 import { matchesGlob } from "../../../model/glob.js";
 import type { NodeId } from "../../../model/ids.js";
 import type { ShardMap } from "../../../model/shard-map.js";
@@ -33,7 +33,7 @@ export const countsUpdate = struct({
   incarnation: counter(),
   /** Whether this update replaces all earlier state. */
   isFirst: flag,
-  rows: list(struct({ of: word(channelKinds), name: bytes, counts })),
+  rows: list(struct({ of: enumOf(channelKinds), name: bytes, counts })),
 });
 export type CountsUpdate = ValueOf<typeof countsUpdate>;
 
@@ -89,12 +89,12 @@ export class RemoteSubscribers {
   readonly #options: RemoteSubscribersOptions;
   readonly #outgoing = new Map<NodeId, Outgoing>();
   readonly #tables = new Map<NodeId, Table>();
-  #checkedAt: Instant = longAgo;
+  #checkedAt: Instant = distantPast;
   #isScheduled = false;
   /** The local names that may match keyspace notifications. */
   readonly #eventNames = new Set<string>();
   /** The result of {@link hasEventSubscribers}, for one shard map. */
-  #events: { readonly map: ShardMap; readonly areReceived: boolean } | undefined;
+  #events: { readonly map: ShardMap; readonly hasSubscribers: boolean } | undefined;
 
   constructor(options: RemoteSubscribersOptions) {
     this.#options = options;
@@ -117,18 +117,18 @@ export class RemoteSubscribers {
     const { self, confirmsSubscriptions } = this.#options;
     if (this.#eventNames.size > 0 || !confirmsSubscriptions()) return true;
     const map = this.#options.map();
-    if (this.#events?.map === map) return this.#events.areReceived;
-    const areReceived = [...map.nodes.values()].some(({ id, state, incarnation }) => {
+    if (this.#events?.map === map) return this.#events.hasSubscribers;
+    const hasSubscribers = [...map.nodes.values()].some(({ id, state, incarnation }) => {
       if (id === self || state === "GONE") return false;
       const table = this.#tables.get(id);
       return table?.incarnation !== incarnation || table.eventNames.size > 0;
     });
-    this.#events = { map, areReceived };
-    return areReceived;
+    this.#events = { map, hasSubscribers };
+    return hasSubscribers;
   }
 
   /** Resolves when the reachable nodes know of all changes so far, or have failed to respond. */
-  async propagated(): Promise<void> {
+  async awaitPropagation(): Promise<void> {
     this.#send();
     // The update in flight may be an earlier one.
     for (let round = 0; round < 2; round++) {

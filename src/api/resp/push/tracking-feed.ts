@@ -19,9 +19,9 @@ export type ShardChanges = Pick<NearUpdate, "events"> & {
 };
 
 export type TrackingConsumer = {
-  readonly changed: (changes: ShardChanges) => void;
+  readonly onChanges: (changes: ShardChanges) => void;
   /** Any key in these slots may have changed. */
-  readonly missed: (hasSlot: (slot: Slot) => boolean) => void;
+  readonly onGap: (hasSlot: (slot: Slot) => boolean) => void;
 };
 
 type TrackingSource = PollPorts & { readonly map: () => ShardMap };
@@ -64,9 +64,9 @@ export class TrackingFeed {
           positions.advance(shard, update);
           const { lo = 0, hi = slotCount } = shard.slots ?? {};
           const hasSlot = (slot: Slot): boolean => slot >= lo && slot <= hi;
-          if (isGap) this.#consumer.missed(hasSlot);
+          if (isGap) this.#consumer.onGap(hasSlot);
           const { events } = update;
-          if (events.length > 0) this.#consumer.changed({ shard: shard.id, hasSlot, events });
+          if (events.length > 0) this.#consumer.onChanges({ shard: shard.id, hasSlot, events });
         },
         clear: () => positions.clear(),
       },
@@ -104,7 +104,7 @@ export class TrackingFeed {
   }
 
   /** Resolves once all changes up to now are delivered, or their slots are reported as missed. */
-  caughtUp(): Promise<void> {
+  catchUp(): Promise<void> {
     if (this.#follower === undefined) return Promise.resolve();
     return new Promise((done) => {
       this.#waiting.push({ until: this.#source.clock.now() + stalenessMs, done });
@@ -124,8 +124,8 @@ export class TrackingFeed {
     positions.dropMerged();
     const now = clock.now();
     const [waiter] = this.#waiting;
-    const isAged = now >= this.#allFreshUntil - stalenessMs + renewalMs;
-    if (isAged || waiter !== undefined) this.#follower?.tick();
+    const needsRenewal = now >= this.#allFreshUntil - stalenessMs + renewalMs;
+    if (needsRenewal || waiter !== undefined) this.#follower?.tick();
     else this.#follower?.reconcile();
     // A caller that times out must also be notified of the slots that were reported before its
     // call.
@@ -136,7 +136,7 @@ export class TrackingFeed {
       until <= now && (until > before || hasTimedOut);
     // ⚑ tracking-reports-silence
     if (this.#allFreshUntil <= now && this.#freshUntil.some(hasExpired)) {
-      this.#consumer.missed((slot) => hasExpired(this.#freshUntil[slot]));
+      this.#consumer.onGap((slot) => hasExpired(this.#freshUntil[slot]));
     }
     this.#release(now);
   }

@@ -4,7 +4,7 @@
 
 import type { Sequence, Slot } from "../../../model/ids.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
-import type { SeenKey } from "../../../redis/types/items.js";
+import type { TrackedKey } from "../../../redis/types/items.js";
 import type { Reply } from "../../../resp/reply.js";
 import type { OneSlots } from "../../../service/one-slots.js";
 import type { OwnChanges, ShardRecord } from "./own-changes.js";
@@ -18,12 +18,12 @@ export type Tracker = {
   /** Only with `bcast`: key prefixes; empty means all. Names as in {@link textOf}. */
   prefixes: readonly string[];
   /** Whether the client is notified of changes in a namespace. */
-  follows(namespace: string): boolean;
+  tracksNamespace(namespace: string): boolean;
   /** The ID of the client that is notified instead; 0 means this one. */
   redirect: number;
   /** Whether notifications of its own changes are suppressed. */
   isNoLoop: boolean;
-  readonly own: OwnChanges;
+  readonly ownWrites: OwnChanges;
   /** Keys changed by the client's last command, pending {@link Tracking.notifyOwnChanges}. */
   changed: { readonly namespace: string; readonly keys: readonly Uint8Array[] }[];
   /** The CLIENT CACHING setting for the next command. */
@@ -41,7 +41,7 @@ type TrackedRead = {
   /** The last change received meanwhile. */
   changedAt: number;
   /** The time bucket in which the item expires; undefined if it has no TTL. */
-  due: number | undefined;
+  expiryBucket: number | undefined;
 };
 
 /** The response to a tracking client's atomic operation. */
@@ -49,7 +49,7 @@ export type StepUpdate = {
   /** The operation's log record, or the last one that it observed. */
   readonly record: ShardRecord;
   readonly isChanged: boolean;
-  readonly seen: readonly SeenKey[];
+  readonly seen: readonly TrackedKey[];
 };
 
 type ItemName = { readonly namespace: string; readonly key: string };
@@ -73,16 +73,16 @@ export class Tracking {
   #changes = 0;
   #timer: NodeJS.Timeout | undefined;
   /** Clients that get one full invalidation at the end of this turn. */
-  readonly #clearing = new Set<Tracker>();
+  readonly #pendingFlushes = new Set<Tracker>();
 
   constructor(slots: OneSlots, feed: (consumer: TrackingConsumer) => TrackingFeed) {
     this.#slots = slots;
     this.#feed = feed({
-      changed: (changes) => {
+      onChanges: (changes) => {
         this.#changes++;
         this.#apply(changes);
       },
-      missed: (hasSlot) => {
+      onGap: (hasSlot) => {
         this.#changes++;
         this.#invalidateSlots(hasSlot);
       },
@@ -110,15 +110,15 @@ export class Tracking {
   }
 
   /** Resolves when all clients have been notified of the changes until now. */
-  async caughtUp(): Promise<void> {
-    if (this.#trackers.size > 0) await this.#feed.caughtUp();
+  async catchUp(): Promise<void> {
+    if (this.#trackers.size > 0) await this.#feed.catchUp();
   }
 
   /** Enables tracking. Once it resolves, the client is notified of all later changes only. */
   async begin(tracker: Tracker): Promise<void> {
     this.#feed.start();
     this.#starting.add(tracker);
-    await this.#feed.caughtUp();
+    await this.#feed.catchUp();
     if (!this.#starting.delete(tracker)) return;
     this.#trackers.add(tracker);
     this.#timer ??= setInterval(() => this.#expire(), bucketMs).unref();
@@ -150,7 +150,7 @@ export class Tracking {
     const changesBefore = this.#changes;
     const names = (read ?? []).map((key) => trackedName(namespace, textOf(key)));
     if (tracker.mode !== "bcast") for (const name of names) this.#record(tracker, name);
-    const ended = filtersOwnWrites(tracker) ? tracker.own.begin() : undefined;
+    const onWriteDone = filtersOwnWrites(tracker) ? tracker.ownWrites.begin() : undefined;
     return (response) => {
       const unread = new Set(names);
       for (const one of response?.seen ?? []) {
@@ -170,7 +170,7 @@ export class Tracking {
         // not notified of its own writes may cache the values that it has written.
         const isCached = tracker.mode === "bcast" && (isRead || tracker.isNoLoop);
         if (isCached && one.ttlMs >= 0) this.#record(tracker, name, 0 as Sequence);
-        this.#expireLater(tracker, name, one.ttlMs);
+        this.#scheduleExpiry(tracker, name, one.ttlMs);
       }
       // Keys that were not actually read need no invalidation, unless the client cached them
       // earlier.
@@ -178,7 +178,7 @@ export class Tracking {
         const entry = this.#readers.get(name)?.get(tracker);
         if (entry?.version === undefined) this.#removeReader(tracker, name);
       }
-      ended?.(response?.isChanged === true ? response.record : undefined);
+      onWriteDone?.(response?.isChanged === true ? response.record : undefined);
     };
   }
 
@@ -207,7 +207,7 @@ export class Tracking {
   #recordRead(
     tracker: Tracker,
     name: string,
-    seen: SeenKey,
+    seen: TrackedKey,
     record: ShardRecord | undefined,
   ): void {
     const entry = this.#readers.get(name)?.get(tracker);
@@ -225,13 +225,13 @@ export class Tracking {
   }
 
   /** A client that caches the key is notified when it expires. */
-  #expireLater(tracker: Tracker, name: string, ttlMs: number): void {
+  #scheduleExpiry(tracker: Tracker, name: string, ttlMs: number): void {
     const entry = this.#readers.get(name)?.get(tracker);
     if (entry === undefined) return;
-    entry.due = ttlMs < 0 ? undefined : Math.ceil((performance.now() + ttlMs) / bucketMs);
-    if (entry.due === undefined) return;
-    const due = this.#expiring.get(entry.due) ?? new Set();
-    this.#expiring.set(entry.due, due.add(name));
+    entry.expiryBucket = ttlMs < 0 ? undefined : Math.ceil((performance.now() + ttlMs) / bucketMs);
+    if (entry.expiryBucket === undefined) return;
+    const due = this.#expiring.get(entry.expiryBucket) ?? new Set();
+    this.#expiring.set(entry.expiryBucket, due.add(name));
   }
 
   #removeReader(tracker: Tracker, name: string): void {
@@ -245,7 +245,8 @@ export class Tracking {
     if (!this.#trackers.has(tracker)) return;
     const readers = this.#readers.get(name) ?? new Map<Tracker, TrackedRead>();
     this.#readers.set(name, readers);
-    if (!readers.has(tracker)) readers.set(tracker, { version, changedAt: 0, due: undefined });
+    if (!readers.has(tracker))
+      readers.set(tracker, { version, changedAt: 0, expiryBucket: undefined });
     this.#enforceLimit();
   }
 
@@ -262,7 +263,7 @@ export class Tracking {
     for (const event of events) {
       if (event.kind === "key") {
         const sequence = event.sequence as Sequence;
-        const key = this.#slots.shown(event.namespace, event.key);
+        const key = this.#slots.clientKey(event.namespace, event.key);
         const name = textOf(key);
         changed.push({ name, key, namespace: event.namespace, record: { shard, sequence } });
         this.#invalidateKey(trackedName(event.namespace, name), changed.at(-1)?.record);
@@ -283,7 +284,7 @@ export class Tracking {
   #invalidateKey(name: string, change?: ShardRecord): void {
     for (const tracker of [...(this.#readers.get(name)?.keys() ?? [])]) {
       const notify = (): void => this.#notifyReader(tracker, name, change?.sequence);
-      if (change !== undefined && tracker.isNoLoop) tracker.own.onRecord(change, notify);
+      if (change !== undefined && tracker.isNoLoop) tracker.ownWrites.onRecord(change, notify);
       else notify();
     }
   }
@@ -304,12 +305,14 @@ export class Tracking {
     // Clients that track prefixes are notified separately.
     if (tracker.mode === "bcast" && changedAt !== Number.POSITIVE_INFINITY) return;
     const { namespace, key } = itemNameOf(name);
-    if (tracker.follows(namespace)) tracker.invalidate([bytesOf(key)]);
+    if (tracker.tracksNamespace(namespace)) tracker.invalidate([bytesOf(key)]);
   }
 
   /** Invalidates all keys for all clients, as Redis does after FLUSHDB. */
   #invalidateAll(namespace: string): void {
-    const notified = new Set([...this.#trackers].filter((tracker) => tracker.follows(namespace)));
+    const notified = new Set(
+      [...this.#trackers].filter((tracker) => tracker.tracksNamespace(namespace)),
+    );
     for (const [name, readers] of this.#readers) {
       for (const [tracker, entry] of readers) {
         if (!notified.has(tracker)) continue;
@@ -318,7 +321,7 @@ export class Tracking {
       }
       if (readers.size === 0) this.#readers.delete(name);
     }
-    for (const tracker of notified) this.#clear(tracker);
+    for (const tracker of notified) this.#scheduleFlush(tracker);
   }
 
   /** Invalidates all keys in these slots, or only those of one namespace. */
@@ -331,20 +334,20 @@ export class Tracking {
     }
     for (const tracker of this.#trackers) {
       if (tracker.mode !== "bcast") continue;
-      if (only === undefined || tracker.follows(only)) this.#clear(tracker);
+      if (only === undefined || tracker.tracksNamespace(only)) this.#scheduleFlush(tracker);
     }
   }
 
   /** One message covers all shards reported in this turn. */
-  #clear(tracker: Tracker): void {
-    if (this.#clearing.size === 0) {
+  #scheduleFlush(tracker: Tracker): void {
+    if (this.#pendingFlushes.size === 0) {
       queueMicrotask(() => {
-        const recipients = [...this.#clearing];
-        this.#clearing.clear();
+        const recipients = [...this.#pendingFlushes];
+        this.#pendingFlushes.clear();
         for (const one of recipients) one.invalidate(null);
       });
     }
-    this.#clearing.add(tracker);
+    this.#pendingFlushes.add(tracker);
   }
 
   #expire(): void {
@@ -354,7 +357,7 @@ export class Tracking {
       this.#expiring.delete(bucket);
       for (const name of due) {
         for (const [tracker, entry] of [...(this.#readers.get(name) ?? [])]) {
-          if (entry.due === bucket) this.#notifyReader(tracker, name);
+          if (entry.expiryBucket === bucket) this.#notifyReader(tracker, name);
         }
       }
     }
@@ -394,9 +397,9 @@ function notifyPrefixes(
 }
 
 function notifyTracker(tracker: Tracker, all: readonly ChangedKey[]): void {
-  const changed = all.filter(({ namespace }) => tracker.follows(namespace));
+  const changed = all.filter(({ namespace }) => tracker.tracksNamespace(namespace));
   // Without writes of its own, one message for each prefix is enough.
-  if (tracker.own.isEmpty) {
+  if (tracker.ownWrites.isEmpty) {
     notifyPrefixes(tracker, changed);
     return;
   }
@@ -408,7 +411,8 @@ function notifyTracker(tracker: Tracker, all: readonly ChangedKey[]): void {
   }
   for (const group of byRecord.values()) {
     const record = group[0]?.record;
-    if (record !== undefined) tracker.own.onRecord(record, () => notifyPrefixes(tracker, group));
+    if (record !== undefined)
+      tracker.ownWrites.onRecord(record, () => notifyPrefixes(tracker, group));
   }
 }
 

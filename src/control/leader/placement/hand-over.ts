@@ -2,7 +2,7 @@
 // repeats its request until the primary confirms that it has stopped serving (Release), then
 // proposes the new primary (Transfer). On a timeout it aborts.
 
-import { after, type Duration, type Instant, longAgo } from "../../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
 import type { NodeId, ShardId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import {
@@ -17,10 +17,10 @@ import type { BeginHandOver, Split, Transfer } from "../../commands/command.js";
 import type { ReleasedShard, ReleaseRequest } from "../../lease/message.js";
 import type { NodeRecord } from "../../state/control-state.js";
 import {
+  activeMerge,
   type HandOverRecord,
   handOverOf,
   type MoveRecord,
-  mergeOf,
   movesByShard,
   type SplitOperation,
   splitsByShard,
@@ -29,7 +29,7 @@ import { primaryCounts } from "../candidates.js";
 import type { ProposalTracker } from "../proposals.js";
 import { Failback } from "../regions/failback.js";
 import type { LeaderView, RosterEntry } from "../roster.js";
-import { groupOf } from "./departures.js";
+import { departureBatchSize } from "./departures.js";
 
 /** A handover without a release after this time is aborted. */
 const handOverTimeoutMs: Duration = 3000;
@@ -93,30 +93,32 @@ export class HandOvers {
     };
     const load = primariesByNode(cluster);
     const releasing = releasesByNode(cluster, proposals);
-    const led = primaryCounts(cluster.state.shards);
+    const primaries = primaryCounts(cluster.state.shards);
     const moves = movesByShard(cluster.state.inProgress);
     const splits = splitsByShard(cluster.state.inProgress);
-    const home = this.#failback.region(cluster);
+    const home = this.#failback.targetRegion(cluster);
     for (const shard of cluster.state.shards) {
       if (proposals.isShardBusy(shard.id)) continue;
       const primary = cluster.roster.current(shard.primary);
       if (primary?.live !== true) continue;
       const operation = handOverOf(cluster.state.operations, shard);
       if (operation !== undefined) {
-        const isOver = this.#drive(shard, { operation, primary }, cluster, actions);
+        const isOver = this.#advance(shard, { operation, primary }, cluster, actions);
         const { id } = primary.record;
         if (isOver) releasing.set(id, (releasing.get(id) ?? 0) - 1);
       } else {
         const [move, split] = [moves.get(shard.id), splits.get(shard.id)];
-        const facts = { primary, load, releasing, led, move, split, home };
-        this.#begin(shard, facts, cluster, actions);
+        const input = { primary, load, releasing, led: primaries, move, split, home };
+        this.#begin(shard, input, cluster, actions);
       }
     }
     this.#pruneEnded(cluster);
     this.#handingOver = new Set(
       cluster.roster.all
         .filter(({ member }) => cluster.roster.isLeaving(member))
-        .filter(({ record }) => (releasing.get(record.id) ?? 0) > 0 || awaitsDrain(record, led))
+        .filter(
+          ({ record }) => (releasing.get(record.id) ?? 0) > 0 || awaitsDrain(record, primaries),
+        )
         .map(({ record }) => record.id),
     );
     propose(actions, proposals);
@@ -127,7 +129,7 @@ export class HandOvers {
   }
 
   /** Returns whether the handover ends now, so that the next may begin in the same batch. */
-  #drive(
+  #advance(
     shard: Shard,
     { operation, primary }: { operation: HandOverRecord; primary: RosterEntry },
     cluster: LeaderView,
@@ -146,7 +148,7 @@ export class HandOvers {
     // ⚑ hand-over-ends
     const cannotSucceed = !inSync || time.hasPassed(after(since, timeoutMs));
     // Shards that pause for a merge continue together; see merging.ts.
-    const isMerged = sameMember(to, shard.primary) && mergeOf(state.inProgress) !== undefined;
+    const isMerged = sameMember(to, shard.primary) && activeMerge(state.inProgress) !== undefined;
     if (ready && released !== undefined && !isMerged) {
       const { lastSequence } = released;
       // A primary releases a shard to itself in order to split it.
@@ -159,7 +161,9 @@ export class HandOvers {
       this.#pausedUntil.set(shard.id, after(time.now, handOverPauseMs));
       return true;
     }
-    if (time.hasPassed(after(this.#requestedAt.get(id) ?? longAgo, state.settings.heartbeatMs))) {
+    if (
+      time.hasPassed(after(this.#requestedAt.get(id) ?? distantPast, state.settings.heartbeatMs))
+    ) {
       this.#requestedAt.set(id, time.now);
       const requests = actions.requests.get(primary.record.id) ?? [];
       requests.push({ shard: shard.id, epoch: shard.epoch, operation: id, to });
@@ -181,19 +185,23 @@ export class HandOvers {
     const from = primary.record.id;
     const inProgress = releasing.get(from) ?? 0;
     const isLeaving = primary.heartbeat?.leaving === true;
-    if (inProgress >= (isLeaving ? groupOf(led.get(from) ?? 0) : limits.handOversPerNodeMax))
+    if (
+      inProgress >=
+      (isLeaving ? departureBatchSize(led.get(from) ?? 0) : limits.handOversPerNodeMax)
+    )
       return;
     const isRemote = home !== undefined && move === undefined && primary.record.region !== home;
-    const failsBack = isRemote && !isDraining ? targetOf(shard, cluster, load, home) : undefined;
+    const failbackTarget =
+      isRemote && !isDraining ? chooseTarget(shard, cluster, load, home) : undefined;
     const target =
-      successor ?? failsBack ?? (isDraining ? targetOf(shard, cluster, load) : undefined);
+      successor ?? failbackTarget ?? (isDraining ? chooseTarget(shard, cluster, load) : undefined);
     if (target !== undefined) {
       releasing.set(from, inProgress + 1);
       load.set(target.node, (load.get(target.node) ?? 0) + 1);
       const reason =
         successor !== undefined
           ? `operation ${move?.id} moves it`
-          : failsBack !== undefined
+          : failbackTarget !== undefined
             ? "failback to the home region"
             : "its node is draining";
       this.#add(shard, target, reason, actions);
@@ -268,17 +276,17 @@ function releasesByNode({ state }: LeaderView, proposals: ProposalTracker): Map<
   const counts = new Map<NodeId, number>();
   for (const shard of state.shards) {
     const node = shard.primary?.node;
-    const isBegun = handOverOf(state.operations, shard) !== undefined;
+    const hasBegun = handOverOf(state.operations, shard) !== undefined;
     // The shard's current proposal starts or ends its handover.
-    if (node === undefined || isBegun === proposals.isShardBusy(shard.id)) continue;
+    if (node === undefined || hasBegun === proposals.isShardBusy(shard.id)) continue;
     counts.set(node, (counts.get(node) ?? 0) + 1);
   }
   return counts;
 }
 
 /** Whether the node has primaries and is not draining yet. */
-function awaitsDrain({ id, state }: NodeRecord, led: ReadonlyMap<NodeId, number>): boolean {
-  return state === "ACTIVE" && led.has(id);
+function awaitsDrain({ id, state }: NodeRecord, primaries: ReadonlyMap<NodeId, number>): boolean {
+  return state === "ACTIVE" && primaries.has(id);
 }
 
 /** The number of primaries per node, including incoming handovers. */
@@ -292,7 +300,7 @@ function primariesByNode({ state }: LeaderView): Map<NodeId, number> {
 }
 
 /** The in-sync member whose active node has the fewest primaries, optionally within one region. */
-function targetOf(
+function chooseTarget(
   shard: Shard,
   { roster }: LeaderView,
   load: ReadonlyMap<NodeId, number>,

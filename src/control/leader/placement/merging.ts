@@ -12,11 +12,11 @@ import {
 import type { Command, MergeShards, MoveItem } from "../../commands/command.js";
 import { mergeBlocker } from "../../commands/merges.js";
 import {
+  activeMerge,
   type MergeOperation,
-  mergeOf,
   movesByShard,
-  pausedBy,
   pauseOf,
+  shardsPausedBy,
 } from "../../state/operation.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
@@ -32,21 +32,25 @@ const movesPerReplicaMax = 4;
 type Attempt = { readonly id: number; moves: number; movedAt: Instant; pausedAt?: Instant };
 
 /** Manages merges for one leader term. */
-export class Merging {
+export class MergePlanner {
   #attempt: Attempt | undefined;
 
   /** Proposes the next step of the merge that is in progress. */
   plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { shards, inProgress } = cluster.state;
-    const merge = mergeOf(inProgress);
+    const merge = activeMerge(inProgress);
     if (merge === undefined) return;
-    const paused = pausedBy(merge, shards);
+    const paused = shardsPausedBy(merge, shards);
     if (paused.some(({ id }) => proposals.isShardBusy(id))) return;
-    const command = this.#next(merge, paused, cluster);
+    const command = this.#nextCommand(merge, paused, cluster);
     if (command !== undefined) proposals.propose(command, { shards: paused.map(idOf), nodes: [] });
   }
 
-  #next(merge: MergeOperation, shards: readonly Shard[], cluster: LeaderView): Command | undefined {
+  #nextCommand(
+    merge: MergeOperation,
+    shards: readonly Shard[],
+    cluster: LeaderView,
+  ): Command | undefined {
     const { state, time, roster } = cluster;
     const { id } = merge;
     if (this.#attempt?.id !== id) this.#attempt = { id, moves: 0, movedAt: time.now };
@@ -59,15 +63,15 @@ export class Merging {
     if (pausing.length > 0) {
       attempt.pausedAt = time.now;
       const areAllPaused = blocker === undefined && pausing.length === shards.length;
-      return areAllPaused ? mergeOfReleased(shards, cluster) : abortOf(pausing, blocker, cluster);
+      return areAllPaused ? mergeCommand(shards, cluster) : abortCommand(pausing, blocker, cluster);
     }
     const moves = movesByShard(state.inProgress);
     if (shards.some((shard) => moves.has(shard.id))) {
       attempt.movedAt = time.now;
       return undefined;
     }
-    const isFutile = attempt.moves > movesPerReplicaMax * state.settings.copies;
-    if (isFutile || time.hasPassed(after(attempt.movedAt, mergeTimeoutMs))) {
+    const hasTooManyMoves = attempt.moves > movesPerReplicaMax * state.settings.copies;
+    if (hasTooManyMoves || time.hasPassed(after(attempt.movedAt, mergeTimeoutMs))) {
       return { kind: "cancel-operation", id, reason: blocker ?? "the shards were not released" };
     }
     if (!isEligible || shards.some(({ pendingOp }) => pendingOp !== undefined)) return undefined;
@@ -94,7 +98,7 @@ function idOf({ id }: Shard): Shard["id"] {
 }
 
 /** The command that merges the shards; undefined while one of them is not released. */
-function mergeOfReleased(shards: readonly Shard[], { roster }: LeaderView): Command | undefined {
+function mergeCommand(shards: readonly Shard[], { roster }: LeaderView): Command | undefined {
   const items: MergeShards["items"][number][] = [];
   for (const shard of shards) {
     const primary = roster.current(shard.primary);
@@ -110,7 +114,7 @@ function mergeOfReleased(shards: readonly Shard[], { roster }: LeaderView): Comm
  * Aborts the pauses if the other shards cannot pause too. A shard without a primary is left to
  * failover.
  */
-function abortOf(
+function abortCommand(
   pausing: readonly Shard[],
   blocker: string | undefined,
   { roster }: LeaderView,

@@ -11,8 +11,8 @@ const nodesPerMove = 4;
 const pauseMsMax: Duration = 250;
 
 /** Paces moves for one leader term. */
-export class MovePace {
-  readonly #pace = new Pace();
+export class MoveThrottle {
+  readonly #throttle = new TransferThrottle();
 
   /**
    * How many more moves of a rebalance or drain may begin now. Slow moves and moves that wait for a
@@ -24,14 +24,14 @@ export class MovePace {
     const inProgress = moves.filter(
       ({ phase, what, parent, shard, from, to }) =>
         phase === "moving" &&
-        !hasArrived(state.shards[shard], from, to) &&
+        !isTransferDone(state.shards[shard], from, to) &&
         what === "copy" &&
         parent !== 0 &&
         !slow.has(shard) &&
         // A move to a node that is down or temporarily drained may stall indefinitely.
         hasMember(active, to),
     );
-    return this.#pace.capacity(
+    return this.#throttle.capacity(
       inProgress.map(({ id }) => id),
       cluster,
     );
@@ -39,25 +39,25 @@ export class MovePace {
 }
 
 /** Paces transfers that are identified by a number. */
-export class Pace {
+export class TransferThrottle {
   /** The start time of each transfer in progress. */
-  #began: ReadonlyMap<number, Instant> = new Map();
+  #startTimes: ReadonlyMap<number, Instant> = new Map();
   #pausedUntil: readonly Instant[] = [];
 
   /** Returns how many more transfers may start now. */
   capacity(inProgress: readonly number[], { roster, time }: LeaderView): number {
-    const began = new Map(inProgress.map((id) => [id, this.#began.get(id) ?? time.now]));
-    const pauses = [...this.#began]
-      .filter(([id]) => !began.has(id))
+    const startTimes = new Map(inProgress.map((id) => [id, this.#startTimes.get(id) ?? time.now]));
+    const pauses = [...this.#startTimes]
+      .filter(([id]) => !startTimes.has(id))
       .map(([, since]) => after(time.now, Math.min(time.now - since, pauseMsMax)));
     this.#pausedUntil = [...this.#pausedUntil, ...pauses].filter((until) => !time.hasPassed(until));
-    this.#began = began;
+    this.#startTimes = startTimes;
     const concurrency = Math.max(1, Math.floor(roster.active.length / nodesPerMove));
     return concurrency - inProgress.length - this.#pausedUntil.length;
   }
 }
 
 /** Whether the move only has to drop the old replica, which costs nothing. */
-export function hasArrived(shard: Shard | undefined, from: Member, to: Member): boolean {
+export function isTransferDone(shard: Shard | undefined, from: Member, to: Member): boolean {
   return shard !== undefined && hasMember(shard.inSync, to) && !sameMember(shard.primary, from);
 }

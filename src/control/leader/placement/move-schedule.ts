@@ -17,7 +17,7 @@ import { type DrainRecord, type MoveRecord, movesByShard } from "../../state/ope
 import { isActive } from "../../state/registry.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
-import { hasArrived, MovePace } from "./move-pace.js";
+import { isTransferDone, MoveThrottle } from "./move-pace.js";
 import { planReplicas } from "./replica-plans.js";
 
 /** At most one proposal that adds move targets is in flight. */
@@ -27,14 +27,14 @@ const topic = "joins of moves";
 export class MoveSchedule {
   /** When each move's target became unavailable, by operation. */
   readonly #downSince = new Map<number, Instant>();
-  readonly #pace = new MovePace();
+  readonly #throttle = new MoveThrottle();
 
   plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { inProgress } = cluster.state;
     const moves = movesByShard(inProgress);
     for (const id of this.#downSince.keys()) if (!inProgress.has(id)) this.#downSince.delete(id);
     const all = [...moves.values()];
-    const quota = this.#pace.capacity(all, cluster);
+    const quota = this.#throttle.capacity(all, cluster);
     if (all.length > 0) {
       joinTargets(all, quota, cluster, proposals);
       this.#cancelUnreachable(all, cluster, proposals);
@@ -79,7 +79,7 @@ function joinTargets(
   const { state, roster, slow } = cluster;
   // The joins proposed a moment ago are not yet counted among the transfers.
   if (proposals.isTopicBusy(topic)) return;
-  const queued = byPriority(
+  const queued = sortByPriority(
     moves.filter(
       ({ phase, what, parent }) =>
         phase === "queued" && what === "copy" && (quota > 0 || parent === 0),
@@ -96,10 +96,10 @@ function joinTargets(
     if (proposals.isShardBusy(id) || !roster.isServed(shard) || !isActive(state.nodes, to))
       continue;
     if (!roster.isLive(to)) continue;
-    const ends = [to.node, shard.primary.node];
-    if (!ends.every((node) => busy.hasCapacity(node, parent === 0))) continue;
+    const endpoints = [to.node, shard.primary.node];
+    if (!endpoints.every((node) => busy.hasCapacity(node, parent === 0))) continue;
     if (parent !== 0 && left-- <= 0) continue;
-    for (const node of ends) busy.add(node, true);
+    for (const node of endpoints) busy.add(node, true);
     items.push({ expect: expectationOf(shard), join: [to], drop: [] });
   }
   if (items.length === 0) return;
@@ -112,7 +112,7 @@ function joinTargets(
  * other move of a shard with a replica on the drained node. Last come moves to a node where another
  * replica is slow to join, since it may lack memory.
  */
-function byPriority(
+function sortByPriority(
   moves: readonly MoveRecord[],
   { state, slow }: LeaderView,
 ): readonly MoveRecord[] {
@@ -120,7 +120,7 @@ function byPriority(
     [...slow].flatMap((id) => state.shards[id]?.joining ?? []).map(({ node }) => node),
   );
   const isDrained = ({ node }: Member): boolean => state.nodes.get(node)?.state === "DRAINING";
-  const isAwaited = ({ shard: id, parent }: MoveRecord): boolean => {
+  const isUrgent = ({ shard: id, parent }: MoveRecord): boolean => {
     const shard = state.shards[id];
     return (
       state.inProgress.get(parent)?.kind !== "rebalance" ||
@@ -128,7 +128,7 @@ function byPriority(
     );
   };
   const rank = (move: MoveRecord): number =>
-    (full.has(move.to.node) ? 2 : 0) + (isAwaited(move) ? 0 : 1);
+    (full.has(move.to.node) ? 2 : 0) + (isUrgent(move) ? 0 : 1);
   return moves.toSorted((a, b) => rank(a) - rank(b));
 }
 
@@ -136,21 +136,21 @@ function byPriority(
  * How many replicas each node sends or receives in full, or still has to hand over for a move: for
  * a small shard, a handover takes as long as the transfer.
  */
-class Transfers {
+class TransferCounts {
   readonly #all = new Map<NodeId, number>();
-  readonly #fills = new Map<NodeId, number>();
+  readonly #fullSyncs = new Map<NodeId, number>();
 
-  add(node: NodeId, isFill: boolean): void {
+  add(node: NodeId, isFullSync: boolean): void {
     this.#all.set(node, (this.#all.get(node) ?? 0) + 1);
-    if (isFill) this.#fills.set(node, (this.#fills.get(node) ?? 0) + 1);
+    if (isFullSync) this.#fullSyncs.set(node, (this.#fullSyncs.get(node) ?? 0) + 1);
   }
 
   /** @param isManual whether an operator is waiting for the new move */
   hasCapacity(node: NodeId, isManual: boolean): boolean {
     const all = this.#all.get(node) ?? 0;
     if (!isManual) return all < limits.transfersPerNodeMax;
-    const fills = this.#fills.get(node) ?? 0;
-    return fills < limits.askedFillsPerNodeMax && all < limits.askedTransfersPerNodeMax;
+    const fullSyncs = this.#fullSyncs.get(node) ?? 0;
+    return fullSyncs < limits.askedFillsPerNodeMax && all < limits.askedTransfersPerNodeMax;
   }
 }
 
@@ -158,8 +158,8 @@ function transfersOf(
   shards: readonly Shard[],
   moves: readonly MoveRecord[],
   slow: ReadonlySet<ShardId>,
-): Transfers {
-  const transfers = new Transfers();
+): TransferCounts {
+  const transfers = new TransferCounts();
   for (const { id, primary, joining } of shards) {
     if (slow.has(id)) continue;
     for (const { node } of joining) {
@@ -169,7 +169,7 @@ function transfersOf(
   }
   for (const { phase, shard, from, to } of moves) {
     if (phase !== "moving" || shards[shard]?.joining.length !== 0) continue;
-    if (hasArrived(shards[shard], from, to)) continue;
+    if (isTransferDone(shards[shard], from, to)) continue;
     transfers.add(from.node, false);
     transfers.add(to.node, false);
   }

@@ -11,8 +11,8 @@ import { holdsItems } from "../../state/registry.js";
 import { slotRanges } from "../../state/shard-map-view.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView, RosterEntry } from "../roster.js";
-import { planShares } from "./rebalance.js";
-import { isQuiet } from "./returned-nodes.js";
+import { planMovesOnto } from "./rebalance.js";
+import { isClusterStable } from "./returned-nodes.js";
 
 /**
  * How long a process must have been up continuously, and the cluster idle, before shards move. A
@@ -23,7 +23,7 @@ const cooldownMs: Duration = 5000;
 const topic = "newcomers";
 
 /** Rebalances onto new nodes for one leader term. */
-export class Newcomers {
+export class NewNodeBalancer {
   #liveSince: ReadonlyMap<Incarnation, Instant> = new Map();
 
   plan(cluster: LeaderView, proposals: ProposalTracker): void {
@@ -38,7 +38,7 @@ export class Newcomers {
     );
     if (isBusy || proposals.isTopicBusy(topic)) return;
     const isDue = waiting.every((one) => time.hasPassed(after(since(one), cooldownMs)));
-    if (!isDue || !isQuiet(cluster, proposals)) return;
+    if (!isDue || !isClusterStable(cluster, proposals)) return;
     // ⚑ few-shards-are-split-first
     if (!wasSplitAbandoned(waiting, cluster) && splitToDefaultCount(cluster, proposals)) return;
     rebalanceOnto(waiting, cluster, proposals);
@@ -65,15 +65,15 @@ function splitToDefaultCount({ state, roster }: LeaderView, proposals: ProposalT
   // ⚑ chosen-shards-stay
   if (!mayHaveDefaultLayout(shards)) return false;
   // A split would wait for a joining replica, which may in turn wait for the newcomers' memory.
-  const wide = shards.filter(({ slots, joining }) => {
+  const splittable = shards.filter(({ slots, joining }) => {
     return joining.length === 0 && slots.hi - slots.lo + 1 >= (2 * slotCount) / wanted;
   });
   const reason = `${shards.length} shards cannot fill ${nodes} nodes evenly`;
-  for (const { id, slots } of wide) {
+  for (const { id, slots } of splittable) {
     const at = slot(Math.ceil((slots.lo + slots.hi + 1) / 2));
     proposals.propose({ kind: "begin-split", shard: id, at, reason }, { shards: [id], nodes: [] });
   }
-  return wide.length > 0;
+  return splittable.length > 0;
 }
 
 /**
@@ -96,7 +96,7 @@ function rebalanceOnto(
   proposals: ProposalTracker,
 ): void {
   const names = newcomers.map(({ record }) => record.id);
-  const items = planShares(state, names);
+  const items = planMovesOnto(state, names);
   if (items.length === 0) {
     const nodes = newcomers.map(({ member }) => member);
     // ⚑ share-is-given-once

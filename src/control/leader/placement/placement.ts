@@ -15,7 +15,7 @@ export type PlacementNode = Location & {
  * for primaries and for replicas of any role. Spreading replicas over regions and zones has
  * priority.
  */
-export const tolerance = 0.1;
+export const loadTolerance = 0.1;
 
 export type PlacementInput = {
   readonly nodes: readonly PlacementNode[];
@@ -34,12 +34,16 @@ export function placeShards(input: PlacementInput): readonly (readonly NodeId[])
   const ids = Array.from({ length: input.shardCount }, (_, id) => id);
   const owners = ids.map((): NodeId[] => []);
   const replicaCount = Math.min(input.copies, input.nodes.length);
-  const primaries = new Loads(topology, input.shardCount);
-  const loads = new Loads(topology, input.shardCount * replicaCount);
+  const primaries = new NodeLoads(topology, input.shardCount);
+  const loads = new NodeLoads(topology, input.shardCount * replicaCount);
   for (let replica = 0; replica < replicaCount; replica++) {
     for (const id of ids) {
       const taken = owners[id] ?? [];
-      const node = topology.next(topology.from(id), taken, replica === 0 ? primaries : loads);
+      const node = topology.chooseOwner(
+        topology.candidatesFor(id),
+        taken,
+        replica === 0 ? primaries : loads,
+      );
       if (node === undefined) continue;
       taken.push(node);
       loads.add(node);
@@ -58,14 +62,14 @@ function rebalanceBackups(
   shard: number,
   owners: NodeId[],
   topology: NodeTopology,
-  loads: Loads,
+  loads: NodeLoads,
 ): void {
   for (let replica = 1; replica < owners.length; replica++) {
     const node = owners[replica];
     if (node === undefined || !loads.canSpare(node)) continue;
     loads.remove(node);
     const others = owners.filter((one) => one !== node);
-    const other = topology.next(topology.from(shard), others, loads);
+    const other = topology.chooseOwner(topology.candidatesFor(shard), others, loads);
     const chosen = other !== undefined && loads.isBelowBound(other) ? other : node;
     owners[replica] = chosen;
     loads.add(chosen);
@@ -92,21 +96,21 @@ export class NodeTopology {
   }
 
   /** The nodes that may own a shard: first those in `first`, then all in ring order. */
-  *from(shard: number, first: readonly NodeId[] = []): Generator<NodeId> {
+  *candidatesFor(shard: number, first: readonly NodeId[] = []): Generator<NodeId> {
     yield* first;
-    yield* this.#ring.from(shard);
+    yield* this.#ring.nodesFrom(shard);
   }
 
   /**
-   * The next owner of a shard, apart from `taken` and `barred`: in a new region, else a new zone,
+   * The next owner of a shard, apart from `taken` and `excluded`: in a new region, else a new zone,
    * else on a new machine. Among equals the first of `candidates` below its bound, or the one least
    * above it.
    */
-  next(
+  chooseOwner(
     candidates: Iterable<NodeId>,
     taken: readonly NodeId[],
-    loads: Loads,
-    barred?: NodeId,
+    loads: NodeLoads,
+    excluded?: NodeId,
   ): NodeId | undefined {
     const owners = taken.flatMap((id) => this.#byId.get(id) ?? []);
     const regions = new Set(owners.map((node) => node.region));
@@ -120,12 +124,12 @@ export class NodeTopology {
     let best: { node: NodeId; rank: number; load: number } | undefined;
     for (const id of candidates) {
       const node = this.#byId.get(id);
-      if (node === undefined || taken.includes(id) || id === barred) continue;
+      if (node === undefined || taken.includes(id) || id === excluded) continue;
       const rank =
         (regions.has(node.region) ? 4 : 0) +
         (zones.has(zoneOf(node)) ? 2 : 0) +
         (machines.has(machineOf(node)) ? 1 : 0);
-      const load = loads.isBelowBound(id) ? 0 : loads.relative(id);
+      const load = loads.isBelowBound(id) ? 0 : loads.weightedLoad(id);
       if (best !== undefined && (rank > best.rank || (rank === best.rank && load >= best.load))) {
         continue;
       }
@@ -137,55 +141,56 @@ export class NodeTopology {
 }
 
 /** The load of each node, against its bounded share of a total by weight. */
-export class Loads {
+export class NodeLoads {
   readonly #counts = new Map<NodeId, number>();
   readonly #weights: ReadonlyMap<NodeId, number>;
   readonly #perWeight: number;
   /** How many are still to be placed, and how many of them must go to underloaded nodes. */
-  #rest: number;
-  #owed = 0;
+  #unassigned: number;
+  #deficit = 0;
 
   constructor(topology: NodeTopology, total: number) {
     this.#weights = new Map(topology.nodes.map((node) => [node.id, weightOf(node)]));
     let sum = 0;
     for (const weight of this.#weights.values()) sum += weight;
     this.#perWeight = total / sum;
-    this.#rest = total;
-    for (const node of this.#weights.keys()) this.#owed += this.#minOf(node);
+    this.#unassigned = total;
+    for (const node of this.#weights.keys()) this.#deficit += this.#minOf(node);
   }
 
   add(node: NodeId): void {
-    const count = this.#of(node);
-    this.#rest -= 1;
-    if (count < this.#minOf(node)) this.#owed -= 1;
+    const count = this.#countOf(node);
+    this.#unassigned -= 1;
+    if (count < this.#minOf(node)) this.#deficit -= 1;
     this.#counts.set(node, count + 1);
   }
 
   remove(node: NodeId): void {
-    const count = this.#of(node) - 1;
-    this.#rest += 1;
-    if (count < this.#minOf(node)) this.#owed += 1;
+    const count = this.#countOf(node) - 1;
+    this.#unassigned += 1;
+    if (count < this.#minOf(node)) this.#deficit += 1;
     this.#counts.set(node, count);
   }
 
   /** Whether the node may have another assignment without taking it from an underloaded node. */
   isBelowBound(node: NodeId): boolean {
-    if (this.#owed > 0 && this.#rest <= this.#owed) return this.#of(node) < this.#minOf(node);
-    return this.#of(node) < this.#maxOf(node);
+    if (this.#deficit > 0 && this.#unassigned <= this.#deficit)
+      return this.#countOf(node) < this.#minOf(node);
+    return this.#countOf(node) < this.#maxOf(node);
   }
 
   /** Whether the node is above its bound, or above its share while others are underloaded. */
   canSpare(node: NodeId): boolean {
-    const count = this.#of(node);
-    return count > this.#maxOf(node) || (this.#owed > 0 && count > this.#shareOf(node));
+    const count = this.#countOf(node);
+    return count > this.#maxOf(node) || (this.#deficit > 0 && count > this.#shareOf(node));
   }
 
   /** The node's weighted load after one more assignment. */
-  relative(node: NodeId): number {
-    return (this.#of(node) + 1) / this.#weight(node);
+  weightedLoad(node: NodeId): number {
+    return (this.#countOf(node) + 1) / this.#weight(node);
   }
 
-  #of(node: NodeId): number {
+  #countOf(node: NodeId): number {
     return this.#counts.get(node) ?? 0;
   }
 
@@ -194,11 +199,11 @@ export class Loads {
   }
 
   #maxOf(node: NodeId): number {
-    return Math.ceil(this.#shareOf(node) * (1 + tolerance));
+    return Math.ceil(this.#shareOf(node) * (1 + loadTolerance));
   }
 
   #minOf(node: NodeId): number {
-    return Math.floor(this.#shareOf(node) * (1 - tolerance));
+    return Math.floor(this.#shareOf(node) * (1 - loadTolerance));
   }
 
   #weight(node: NodeId): number {

@@ -13,8 +13,8 @@ import {
 import type { ControlState, NodeRecord } from "../../state/control-state.js";
 import { movesByShard } from "../../state/operation.js";
 import { holdsItems, memberOf } from "../../state/registry.js";
-import { isAt, type Site, sitesOf } from "../../state/sites.js";
-import { tolerance } from "./placement.js";
+import { isAtSite, type Site, sitesOf } from "../../state/sites.js";
+import { loadTolerance } from "./placement.js";
 import { type Ring, ringOf } from "./ring.js";
 
 /** Moves one replica, or only the primary's role if `to` has a replica already. */
@@ -30,37 +30,40 @@ export type NodeLoad = { readonly copies: number; readonly primaries: number };
 /**
  * The moves that give every ACTIVE node its share of replicas and of primaries by weight. Shards
  * that are being moved count as moved and stay as they are, and so does a node whose load is within
- * `tolerance` of its share. If `only` is set, no other node receives shards.
+ * `loadTolerance` of its share. If `only` is set, no other node receives shards.
  */
 export function planRebalance(state: ControlState, only?: NodeId): readonly PlannedMove[] {
   const moves: PlannedMove[] = [];
   for (const site of sitesOf(state)) {
     const draft = new PlacementDraft(state, site);
-    const takes = (node: NodeId): boolean => only === undefined || node === only;
-    moves.push(...draft.steps("copy", takes), ...draft.steps("role", takes));
+    const canReceive = (node: NodeId): boolean => only === undefined || node === only;
+    moves.push(...draft.planMoves("copy", canReceive), ...draft.planMoves("role", canReceive));
   }
-  return merged(moves);
+  return dedupeByShard(moves);
 }
 
 /**
  * Plans an automatic rebalance that gives these nodes their share of replicas. Manually placed
  * replicas stay.
  */
-export function planShares(state: ControlState, nodes: readonly NodeId[]): readonly PlannedMove[] {
+export function planMovesOnto(
+  state: ControlState,
+  nodes: readonly NodeId[],
+): readonly PlannedMove[] {
   const moves = sitesOf(state).flatMap((site) => {
     const draft = new PlacementDraft(state, site);
     // ⚑ placed-replica-stays
     draft.pinManualReplicas();
-    return draft.steps("copy", (node) => nodes.includes(node));
+    return draft.planMoves("copy", (node) => nodes.includes(node));
   });
-  return merged(moves).slice(0, limits.movesPerRebalanceMax);
+  return dedupeByShard(moves).slice(0, limits.movesPerRebalanceMax);
 }
 
-/** How to balance primaries; see {@link planRoles}. */
-export type RolesGoal = {
+/** How to balance primaries; see {@link planPrimaryMoves}. */
+export type PrimaryBalanceGoal = {
   /** Whether the node may be given primaries now. */
   readonly mayLead: (node: NodeId) => boolean;
-  /** Whether loads within `tolerance` are evened out, too. */
+  /** Whether loads within `loadTolerance` are evened out, too. */
   readonly isExact: boolean;
 };
 
@@ -69,9 +72,12 @@ export type RolesGoal = {
  * shard that an operator placed elsewhere stays there, and counts for the node that it was taken
  * from. No node is given more than its share, including such shards.
  */
-export function planRoles(state: ControlState, request: RolesGoal): readonly PlannedMove[] {
+export function planPrimaryMoves(
+  state: ControlState,
+  request: PrimaryBalanceGoal,
+): readonly PlannedMove[] {
   return sitesOf(state).flatMap((site) =>
-    new PlacementDraft(state, site, request).steps("role", request.mayLead),
+    new PlacementDraft(state, site, request).planMoves("role", request.mayLead),
   );
 }
 
@@ -123,7 +129,7 @@ function placementAfter(
 /**
  * A shard has one move at a time, so conflicting moves of other sites wait for the next rebalance.
  */
-function merged(moves: readonly PlannedMove[]): readonly PlannedMove[] {
+function dedupeByShard(moves: readonly PlannedMove[]): readonly PlannedMove[] {
   const byShard = new Map(moves.toReversed().map((move) => [move.shard, move]));
   return [...byShard.values()].sort((a, b) => a.shard - b.shard);
 }
@@ -149,19 +155,19 @@ class PlacementDraft {
   readonly #weight: number;
   readonly #tolerance: number;
   /** Whether an empty node always counts as out of balance, however small its share. */
-  readonly #isFair: boolean;
+  readonly #fillsEmptyNodes: boolean;
 
   /**
    * @param site replicas elsewhere stay where they are
    * @param request set for automatic balancing of primary roles only
    */
-  constructor(state: ControlState, site: Site, request?: RolesGoal) {
-    this.#isFair = request !== undefined;
-    this.#tolerance = request?.isExact === true ? 0 : tolerance;
+  constructor(state: ControlState, site: Site, request?: PrimaryBalanceGoal) {
+    this.#fillsEmptyNodes = request !== undefined;
+    this.#tolerance = request?.isExact === true ? 0 : loadTolerance;
     this.#nodes = [...state.nodes.values()].filter(
-      (node) => node.state === "ACTIVE" && isAt(site, node) && holdsItems(node),
+      (node) => node.state === "ACTIVE" && isAtSite(site, node) && holdsItems(node),
     );
-    const isHere = (node: NodeId) => isAt(site, state.nodes.get(node));
+    const isLocal = (node: NodeId) => isAtSite(site, state.nodes.get(node));
     this.#weight = this.#nodes.reduce((sum, node) => sum + weightOf(node), 0);
     this.#ring = ringOf(this.#nodes.map((node) => ({ id: node.id, weight: weightOf(node) })));
     this.#locations = new Map(
@@ -174,14 +180,14 @@ class PlacementDraft {
     this.#placements = state.shards.map((shard) => placementAfter(shard, moving.get(shard.id)));
     for (const shard of state.shards) {
       const { holders = [], primary } = this.#placements[shard.id] ?? {};
-      const chosen = request === undefined ? undefined : chosenOver(shard, state);
+      const chosen = request === undefined ? undefined : displacedPrimary(shard, state);
       const isFixed = moving.has(shard.id) || chosen !== undefined;
-      for (const node of holders.filter(isHere)) {
-        this.#count("copy", node, 1);
+      for (const node of holders.filter(isLocal)) {
+        this.#addCount("copy", node, 1);
         if (!isFixed) this.#movableOf(node).add(shard);
       }
       const leads = chosen ?? primary;
-      if (leads !== undefined && isHere(leads)) this.#count("role", leads, 1);
+      if (leads !== undefined && isLocal(leads)) this.#addCount("role", leads, 1);
       if (chosen === undefined || primary === undefined) continue;
       this.#gained.set(primary, (this.#gained.get(primary) ?? 0) + 1);
       this.#gained.set(chosen, (this.#gained.get(chosen) ?? 0) - 1);
@@ -202,21 +208,25 @@ class PlacementDraft {
    * Plans the steps that bring the receiving nodes to their shares, and applies them to the working
    * placement.
    */
-  steps(kind: "copy" | "role", takes: (node: NodeId) => boolean): readonly PlannedMove[] {
+  planMoves(kind: "copy" | "role", canReceive: (node: NodeId) => boolean): readonly PlannedMove[] {
     const moves: PlannedMove[] = [];
     // Every step lowers the total distance from the shares, so the loop terminates.
-    for (let step = this.#next(kind, takes); step !== undefined; step = this.#next(kind, takes)) {
+    for (
+      let step = this.#nextMove(kind, canReceive);
+      step !== undefined;
+      step = this.#nextMove(kind, canReceive)
+    ) {
       moves.push(step);
     }
     return moves;
   }
 
-  #next(kind: "copy" | "role", takes: (node: NodeId) => boolean): PlannedMove | undefined {
+  #nextMove(kind: "copy" | "role", canReceive: (node: NodeId) => boolean): PlannedMove | undefined {
     const byLoad = this.#nodes.toSorted(
-      (a, b) => this.#relative(kind, a) - this.#relative(kind, b) || (a.id < b.id ? -1 : 1),
+      (a, b) => this.#weightedLoad(kind, a) - this.#weightedLoad(kind, b) || (a.id < b.id ? -1 : 1),
     );
     for (const to of byLoad) {
-      if (!takes(to.id)) continue;
+      if (!canReceive(to.id)) continue;
       for (const from of byLoad.toReversed()) {
         if (!this.#isWorthwhile(kind, from, to)) break;
         const move = this.#choose(kind, from, to);
@@ -229,30 +239,30 @@ class PlacementDraft {
   /** The nodes with less than half their share of replicas. */
   underloaded(): readonly NodeId[] {
     return this.#nodes
-      .filter((node) => Math.ceil(this.#share("copy", node)) > 2 * this.#of("copy", node.id))
+      .filter((node) => Math.ceil(this.#share("copy", node)) > 2 * this.#countOf("copy", node.id))
       .map(({ id }) => id);
   }
 
   /** Whether one of the two is out of bounds, and the step brings both nearer to their shares. */
   #isWorthwhile(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): boolean {
-    const fromCount = this.#of(kind, from.id);
-    const toCount = this.#of(kind, to.id) + Math.max(0, this.#gained.get(to.id) ?? 0);
+    const fromCount = this.#countOf(kind, from.id);
+    const toCount = this.#countOf(kind, to.id) + Math.max(0, this.#gained.get(to.id) ?? 0);
     const [max, min] = [this.#share(kind, from), this.#share(kind, to)];
     const isNeeded =
       fromCount > Math.ceil(max * (1 + this.#tolerance)) ||
       toCount < Math.floor(min * (1 - this.#tolerance)) ||
-      (this.#isFair && toCount === 0 && min >= 1);
+      (this.#fillsEmptyNodes && toCount === 0 && min >= 1);
     return isNeeded && fromCount - 1 >= Math.floor(max) && toCount + 1 <= Math.ceil(min);
   }
 
   /** Among the best candidates, chooses the shard for which `to` ranks first on the ring. */
   #choose(kind: "copy" | "role", from: NodeRecord, to: NodeRecord): PlannedMove | undefined {
     const { led, others } = this.#candidates(kind, from, to);
-    const wantsRole = this.#of("role", to.id) < Math.floor(this.#share("role", to));
-    const sparesRole = this.#of("role", from.id) > Math.ceil(this.#share("role", from));
-    const [best, rest] = wantsRole && sparesRole ? [led, others] : [others, led];
-    const shard = this.#firstOf(best, from) ?? this.#firstOf(rest, from);
-    return shard && this.#make(kind, shard, from, to);
+    const needsPrimary = this.#countOf("role", to.id) < Math.floor(this.#share("role", to));
+    const hasSparePrimary = this.#countOf("role", from.id) > Math.ceil(this.#share("role", from));
+    const [best, rest] = needsPrimary && hasSparePrimary ? [led, others] : [others, led];
+    const shard = this.#bestCandidate(best, from) ?? this.#bestCandidate(rest, from);
+    return shard && this.#applyMove(kind, shard, from, to);
   }
 
   /**
@@ -271,15 +281,15 @@ class PlacementDraft {
     ranked.sort((a, b) => b.rank - a.rank || b.shard.id - a.shard.id);
     const candidates: Candidates = { led: [], others: [] };
     for (const { shard } of ranked) {
-      const isLed = this.#placements[shard.id]?.primary === from.id;
-      candidates[isLed ? "led" : "others"].push(shard);
+      const isPrimary = this.#placements[shard.id]?.primary === from.id;
+      candidates[isPrimary ? "led" : "others"].push(shard);
     }
     this.#ranked.set(name, candidates);
     return candidates;
   }
 
   /** The best candidate that has not been moved meanwhile. */
-  #firstOf(candidates: Shard[], from: NodeRecord): Shard | undefined {
+  #bestCandidate(candidates: Shard[], from: NodeRecord): Shard | undefined {
     const movable = this.#movableOf(from.id);
     for (let last = candidates.at(-1); last !== undefined; last = candidates.at(-1)) {
       if (movable.has(last)) return last;
@@ -293,18 +303,18 @@ class PlacementDraft {
     const placement = this.#placements[shard.id];
     if (placement === undefined || placement.holders.includes(to.id)) return undefined;
     const others = placement.holders.filter((node) => node !== from.id);
-    if (this.#spread([...others, to.id]) < this.#spread(placement.holders)) return undefined;
+    if (this.#diversity([...others, to.id]) < this.#diversity(placement.holders)) return undefined;
     return this.#ringRank(shard.id, to.id);
   }
 
-  #ringRank(shard: ShardId, of: NodeId): number {
-    const ranks = this.#ranks.get(of) ?? new Map<ShardId, number>();
-    this.#ranks.set(of, ranks);
+  #ringRank(shard: ShardId, target: NodeId): number {
+    const ranks = this.#ranks.get(target) ?? new Map<ShardId, number>();
+    this.#ranks.set(target, ranks);
     let rank = ranks.get(shard);
     if (rank !== undefined) return rank;
     rank = 0;
-    for (const node of this.#ring.from(shard)) {
-      if (node === of) break;
+    for (const node of this.#ring.nodesFrom(shard)) {
+      if (node === target) break;
       rank++;
     }
     ranks.set(shard, rank);
@@ -312,15 +322,15 @@ class PlacementDraft {
   }
 
   #roleRank(shard: Shard, from: NodeRecord, to: NodeRecord): number | undefined {
-    const isLed =
+    const isPrimary =
       this.#placements[shard.id]?.primary === from.id && shard.primary?.node === from.id;
-    return isLed && hasMember(shard.inSync, memberOf(to)) ? shard.id : undefined;
+    return isPrimary && hasMember(shard.inSync, memberOf(to)) ? shard.id : undefined;
   }
 
   /**
    * Scores the number of distinct regions, zones and machines of the replicas, in that priority.
    */
-  #spread(holders: readonly NodeId[]): number {
+  #diversity(holders: readonly NodeId[]): number {
     const sites = holders.flatMap((id) => this.#locations.get(id) ?? []);
     const regions = new Set(sites.map(({ region }) => region)).size;
     const zones = new Set(sites.map(({ zone }) => zone)).size;
@@ -329,7 +339,7 @@ class PlacementDraft {
     return (regions * base + zones) * base + machines;
   }
 
-  #make(
+  #applyMove(
     what: "copy" | "role",
     shard: Shard,
     from: NodeRecord,
@@ -341,13 +351,13 @@ class PlacementDraft {
     for (const node of placement.holders) this.#movableOf(node).delete(shard);
     if (what === "copy") {
       placement.holders = [...placement.holders.filter((node) => node !== from.id), to.id];
-      this.#count("copy", from.id, -1);
-      this.#count("copy", to.id, 1);
+      this.#addCount("copy", from.id, -1);
+      this.#addCount("copy", to.id, 1);
     }
     if (placement.primary === from.id) {
       placement.primary = to.id;
-      this.#count("role", from.id, -1);
-      this.#count("role", to.id, 1);
+      this.#addCount("role", from.id, -1);
+      this.#addCount("role", to.id, 1);
     }
     return { shard: shard.id, from: member, to: memberOf(to), what };
   }
@@ -358,12 +368,12 @@ class PlacementDraft {
     return shards;
   }
 
-  #count(kind: "copy" | "role", node: NodeId, by: number): void {
-    this.#counts[kind].set(node, this.#of(kind, node) + by);
+  #addCount(kind: "copy" | "role", node: NodeId, by: number): void {
+    this.#counts[kind].set(node, this.#countOf(kind, node) + by);
     this.#totals[kind] += by;
   }
 
-  #of(kind: "copy" | "role", node: NodeId): number {
+  #countOf(kind: "copy" | "role", node: NodeId): number {
     return this.#counts[kind].get(node) ?? 0;
   }
 
@@ -371,13 +381,13 @@ class PlacementDraft {
     return (this.#totals[kind] * weightOf(node)) / this.#weight;
   }
 
-  #relative(kind: "copy" | "role", node: NodeRecord): number {
-    return this.#of(kind, node.id) / weightOf(node);
+  #weightedLoad(kind: "copy" | "role", node: NodeRecord): number {
+    return this.#countOf(kind, node.id) / weightOf(node);
   }
 }
 
 /** The node that would be primary without the explicit choice, as long as it is eligible. */
-function chosenOver({ chosen }: Shard, { nodes }: ControlState): NodeId | undefined {
+function displacedPrimary({ chosen }: Shard, { nodes }: ControlState): NodeId | undefined {
   // ⚑ chosen-primary-stays
   return chosen && nodes.get(chosen.over)?.state === "ACTIVE" ? chosen.over : undefined;
 }

@@ -5,8 +5,8 @@ import type { NodeId, ShardId } from "../../../model/ids.js";
 import { followersOf, type Member, replicasOf, type Shard } from "../../../model/shard-map.js";
 import type { ControlState, NodeRecord } from "../../state/control-state.js";
 import { holdsItems, memberOf } from "../../state/registry.js";
-import { isAt, type Site, sitesOf } from "../../state/sites.js";
-import { Loads, NodeTopology, placeShards } from "./placement.js";
+import { isAtSite, type Site, sitesOf } from "../../state/sites.js";
+import { NodeLoads, NodeTopology, placeShards } from "./placement.js";
 
 export type ReplicaPlan = { readonly shard: Shard; readonly join: readonly Member[] };
 
@@ -25,7 +25,7 @@ export function planReplicas(
 ): readonly ReplicaPlan[] {
   const joins = new Map<ShardId, Member[]>();
   for (const site of sitesOf(state, excluding)) {
-    planAt(site, { state, shards, excluding, leaving, joins });
+    planSite(site, { state, shards, excluding, leaving, joins });
   }
   return shards.flatMap((shard) => {
     const join = joins.get(shard.id);
@@ -33,7 +33,7 @@ export function planReplicas(
   });
 }
 
-type Planning = {
+type PlanContext = {
   readonly state: ControlState;
   readonly shards: readonly Shard[];
   readonly excluding: ReadonlySet<NodeId>;
@@ -41,25 +41,30 @@ type Planning = {
   readonly joins: Map<ShardId, Member[]>;
 };
 
-function planAt(site: Site, { state, shards, excluding, leaving, joins }: Planning): void {
-  const nodes = activeNodes(state, excluding).filter((node) => isAt(site, node));
+function planSite(site: Site, { state, shards, excluding, leaving, joins }: PlanContext): void {
+  const nodes = activeNodes(state, excluding).filter((node) => isAtSite(site, node));
   const topology = new NodeTopology(nodes, [...state.nodes.values()]);
   const replicaCount = Math.min(site.copies, nodes.length);
-  const loads = new Loads(topology, state.shards.length * replicaCount);
+  const loads = new NodeLoads(topology, state.shards.length * replicaCount);
   const placement = planPlacement(state, excluding);
-  const counts = (node: NodeId) => !excluding.has(node) && isAt(site, state.nodes.get(node));
-  for (const { node } of state.shards.flatMap(replicasOf)) if (counts(node)) loads.add(node);
+  const isCounted = (node: NodeId) => !excluding.has(node) && isAtSite(site, state.nodes.get(node));
+  for (const { node } of state.shards.flatMap(replicasOf)) if (isCounted(node)) loads.add(node);
   for (const shard of shards) {
     // The node that the replica is leaving must not be chosen again.
-    const barred = leaving(shard);
+    const departing = leaving(shard);
     const holders = replicasOf(shard).map(({ node }) => node);
-    const counted = holders.filter((node) => counts(node) && node !== barred);
+    const counted = holders.filter((node) => isCounted(node) && node !== departing);
     // A read replica already has the data.
     const preferred = [...followersOf(shard), ...(placement[shard.id] ?? [])]
       .map(({ node }) => node)
-      .filter(counts);
+      .filter(isCounted);
     while (counted.length < site.copies) {
-      const node = topology.next(topology.from(shard.id, preferred), counted, loads, barred);
+      const node = topology.chooseOwner(
+        topology.candidatesFor(shard.id, preferred),
+        counted,
+        loads,
+        departing,
+      );
       const record = node === undefined ? undefined : state.nodes.get(node);
       if (record === undefined) break;
       const join = joins.get(shard.id) ?? [];
@@ -96,19 +101,20 @@ export function planPlacement(
   const cached = placements.get(state.nodes) ?? new Map<string, readonly (readonly Member[])[]>();
   placements.set(state.nodes, cached);
   const key = JSON.stringify([shardCount, sites, [...excluding].sort()]);
-  const plan = cached.get(key) ?? placed(activeNodes(state, excluding), sites, shardCount);
+  const plan =
+    cached.get(key) ?? computePlacement(activeNodes(state, excluding), sites, shardCount);
   cached.set(key, plan);
   return plan;
 }
 
-function placed(
+function computePlacement(
   nodes: readonly NodeRecord[],
   sites: readonly Site[],
   shardCount: number,
 ): readonly (readonly Member[])[] {
   const members = new Map(nodes.map((node) => [node.id, memberOf(node)]));
   const plans = sites.map((site) => {
-    const local = nodes.filter((node) => isAt(site, node));
+    const local = nodes.filter((node) => isAtSite(site, node));
     return placeShards({ nodes: local, shardCount, copies: site.copies });
   });
   return Array.from({ length: shardCount }, (_, id) =>

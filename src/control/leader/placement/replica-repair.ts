@@ -17,12 +17,12 @@ import type { ChangeCopies } from "../../commands/command.js";
 import type { DropRequest } from "../../lease/message.js";
 import type { ControlState } from "../../state/control-state.js";
 import { drainOf, type MoveRecord, movesByShard } from "../../state/operation.js";
-import { countAt, isAt, replicasAt, type Site, sitesOf } from "../../state/sites.js";
-import type { Absent } from "../absences.js";
-import { mayWait, needsOf } from "../awaited-replicas.js";
+import { countAtSite, isAtSite, type Site, sitesOf, totalReplicas } from "../../state/sites.js";
+import type { AbsentNodes } from "../absences.js";
+import { canWaitForRestart, writeRequirementsOf } from "../awaited-replicas.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
-import { groupOf } from "./departures.js";
+import { departureBatchSize } from "./departures.js";
 import { affordablePlans } from "./rebuild-cost.js";
 import { planReplicas } from "./replica-plans.js";
 
@@ -37,7 +37,7 @@ export class ReplicaRepair {
   #sites: readonly Site[] = [];
   #isHandingOver: (node: NodeId) => boolean = () => false;
   /** Replica counts per node, cached when a shard has a surplus, since many others may too. */
-  #counted: { shards: readonly Shard[]; copies: ReadonlyMap<NodeId, number> } | undefined;
+  #cachedCounts: { shards: readonly Shard[]; copies: ReadonlyMap<NodeId, number> } | undefined;
   /** When the wait for each live spare replica's loss report began, by shard and member. */
   #awaitedSince: ReadonlyMap<string, Instant> = new Map();
 
@@ -50,36 +50,36 @@ export class ReplicaRepair {
   plan(
     cluster: LeaderView,
     proposals: ProposalTracker,
-    absent: Absent,
+    absent: AbsentNodes,
     isHandingOver: (node: NodeId) => boolean,
   ): readonly { readonly to: NodeId; readonly message: DropRequest }[] {
     this.#isHandingOver = isHandingOver;
     this.#sites = sitesOf(cluster.state, absent.lost);
     this.#moves = movesByShard(cluster.state.inProgress);
     const changes = [
-      ...this.#joins(cluster, proposals, absent),
-      ...this.#drops(cluster, proposals, absent),
+      ...this.#planJoins(cluster, proposals, absent),
+      ...this.#planDrops(cluster, proposals, absent),
     ];
     if (changes.length > 0) {
       const shards = changes.map(({ expect }) => expect.shard);
       proposals.propose({ kind: "change-copies", items: changes }, { shards, nodes: [] });
     }
-    return this.#requests(cluster, proposals);
+    return this.#dropRequests(cluster, proposals);
   }
 
   /** Adds replicas to shards that lack some, on nodes that have none of that shard. */
-  #joins(
+  #planJoins(
     cluster: LeaderView,
     proposals: ProposalTracker,
-    absent: Absent,
+    absent: AbsentNodes,
   ): readonly ReplicaChange[] {
     const { state, roster } = cluster;
     const { lost, mayReturn, awaited } = absent;
     const all = new Set([...lost, ...awaited]);
     const gone = new Set([...lost].filter((node) => !mayReturn.has(node)));
-    const needs = awaited.size + mayReturn.size === 0 ? undefined : needsOf(state);
+    const needs = awaited.size + mayReturn.size === 0 ? undefined : writeRequirementsOf(state);
     const hasEnough = (shard: Shard): boolean =>
-      needs !== undefined && mayWait(shard, { needs, absent }, state);
+      needs !== undefined && canWaitForRestart(shard, { needs, absent }, state);
     const lacking = { short: [] as Shard[], urgent: [] as Shard[], stranded: [] as Shard[] };
     for (const shard of state.shards) {
       if (proposals.isShardBusy(shard.id) || !roster.isServed(shard)) continue;
@@ -87,12 +87,12 @@ export class ReplicaRepair {
       const excluded = isUrgent ? all : lost;
       const sites = this.#sitesLacking(shard, excluded, state);
       const isShort = sites.length > 0;
-      if (!isShort && !isStranded(shard, cluster)) continue;
+      if (!isShort && !lacksSuccessor(shard, cluster)) continue;
       const holders = replicasOf(shard);
       const hasTarget = roster.active.some(
         ({ member, record }) =>
           holders.every((one) => one.node !== member.node) &&
-          (!isShort || sites.some((site) => isAt(site, record))),
+          (!isShort || sites.some((site) => isAtSite(site, record))),
       );
       if (!hasTarget) continue;
       lacking[isShort ? (isUrgent ? "urgent" : "short") : "stranded"].push(shard);
@@ -100,7 +100,7 @@ export class ReplicaRepair {
     const plan = (shards: readonly Shard[], excluded: ReadonlySet<NodeId>) =>
       shards.length === 0
         ? []
-        : planReplicas(state, shards, excluded, (shard) => this.#leaving(shard));
+        : planReplicas(state, shards, excluded, (shard) => this.#moveSource(shard));
     const draining = [...state.nodes.values()].filter((node) => node.state === "DRAINING");
     const canWait = (shard: Shard): boolean =>
       hasEnough(shard) && this.#sitesLacking(shard, gone, state).length === 0;
@@ -130,30 +130,30 @@ export class ReplicaRepair {
     excluded: ReadonlySet<NodeId>,
     { nodes }: ControlState,
   ): readonly Site[] {
-    const leaving = this.#leaving(shard);
+    const leaving = this.#moveSource(shard);
     const counted = replicasOf(shard)
       .map(({ node }) => node)
       .filter((node) => !excluded.has(node) && node !== leaving);
-    return this.#sites.filter((site) => countAt(site, counted, nodes) < site.copies);
+    return this.#sites.filter((site) => countAtSite(site, counted, nodes) < site.copies);
   }
 
   /** The node whose replica is moving away: it no longer counts. */
-  #leaving(shard: Shard): NodeId | undefined {
+  #moveSource(shard: Shard): NodeId | undefined {
     const move = this.#moves.get(shard.id);
     // ⚑ leaving-replica-is-not-counted
     return move?.what === "copy" && move.phase === "moving" ? move.from.node : undefined;
   }
 
   /** Drops replicas that are not in sync and no longer needed. */
-  #drops(
+  #planDrops(
     cluster: LeaderView,
     proposals: ProposalTracker,
-    absent: Absent,
+    absent: AbsentNodes,
   ): readonly ReplicaChange[] {
     const changes: ReplicaChange[] = [];
     const awaited = new Map<string, Instant>();
     for (const shard of cluster.state.shards) {
-      const leaving = this.#leaving(shard);
+      const leaving = this.#moveSource(shard);
       if (!hasSpareReplicas(shard, leaving, this.#sites, cluster)) continue;
       if (proposals.isShardBusy(shard.id)) continue;
       const target = this.#moves.get(shard.id)?.to;
@@ -197,7 +197,7 @@ export class ReplicaRepair {
   }
 
   /** Asks primaries with too many in-sync replicas to drop one, and repeats the request. */
-  #requests(
+  #dropRequests(
     cluster: LeaderView,
     proposals: ProposalTracker,
   ): readonly { readonly to: NodeId; readonly message: DropRequest }[] {
@@ -216,9 +216,9 @@ export class ReplicaRepair {
           continue;
         }
       }
-      if (!isSettled(shard, state) || proposals.isShardBusy(shard.id)) continue;
+      if (!hasStablePrimary(shard, state) || proposals.isShardBusy(shard.id)) continue;
       if (shard.primary === undefined || !roster.isLive(shard.primary)) continue;
-      const member = this.#surplus(shard, cluster);
+      const member = this.#chooseSurplus(shard, cluster);
       if (member === undefined) continue;
       if (roster.isLeaving(member) && quota-- <= 0) continue;
       const { id, epoch, configVersion } = shard;
@@ -246,7 +246,7 @@ export class ReplicaRepair {
       if (isPending && !time.hasPassed(after(requested.at, state.settings.heartbeatMs)))
         inProgress++;
     }
-    return groupOf(left) - inProgress;
+    return departureBatchSize(left) - inProgress;
   }
 
   /**
@@ -254,49 +254,50 @@ export class ReplicaRepair {
    * for it afterwards. Otherwise, if there are too many, the one already requested, or one on a
    * draining node, or else on the node with the most replicas.
    */
-  #surplus(shard: Shard, { state, roster }: LeaderView): Member | undefined {
+  #chooseSurplus(shard: Shard, { state, roster }: LeaderView): Member | undefined {
     const spare = shard.inSync.filter(
       (member) => !sameMember(member, shard.primary) && roster.isLive(member),
     );
     const leaving = spare.find((member) => roster.isLeaving(member));
     if (leaving !== undefined) return this.#isHandingOver(leaving.node) ? undefined : leaving;
-    if (spare.length + 1 <= replicasAt(this.#sites)) return undefined;
+    if (spare.length + 1 <= totalReplicas(this.#sites)) return undefined;
     const move = this.#moves.get(shard.id);
     // A move temporarily adds a surplus replica; the one to drop is its source.
     if (move?.what === "copy") {
       const isPresent = hasMember(shard.inSync, move.to);
       return isPresent ? spare.find((member) => sameMember(member, move.from)) : undefined;
     }
-    const excess = this.#excess(shard, spare, state);
+    const excess = this.#excessReplicas(shard, spare, state);
     const requested = excess.find((member) => this.#wasRequested(shard, member));
     if (requested !== undefined) return requested;
     const draining = excess.find(({ node }) => state.nodes.get(node)?.state === "DRAINING");
-    return draining ?? this.#fullest(excess, state);
+    return draining ?? this.#mostLoaded(excess, state);
   }
 
   /** Returns replicas that are surplus at their site, or that belong to no site. */
-  #excess(
+  #excessReplicas(
     { primary }: Shard,
     spare: readonly Member[],
     { nodes }: ControlState,
   ): readonly Member[] {
     const held = [primary, ...spare].flatMap((member) => member?.node ?? []);
     return spare.filter(({ node }) => {
-      const site = this.#sites.find((one) => isAt(one, nodes.get(node)));
-      return site === undefined || countAt(site, held, nodes) > site.copies;
+      const site = this.#sites.find((one) => isAtSite(one, nodes.get(node)));
+      return site === undefined || countAtSite(site, held, nodes) > site.copies;
     });
   }
 
   /** Returns the member whose node has the most replicas. */
-  #fullest(members: readonly Member[], { shards }: ControlState): Member | undefined {
-    if (this.#counted?.shards !== shards) this.#counted = { shards, copies: replicaCounts(shards) };
-    const { copies } = this.#counted;
+  #mostLoaded(members: readonly Member[], { shards }: ControlState): Member | undefined {
+    if (this.#cachedCounts?.shards !== shards)
+      this.#cachedCounts = { shards, copies: replicaCounts(shards) };
+    const { copies } = this.#cachedCounts;
     return members.toSorted((a, b) => (copies.get(b.node) ?? 0) - (copies.get(a.node) ?? 0))[0];
   }
 }
 
 /** Whether the primary's node is being drained and no other replica can take over. */
-function isStranded(shard: Shard, { state, roster }: LeaderView): boolean {
+function lacksSuccessor(shard: Shard, { state, roster }: LeaderView): boolean {
   if (shard.primary === undefined) return false;
   if (state.nodes.get(shard.primary.node)?.state !== "DRAINING") return false;
   // A drain moves its replicas one by one; only a node that is about to exit cannot wait for that.
@@ -313,18 +314,18 @@ function hasSpareReplicas(
   sites: readonly Site[],
   { state, roster }: LeaderView,
 ): boolean {
-  if (!isSettled(shard, state)) return false;
-  if (shard.backups.length + shard.joining.length < replicasAt(sites)) return false;
+  if (!hasStablePrimary(shard, state)) return false;
+  if (shard.backups.length + shard.joining.length < totalReplicas(sites)) return false;
   const live = shard.inSync
     .filter((member) => roster.isLive(member) && !roster.isLeaving(member))
     .filter(({ node }) => node !== leaving)
     .map(({ node }) => node);
   // ⚑ place-outlasts-the-wait
-  return sites.every((site) => countAt(site, live, state.nodes) >= site.copies);
+  return sites.every((site) => countAtSite(site, live, state.nodes) >= site.copies);
 }
 
 /** Whether the shard's primary is staying. A departing primary needs replicas to hand over to. */
-function isSettled(shard: Shard, state: ControlState): boolean {
+function hasStablePrimary(shard: Shard, state: ControlState): boolean {
   if (shard.primary === undefined || shard.pendingOp !== undefined) return false;
   return state.nodes.get(shard.primary.node)?.state === "ACTIVE";
 }

@@ -6,14 +6,14 @@ import type { Shard } from "../../../model/shard-map.js";
 import type { ControlState } from "../../state/control-state.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
-import { loadsOf, planShares, underloadedNodes } from "./rebalance.js";
+import { loadsOf, planMovesOnto, underloadedNodes } from "./rebalance.js";
 
 /** Tracks returning nodes for one leader term. */
 export class ReturnedNodes {
   /** Nodes that returned and have not been handled yet. */
   readonly #pending = new Set<NodeId>();
   /** The last index of the history that was read. */
-  #readThrough = 0;
+  #lastReadIndex = 0;
   /** The cluster's initial node count. */
   readonly #expectedNodes: number;
 
@@ -24,14 +24,14 @@ export class ReturnedNodes {
   plan(cluster: LeaderView, proposals: ProposalTracker): void {
     const { state, roster } = cluster;
     const isNewCluster = state.nodes.size <= this.#expectedNodes;
-    for (const id of returnedSince(state, this.#readThrough, isNewCluster)) this.#pending.add(id);
-    this.#readThrough = state.appliedIndex;
-    if (this.#pending.size === 0 || !isQuiet(cluster, proposals)) return;
+    for (const id of returnedSince(state, this.#lastReadIndex, isNewCluster)) this.#pending.add(id);
+    this.#lastReadIndex = state.appliedIndex;
+    if (this.#pending.size === 0 || !isClusterStable(cluster, proposals)) return;
     const underloaded = underloadedNodes(state);
     for (const { record } of roster.active) {
       const isUnderloaded = this.#pending.delete(record.id) && underloaded.has(record.id);
       // The next node is handled once these moves have finished.
-      if (isUnderloaded && fill(record.id, state, proposals)) return;
+      if (isUnderloaded && rebalanceOnto(record.id, state, proposals)) return;
     }
   }
 }
@@ -58,8 +58,8 @@ function* returnedSince(
  * Moves replicas to the node until it has its share, if it has less than half of that. The other
  * nodes' primaries stay where they are. Returns whether anything has to be moved.
  */
-function fill(node: NodeId, state: ControlState, proposals: ProposalTracker): boolean {
-  const items = planShares(state, [node]);
+function rebalanceOnto(node: NodeId, state: ControlState, proposals: ProposalTracker): boolean {
+  const items = planMovesOnto(state, [node]);
   if (items.length <= (loadsOf(state).get(node)?.copies ?? 0)) return false;
   const reason = `${node} has started empty`;
   const shards = items.map(({ shard }) => shard);
@@ -74,7 +74,10 @@ function fill(node: NodeId, state: ControlState, proposals: ProposalTracker): bo
  * Whether every shard has all its replicas: missing replicas are restored first. Shards that cannot
  * get theirs for lack of memory do not count.
  */
-export function isQuiet({ state, roster, slow }: LeaderView, proposals: ProposalTracker): boolean {
+export function isClusterStable(
+  { state, roster, slow }: LeaderView,
+  proposals: ProposalTracker,
+): boolean {
   const replicaCount = Math.min(state.settings.copies, roster.active.length);
   const isComplete = (shard: Shard): boolean =>
     roster.isServed(shard) &&

@@ -20,7 +20,7 @@ export class Ring {
   readonly #nodeCount: number;
 
   constructor(nodes: readonly WeightedNode[]) {
-    const unit = unitOf(nodes);
+    const unit = weightPerPoint(nodes);
     const points = nodes.flatMap(({ id, weight }) =>
       Array.from({ length: Math.max(1, Math.floor(weight / unit)) }, (_, index) => ({
         at: hash32(utf8(`${id}#${index}`)),
@@ -32,9 +32,9 @@ export class Ring {
   }
 
   /** Every node once, in ring order from the key's point. */
-  *from(key: number): Generator<NodeId> {
+  *nodesFrom(key: number): Generator<NodeId> {
     const seen = new Set<NodeId>();
-    const start = this.#firstAt(mix32(key + 1));
+    const start = this.#lowerBound(mix32(key + 1));
     for (let step = 0; step < this.#points.length && seen.size < this.#nodeCount; step++) {
       const point = this.#points[(start + step) % this.#points.length];
       if (point === undefined || seen.has(point.node)) continue;
@@ -44,7 +44,7 @@ export class Ring {
   }
 
   /** The index of the first point at or after `at`; 0 if there is none. */
-  #firstAt(at: number): number {
+  #lowerBound(at: number): number {
     let low = 0;
     let high = this.#points.length;
     while (low < high) {
@@ -59,7 +59,7 @@ export class Ring {
 type CachedRing = { readonly nodes: readonly WeightedNode[]; readonly ring: Ring };
 
 /** One ring for all nodes, and one for each region with read replicas. */
-const ringsCached = 16;
+const cachedRingsMax = 16;
 let rings: readonly CachedRing[] = [];
 
 /**
@@ -72,7 +72,7 @@ export function ringOf(nodes: readonly WeightedNode[]): Ring {
   const cached = rings.find(isSame);
   if (cached !== undefined && cached === rings[0]) return cached.ring;
   const latest = cached ?? { nodes, ring: new Ring(nodes) };
-  rings = [latest, ...rings.filter((one) => one !== cached)].slice(0, ringsCached);
+  rings = [latest, ...rings.filter((one) => one !== cached)].slice(0, cachedRingsMax);
   return latest.ring;
 }
 
@@ -80,7 +80,7 @@ export function ringOf(nodes: readonly WeightedNode[]): Ring {
  * The weight of one point, a power of two: the points change only when the heaviest node's weight
  * passes a power of two, not whenever a node joins or leaves.
  */
-function unitOf(nodes: readonly WeightedNode[]): number {
+function weightPerPoint(nodes: readonly WeightedNode[]): number {
   let heaviest = 1;
   for (const { weight } of nodes) heaviest = Math.max(heaviest, weight);
   let unit = 1;

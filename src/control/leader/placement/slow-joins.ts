@@ -11,19 +11,19 @@ const slowMs: Duration = 30_000;
 
 /** Tracks how long replicas have been joining, for one leader term. */
 export class SlowJoins {
-  readonly #since = new Map<ShardId, { readonly who: string; readonly at: Instant }>();
+  readonly #since = new Map<ShardId, { readonly members: string; readonly at: Instant }>();
 
   /** The shards whose joining replicas should not be awaited. */
-  among(shards: readonly Shard[], time: PlanTime): ReadonlySet<ShardId> {
+  slowShards(shards: readonly Shard[], time: PlanTime): ReadonlySet<ShardId> {
     const slow = new Set<ShardId>();
     for (const { id, joining } of shards) {
       if (joining.length === 0) {
         this.#since.delete(id);
         continue;
       }
-      const who = joining.map(memberText).join(" ");
+      const members = joining.map(memberText).join(" ");
       const entry = this.#since.get(id);
-      const since = entry?.who === who ? entry : { who, at: time.now };
+      const since = entry?.members === members ? entry : { members, at: time.now };
       this.#since.set(id, since);
       if (time.hasPassed(after(since.at, slowMs))) slow.add(id);
     }

@@ -22,8 +22,10 @@ export class ExcludedRegions {
     if (state.clusterVersion < 3 || home === "" || survive !== "region" || copies < 2) return;
     const regionsOf = ({ inSync }: Shard): ReadonlySet<string> =>
       new Set(inSync.flatMap(({ node }) => state.nodes.get(node)?.region ?? []));
-    const alone = state.shards.filter((shard) => shard.epoch > 0 && regionsOf(shard).size < 2);
-    const ids = new Set(alone.map(({ id }) => id));
+    const singleRegion = state.shards.filter(
+      (shard) => shard.epoch > 0 && regionsOf(shard).size < 2,
+    );
+    const ids = new Set(singleRegion.map(({ id }) => id));
     for (const id of this.#singleRegionSince.keys())
       if (!ids.has(id)) this.#singleRegionSince.delete(id);
     for (const id of ids)
@@ -36,10 +38,10 @@ export class ExcludedRegions {
       );
     if (leftOut !== "") {
       // ⚑ caught-up-before-it-counts
-      if (alone.length === 0) propose("", "every shard has replicas in two regions again");
+      if (singleRegion.length === 0) propose("", "every shard has replicas in two regions again");
       return;
     }
-    const overdue = alone.filter(({ id }) => {
+    const overdue = singleRegion.filter(({ id }) => {
       return time.hasPassed(after(this.#singleRegionSince.get(id) ?? time.now, regionPatienceMs));
     });
     // ⚑ one-region-continues

@@ -11,23 +11,23 @@ const incompleteCooldownMs: Duration = 60_000;
 /** Tracks the home region's availability for one leader term. */
 export class Failback {
   /** The region's live nodes, and when that set last changed. */
-  #present: { readonly names: string; readonly since: Instant } | undefined;
+  #liveNodes: { readonly names: string; readonly since: Instant } | undefined;
 
   /** Returns the home region if primaries may move there now, otherwise undefined. */
-  region({ state, roster, time }: LeaderView): string | undefined {
+  targetRegion({ state, roster, time }: LeaderView): string | undefined {
     const { home } = state.settings;
     const nodes = roster.all.filter(
       ({ record }) => record.region === home && record.state !== "GONE",
     );
     const live = nodes.filter((node) => node.live);
     if (home === "" || live.length === 0) {
-      this.#present = undefined;
+      this.#liveNodes = undefined;
       return undefined;
     }
     const names = live.map(({ record }) => record.id).join();
-    if (this.#present?.names !== names) this.#present = { names, since: time.now };
+    if (this.#liveNodes?.names !== names) this.#liveNodes = { names, since: time.now };
     const waitMs = live.length === nodes.length ? cooldownMs : incompleteCooldownMs;
     // ⚑ failback-waits-for-stability
-    return time.hasPassed(after(this.#present.since, waitMs)) ? home : undefined;
+    return time.hasPassed(after(this.#liveNodes.since, waitMs)) ? home : undefined;
   }
 }

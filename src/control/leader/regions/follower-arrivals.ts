@@ -1,7 +1,7 @@
 // Polls new read replicas until they have caught up. The old ones stay until then, so that reads
 // remain local to the region.
 
-import { after, type Duration, type Instant, longAgo } from "../../../base/time.js";
+import { after, type Duration, distantPast, type Instant } from "../../../base/time.js";
 import type { NodeId, ShardId, Term } from "../../../model/ids.js";
 import { hasMember, type Member, type Shard } from "../../../model/shard-map.js";
 import type { PositionQuery, PositionResponse } from "../../lease/message.js";
@@ -9,7 +9,7 @@ import type { PlanTime } from "../plan-time.js";
 import { type CandidatePosition, type PositionRequest, PositionRounds } from "../positions.js";
 
 /** Keeps round numbers distinct from those of failovers and promotions. */
-const numbersAfter = 2 ** 33;
+const roundOffset = 2 ** 33;
 /** The pause between two rounds. */
 const pauseMs: Duration = 250;
 
@@ -17,10 +17,10 @@ const pauseMs: Duration = 250;
 export class FollowerArrivals {
   readonly #positions: PositionRounds;
   #responses: ReadonlyMap<ShardId, readonly CandidatePosition[]> = new Map();
-  #requestedAt: Instant = longAgo;
+  #requestedAt: Instant = distantPast;
 
   constructor(term: Term) {
-    this.#positions = new PositionRounds(term, numbersAfter);
+    this.#positions = new PositionRounds(term, roundOffset);
   }
 
   /** Returns false for a response from another round. */
@@ -30,7 +30,7 @@ export class FollowerArrivals {
 
   /** Closes the round if it is complete. Its responses are valid until the next call. */
   check(time: PlanTime): void {
-    const isOver = this.#positions.isOver(time, true);
+    const isOver = this.#positions.isRoundOver(time, true);
     this.#responses = isOver ? this.#positions.finish() : new Map();
   }
 

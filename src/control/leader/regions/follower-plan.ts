@@ -7,7 +7,7 @@ import { expectationOf, followersOf, type Member, type Shard } from "../../../mo
 import type { ChangeFollowers } from "../../commands/command.js";
 import type { PositionQuery, PositionResponse } from "../../lease/message.js";
 import type { NodeRecord } from "../../state/control-state.js";
-import { Pace } from "../placement/move-pace.js";
+import { TransferThrottle } from "../placement/move-pace.js";
 import type { PositionRequest } from "../positions.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
@@ -26,18 +26,18 @@ const topic = "followers spread anew";
 
 /** Plans each region's read replicas for one leader term. */
 export class FollowerPlan {
-  readonly #arrivals: FollowerArrivals;
-  readonly #pace = new Pace();
+  readonly #catchUp: FollowerArrivals;
+  readonly #throttle = new TransferThrottle();
   /** When each shard began to have surplus read replicas. */
-  readonly #spareSince = new Map<ShardId, Instant>();
+  readonly #surplusSince = new Map<ShardId, Instant>();
 
   constructor(term: Term) {
-    this.#arrivals = new FollowerArrivals(term);
+    this.#catchUp = new FollowerArrivals(term);
   }
 
   /** Returns false for a response from another round. */
   onResponse(from: NodeId, response: PositionResponse): boolean {
-    return this.#arrivals.onResponse(from, response);
+    return this.#catchUp.onResponse(from, response);
   }
 
   /**
@@ -50,32 +50,32 @@ export class FollowerPlan {
     lost: ReadonlySet<NodeId>,
   ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
     const { state, roster, time } = cluster;
-    const isWanted = state.settings.home !== "";
-    if (!isWanted && state.shards.every(({ followers }) => followers === undefined)) return [];
-    const regions = isWanted ? regionsOf(cluster, lost) : [];
-    this.#arrivals.check(time);
+    const isEnabled = state.settings.home !== "";
+    if (!isEnabled && state.shards.every(({ followers }) => followers === undefined)) return [];
+    const regions = isEnabled ? regionsOf(cluster, lost) : [];
+    this.#catchUp.check(time);
     const items: Change[] = [];
     const requests: PositionRequest[] = [];
     for (const shard of state.shards) {
       if (!isFree(shard, cluster, proposals)) continue;
-      const join = regions.flatMap((region) => region.joins(shard));
-      const { drop, awaited } = isWanted
-        ? this.#drops(shard, regions, cluster)
+      const join = regions.flatMap((region) => region.planJoins(shard));
+      const { drop, awaited } = isEnabled
+        ? this.#planDrops(shard, regions, cluster)
         : { drop: followersOf(shard), awaited: [] };
       if (join.length + drop.length > 0) items.push({ expect: expectationOf(shard), join, drop });
       const candidates = awaited.filter((member) => roster.isLive(member));
       if (candidates.length > 0) requests.push({ shard, candidates });
     }
     if (items.length > 0) propose(items, proposals);
-    else this.#spread(regions, cluster, proposals);
-    return this.#arrivals.beginRound(requests, time);
+    else this.#rebalance(regions, cluster, proposals);
+    return this.#catchUp.beginRound(requests, time);
   }
 
   /**
    * Returns the read replicas to drop now, and those that must catch up first so that the region's
    * reads stay local.
    */
-  #drops(
+  #planDrops(
     shard: Shard,
     regions: readonly ReadReplicaRegion[],
     { time, roster }: LeaderView,
@@ -83,20 +83,20 @@ export class FollowerPlan {
     const drop: Member[] = [];
     const awaited: Member[] = [];
     const replaced = regions
-      .map((region) => region.replaced(shard))
+      .map((region) => region.surplusOf(shard))
       .filter(({ spare }) => spare.length > 0);
     if (replaced.length === 0) {
-      this.#spareSince.delete(shard.id);
+      this.#surplusSince.delete(shard.id);
       return { drop, awaited };
     }
-    const since = this.#spareSince.get(shard.id) ?? time.now;
-    this.#spareSince.set(shard.id, since);
+    const since = this.#surplusSince.get(shard.id) ?? time.now;
+    this.#surplusSince.set(shard.id, since);
     for (const { spare, successors } of replaced) {
-      const isBesideReplica = successors.length === 0;
+      const hasLocalBackup = successors.length === 0;
       // ⚑ follower-arrives-first
-      const isCovered = isBesideReplica
+      const isCovered = hasLocalBackup
         ? time.hasPassed(after(since, overlapMs))
-        : this.#arrivals.haveCaughtUp(shard, successors);
+        : this.#catchUp.haveCaughtUp(shard, successors);
       drop.push(...spare.filter((member) => isCovered || !roster.isLive(member)));
       if (!isCovered) awaited.push(...successors);
     }
@@ -104,25 +104,25 @@ export class FollowerPlan {
   }
 
   /** Moves read replicas, a few shards at a time, off nodes that have far more than their share. */
-  #spread(
+  #rebalance(
     regions: readonly ReadReplicaRegion[],
     cluster: LeaderView,
     proposals: ProposalTracker,
   ): void {
     const { state, time } = cluster;
-    const slow = [...this.#spareSince].filter(([, at]) => time.hasPassed(after(at, slowMs)));
-    const quota = this.#pace.capacity([...this.#spareSince.keys()], cluster);
+    const slow = [...this.#surplusSince].filter(([, at]) => time.hasPassed(after(at, slowMs)));
+    const quota = this.#throttle.capacity([...this.#surplusSince.keys()], cluster);
     // Moves of replicas come first.
     if (state.inProgress.size > 0 || slow.length > 0 || proposals.isTopicBusy(topic)) return;
     const added: AddedFollower[] = [];
     for (const region of regions) {
       if (added.length >= quota) break;
       const shards = state.shards.map((shard) => {
-        const { spare, successors } = region.replaced(shard);
+        const { spare, successors } = region.surplusOf(shard);
         return {
           shard,
-          by: successors,
-          isFree: spare.length === 0 && isFree(shard, cluster, proposals),
+          followers: successors,
+          isMovable: spare.length === 0 && isFree(shard, cluster, proposals),
         };
       });
       added.push(...spreadFollowers(region.nodes, shards, quota - added.length));

@@ -1,17 +1,17 @@
 // Rebalances the read replicas among a region's nodes, typically after a node joins. Pure.
 
 import type { NodeId } from "../../../model/ids.js";
-import { holdersOf, type Member, type Shard } from "../../../model/shard-map.js";
+import { allReplicasOf, type Member, type Shard } from "../../../model/shard-map.js";
 import type { NodeRecord } from "../../state/control-state.js";
 import { memberOf } from "../../state/registry.js";
-import { tolerance } from "../placement/placement.js";
+import { loadTolerance } from "../placement/placement.js";
 
-export type Followed = {
+export type ShardFollowers = {
   readonly shard: Shard;
   /** The shard's read replicas in the region, excluding those due for removal. */
-  readonly by: readonly Member[];
+  readonly followers: readonly Member[];
   /** Whether one of them may be replaced now. */
-  readonly isFree: boolean;
+  readonly isMovable: boolean;
 };
 
 /** A new read replica, which allows an older one on a fuller node to be removed. */
@@ -19,17 +19,17 @@ export type AddedFollower = { readonly shard: Shard; readonly to: Member };
 
 /**
  * Returns up to `max` read replicas to add, bringing each node closer to its weighted share.
- * Returns none while all nodes are within `tolerance`.
+ * Returns none while all nodes are within `loadTolerance`.
  */
 export function spreadFollowers(
   nodes: readonly NodeRecord[],
-  shards: readonly Followed[],
+  shards: readonly ShardFollowers[],
   max: number,
 ): readonly AddedFollower[] {
-  const followed = new Map<NodeId, Followed[]>(nodes.map(({ id }) => [id, []]));
-  for (const one of shards) for (const { node } of one.by) followed.get(node)?.push(one);
+  const byNode = new Map<NodeId, ShardFollowers[]>(nodes.map(({ id }) => [id, []]));
+  for (const one of shards) for (const { node } of one.followers) byNode.get(node)?.push(one);
   const loads = nodes.map((node) => {
-    const shards = followed.get(node.id) ?? [];
+    const shards = byNode.get(node.id) ?? [];
     return { node, shards, count: shards.length };
   });
   const total = loads.reduce((sum, { count }) => sum + count, 0);
@@ -38,21 +38,21 @@ export function spreadFollowers(
   const isWorthwhile = (from: Load, to: Load): boolean => {
     const [maximum, min] = [shareOf(from.node), shareOf(to.node)];
     const isNeeded =
-      from.count > Math.ceil(maximum * (1 + tolerance)) ||
-      to.count < Math.floor(min * (1 - tolerance));
+      from.count > Math.ceil(maximum * (1 + loadTolerance)) ||
+      to.count < Math.floor(min * (1 - loadTolerance));
     return isNeeded && from.count - 1 >= Math.floor(maximum) && to.count + 1 <= Math.ceil(min);
   };
   const added = new Map<Shard, AddedFollower>();
-  const next = (): boolean => {
+  const moveOne = (): boolean => {
     loads.sort((a, b) => a.count / weightOf(a.node) - b.count / weightOf(b.node));
     for (const to of loads) {
       for (const from of loads.toReversed()) {
         if (!isWorthwhile(from, to)) break;
         const moved = from.shards.find(
-          ({ shard, isFree }) =>
-            isFree &&
+          ({ shard, isMovable }) =>
+            isMovable &&
             !added.has(shard) &&
-            holdersOf(shard).every(({ node }) => node !== to.node.id),
+            allReplicasOf(shard).every(({ node }) => node !== to.node.id),
         );
         if (moved === undefined) continue;
         added.set(moved.shard, { shard: moved.shard, to: memberOf(to.node) });
@@ -64,11 +64,15 @@ export function spreadFollowers(
     return false;
   };
   // Every step brings two nodes nearer to their shares, so the loop terminates.
-  while (added.size < max && next());
+  while (added.size < max && moveOne());
   return [...added.values()];
 }
 
-type Load = { readonly node: NodeRecord; readonly shards: readonly Followed[]; count: number };
+type Load = {
+  readonly node: NodeRecord;
+  readonly shards: readonly ShardFollowers[];
+  count: number;
+};
 
 function weightOf(node: NodeRecord): number {
   return Math.max(1, node.memoryBytes);

@@ -11,14 +11,14 @@ import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
 
 /** Keeps round numbers distinct from those of failovers. */
-const numbersAfter = 2 ** 32;
+const roundOffset = 2 ** 32;
 
 /** Manages read replica promotions for one leader term. */
 export class Promotions {
   readonly #positions: PositionRounds;
 
   constructor(term: Term) {
-    this.#positions = new PositionRounds(term, numbersAfter);
+    this.#positions = new PositionRounds(term, roundOffset);
   }
 
   /** Returns false for a response from another round. */
@@ -34,7 +34,7 @@ export class Promotions {
   ): readonly { readonly to: NodeId; readonly message: PositionQuery }[] {
     const { time, roster } = cluster;
     if (this.#positions.shards !== undefined) {
-      if (!this.#positions.isOver(time, true)) return [];
+      if (!this.#positions.isRoundOver(time, true)) return [];
       this.#promote(this.#positions.finish(), shards, cluster, proposals);
     }
     const requests = shards

@@ -7,7 +7,7 @@ import { bytesOf, textOf } from "../args.js";
 import type { Field } from "../collection-access.js";
 import type { PageTree } from "./page-tree.js";
 import { PagedHash } from "./paged-collections.js";
-import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-bytes.js";
+import { decodeScore, encodeScore, scoreBytes, scoreKey } from "./score-bytes.js";
 import type { Trees } from "./trees.js";
 
 export type Deadline = {
@@ -38,7 +38,7 @@ export class ExpiringHash extends PagedHash {
   }
 
   override get size(): number {
-    return this.tree.size - this.#dueCount();
+    return this.tree.size - this.#expiredCount();
   }
 
   get length(): number {
@@ -47,7 +47,7 @@ export class ExpiringHash extends PagedHash {
 
   /** When the next field expires; undefined means none does. */
   get nextDeadline(): number | undefined {
-    return this.#deadlineAt(this.#dueCount());
+    return this.#deadlineAt(this.#expiredCount());
   }
 
   /** When the last field expires; undefined if some never do. */
@@ -60,7 +60,7 @@ export class ExpiringHash extends PagedHash {
     const position = this.#byField.seek(bytesOf(field));
     if (!position.isFound) return undefined;
     const { value } = this.#byField.at(position);
-    return { at: scoreIn(value), wall: scoreIn(value, false, scoreOrderBytes) };
+    return { at: decodeScore(value), wall: decodeScore(value, false, scoreBytes) };
   }
 
   /** Sets an existing field's deadline, or removes it if undefined. */
@@ -68,27 +68,27 @@ export class ExpiringHash extends PagedHash {
     const key = bytesOf(field);
     const position = this.#byField.seek(key);
     if (position.isFound) {
-      const before = scoreOrder(scoreIn(this.#byField.at(position).value), field);
+      const before = scoreKey(decodeScore(this.#byField.at(position).value), field);
       this.#byDeadline.removeFrom(this.#byDeadline.seek(before), 1);
     }
     if (deadline === undefined) {
       if (position.isFound) this.#byField.removeFrom(position, 1);
       return;
     }
-    const value = Buffer.concat([bytesOfScore(deadline.at), bytesOfScore(deadline.wall)]);
+    const value = Buffer.concat([encodeScore(deadline.at), encodeScore(deadline.wall)]);
     if (position.isFound) this.#byField.replace(position, value);
     else this.#byField.insert(position, key, value);
-    const order = scoreOrder(deadline.at, field);
+    const order = scoreKey(deadline.at, field);
     this.#byDeadline.insert(this.#byDeadline.seek(order), order, emptyBytes);
     this.#deadlinesAdded++;
   }
 
   override has(field: string): boolean {
-    return super.has(field) && !this.#isDue(field);
+    return super.has(field) && !this.#isExpired(field);
   }
 
   override get(field: string): Uint8Array | undefined {
-    return this.#isDue(field) ? undefined : super.get(field);
+    return this.#isExpired(field) ? undefined : super.get(field);
   }
 
   override set(field: string, value: Uint8Array): void {
@@ -97,19 +97,19 @@ export class ExpiringHash extends PagedHash {
   }
 
   override update(field: string, value: Uint8Array): void {
-    if (this.#isDue(field)) this.setDeadline(field, undefined);
+    if (this.#isExpired(field)) this.setDeadline(field, undefined);
     super.set(field, value);
   }
 
   override delete(field: string): boolean {
-    const isDue = this.#isDue(field);
+    const isExpired = this.#isExpired(field);
     this.setDeadline(field, undefined);
-    return super.delete(field) && !isDue;
+    return super.delete(field) && !isExpired;
   }
 
   /** Both trees are in the order of the fields, so one pass over each finds the expired ones. */
   override *from(index: number, count: number): Generator<Field> {
-    if (this.#dueCount() === 0) {
+    if (this.#expiredCount() === 0) {
       yield* super.from(index, count);
       return;
     }
@@ -120,30 +120,30 @@ export class ExpiringHash extends PagedHash {
     for (const entry of super.from(index, count)) {
       if (next.done === true || !bytesEqual(next.value.key, entry[0])) yield entry;
       else {
-        if (scoreIn(next.value.value) > this.#now) yield entry;
+        if (decodeScore(next.value.value) > this.#now) yield entry;
         next = deadlines.next();
       }
     }
   }
 
   /** Removes some expired fields, at a higher rate than writes can add new ones. */
-  removeDue(): void {
-    const count = Math.min(this.#dueCount(), removedPerWrite + this.#deadlinesAdded);
+  removeExpired(): void {
+    const count = Math.min(this.#expiredCount(), removedPerWrite + this.#deadlinesAdded);
     const entries = this.#byDeadline.entries(0, count);
-    const fields = Array.from(entries, ({ key }) => textOf(key.subarray(scoreOrderBytes)));
+    const fields = Array.from(entries, ({ key }) => textOf(key.subarray(scoreBytes)));
     for (const field of fields) this.delete(field);
   }
 
-  #isDue(field: string): boolean {
+  #isExpired(field: string): boolean {
     return (this.deadlineOf(field)?.at ?? Number.POSITIVE_INFINITY) <= this.#now;
   }
 
-  #dueCount(): number {
-    return this.#byDeadline.seek(scoreOrder(Math.floor(this.#now) + 1, "")).index;
+  #expiredCount(): number {
+    return this.#byDeadline.seek(scoreKey(Math.floor(this.#now) + 1, "")).index;
   }
 
   #deadlineAt(index: number): number | undefined {
     const [entry] = this.#byDeadline.entries(index, 1);
-    return entry && scoreIn(entry.key, true);
+    return entry && decodeScore(entry.key, true);
   }
 }

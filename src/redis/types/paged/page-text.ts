@@ -17,7 +17,7 @@ export type Row = { readonly page: number; readonly entries: number; readonly ke
 const rowHead = 8;
 
 /** The offset after the number that {@link varintAt} read last. */
-export const read = { next: 0 };
+export const lastVarint = { next: 0 };
 
 /** Reads a length or count of up to 28 bits. */
 export function varintAt(bytes: Uint8Array, at: number): number {
@@ -28,7 +28,7 @@ export function varintAt(bytes: Uint8Array, at: number): number {
     byte = bytes[next++] ?? 0;
     value |= (byte & 0x7f) << shift;
   }
-  read.next = next;
+  lastVarint.next = next;
   return value;
 }
 
@@ -57,7 +57,7 @@ export function u32(value: number): Uint8Array {
   return bytes;
 }
 
-export function entryBytes(key: Uint8Array, value: Uint8Array): Uint8Array {
+export function encodeEntry(key: Uint8Array, value: Uint8Array): Uint8Array {
   const head = varintBytes(key.length) + varintBytes(value.length);
   const bytes = pooledBytes(head + key.length + value.length);
   putVarint(bytes, putVarint(bytes, 0, key.length), value.length);
@@ -67,7 +67,7 @@ export function entryBytes(key: Uint8Array, value: Uint8Array): Uint8Array {
 }
 
 /** Encodes length-prefixed strings. */
-export function stringsBytes(strings: readonly Uint8Array[]): Uint8Array {
+export function encodeStrings(strings: readonly Uint8Array[]): Uint8Array {
   let size = 0;
   for (const { length } of strings) size += varintBytes(length) + length;
   const bytes = pooledBytes(size);
@@ -80,7 +80,7 @@ export function stringsBytes(strings: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-export function rowBytes({ page, entries, key }: Row): Uint8Array {
+export function encodeRow({ page, entries, key }: Row): Uint8Array {
   const start = rowHead + varintBytes(key.length);
   const bytes = pooledBytes(start + key.length);
   bytes.set(u32(page));
@@ -96,8 +96,8 @@ export function entryEnd(bytes: Uint8Array, at: number): number {
   const second = bytes[at + 1] ?? 0;
   if ((first | second) < 0x80) return at + 2 + first + second;
   const key = varintAt(bytes, at);
-  const value = varintAt(bytes, read.next);
-  return read.next + key + value;
+  const value = varintAt(bytes, lastVarint.next);
+  return lastVarint.next + key + value;
 }
 
 /** The end offset of the row that starts here. */
@@ -105,17 +105,17 @@ export function rowEnd(bytes: Uint8Array, at: number): number {
   const first = bytes[at + rowHead] ?? 0;
   if (first < 0x80) return at + rowHead + 1 + first;
   const key = varintAt(bytes, at + rowHead);
-  return read.next + key;
+  return lastVarint.next + key;
 }
 
 /** The key of the row that begins here. */
 export function rowKey(bytes: Uint8Array, at: number): Uint8Array {
   const length = varintAt(bytes, at + rowHead);
-  return bytes.slice(read.next, read.next + length);
+  return bytes.slice(lastVarint.next, lastVarint.next + length);
 }
 
 /** The number of entries before the result of the last {@link findRow} or {@link findEntry}. */
-export const found = { before: 0 };
+export const lastSearch = { before: 0 };
 
 /**
  * Pages have no offset table, so a search must walk them. Skipping is much cheaper than comparing:
@@ -145,7 +145,7 @@ export function findRow(bytes: Uint8Array, key: Uint8Array): number {
     if (compareRow(bytes, offsets[middle] ?? 0, key) <= 0) low = middle;
     else high = middle;
   }
-  found.before = counts[low] ?? 0;
+  lastSearch.before = counts[low] ?? 0;
   return offsets[low] ?? 0;
 }
 
@@ -168,20 +168,20 @@ export function findEntry(bytes: Uint8Array, key: Uint8Array): number {
     if (compareEntry(bytes, offsets[middle] ?? 0, key) < 0) low = middle + 1;
     else high = middle;
   }
-  found.before = before + low;
+  lastSearch.before = before + low;
   return offsets[low] ?? 0;
 }
 
 function compareRow(bytes: Uint8Array, at: number, key: Uint8Array): number {
   const length = varintAt(bytes, at + rowHead);
-  return compareAt(bytes, read.next, read.next + length, key);
+  return compareAt(bytes, lastVarint.next, lastVarint.next + length, key);
 }
 
 /** Compares the key of the entry that begins here with another: negative if it is lower. */
 export function compareEntry(bytes: Uint8Array, at: number, key: Uint8Array): number {
   const length = varintAt(bytes, at);
-  varintAt(bytes, read.next);
-  return compareAt(bytes, read.next, read.next + length, key);
+  varintAt(bytes, lastVarint.next);
+  return compareAt(bytes, lastVarint.next, lastVarint.next + length, key);
 }
 
 /** Compares the bytes [start, end) with a key: negative if they are lower. */

@@ -8,15 +8,15 @@ import type { StepPages } from "../../../model/step.js";
 import type { Entry, EntryTree, TreePosition } from "./entry-tree.js";
 import {
   compareEntry,
-  entryBytes,
+  encodeEntry,
+  encodeRow,
   entryEnd,
   findEntry,
   findRow,
-  found,
   keyBetween,
+  lastSearch,
+  lastVarint,
   type Row,
-  read,
-  rowBytes,
   rowEnd,
   rowKey,
   u32,
@@ -28,7 +28,7 @@ import {
 const pageMax = 4000;
 /** A page below this size is merged with a neighbour if their total is within the next limit. */
 const smallPage = pageMax / 4;
-const joinedMax = (pageMax * 3) / 4;
+const mergedMax = (pageMax * 3) / 4;
 /**
  * The minimum rows of an internal page, however long their keys. With one, each split would add a
  * level.
@@ -67,9 +67,9 @@ type Parent = Position & { readonly entries: number };
 export type LeafPosition = TreePosition & Position;
 
 /** Decodes an entry from its page. The key ends where the value begins. */
-type Decode<E> = (page: Uint8Array, keyAt: number, valueAt: number, end: number) => E;
+type Decode<E> = (page: Uint8Array, keyStart: number, valueStart: number, end: number) => E;
 
-const inEmptyTree: LeafPosition = { index: 0, isFound: false, page: 0, at: 0, parent: undefined };
+const emptyPosition: LeafPosition = { index: 0, isFound: false, page: 0, at: 0, parent: undefined };
 
 export class PageTree implements EntryTree<LeafPosition> {
   readonly state: TreeState;
@@ -89,25 +89,25 @@ export class PageTree implements EntryTree<LeafPosition> {
   seek(key: Uint8Array): LeafPosition {
     let parent: Parent | undefined;
     let page = this.state.root;
-    if (this.size === 0) return inEmptyTree;
+    if (this.size === 0) return emptyPosition;
     let index = 0;
     for (let level = this.state.height; level > 0; level--) {
       const bytes = this.#bytes(page);
       const at = findRow(bytes, key);
-      index += found.before;
+      index += lastSearch.before;
       parent = { page, at, parent, entries: u32At(bytes, at + 4) };
       page = u32At(bytes, at);
     }
     const bytes = this.#bytes(page);
     const at = findEntry(bytes, key);
     const isFound = at < bytes.length && compareEntry(bytes, at, key) === 0;
-    return { index: index + found.before, isFound, page, at, parent };
+    return { index: index + lastSearch.before, isFound, page, at, parent };
   }
 
   seekIndex(index: number): LeafPosition {
     let parent: Parent | undefined;
     const { root, size, height } = this.state;
-    if (size === 0) return inEmptyTree;
+    if (size === 0) return emptyPosition;
     let page = root;
     const isFound = index < size;
     let rest = index;
@@ -140,7 +140,7 @@ export class PageTree implements EntryTree<LeafPosition> {
   }
 
   at(position: LeafPosition): Entry {
-    return this.decodeAt(position, entryIn);
+    return this.decodeAt(position, readEntry);
   }
 
   /** Like {@link at}, without creating views. */
@@ -150,23 +150,23 @@ export class PageTree implements EntryTree<LeafPosition> {
 
   #decode<E>(bytes: Uint8Array, at: number, decode: Decode<E>): E {
     const keyLength = varintAt(bytes, at);
-    const valueLength = varintAt(bytes, read.next);
-    const keyAt = read.next;
-    const end = keyAt + keyLength + valueLength;
+    const valueLength = varintAt(bytes, lastVarint.next);
+    const keyStart = lastVarint.next;
+    const end = keyStart + keyLength + valueLength;
     this.#host.onRead(end - at);
-    return decode(bytes, keyAt, keyAt + keyLength, end);
+    return decode(bytes, keyStart, keyStart + keyLength, end);
   }
 
   insert(position: LeafPosition, key: Uint8Array, value: Uint8Array): void {
     const { state } = this;
-    const entry = entryBytes(key, value);
+    const entry = encodeEntry(key, value);
     if (state.size === 0) {
       state.root = this.#host.newPage();
       state.height = 0;
       this.#pages.write(state.root, entry);
     } else if (this.#pages.length(position.page) + entry.length <= pageMax) {
       this.#pages.edit(position.page, position.at, 0, entry);
-      this.#count(position.parent, 1);
+      this.#adjustCounts(position.parent, 1);
     } else this.#split(position, entry);
     state.size++;
   }
@@ -175,7 +175,7 @@ export class PageTree implements EntryTree<LeafPosition> {
   #split({ page, at, parent, index }: LeafPosition, entry: Uint8Array): void {
     const bytes = this.#bytes(page);
     const isLast = index === this.size;
-    const cut = isLast ? bytes.length : index === 0 ? 0 : middleOf(bytes, at, entry.length);
+    const cut = isLast ? bytes.length : index === 0 ? 0 : splitOffset(bytes, at, entry.length);
     // An entry added at either end starts a new page, so that existing pages stay full.
     const isRight = cut === bytes.length || at > cut;
     const right = pooledCopy(bytes, cut);
@@ -187,10 +187,10 @@ export class PageTree implements EntryTree<LeafPosition> {
     const left = this.#bytes(page);
     const row = {
       page: added,
-      entries: entriesIn(other),
+      entries: countEntries(other),
       key: keyBetween(lastKey(left), entryKey(other, 0)),
     };
-    this.#addRow(parent, { page, entries: entriesIn(left) }, row);
+    this.#addRow(parent, { page, entries: countEntries(left) }, row);
   }
 
   replace(position: LeafPosition, value: Uint8Array): void {
@@ -198,12 +198,12 @@ export class PageTree implements EntryTree<LeafPosition> {
     const bytes = this.#bytes(page);
     const end = entryEnd(bytes, at);
     varintAt(bytes, at);
-    if (varintAt(bytes, read.next) === value.length) {
+    if (varintAt(bytes, lastVarint.next) === value.length) {
       this.#pages.edit(page, end - value.length, value.length, pooledCopy(value));
       return;
     }
     const key = entryKey(bytes, at);
-    const entry = entryBytes(key, value);
+    const entry = encodeEntry(key, value);
     const length = bytes.length - (end - at) + entry.length;
     if (length <= pageMax || length < bytes.length || length === entry.length) {
       this.#pages.edit(page, at, end - at, entry);
@@ -231,7 +231,7 @@ export class PageTree implements EntryTree<LeafPosition> {
     if (end - at === bytes.length) this.#drop(position, removedCount);
     else {
       this.#pages.edit(page, at, end - at, emptyBytes);
-      this.#count(parent, -removedCount);
+      this.#adjustCounts(parent, -removedCount);
       if (parent === undefined || bytes.length - (end - at) >= smallPage) return removedCount;
       this.#mergeLeaf(parent);
     }
@@ -240,7 +240,7 @@ export class PageTree implements EntryTree<LeafPosition> {
   }
 
   entries(index: number, count: number, isReverse = false): Generator<Entry> {
-    return this.decodeFrom(index, count, entryIn, isReverse);
+    return this.decodeFrom(index, count, readEntry, isReverse);
   }
 
   /** Like {@link entries}, without creating views. */
@@ -272,16 +272,16 @@ export class PageTree implements EntryTree<LeafPosition> {
     let [parts, bytes, before]: [Uint8Array[], number, Uint8Array] = [[], 0, emptyBytes];
     const flush = (): void => {
       const page = this.#host.newPage();
-      const text = concatBytes(parts);
-      this.#pages.write(page, text);
-      const key = rows.length === 0 ? emptyBytes : keyBetween(before, entryKey(text, 0));
+      const encoded = concatBytes(parts);
+      this.#pages.write(page, encoded);
+      const key = rows.length === 0 ? emptyBytes : keyBetween(before, entryKey(encoded, 0));
       rows.push({ page, entries: parts.length, key });
-      before = lastKey(text);
+      before = lastKey(encoded);
       state.size += parts.length;
       [parts, bytes] = [[], 0];
     };
     for (const { key, value } of entries) {
-      const entry = entryBytes(key, value);
+      const entry = encodeEntry(key, value);
       if (parts.length > 0 && bytes + entry.length > pageMax) flush();
       parts.push(entry);
       bytes += entry.length;
@@ -294,7 +294,7 @@ export class PageTree implements EntryTree<LeafPosition> {
   /** The page with the entry at an index, and how many entries it has from there on. */
   leafAt(index: number): { readonly page: number; readonly rest: number } {
     const { page, at } = this.seekIndex(index);
-    return { page, rest: entriesIn(this.#bytes(page).subarray(at)) };
+    return { page, rest: countEntries(this.#bytes(page).subarray(at)) };
   }
 
   /** The index of a page's first entry; undefined if no such page has entries of this tree. */
@@ -307,7 +307,7 @@ export class PageTree implements EntryTree<LeafPosition> {
 
   /** Builds the internal pages for these rows. */
   #buildParents(rows: readonly Row[]): Row[] {
-    const gathered: Row[] = [];
+    const parents: Row[] = [];
     let [parts, bytes, entries, key]: [Uint8Array[], number, number, Uint8Array] = [
       [],
       0,
@@ -317,19 +317,19 @@ export class PageTree implements EntryTree<LeafPosition> {
     const flush = (): void => {
       const page = this.#host.newPage();
       this.#pages.write(page, concatBytes(parts));
-      gathered.push({ page, entries, key });
+      parents.push({ page, entries, key });
       [parts, bytes, entries] = [[], 0, 0];
     };
     for (const row of rows) {
-      const text = rowBytes(row);
-      if (parts.length >= rowsMin && bytes + text.length > pageMax) flush();
+      const encoded = encodeRow(row);
+      if (parts.length >= rowsMin && bytes + encoded.length > pageMax) flush();
       if (parts.length === 0) key = row.key;
-      parts.push(text);
-      bytes += text.length;
+      parts.push(encoded);
+      bytes += encoded.length;
       entries += row.entries;
     }
     flush();
-    return gathered;
+    return parents;
   }
 
   #bytes(page: number): Uint8Array {
@@ -339,7 +339,7 @@ export class PageTree implements EntryTree<LeafPosition> {
   }
 
   /** Adjusts the entry counts along the path to the root. */
-  #count(parent: Parent | undefined, change: number): void {
+  #adjustCounts(parent: Parent | undefined, change: number): void {
     for (let row = parent; row !== undefined; row = row.parent) {
       this.#pages.edit(row.page, row.at + 4, 4, u32(row.entries + change));
     }
@@ -351,19 +351,19 @@ export class PageTree implements EntryTree<LeafPosition> {
       const { state } = this;
       state.root = this.#host.newPage();
       state.height++;
-      const rows = [rowBytes({ ...left, key: emptyBytes }), rowBytes(right)];
+      const rows = [encodeRow({ ...left, key: emptyBytes }), encodeRow(right)];
       this.#pages.write(state.root, concatBytes(rows));
       return;
     }
     const { page, at, parent: above } = parent;
     const next = rowEnd(this.#bytes(page), at);
     this.#pages.edit(page, at + 4, 4, u32(left.entries));
-    this.#pages.edit(page, next, 0, rowBytes(right));
+    this.#pages.edit(page, next, 0, encodeRow(right));
     const bytes = this.#pages.length(page) > pageMax ? this.#bytes(page) : emptyBytes;
     const starts: number[] = [];
     for (let start = 0; start < bytes.length; start = rowEnd(bytes, start)) starts.push(start);
     if (starts.length < 2 * rowsMin) {
-      this.#count(above, 1);
+      this.#adjustCounts(above, 1);
       return;
     }
     // Appending leaves the page full, unless its fan-out is so low that the tree would degenerate.
@@ -389,7 +389,7 @@ export class PageTree implements EntryTree<LeafPosition> {
       return;
     }
     this.#pages.edit(parent.page, parent.at, end - parent.at, emptyBytes);
-    this.#count(parent.parent, -removedCount);
+    this.#adjustCounts(parent.parent, -removedCount);
   }
 
   /**
@@ -406,7 +406,7 @@ export class PageTree implements EntryTree<LeafPosition> {
     const second = rowEnd(rows, first);
     if (second >= rows.length) return;
     const [left, right] = [u32At(rows, first), u32At(rows, second)];
-    if (this.#pages.length(left) + this.#pages.length(right) > joinedMax) return;
+    if (this.#pages.length(left) + this.#pages.length(right) > mergedMax) return;
     const entries = u32At(rows, first + 4) + u32At(rows, second + 4);
     const end = rowEnd(rows, second);
     this.#pages.edit(right, 0, 0, pooledCopy(this.#bytes(left)));
@@ -429,15 +429,15 @@ export class PageTree implements EntryTree<LeafPosition> {
   }
 }
 
-function entryIn(page: Uint8Array, keyAt: number, valueAt: number, end: number): Entry {
-  return { key: page.subarray(keyAt, valueAt), value: page.subarray(valueAt, end) };
+function readEntry(page: Uint8Array, keyStart: number, valueStart: number, end: number): Entry {
+  return { key: page.subarray(keyStart, valueStart), value: page.subarray(valueStart, end) };
 }
 
 /** A view of the key of the entry that begins here. */
 function entryKey(bytes: Uint8Array, at: number): Uint8Array {
   const length = varintAt(bytes, at);
-  varintAt(bytes, read.next);
-  return bytes.subarray(read.next, read.next + length);
+  varintAt(bytes, lastVarint.next);
+  return bytes.subarray(lastVarint.next, lastVarint.next + length);
 }
 
 function lastKey(bytes: Uint8Array): Uint8Array {
@@ -446,7 +446,7 @@ function lastKey(bytes: Uint8Array): Uint8Array {
   return bytes.length === 0 ? emptyBytes : entryKey(bytes, last).slice();
 }
 
-function entriesIn(bytes: Uint8Array): number {
+function countEntries(bytes: Uint8Array): number {
   let entries = 0;
   for (let at = 0; at < bytes.length; at = entryEnd(bytes, at)) entries++;
   return entries;
@@ -459,7 +459,7 @@ function entriesBelow(rows: Uint8Array): number {
 }
 
 /** Chooses where to split a leaf on insertion: in the middle, or next to a large entry. */
-function middleOf(bytes: Uint8Array, at: number, added: number): number {
+function splitOffset(bytes: Uint8Array, at: number, added: number): number {
   if (added > pageMax / 2) return at;
   let [cut, next] = [0, entryEnd(bytes, 0)];
   while (cut < bytes.length / 2 && next < bytes.length) [cut, next] = [next, entryEnd(bytes, next)];

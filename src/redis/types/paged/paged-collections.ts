@@ -5,37 +5,42 @@ import { pooledCopy } from "../../../base/byte-pool.js";
 import { emptyBytes } from "../../../base/bytes.js";
 import { bytesOf, textIn } from "../args.js";
 import type {
-  End,
   Field,
   Hash,
   List,
+  ListEnd,
   Members,
-  ScanPart,
-  Scored,
+  ScanPage,
+  ScoredMember,
   Scores,
 } from "../collection-access.js";
 import type { LeafPosition, PageTree } from "./page-tree.js";
-import { bytesOfScore, scoreIn, scoreOrder, scoreOrderBytes } from "./score-bytes.js";
+import { decodeScore, encodeScore, scoreBytes, scoreKey } from "./score-bytes.js";
 import type { Trees } from "./trees.js";
 
 const pageNumbers = 2 ** 32;
 const scanRestartsMax = 7;
-const scanPart = { elementsMax: 100_000, pagesMax: 2048 };
+const scanLimits = { elementsMax: 100_000, pagesMax: 2048 };
 
-function valueIn(page: Uint8Array, _keyAt: number, valueAt: number, end: number): Uint8Array {
-  return pooledCopy(page, valueAt, end);
+function readValue(
+  page: Uint8Array,
+  _keyStart: number,
+  valueStart: number,
+  end: number,
+): Uint8Array {
+  return pooledCopy(page, valueStart, end);
 }
 
-function fieldIn(page: Uint8Array, keyAt: number, valueAt: number, end: number): Field {
-  return [pooledCopy(page, keyAt, valueAt), pooledCopy(page, valueAt, end)];
+function readField(page: Uint8Array, keyStart: number, valueStart: number, end: number): Field {
+  return [pooledCopy(page, keyStart, valueStart), pooledCopy(page, valueStart, end)];
 }
 
-function scoreValueIn(page: Uint8Array, _keyAt: number, valueAt: number): number {
-  return scoreIn(page, false, valueAt);
+function readScore(page: Uint8Array, _keyStart: number, valueStart: number): number {
+  return decodeScore(page, false, valueStart);
 }
 
-function scoredIn(page: Uint8Array, keyAt: number, keyEnd: number): Scored {
-  return [textIn(page, keyAt + scoreOrderBytes, keyEnd), scoreIn(page, true, keyAt)];
+function readScored(page: Uint8Array, keyStart: number, keyEnd: number): ScoredMember {
+  return [textIn(page, keyStart + scoreBytes, keyEnd), decodeScore(page, true, keyStart)];
 }
 
 /** The base of collections whose entries are sorted by name. */
@@ -87,15 +92,15 @@ class PagedNames {
    * restarts. The cursor counts these restarts, and all but the first make the parts larger. A scan
    * thus ends even if the collection is rebuilt more often than a client could walk it.
    */
-  part(cursor: number, count: number): ScanPart {
+  scan(cursor: number, count: number): ScanPage {
     const { tree } = this;
     const found = cursor === 0 ? 0 : tree.indexOf((cursor - 1) % pageNumbers);
     const earlier = cursor === 0 ? 0 : Math.floor((cursor - 1) / pageNumbers);
     const restarts = Math.min(earlier + (found === undefined ? 1 : 0), scanRestartsMax);
     const index = found ?? 0;
-    const wanted = Math.min(count * 8 ** Math.max(0, restarts - 1), scanPart.elementsMax);
+    const wanted = Math.min(count * 8 ** Math.max(0, restarts - 1), scanLimits.elementsMax);
     let end = index;
-    for (let pages = 0; pages < scanPart.pagesMax; pages++) {
+    for (let pages = 0; pages < scanLimits.pagesMax; pages++) {
       if (end >= tree.size || end - index >= wanted) break;
       end += tree.leafAt(end).rest;
     }
@@ -107,7 +112,7 @@ class PagedNames {
 export class PagedHash extends PagedNames implements Hash {
   get(field: string): Uint8Array | undefined {
     const position = this.find(field);
-    return position.isFound ? this.tree.decodeAt(position, valueIn) : undefined;
+    return position.isFound ? this.tree.decodeAt(position, readValue) : undefined;
   }
 
   set(field: string, value: Uint8Array): void {
@@ -119,7 +124,7 @@ export class PagedHash extends PagedNames implements Hash {
   }
 
   from(index: number, count: number): Generator<Field> {
-    return this.tree.decodeFrom(index, count, fieldIn);
+    return this.tree.decodeFrom(index, count, readField);
   }
 }
 
@@ -147,27 +152,27 @@ export class PagedList implements List {
   }
 
   from(index: number, count: number): Generator<Uint8Array> {
-    return this.#tree.decodeFrom(index, count, valueIn);
+    return this.#tree.decodeFrom(index, count, readValue);
   }
 
   at(index: number): Uint8Array | undefined {
     if (index < 0 || index >= this.size) return undefined;
-    return this.#tree.decodeAt(this.#tree.seekIndex(index), valueIn);
+    return this.#tree.decodeAt(this.#tree.seekIndex(index), readValue);
   }
 
-  push(end: End, added: readonly Uint8Array[]): void {
+  push(end: ListEnd, added: readonly Uint8Array[]): void {
     const tree = this.#tree;
     for (const one of added) {
       tree.insert(end === "LEFT" ? tree.seekIndex(0) : tree.end(), emptyBytes, one);
     }
   }
 
-  take(end: End, count: number): Uint8Array[] {
+  take(end: ListEnd, count: number): Uint8Array[] {
     const wanted = Math.min(count, this.size);
     const index = end === "LEFT" ? 0 : this.size - wanted;
     if (wanted === 1) {
       const position = this.#tree.seekIndex(index);
-      const element = this.#tree.decodeAt(position, valueIn);
+      const element = this.#tree.decodeAt(position, readValue);
       this.#tree.removeFrom(position, 1);
       return [element];
     }
@@ -203,15 +208,15 @@ export class PagedScores extends PagedNames implements Scores {
 
   get(member: string): number | undefined {
     const position = this.find(member);
-    return position.isFound ? this.tree.decodeAt(position, scoreValueIn) : undefined;
+    return position.isFound ? this.tree.decodeAt(position, readScore) : undefined;
   }
 
   set(member: string, score: number): void {
     const current = this.get(member);
     if (Object.is(current, score)) return;
-    this.write(member, bytesOfScore(score));
+    this.write(member, encodeScore(score));
     if (current !== undefined) this.#removeFromOrder(member, current);
-    const orderKey = scoreOrder(score, member);
+    const orderKey = scoreKey(score, member);
     this.#order.insert(this.#order.seek(orderKey), orderKey, emptyBytes);
   }
 
@@ -223,19 +228,19 @@ export class PagedScores extends PagedNames implements Scores {
   }
 
   #removeFromOrder(member: string, score: number): void {
-    this.#order.removeFrom(this.#order.seek(scoreOrder(score, member)), 1);
+    this.#order.removeFrom(this.#order.seek(scoreKey(score, member)), 1);
   }
 
-  from(index: number, count: number): Generator<Scored> {
-    return this.#order.decodeFrom(index, count, scoredIn);
+  from(index: number, count: number): Generator<ScoredMember> {
+    return this.#order.decodeFrom(index, count, readScored);
   }
 
   rankOf(member: string): number {
-    return this.#order.seek(scoreOrder(this.get(member) ?? 0, member)).index;
+    return this.#order.seek(scoreKey(this.get(member) ?? 0, member)).index;
   }
 
-  below(score: number, isInclusive: boolean): number {
-    const key = scoreOrder(score, "");
+  countBelow(score: number, isInclusive: boolean): number {
+    const key = scoreKey(score, "");
     if (!isInclusive) return this.#order.seek(key).index;
     // The successor of the encoded score: no member's key lies in between.
     let at = key.length - 1;
@@ -244,10 +249,10 @@ export class PagedScores extends PagedNames implements Scores {
     return this.#order.seek(key).index;
   }
 
-  belowName(name: string, isInclusive: boolean): number {
+  countBelowName(name: string, isInclusive: boolean): number {
     const [first] = this.#order.entries(0, 1);
-    const score = first === undefined ? 0 : scoreIn(first.key, true);
-    const { index, isFound } = this.#order.seek(scoreOrder(score, name));
+    const score = first === undefined ? 0 : decodeScore(first.key, true);
+    const { index, isFound } = this.#order.seek(scoreKey(score, name));
     return isFound && isInclusive ? index + 1 : index;
   }
 

@@ -2,7 +2,7 @@
 
 import type { Random } from "../../../base/random.js";
 import type { StepPages } from "../../../model/step.js";
-import type { Work } from "../work.js";
+import type { WorkMeter } from "../work.js";
 import { PageTree, type TreeHost, type TreeState } from "./page-tree.js";
 
 /** The page metadata stored in the collection's item. */
@@ -20,7 +20,7 @@ export type PagedState = {
  * Page numbers start at a random value. The cursor of a scan names a page, and must not match a
  * different page after the collection is rewritten.
  */
-export function firstState(random: Random): PagedState {
+export function newPagedState(random: Random): PagedState {
   return { nextPage: random.between(0, 2 ** 30 - 1), trees: [] };
 }
 
@@ -28,10 +28,10 @@ export class Trees implements TreeHost {
   readonly pages: StepPages;
   readonly state: { nextPage: number; readonly trees: TreeState[] };
   readonly #trees: PageTree[];
-  readonly #work: Work;
+  readonly #work: WorkMeter;
 
   /** Takes ownership of the trees' states, and updates them. */
-  constructor(pages: StepPages, work: Work, { nextPage, trees }: PagedState) {
+  constructor(pages: StepPages, work: WorkMeter, { nextPage, trees }: PagedState) {
     this.pages = pages;
     this.#work = work;
     this.state = { nextPage, trees };

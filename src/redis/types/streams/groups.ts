@@ -4,8 +4,8 @@
 import { Reader, Writer } from "../../../base/binary.js";
 import { bytesOf, textOf } from "../args.js";
 import type { EntryTree } from "../paged/entry-tree.js";
-import { type Stream, treeOf } from "./stream.js";
-import { idBytes, idIn, lowestId, type StreamId } from "./stream-id.js";
+import { type Stream, treeIndex } from "./stream.js";
+import { idBytes, lowestId, readId, type StreamId } from "./stream-id.js";
 
 /** Names are latin1 strings. */
 export type Group = {
@@ -74,8 +74,8 @@ export class Groups {
   constructor(stream: Stream) {
     const { trees } = stream;
     this.#stream = stream;
-    this.#metadata = trees.at(treeOf.metadata);
-    this.#pending = trees.at(treeOf.pending);
+    this.#metadata = trees.at(treeIndex.metadata);
+    this.#pending = trees.at(treeIndex.pending);
   }
 
   get(name: string): Group | undefined {
@@ -145,7 +145,7 @@ export class Groups {
       entries,
       "acknowledge or claim entries first",
     )) {
-      yield decodePending(idIn(key, prefix.length), value);
+      yield decodePending(readId(key, prefix.length), value);
     }
   }
 
@@ -154,7 +154,7 @@ export class Groups {
     const prefix = keyOf("", group);
     const { index } = this.#pending.seek(prefixEnd(prefix));
     if (this.pendingCount(group) === 0) return undefined;
-    for (const { key } of this.#pending.entries(index - 1, 1)) return idIn(key, prefix.length);
+    for (const { key } of this.#pending.entries(index - 1, 1)) return readId(key, prefix.length);
     return undefined;
   }
 
@@ -207,7 +207,7 @@ function pendingKey(group: string, id: StreamId): Uint8Array {
 
 function decodeGroup(name: string, value: Uint8Array): Group {
   const reader = new Reader(value);
-  const lastId = idIn(reader.raw(16));
+  const lastId = readId(reader.raw(16));
   return { name, lastId, entriesRead: reader.optional((from) => from.varint()) };
 }
 

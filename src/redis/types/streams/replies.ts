@@ -20,7 +20,7 @@ export function newStream({ work }: Items): Stream {
 export function storeStream(items: Items, key: Uint8Array, stream: Stream): void {
   stream.finish();
   items.putStreamTrees(key, stream.trees);
-  if (stream.hasNewConsumer) items.announce(key, "xgroup-createconsumer");
+  if (stream.hasNewConsumer) items.notify(key, "xgroup-createconsumer");
 }
 
 export function entryReply({ id, fields }: StreamEntry): Reply {

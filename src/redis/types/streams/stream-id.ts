@@ -13,8 +13,8 @@ export const highestId: StreamId = 2n ** 128n - 1n;
 
 const invalidId = "ERR Invalid stream ID specified as stream command argument";
 
-export function idOf(ms: bigint, number: bigint): StreamId {
-  return (ms << bits) | number;
+export function idOf(ms: bigint, sequence: bigint): StreamId {
+  return (ms << bits) | sequence;
 }
 
 export function msOf(id: StreamId): bigint {
@@ -41,13 +41,13 @@ export function putId(bytes: Uint8Array, at: number, id: StreamId): void {
   for (let i = 0; i < 16; i++) bytes[at + i] = scratch[i] ?? 0;
 }
 
-export function idIn(bytes: Uint8Array, at = 0): StreamId {
+export function readId(bytes: Uint8Array, at = 0): StreamId {
   copyBytes(scratch, 0, bytes, at, at + 16);
   return idOf(view.getBigUint64(0), view.getBigUint64(8));
 }
 
 /** A part of an id; undefined if it is not a 64-bit number. */
-function partIn(text: string): bigint | undefined {
+function parseUint64(text: string): bigint | undefined {
   if (!/^\d{1,20}$/.test(text)) return undefined;
   const value = BigInt(text);
   return value > partMax ? undefined : value;
@@ -55,25 +55,25 @@ function partIn(text: string): bigint | undefined {
 
 /**
  * Reads an id.
- * @param number the default sequence number for an id without one
+ * @param sequence the default sequence number for an id without one
  * @throws {CommandError} when it is malformed
  */
-export function parsedId(arg: Uint8Array | undefined, number = 0n): StreamId {
+export function parseId(arg: Uint8Array | undefined, sequence = 0n): StreamId {
   const text = arg === undefined ? "" : textOf(arg);
   const dash = text.indexOf("-");
-  const ms = partIn(dash < 0 ? text : text.slice(0, dash));
-  const second = dash < 0 ? number : partIn(text.slice(dash + 1));
+  const ms = parseUint64(dash < 0 ? text : text.slice(0, dash));
+  const second = dash < 0 ? sequence : parseUint64(text.slice(dash + 1));
   if (ms === undefined || second === undefined) throw new CommandError(invalidId);
   return idOf(ms, second);
 }
 
 /** Parses a range bound: `-`, `+`, an id, or `(` followed by an exclusive id. */
-export function boundOf(arg: Uint8Array | undefined, isStart: boolean): StreamId {
+export function parseBound(arg: Uint8Array | undefined, isStart: boolean): StreamId {
   const text = arg === undefined ? "" : textOf(arg);
   if (text === "-") return lowestId;
   if (text === "+") return highestId;
-  if (!text.startsWith("(")) return parsedId(arg, isStart ? 0n : partMax);
-  const id = parsedId(arg?.subarray(1), isStart ? 0n : partMax);
+  if (!text.startsWith("(")) return parseId(arg, isStart ? 0n : partMax);
+  const id = parseId(arg?.subarray(1), isStart ? 0n : partMax);
   if (id === (isStart ? highestId : lowestId)) {
     throw new CommandError(`ERR invalid ${isStart ? "start" : "end"} ID for the interval`);
   }
@@ -86,16 +86,16 @@ export type NewId =
   | { readonly kind: "number"; readonly ms: bigint }
   | { readonly kind: "any" };
 
-export function newIdOf(arg: Uint8Array | undefined): NewId {
+export function parseNewId(arg: Uint8Array | undefined): NewId {
   const text = arg === undefined ? "" : textOf(arg);
   if (text === "*") return { kind: "any" };
-  const ms = text.endsWith("-*") ? partIn(text.slice(0, -2)) : undefined;
+  const ms = text.endsWith("-*") ? parseUint64(text.slice(0, -2)) : undefined;
   if (ms !== undefined) return { kind: "number", ms };
-  return { kind: "given", id: parsedId(arg) };
+  return { kind: "given", id: parseId(arg) };
 }
 
 /** Parses a non-negative count. */
-export function countOf(arg: Uint8Array | undefined, name: string): number {
+export function parseCount(arg: Uint8Array | undefined, name: string): number {
   const count = integerOf(arg);
   if (count < 0) throw new CommandError(`ERR The ${name} argument must be >= 0.`);
   return count;

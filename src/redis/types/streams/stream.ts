@@ -6,23 +6,23 @@ import { pooledBytes, pooledCopy } from "../../../base/byte-pool.js";
 import { bytesOf, CommandError, unsupported } from "../args.js";
 import type { Range } from "../collection-access.js";
 import type { EntryTree } from "../paged/entry-tree.js";
-import { putVarint, stringsBytes, varintBytes } from "../paged/page-text.js";
-import type { Work } from "../work.js";
+import { encodeStrings, putVarint, varintBytes } from "../paged/page-text.js";
+import type { WorkMeter } from "../work.js";
 import {
   highestId,
   idBytes,
-  idIn,
   idOf,
   lowestId,
   msOf,
   type NewId,
   putId,
+  readId,
   type StreamId,
 } from "./stream-id.js";
 import type { StreamTrees } from "./trees.js";
 
 /** The trees of a stream. The first one holds the metadata and groups, so it is never empty. */
-export const treeOf = { metadata: 0, log: 1, pending: 2 } as const;
+export const treeIndex = { metadata: 0, log: 1, pending: 2 } as const;
 
 export type StreamEntry = {
   readonly id: StreamId;
@@ -32,7 +32,7 @@ export type StreamEntry = {
 
 /** What XADD and XTRIM remove: entries beyond a length, or before an id. */
 export type Trim = {
-  readonly keeps: { readonly length: number } | { readonly from: StreamId };
+  readonly threshold: { readonly length: number } | { readonly from: StreamId };
   /** Whether trimming is approximate, so that entries are removed in blocks. */
   readonly isApproximate: boolean;
   /** The maximum entries to remove; 0 means no limit. */
@@ -45,7 +45,7 @@ const metadataKey = bytesOf("s");
 
 export class Stream {
   readonly trees: StreamTrees;
-  readonly work: Work;
+  readonly work: WorkMeter;
   readonly #log: EntryTree;
   lastId = lowestId;
   /** The highest id of an entry that was deleted, as opposed to trimmed. */
@@ -55,16 +55,16 @@ export class Stream {
   /** Whether any group has gained a consumer since the stream was opened. */
   hasNewConsumer = false;
 
-  constructor(trees: StreamTrees, work: Work) {
+  constructor(trees: StreamTrees, work: WorkMeter) {
     this.work = work;
     this.trees = trees;
-    this.#log = trees.at(treeOf.log);
-    const metadata = trees.at(treeOf.metadata);
+    this.#log = trees.at(treeIndex.log);
+    const metadata = trees.at(treeIndex.metadata);
     const position = metadata.seek(metadataKey);
     if (!position.isFound) return;
     const { value } = metadata.at(position);
-    this.lastId = idIn(value);
-    this.maxDeletedId = idIn(value, 16);
+    this.lastId = readId(value);
+    this.maxDeletedId = readId(value, 16);
     this.entriesAdded = new Reader(value, 32).varint();
   }
 
@@ -78,7 +78,7 @@ export class Stream {
     putId(value, 0, lastId);
     putId(value, 16, maxDeletedId);
     putVarint(value, 32, entriesAdded);
-    const metadata = this.trees.at(treeOf.metadata);
+    const metadata = this.trees.at(treeIndex.metadata);
     const position = metadata.seek(metadataKey);
     if (position.isFound) metadata.replace(position, value);
     else metadata.insert(position, metadataKey, value);
@@ -89,14 +89,14 @@ export class Stream {
   }
 
   get firstId(): StreamId {
-    for (const { key } of this.#log.entries(0, 1)) return idIn(key);
+    for (const { key } of this.#log.entries(0, 1)) return readId(key);
     return lowestId;
   }
 
   /** Adds an entry at the end. @throws {CommandError} when the id is not above the last one */
   add(requested: NewId, fields: readonly Uint8Array[], wall: number): StreamId {
     const id = this.#newId(requested, wall);
-    this.#log.insert(this.#log.end(), idBytes(id), stringsBytes(fields));
+    this.#log.insert(this.#log.end(), idBytes(id), encodeStrings(fields));
     this.lastId = id;
     this.entriesAdded++;
     return id;
@@ -148,7 +148,7 @@ export class Stream {
   *entriesAt({ index, count: max }: Range, isReverse: boolean): Iterable<StreamEntry> {
     const first = isReverse ? index + max - 1 : index;
     for (const { key, value } of this.#log.entries(first, max, isReverse)) {
-      yield { id: idIn(key), fields: fieldsIn(value) };
+      yield { id: readId(key), fields: fieldsIn(value) };
     }
   }
 
@@ -171,8 +171,9 @@ export class Stream {
   }
 
   /** Removes the oldest entries. Returns how many. */
-  trim({ keeps, isApproximate, limit }: Trim): number {
-    const surplus = "length" in keeps ? this.length - keeps.length : this.#indexOf(keeps.from);
+  trim({ threshold, isApproximate, limit }: Trim): number {
+    const surplus =
+      "length" in threshold ? this.length - threshold.length : this.#indexOf(threshold.from);
     const max = limit > 0 ? Math.min(surplus, limit) : surplus;
     const count = isApproximate && max < this.length ? max - (max % blockEntries) : max;
     if (count > 0) this.#log.remove(0, count);

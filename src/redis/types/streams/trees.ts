@@ -9,7 +9,7 @@ import type { Entry, EntryTree, TreePosition } from "../paged/entry-tree.js";
 export type StreamTrees = { at(number: number): EntryTree };
 
 /** The number of trees per stream. */
-export const streamTrees = 3;
+export const streamTreeCount = 3;
 
 class InlineTree implements EntryTree {
   readonly #entries: Entry[];

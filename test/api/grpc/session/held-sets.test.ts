@@ -11,19 +11,29 @@ function setUp() {
   const replies = new HeldReplies();
   const sets = new HeldSets({
     now: () => instant(10),
-    stored: (tag, version) => results.push([tag, version]),
-    failed: (tag, { code }) => results.push([tag, code]),
+    onStored: (tag, version) => results.push([tag, version]),
+    onFailed: (tag, { code }) => results.push([tag, code]),
   });
   const row = { shard: 3, replica: { achieved: () => 2 } } as never;
-  const hold = (tag: number, need: number, { since = 0, deadline = 100 } = {}): void => {
+  const hold = (
+    tag: number,
+    requiredSequence: number,
+    { since = 0, deadline = 100 } = {},
+  ): void => {
     const ticket = sets.add(tag, row, meter, instant(since));
-    const promise = { insync: true, minInSync: 1 };
-    replies.push({ need, deadline: instant(deadline), promise, waiter: sets, ticket });
+    const requirement = { insync: true, minInSync: 1 };
+    replies.push({
+      requiredSequence,
+      deadline: instant(deadline),
+      requirement,
+      waiter: sets,
+      ticket,
+    });
   };
   const acknowledge = (acked: number): void => {
     while (replies.isDue(acked)) {
-      const { waiter, need, ticket } = replies.take();
-      waiter.release(need, ticket);
+      const { waiter, requiredSequence, ticket } = replies.take();
+      waiter.release(requiredSequence, ticket);
     }
   };
   return { results, meter, replies, sets, hold, acknowledge };
@@ -32,12 +42,12 @@ function setUp() {
 it("does not complete a set on the ack of a cancelled one with the same tag", () => {
   const { results, sets, hold, acknowledge } = setUp();
   hold(0, 5);
-  expect([sets.cancel(0), sets.cancel(0), sets.open]).toEqual([true, false, 0]);
+  expect([sets.cancel(0), sets.cancel(0), sets.pendingCount]).toEqual([true, false, 0]);
   hold(0, 6);
   acknowledge(5);
-  expect([results, sets.open]).toEqual([[], 1]);
+  expect([results, sets.pendingCount]).toEqual([[], 1]);
   acknowledge(6);
-  expect([results, sets.open, sets.cancel(0)]).toEqual([[[0, 6]], 0, false]);
+  expect([results, sets.pendingCount, sets.cancel(0)]).toEqual([[[0, 6]], 0, false]);
 });
 
 it("times out only expired sets and keeps the others in order", () => {
@@ -61,5 +71,5 @@ it("times each set from its own start, even if its caller has left", () => {
   for (const [tag, since] of [1, 1, 4].entries()) hold(tag, 5 + tag, { since });
   sets.abandon();
   acknowledge(7);
-  expect([results, sets.open, meter.latencies.totalMs]).toEqual([[], 0, 9 + 9 + 6]);
+  expect([results, sets.pendingCount, meter.latencies.totalMs]).toEqual([[], 0, 9 + 9 + 6]);
 });

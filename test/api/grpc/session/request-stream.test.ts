@@ -43,7 +43,7 @@ class Stream {
   }
 
   /** Waits for the results of these tags. */
-  async of(...tags: number[]): Promise<Result[]> {
+  async resultsFor(...tags: number[]): Promise<Result[]> {
     await eventually(() => {
       const missing = tags.filter((tag) => !this.results.some((one) => one.tag === tag));
       if (missing.length > 0) throw new Error(`no result for ${missing.join(", ")}`);
@@ -61,7 +61,7 @@ class Stream {
 const item = (text: string): Message => ({ namespace: "default", key: Buffer.from(text) });
 
 /** Returns a message within a result, or an empty one if it is absent. */
-const part = (result: Result | undefined, field: string): Message =>
+const fieldOf = (result: Result | undefined, field: string): Message =>
   (result?.[field] ?? {}) as Message;
 
 /** The epoch under which this node serves a key. */
@@ -78,10 +78,14 @@ describe("a request stream", () => {
     const late = { tag: 1, deadline_ms: 1, get: item("bulky") };
     const increment = { tag: 3, deadline_ms: 1, increment: { ...item("shed"), delta: 1 } };
     stream.send(...reads, late, increment, { tag: 2, deadline_ms: 1, delete: item("bulky") });
-    const [read, deleted, incremented] = await stream.of(1, 2, 3);
-    expect(part(incremented, "error")).toMatchObject({ code: "OVERLOADED", shed: true });
-    expect(part(read, "error")).toMatchObject({ code: "OVERLOADED", retryable: true, shed: true });
-    expect(part(deleted, "error")).not.toMatchObject({ shed: true });
+    const [read, deleted, incremented] = await stream.resultsFor(1, 2, 3);
+    expect(fieldOf(incremented, "error")).toMatchObject({ code: "OVERLOADED", shed: true });
+    expect(fieldOf(read, "error")).toMatchObject({
+      code: "OVERLOADED",
+      retryable: true,
+      shed: true,
+    });
+    expect(fieldOf(deleted, "error")).not.toMatchObject({ shed: true });
     await stream.end();
   });
 
@@ -106,13 +110,13 @@ describe("a request stream", () => {
       { tag: 5, touch: { ...item("a"), no_ttl: true } },
       { tag: 6, delete: item("a") },
     );
-    const [set, hit, miss, sum, touched, deleted] = await stream.of(1, 2, 3, 4, 5, 6);
-    const version = part(set, "set")["version"];
+    const [set, hit, miss, sum, touched, deleted] = await stream.resultsFor(1, 2, 3, 4, 5, 6);
+    const version = fieldOf(set, "set")["version"];
     expect(set).toMatchObject({ set: { status: "STORED", achieved: 1 } });
     expect(hit).toMatchObject({ get: { status: "HIT", value: Buffer.from("one"), version } });
-    expect(part(hit, "get")["ttl_ms"]).toBeGreaterThan(50_000);
+    expect(fieldOf(hit, "get")["ttl_ms"]).toBeGreaterThan(50_000);
     expect(miss).toMatchObject({ get: { status: "MISS" } });
-    expect(part(miss, "get")["load_stamp"]).toBeGreaterThan(0);
+    expect(fieldOf(miss, "get")["load_stamp"]).toBeGreaterThan(0);
     expect(sum).toMatchObject({ increment: { value: 5 } });
     expect(touched).toMatchObject({ touch: { status: "TOUCHED" } });
     expect(deleted).toMatchObject({ delete: { existed: true } });
@@ -138,16 +142,16 @@ describe("a request stream", () => {
       const identity = { client_id: "tagger", request_seq: tag + 1 };
       const fields = { value: Buffer.from("v"), tags, epoch: await epochOf(key) };
       stream.send({ tag, set: { ...item(key), ...identity, ...fields } });
-      const [result] = await stream.of(tag);
+      const [result] = await stream.resultsFor(tag);
       if (key === "invalid") expect(result).toMatchObject({ error: { code: "INVALID_ARGUMENT" } });
       else expect(result).toMatchObject({ set: { status: "STORED" } });
     }
     await node.call("CacheService.Invalidate", { namespace: "default", tags: ["grün"] });
-    const left: string[] = [];
+    const remaining: string[] = [];
     for (const key of new Map(writes).keys()) {
-      if ((await node.call("CacheService.Get", item(key)))["status"] === "HIT") left.push(key);
+      if ((await node.call("CacheService.Get", item(key)))["status"] === "HIT") remaining.push(key);
     }
-    expect(left).toEqual(["follows", "loses", "changes"]);
+    expect(remaining).toEqual(["follows", "loses", "changes"]);
     await stream.end();
   });
 
@@ -159,7 +163,7 @@ describe("a request stream", () => {
       { tag: 1, deadline_ms: 1500, get: { ...item("slow"), epoch: epoch + 1_000_000 } },
       { tag: 2, get: { ...item("slow"), epoch } },
     );
-    const [late, quick] = await stream.of(1, 2);
+    const [late, quick] = await stream.resultsFor(1, 2);
     expect(stream.results.map(({ tag }) => tag)).toEqual([2, 1]);
     expect(quick).toMatchObject({ get: { status: "MISS" } });
     expect(late).toMatchObject({ error: { outcome: "REFUSED", retryable: true } });
@@ -172,7 +176,7 @@ describe("a request stream", () => {
     const set = { ...item("big"), value: Buffer.alloc(7_000_000), epoch: epoch + 1_000_000 };
     for (const tag of [1, 2]) stream.send({ tag, deadline_ms: 500, set });
     stream.send({ tag: 3, get: { ...item("big"), epoch } });
-    await stream.of(1, 2, 3);
+    await stream.resultsFor(1, 2, 3);
     expect(stream.results[0]?.tag).not.toBe(3);
     await stream.end();
   });
@@ -182,9 +186,9 @@ describe("a request stream", () => {
     const epoch = await epochOf("off");
     stream.send({ tag: 7, deadline_ms: 600, get: { ...item("off"), epoch: epoch + 1_000_000 } });
     stream.send({ cancel: 7 });
-    expect(await stream.of(7)).toMatchObject([{ error: { code: "INDETERMINATE" } }]);
+    expect(await stream.resultsFor(7)).toMatchObject([{ error: { code: "INDETERMINATE" } }]);
     stream.send({ tag: 8, deadline_ms: 700, get: { ...item("off"), epoch: epoch + 1_000_000 } });
-    await stream.of(8);
+    await stream.resultsFor(8);
     expect(stream.results.map(({ tag }) => tag)).toEqual([7, 8]);
     await stream.end();
   });
@@ -201,8 +205,8 @@ describe("a request stream", () => {
       { tag: 6, set: { ...set, client_id: "me" } },
       { tag: 7, set },
     );
-    const results = await stream.of(1, 2, 3, 4, 5, 6, 7);
-    expect(results.map((one) => part(one, "error")["code"])).toEqual([
+    const results = await stream.resultsFor(1, 2, 3, 4, 5, 6, 7);
+    expect(results.map((one) => fieldOf(one, "error")["code"])).toEqual([
       "KEY_TOO_LARGE",
       "INVALID_ARGUMENT",
       "UNKNOWN_NAMESPACE",
@@ -211,7 +215,7 @@ describe("a request stream", () => {
       "INVALID_ARGUMENT",
       undefined,
     ]);
-    expect(part(results[1], "error")["message"]).toMatch(/ttl_ms is -5/);
+    expect(fieldOf(results[1], "error")["message"]).toMatch(/ttl_ms is -5/);
     await stream.end();
   });
 
@@ -223,7 +227,7 @@ describe("a request stream", () => {
     const waiting = { deadline_ms: 60_000, get };
     const max = limits.sessionOperationsMax;
     stream.send(...Array.from({ length: max + 1 }, (_, n) => ({ tag: n + 1, ...waiting })));
-    const [refused] = await stream.of(max + 1);
+    const [refused] = await stream.resultsFor(max + 1);
     expect(refused).toMatchObject({ error: { code: "OVERLOADED" } });
     stream.send(...Array.from({ length: max }, (_, n) => ({ cancel: n + 1 })));
     await stream.end();
@@ -236,7 +240,7 @@ describe("a request stream", () => {
     await node.call("CacheService.Set", { ...item("large"), value });
     const get = { ...item("large"), epoch: await epochOf("large") };
     stream.send(...Array.from({ length: 40 }, (_, n) => ({ tag: n + 1, get })));
-    await stream.of(...Array.from({ length: 40 }, (_, n) => n + 1));
+    await stream.resultsFor(...Array.from({ length: 40 }, (_, n) => n + 1));
     expect(stream.envelopes.length).toBeGreaterThan(5);
     for (const one of stream.results) expect(one).toMatchObject({ get: { status: "HIT" } });
     await stream.end();

@@ -1,7 +1,7 @@
 // Commands have the same replies and effects in a batch as on the general path.
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
-import { TurnShare } from "../../../../src/api/admission/turn-share.js";
+import { TurnBudget } from "../../../../src/api/admission/turn-budget.js";
 import { Random } from "../../../../src/base/random.js";
 import { connect } from "../../../../src/sdk/index.js";
 import { BatchView } from "../../../../src/service/batch/batch-view.js";
@@ -32,7 +32,7 @@ it.each([
   using client = open();
   await client.call("HSET", "lapsed", "n", 0);
   // On a busy machine, the end of a time slice would split the pipeline.
-  vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+  vi.spyOn(TurnBudget.prototype, "isSpent", "get").mockReturnValue(false);
   const { end } = FastPath.prototype;
   vi.spyOn(FastPath.prototype, "end").mockImplementationOnce(function (this: FastPath) {
     return !end.call(this);

@@ -3,7 +3,7 @@
 import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { TurnShare } from "../../../../src/api/admission/turn-share.js";
+import { TurnBudget } from "../../../../src/api/admission/turn-budget.js";
 import { CommandBatch } from "../../../../src/api/resp/batch/command-batch.js";
 import { JoinedWrites } from "../../../../src/api/resp/batch/joined-writes.js";
 import { Connection } from "../../../../src/api/resp/connection.js";
@@ -52,13 +52,14 @@ describe("pipelined writes to one slot", () => {
 
   it("need fewer records than commands", async () => {
     const { node: driver } = node.running;
-    const logged = () => driver.state.shards.reduce((sum, { id }) => sum + driver.lastOf(id), 0);
+    const recordCount = () =>
+      driver.state.shards.reduce((sum, { id }) => sum + driver.lastSequenceOf(id), 0);
     // On a busy machine, the end of a time slice would split the pipeline.
-    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
-    const before = logged();
+    vi.spyOn(TurnBudget.prototype, "isSpent", "get").mockReturnValue(false);
+    const before = recordCount();
     const lines = Array.from({ length: 200 }, (_, at): Line => ["RPUSH", "many", at]);
     expect(await pipelined(redis, lines)).toEqual(lines.map((_, at) => `${at + 1}`));
-    expect(logged() - before).toBeLessThan(100);
+    expect(recordCount() - before).toBeLessThan(100);
   });
 
   it("have the replies of single commands, also around errors and rejections", async () => {
@@ -86,13 +87,14 @@ describe("pipelined writes to one slot", () => {
 
   it("are shared between connections, each of which gets its own replies in order", async () => {
     const { node: driver } = node.running;
-    const logged = () => driver.state.shards.reduce((sum, { id }) => sum + driver.lastOf(id), 0);
-    vi.spyOn(TurnShare.prototype, "isSpent", "get").mockReturnValue(false);
+    const recordCount = () =>
+      driver.state.shards.reduce((sum, { id }) => sum + driver.lastSequenceOf(id), 0);
+    vi.spyOn(TurnBudget.prototype, "isSpent", "get").mockReturnValue(false);
     const clients = Array.from({ length: 16 }, (_, at) => node.client({ db: at < 12 ? 0 : 1 }));
     // Only hashes in pages are written by steps.
     const padding = Array.from({ length: 1200 }, (_, at) => `padding-${at}`);
     for (const client of clients) await client.hset("shared", ...padding);
-    const before = logged();
+    const before = recordCount();
     for (let round = 1; round <= 20; round++) {
       const isMixed = round % 10 === 0;
       const runs = clients.map(async (client, at) => {
@@ -103,7 +105,7 @@ describe("pipelined writes to one slot", () => {
       });
       expect(await Promise.all(runs)).toEqual(clients.map((_, at) => `${round * at}`));
     }
-    expect(logged() - before).toBeLessThan(16 * 15);
+    expect(recordCount() - before).toBeLessThan(16 * 15);
     expect(await redis.hmget("shared", "11", "12")).toEqual(["220", null]);
   });
 

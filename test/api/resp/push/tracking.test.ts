@@ -3,7 +3,7 @@ import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { ChangeWatch } from "../../../../src/importer/change-watch.js";
-import { clusterOf, clusterSide } from "../../../../src/importer/cluster-side.js";
+import { clusterAsRedis, clusterOf } from "../../../../src/importer/cluster-side.js";
 import { connect as connectSdk } from "../../../../src/sdk/index.js";
 import { eventually } from "../../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../../redis/redis-node.js";
@@ -185,15 +185,19 @@ it("does not track for a client that disconnects during its transaction", async 
 
 it("sends an importer all earlier changes before each of several concurrent PONGs", async () => {
   await using client = await connectSdk({ endpoints: [endpoint.endpoint] });
-  const side = clusterSide(clusterOf(client), { namespace: "default", term: 1, configVersion: 0 });
+  const side = clusterAsRedis(clusterOf(client), {
+    namespace: "default",
+    term: 1,
+    configVersion: 0,
+  });
   const changed: string[] = [];
   const watch = await ChangeWatch.begin(side, {
-    changed: (key) => changed.push(Buffer.from(key).toString()),
-    missed: () => undefined,
+    onKeyChanged: (key) => changed.push(Buffer.from(key).toString()),
+    onChangesMissed: () => undefined,
   });
   for (let round = 0; round < 30; round++) {
     await other.set(`k${round}`, "1");
-    const [first, second] = [watch.caughtUp(), watch.caughtUp()];
+    const [first, second] = [watch.catchUp(), watch.catchUp()];
     await first;
     expect(changed.at(-1)).toBe(`k${round}`);
     await second;

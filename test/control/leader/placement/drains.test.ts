@@ -29,8 +29,8 @@ function shardOn(world: World, primary: string, backup: string): Shard {
   return match;
 }
 
-/** Maintains in-sync sets as primaries do, except that some shards never fit on `full`. */
-function catchUpExcept(world: World, full: string, oversizedShards: ReadonlySet<number>): void {
+/** Maintains in-sync sets as primaries do, except that some shards never fit on `fullNode`. */
+function catchUpExcept(world: World, fullNode: string, oversizedShards: ReadonlySet<number>): void {
   for (const { id } of world.state.shards) {
     const shard = world.shard(id);
     const primary = shard.primary && world.nodes.get(shard.primary.node);
@@ -38,7 +38,7 @@ function catchUpExcept(world: World, full: string, oversizedShards: ReadonlySet<
     const by = primary.member;
     const inSync = replicasOf(shard).filter((member) => {
       if (sameMember(member, by)) return true;
-      if (oversizedShards.has(id) && member.node === full && !hasMember(shard.inSync, member))
+      if (oversizedShards.has(id) && member.node === fullNode && !hasMember(shard.inSync, member))
         return false;
       const isFenced = world.state.nodes.get(member.node)?.state === "FENCED";
       const isAlive = world.nodes.get(member.node)?.alive === true;
@@ -56,8 +56,8 @@ describe("a move whose source replica cannot be dropped yet", () => {
     const oversized = shardOn(world, "n1", "n6");
     world.catchesUp = false;
     const by = world.member("n1");
-    const alone = { expect: expectationOf(oversized), by, inSync: [by] };
-    expect(world.commit({ kind: "change-in-sync", ...alone }).ok).toBe(true);
+    const shrink = { expect: expectationOf(oversized), by, inSync: [by] };
+    expect(world.commit({ kind: "change-in-sync", ...shrink }).ok).toBe(true);
     drain(world, "n1");
     world.run(60_000, () => {
       catchUpExcept(world, "n6", new Set([oversized.id]));

@@ -166,7 +166,7 @@ it("rebalances onto a node that joined a new cluster before its version rose", (
 it("leaves both settings off in an upgraded cluster", () => {
   const world = World.serving({ nodes: 3, shards: 6 });
   for (const name of ["n1", "n2", "n3"]) {
-    world.leave(name);
+    world.shutDown(name);
     world.start(name);
     world.run(5000);
   }
@@ -207,7 +207,7 @@ it("does not restart a cancelled operation, even under a new leader", () => {
   expect(world.commit({ kind: "cancel-operation", id, reason: "not now" }).ok).toBe(true);
   world.run(3000);
   const replicas = replicasOn(world, "n4");
-  world.lead();
+  world.electLeader();
   world.run(20_000);
   expect(replicasOn(world, "n4")).toBe(replicas);
   expect(replicas).toBeLessThan(6);

@@ -4,9 +4,9 @@ import { describe, expect, it } from "vitest";
 import { utf8 } from "../../../../src/base/bytes.js";
 import { hash32 } from "../../../../src/base/hash.js";
 import {
+  loadTolerance,
   type PlacementNode,
   placeShards,
-  tolerance,
 } from "../../../../src/control/leader/placement/placement.js";
 import {
   chooseColdPrimary,
@@ -42,7 +42,7 @@ const nodesArbitrary = fc.uniqueArray(
 );
 
 /** N equal nodes with random names, plus one more. */
-const growth = fc.uniqueArray(fc.stringMatching(/^[a-z0-9]{1,8}$/), {
+const nodeNames = fc.uniqueArray(fc.stringMatching(/^[a-z0-9]{1,8}$/), {
   minLength: 2,
   maxLength: 12,
   size: "max",
@@ -106,13 +106,13 @@ describe("placeShards", () => {
 
   it("keeps primaries and replicas of equal nodes within their bounds", () => {
     fc.assert(
-      fc.property(growth, fc.constantFrom(64, 128, 1024), (names, shardCount) => {
+      fc.property(nodeNames, fc.constantFrom(64, 128, 1024), (names, shardCount) => {
         const nodes = names.map((name) => node(name));
         const plan = placeShards({ nodes, shardCount, copies: 2 });
         const check = (counts: ReadonlyMap<unknown, number>, share: number) => {
           expect(counts.size).toBe(nodes.length);
-          const [least, max] = [share * (1 - tolerance), share * (1 + tolerance)];
-          expect(Math.min(...counts.values())).toBeGreaterThanOrEqual(Math.floor(least));
+          const [min, max] = [share * (1 - loadTolerance), share * (1 + loadTolerance)];
+          expect(Math.min(...counts.values())).toBeGreaterThanOrEqual(Math.floor(min));
           expect(Math.max(...counts.values())).toBeLessThanOrEqual(Math.ceil(max));
         };
         check(count(plan.map((owners) => owners[0])), shardCount / nodes.length);
@@ -135,7 +135,7 @@ describe("placeShards", () => {
     const plan = placeShards({ nodes, shardCount: 1024, copies: 1 });
     const primaries = count(plan.flat());
     expect(primaries.get("a" as NodeId)).toBeGreaterThan(450);
-    expect(primaries.get("a" as NodeId)).toBeLessThanOrEqual(Math.ceil(512 * (1 + tolerance)));
+    expect(primaries.get("a" as NodeId)).toBeLessThanOrEqual(Math.ceil(512 * (1 + loadTolerance)));
   });
 
   it("assigns replicas in proportion to memory", () => {
@@ -144,9 +144,9 @@ describe("placeShards", () => {
     const replicas = count(placeShards({ nodes, shardCount: 64, copies: 2 }).flat());
     for (const [at, size] of sizes.entries()) {
       const share = (128 * size) / 8;
-      const has = replicas.get(`n${at}` as NodeId);
-      expect(has).toBeGreaterThanOrEqual(Math.floor(share * (1 - tolerance)));
-      expect(has).toBeLessThanOrEqual(Math.ceil(share * (1 + tolerance)));
+      const actual = replicas.get(`n${at}` as NodeId);
+      expect(actual).toBeGreaterThanOrEqual(Math.floor(share * (1 - loadTolerance)));
+      expect(actual).toBeLessThanOrEqual(Math.ceil(share * (1 + loadTolerance)));
     }
   });
 
@@ -164,7 +164,7 @@ describe("adding one node to N", () => {
   const surplusPrimaries = 0.17;
   const surplusReplicas = 0.12;
 
-  const moved = (names: readonly string[], shardCount: number) => {
+  const movedFractions = (names: readonly string[], shardCount: number) => {
     const nodes = names.map((name) => node(name));
     const before = placeShards({ nodes: nodes.slice(1), shardCount, copies: 2 });
     const after = placeShards({ nodes, shardCount, copies: 2 });
@@ -179,9 +179,9 @@ describe("adding one node to N", () => {
 
   it("moves at most its share of the shards plus a margin", () => {
     fc.assert(
-      fc.property(growth, fc.constantFrom(64, 256), (names, shardCount) => {
+      fc.property(nodeNames, fc.constantFrom(64, 256), (names, shardCount) => {
         const share = 1 / names.length;
-        const { primaries, copies } = moved(names, shardCount);
+        const { primaries, copies } = movedFractions(names, shardCount);
         expect(primaries).toBeLessThanOrEqual(share + surplusPrimaries);
         if (names.length > 2) expect(copies).toBeLessThanOrEqual(share + surplusReplicas);
       }),
@@ -194,7 +194,7 @@ describe("adding one node to N", () => {
     for (const size of [3, 4, 8, 16]) {
       const runs = Array.from({ length: 20 }, (_, run) => {
         const names = Array.from({ length: size }, (_, at) => `run${run}-${at}`);
-        return moved(names, shardCount).primaries;
+        return movedFractions(names, shardCount).primaries;
       });
       const mean = runs.reduce((sum, one) => sum + one, 0) / runs.length;
       expect(mean).toBeGreaterThan(0.8 / size);
@@ -213,16 +213,19 @@ describe("Ring", () => {
   it("lists every node once, however small its weight", () => {
     const weights = [1, 5, 1000, 1_000_000];
     const ring = new Ring(weights.map((weight) => ({ id: `w${weight}` as NodeId, weight })));
-    for (let key = 0; key < 50; key++) expect(new Set(ring.from(key)).size).toBe(weights.length);
-    expect([...new Ring([]).from(1)]).toEqual([]);
+    for (let key = 0; key < 50; key++)
+      expect(new Set(ring.nodesFrom(key)).size).toBe(weights.length);
+    expect([...new Ring([]).nodesFrom(1)]).toEqual([]);
   });
 
   it("keeps the order of the others when a node leaves", () => {
     const nodes = numbered(6).map(({ id }) => ({ id, weight: gib }));
     const whole = new Ring(nodes);
-    const less = new Ring(nodes.slice(1));
+    const smaller = new Ring(nodes.slice(1));
     for (let key = 0; key < 200; key++) {
-      expect([...less.from(key)]).toEqual([...whole.from(key)].filter((id) => id !== "n1"));
+      expect([...smaller.nodesFrom(key)]).toEqual(
+        [...whole.nodesFrom(key)].filter((id) => id !== "n1"),
+      );
     }
   });
 });
@@ -278,7 +281,7 @@ describe("planReplicas", () => {
     const counts = count(plans.flatMap(({ join }) => join.map((member) => member.node)));
     // Two nodes have more than their bounded share already.
     expect(counts.get("n1" as NodeId) ?? counts.get("n2" as NodeId)).toBeUndefined();
-    const bound = Math.ceil((64 * 2 * (1 + tolerance)) / 6);
+    const bound = Math.ceil((64 * 2 * (1 + loadTolerance)) / 6);
     for (const name of ["n3", "n4", "n5", "n6"]) {
       expect(counts.get(name as NodeId)).toBeGreaterThan(0);
       expect(counts.get(name as NodeId)).toBeLessThanOrEqual(bound);
@@ -294,7 +297,7 @@ it("counts the plan's earlier assignments, regardless of node names", () => {
     const plans = planReplicas(machine.state, machine.state.shards);
     const counts = count(plans.flatMap(({ join }) => join.map((member) => member.node)));
     expect(Math.max(...counts.values())).toBeLessThanOrEqual(
-      Math.ceil((24 * (1 + tolerance)) / 12),
+      Math.ceil((24 * (1 + loadTolerance)) / 12),
     );
   }
 });

@@ -5,7 +5,7 @@ import { World } from "../coordinator-world.js";
 
 const settings = { copies: 3 };
 
-function serving(shards = 30): World {
+function servingCluster(shards = 30): World {
   const world = World.serving({ shards, settings });
   world.upgrade();
   world.run(6000);
@@ -43,7 +43,7 @@ function handAllOver(world: World, from: string, to: string, relieves?: boolean)
 
 describe("the primary role", () => {
   it("returns to a node after a stall, using only handovers", () => {
-    const world = serving();
+    const world = servingCluster();
     pause(world, "n2");
     expect(primaryCounts(world)[1]).toBe(0);
     const from = world.now;
@@ -54,7 +54,7 @@ describe("the primary role", () => {
   });
 
   it("moves one shard at a time", () => {
-    const world = serving();
+    const world = servingCluster();
     pause(world, "n2");
     let peak = 0;
     world.run(30_000, () => {
@@ -66,7 +66,7 @@ describe("the primary role", () => {
   });
 
   it("returns to a flapping node with increasing delay", () => {
-    const world = serving();
+    const world = servingCluster();
     const waits = [1, 2, 3].map(() => {
       pause(world, "n2");
       const from = world.now;
@@ -78,19 +78,19 @@ describe("the primary role", () => {
   });
 
   it.each([undefined, true])("stays where it was deliberately moved (offload: %s)", (relieves) => {
-    const world = serving();
+    const world = servingCluster();
     handAllOver(world, "n2", "n3", relieves);
     const expected = primaryCounts(world);
     expect(expected[1]).toBe(0);
     world.run(60_000);
     expect(primaryCounts(world)).toEqual(expected);
-    world.lead();
+    world.electLeader();
     world.run(60_000);
     expect(primaryCounts(world)).toEqual(expected);
   });
 
   it.each([4, 10])("counts %i manual handovers towards a returned node's share", (count) => {
-    const world = serving();
+    const world = servingCluster();
     const own = world.state.shards.filter(({ primary }) => primary?.node === "n2");
     pause(world, "n2");
     for (const { id } of own.slice(0, count)) handOver(world, id, "n2");
@@ -99,7 +99,7 @@ describe("the primary role", () => {
   });
 
   it("is rebalanced once the placement request is withdrawn", () => {
-    const world = serving();
+    const world = servingCluster();
     const before = world.state.shards.map(({ primary }) => primary?.node);
     handOver(world, 0, before[0] === "n1" ? "n2" : "n1");
     expect(world.shard(0).chosen).toEqual({ over: before[0], why: "asked" });

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeControlState, encodeControlState } from "../../../../src/control/codec.js";
-import { tolerance } from "../../../../src/control/leader/placement/placement.js";
+import { loadTolerance } from "../../../../src/control/leader/placement/placement.js";
 import {
   loadsOf,
   type PlannedMove,
@@ -16,7 +16,7 @@ import { gib, Machine } from "../../machine.js";
 const parameters = { seed: 20_250_104, numRuns: 60 };
 
 /** A cluster with its initial shard placement. */
-function placed(options: {
+function placedCluster(options: {
   nodes: readonly string[];
   shards: number;
   copies: number;
@@ -52,13 +52,13 @@ describe("adding a node", () => {
   it("moves no more than 1/(N+1) of all replicas, rounded up, and gives the node its share", () => {
     fc.assert(
       fc.property(growth, ({ nodes, shards, copies }) => {
-        const machine = placed({ nodes: names(nodes), shards, copies });
+        const machine = placedCluster({ nodes: names(nodes), shards, copies });
         machine.register("new");
         const moves = planRebalance(machine.state).filter(({ what }) => what === "copy");
         const total = machine.state.shards.flatMap(replicasOf).length;
         const share = total / (nodes + 1);
         expect(moves.length).toBeLessThanOrEqual(Math.ceil(share) + 1);
-        expect(moves.length).toBeGreaterThanOrEqual(Math.floor(share * (1 - tolerance)));
+        expect(moves.length).toBeGreaterThanOrEqual(Math.floor(share * (1 - loadTolerance)));
         expect(new Set(moves.map(({ to }) => to.node))).toEqual(
           new Set(moves.length === 0 ? [] : ["new"]),
         );
@@ -68,7 +68,7 @@ describe("adding a node", () => {
   });
 
   it("would move most shards under hash % N", () => {
-    const machine = placed({ nodes: names(5), shards: 64, copies: 1 });
+    const machine = placedCluster({ nodes: names(5), shards: 64, copies: 1 });
     machine.register("new");
     const moved = planRebalance(machine.state).length / 64;
     const modulo = machine.state.shards.filter(({ id }) => id % 5 !== id % 6).length / 64;
@@ -120,7 +120,7 @@ it("takes primaries only from nodes that have many", () => {
 it("plans deterministically and converges", () => {
   fc.assert(
     fc.property(growth, (options) => {
-      const machine = placed({ ...options, nodes: names(options.nodes) });
+      const machine = placedCluster({ ...options, nodes: names(options.nodes) });
       machine.register("new");
       let { state } = machine;
       // Each plan moves a shard at most once, so several plans may be needed.
@@ -138,7 +138,7 @@ it("plans deterministically and converges", () => {
 });
 
 it("keeps replicas of a shard in different zones", () => {
-  const machine = placed({ nodes: names(6), shards: 48, copies: 2, zones: 3 });
+  const machine = placedCluster({ nodes: names(6), shards: 48, copies: 2, zones: 3 });
   machine.register("new", { zone: "z0", memoryBytes: gib });
   const zoneOf = (node: string) => machine.state.nodes.get(node as never)?.zone;
   const zoneCount = (holders: readonly string[]) => new Set(holders.map(zoneOf)).size;

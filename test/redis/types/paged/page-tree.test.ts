@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { pooledBytes } from "../../../../src/base/byte-pool.js";
 import { utf8 } from "../../../../src/base/bytes.js";
 import { Random } from "../../../../src/base/random.js";
-import { edited } from "../../../../src/cache/page-edits.js";
+import { withEdits } from "../../../../src/cache/page-edits.js";
 import type { PageEdit } from "../../../../src/model/data-record.js";
 import type { StepPages } from "../../../../src/model/step.js";
 import { textOf } from "../../../../src/redis/types/args.js";
@@ -31,7 +31,7 @@ class PagesInMemory implements StepPages {
   edit(page: number, at: number, removed: number, added: Uint8Array): void {
     const bytes = this.pages.get(page);
     if (bytes === undefined || at + removed > bytes.length) throw new Error("no such part");
-    this.pages.set(page, edited(bytes.slice(), [{ at, removed, added }], 0, false, pooledBytes));
+    this.pages.set(page, withEdits(bytes.slice(), [{ at, removed, added }], 0, false, pooledBytes));
     this.written += added.length + 8;
   }
 
@@ -44,7 +44,7 @@ class PagesInMemory implements StepPages {
   }
 }
 
-function treeIn(pages: PagesInMemory): PageTree {
+function createTree(pages: PagesInMemory): PageTree {
   let next = 0;
   return new PageTree(
     pages,
@@ -79,7 +79,7 @@ describe("a paged tree", () => {
   it.each([1, 2, 3, 4])("has the entries of a sorted array, seed %i", (seed) => {
     const random = new Random(seed);
     const pages = new PagesInMemory();
-    const tree = treeIn(pages);
+    const tree = createTree(pages);
     let model: Pair[] = [];
     for (let round = 0; round < 3000; round++) {
       // The tree grows, shrinks and grows again.
@@ -90,14 +90,14 @@ describe("a paged tree", () => {
       );
       const at = model.findIndex(([key]) => key >= name);
       const index = at < 0 ? model.length : at;
-      const spot = tree.seek(utf8(name));
+      const position = tree.seek(utf8(name));
       const isPresent = model[index]?.[0] === name;
-      expect([spot.index, spot.isFound]).toEqual([index, isPresent]);
+      expect([position.index, position.isFound]).toEqual([index, isPresent]);
       if (isGrowing && isPresent) {
-        tree.replace(spot, utf8(value));
+        tree.replace(position, utf8(value));
         model[index] = [name, value];
       } else if (isGrowing) {
-        tree.insert(spot, utf8(name), utf8(value));
+        tree.insert(position, utf8(name), utf8(value));
         model.splice(index, 0, [name, value]);
       } else {
         const count = random.chance(0.05) ? random.between(0, 59) : 1;
@@ -125,22 +125,22 @@ describe("a paged tree", () => {
   it("stores keyless entries by index and fills pages from both ends", () => {
     const random = new Random(7);
     const pages = new PagesInMemory();
-    const tree = treeIn(pages);
+    const tree = createTree(pages);
     const model: string[] = [];
     for (let round = 0; round < 8000; round++) {
       const index = [0, model.length, random.between(0, model.length)][random.between(0, 2)] ?? 0;
       const value = `${round}`.repeat(random.between(0, 11));
-      const spot = tree.seekIndex(index);
+      const position = tree.seekIndex(index);
       if (random.chance(0.7)) {
-        tree.insert(spot, utf8(""), utf8(value));
+        tree.insert(position, utf8(""), utf8(value));
         model.splice(index, 0, value);
-      } else if (spot.isFound) {
-        tree.replace(spot, utf8(value));
+      } else if (position.isFound) {
+        tree.replace(position, utf8(value));
         model[index] = value;
       }
     }
     expect(pairsIn(tree).map(([, value]) => value)).toEqual(model);
-    const appended = treeIn(new PagesInMemory());
+    const appended = createTree(new PagesInMemory());
     for (let i = 0; i < 5000; i++) appended.insert(appended.end(), utf8(""), utf8("0123456789"));
     expect(appended.leafAt(0).rest * 12).toBeGreaterThan(3900);
   });
@@ -148,7 +148,7 @@ describe("a paged tree", () => {
   it("writes as much for a change in 100,000 entries as for one in 1,000", () => {
     const written = [1000, 100_000].map((size) => {
       const pages = new PagesInMemory();
-      const tree = treeIn(pages);
+      const tree = createTree(pages);
       tree.fill(
         Array.from({ length: size }, (_, at) => {
           return { key: utf8(`player:${1_000_000 + at * 2}`), value: utf8("12345678") };
@@ -169,7 +169,7 @@ describe("a paged tree", () => {
 
   it("resumes a scan at a page boundary, even after changes", () => {
     const pages = new PagesInMemory();
-    const tree = treeIn(pages);
+    const tree = createTree(pages);
     const key = (at: number) => utf8(`key:${10_000 + at}`);
     tree.fill(Array.from({ length: 2000 }, (_, at) => ({ key: key(at), value: utf8("value") })));
     const { page } = tree.leafAt(1000);

@@ -2,15 +2,15 @@
 // policy can choose one. Hot path: bench:hit-ratio.
 
 import { mix32 } from "../../base/hash.js";
-import { ArcRule } from "./arc-rule.js";
+import type { EvictionAlgorithm } from "./algorithm.js";
+import { ArcAlgorithm } from "./arc.js";
 import { FrequencySketch } from "./frequency-sketch.js";
 import type { ItemAccess } from "./item-access.js";
-import { LruRule } from "./lru-rule.js";
-import type { Rule } from "./rule.js";
-import { S3FifoRule } from "./s3fifo-rule.js";
-import { type RuleContext, SegmentedOrder } from "./segmented-order.js";
+import { LruAlgorithm } from "./lru.js";
+import { S3FifoAlgorithm } from "./s3fifo.js";
+import { type AlgorithmContext, SegmentedOrder } from "./segmented-order.js";
 import { ShadowCache } from "./shadow-cache.js";
-import { TinyLfuRule } from "./tinylfu-rule.js";
+import { TinyLfuAlgorithm } from "./tinylfu.js";
 
 /** If a cache has more than twice as many items, its shadows hold at least about this many keys. */
 const sampledKeys = 1024;
@@ -21,62 +21,62 @@ export const evictionsRetained = 1024;
 /** Makes the sample independent of other uses of the same hash. */
 const sampleSalt = 0x5bd1e995;
 
-type Expert = {
+type Candidate = {
   readonly needsGhosts: boolean;
   /** Creates the algorithm for a shadow, or for the real cache with the shadow's as `model`. */
-  readonly make: (context: RuleContext, model?: Rule) => Rule;
+  readonly make: (context: AlgorithmContext, model?: EvictionAlgorithm) => EvictionAlgorithm;
 };
 
 /**
  * Each algorithm is best for some workload. The second handles cyclic access, where the others
  * evict every key before its next request.
  */
-const experts: readonly Expert[] = [
-  { needsGhosts: false, make: ({ segments, sketch }) => new TinyLfuRule(segments, sketch) },
+const candidates: readonly Candidate[] = [
+  { needsGhosts: false, make: ({ segments, sketch }) => new TinyLfuAlgorithm(segments, sketch) },
   {
     needsGhosts: false,
-    make: ({ segments, sketch }) => new TinyLfuRule(segments, sketch, { lead: 2 }),
+    make: ({ segments, sketch }) => new TinyLfuAlgorithm(segments, sketch, { lead: 2 }),
   },
   {
     needsGhosts: true,
     make: ({ segments, ghosts }, model) =>
-      new S3FifoRule(segments, ghosts, model instanceof S3FifoRule ? model : undefined),
+      new S3FifoAlgorithm(segments, ghosts, model instanceof S3FifoAlgorithm ? model : undefined),
   },
   {
     needsGhosts: true,
     make: ({ segments, ghosts }, model) =>
-      new ArcRule(segments, ghosts, model instanceof ArcRule ? model : undefined),
+      new ArcAlgorithm(segments, ghosts, model instanceof ArcAlgorithm ? model : undefined),
   },
-  { needsGhosts: false, make: ({ segments }) => new LruRule(segments) },
+  { needsGhosts: false, make: ({ segments }) => new LruAlgorithm(segments) },
 ];
-const byFrequency = 0;
-const byRecency = 4;
+const tinyLfuIndex = 0;
+const lruIndex = 4;
 
 /** The number of subsets of the algorithms. A subset is a bit mask. */
-export const voterSets = 2 ** experts.length;
+export const voterSets = 2 ** candidates.length;
 
 /**
  * How far an algorithm may trail in hits before it loses weight, as a fraction of a full shadow's
  * keys.
  */
-const lagShare = 0.005;
+const lagFraction = 0.005;
 /** A lead of a few hits may be noise, however small the cache. */
 const lagMin = 4;
 /** A cap on how far an algorithm can trail the best, so that old history is forgotten. */
-const memoryShare = 2;
+const historyFactor = 2;
 /** The weight multiplier of the initially preferred algorithm. */
 const favouredWeight = 5;
 /**
  * Frequencies are meaningful only if this fraction of the first keys was requested again. Otherwise
  * the latest keys are the best guess.
  */
-const repeatedShare = 0.01;
+const repeatFraction = 0.01;
 
 /** The hits by which an algorithm must lead to take over in a large cache. Fewer may be noise. */
 const leadMin = 8;
 
-export class RuleTrials {
-  /** The current algorithm for large caches, as an index into `experts`. */
+export class ShadowCaches {
+  /** The current algorithm for large caches, as an index into `candidates`. */
   best = 0;
   /** In a miniature cache, the number of real keys that each key stands for. */
   weight = 1;
@@ -84,17 +84,17 @@ export class RuleTrials {
   readonly #shadows: readonly ShadowCache[];
   readonly #sketch = new FrequencySketch();
   /** Hits of each shadow cache. Only differences count. */
-  readonly #scores = new Float64Array(experts.length);
+  readonly #scores = new Float64Array(candidates.length);
   /** The algorithm with the highest score. */
   #leader = 0;
   /** Requests for known keys before anything was evicted. */
   #repeated = 0;
   /** The initially preferred algorithm. */
-  #favoured = byFrequency;
+  #favoured = tinyLfuIndex;
   /** The algorithm with the highest voting weight. */
-  #heaviest = byFrequency;
+  #heaviest = tinyLfuIndex;
   readonly #weights = new Float64Array(voterSets);
-  #isWeighed = false;
+  #areWeightsValid = false;
   /** The sampling rate of the shadow caches. */
   #rate = 1;
   /** The total number of keys evicted from shadow caches. */
@@ -106,10 +106,10 @@ export class RuleTrials {
       if (this.evictions === 0) this.#onFirstEviction();
       this.#evicted[this.evictions++ % evictionsRetained] = hash;
     };
-    this.#shadows = experts.map(({ needsGhosts, make }) => {
+    this.#shadows = candidates.map(({ needsGhosts, make }) => {
       const order = (keys: ItemAccess) =>
-        new SegmentedOrder(keys, { ghosts: needsGhosts, sketch: false }, (own) =>
-          make({ ...own, sketch: this.#sketch }),
+        new SegmentedOrder(keys, { ghosts: needsGhosts, sketch: false }, (context) =>
+          make({ ...context, sketch: this.#sketch }),
         );
       return new ShadowCache(order, onEvicted);
     });
@@ -120,8 +120,10 @@ export class RuleTrials {
   }
 
   /** Creates the algorithms for a real cache, indexed like the shadow caches. */
-  rulesFor(context: RuleContext): readonly Rule[] {
-    return experts.map(({ make }, index) => make(context, this.#shadows[index]?.order.rule));
+  createAlgorithms(context: AlgorithmContext): readonly EvictionAlgorithm[] {
+    return candidates.map(({ make }, index) =>
+      make(context, this.#shadows[index]?.order.algorithm),
+    );
   }
 
   /** Adds a key that the order already holds, with its frequency. */
@@ -134,19 +136,19 @@ export class RuleTrials {
   }
 
   /** Updates the order's item count. With more keys, the sampling rate drops. */
-  setItemCount(all: number): void {
-    this.#items = all;
-    if (all * this.#rate > sampledKeys * 2) {
+  setItemCount(count: number): void {
+    this.#items = count;
+    if (count * this.#rate > sampledKeys * 2) {
       this.#rate /= 2;
       for (const shadow of this.#shadows) shadow.retain((hash) => this.isSampled(hash));
-    } else if (this.#rate < 1 && all * this.#rate < sampledKeys / 2) {
+    } else if (this.#rate < 1 && count * this.#rate < sampledKeys / 2) {
       this.#rate *= 2;
     }
-    this.#sketch.ensure(Math.ceil(all * this.#rate));
+    this.#sketch.ensure(Math.ceil(count * this.#rate));
   }
 
   /** Records a request for a sampled key. `capacity` is the order's size in bytes. */
-  requested(hash: number, bytes: number, capacity: number): void {
+  recordRequest(hash: number, bytes: number, capacity: number): void {
     this.#sketch.add(hash);
     const sampled = capacity * this.#rate;
     let hits = 0;
@@ -161,8 +163,8 @@ export class RuleTrials {
   }
 
   /** Records the removal of a sampled key other than by eviction. */
-  forgotten(hash: number): void {
-    for (const shadow of this.#shadows) shadow.forget(hash);
+  recordRemoval(hash: number): void {
+    for (const shadow of this.#shadows) shadow.remove(hash);
   }
 
   get samplesAllKeys(): boolean {
@@ -171,7 +173,7 @@ export class RuleTrials {
   }
 
   /** The hash of one of the last {@link evictionsRetained} keys that left a shadow. */
-  evictedAt(number: number): number {
+  evictedHash(number: number): number {
     return this.#evicted[number % evictionsRetained]!;
   }
 
@@ -184,18 +186,18 @@ export class RuleTrials {
 
   /** The voting weight of each set of algorithms. */
   weights(): Float64Array {
-    if (this.#isWeighed) return this.#weights;
-    this.#isWeighed = true;
+    if (this.#areWeightsValid) return this.#weights;
+    this.#areWeightsValid = true;
     const scores = this.#scores;
-    const lag = lagMin + lagShare * this.#shadows[this.#leader]!.size;
-    const each = Array.from(scores, (score, rule) => {
+    const lag = lagMin + lagFraction * this.#shadows[this.#leader]!.size;
+    const individual = Array.from(scores, (score, rule) => {
       const weight = Math.exp((score - scores[this.#leader]!) / lag);
       return rule === this.#favoured ? weight * favouredWeight : weight;
     });
-    this.#heaviest = each.indexOf(Math.max(...each));
+    this.#heaviest = individual.indexOf(Math.max(...individual));
     for (let set = 1; set < voterSets; set++) {
       const last = 31 - Math.clz32(set);
-      this.#weights[set] = this.#weights[set ^ (1 << last)]! + each[last]!;
+      this.#weights[set] = this.#weights[set ^ (1 << last)]! + individual[last]!;
     }
     return this.#weights;
   }
@@ -226,11 +228,11 @@ export class RuleTrials {
 
   /** Called when the cache first becomes full. */
   #onFirstEviction(): void {
-    const isRepeated = this.#repeated >= repeatedShare * this.#shadows[byFrequency]!.size;
-    this.#favoured = isRepeated ? byFrequency : byRecency;
+    const isRepeated = this.#repeated >= repeatFraction * this.#shadows[tinyLfuIndex]!.size;
+    this.#favoured = isRepeated ? tinyLfuIndex : lruIndex;
     this.#leader = this.#favoured;
     this.best = this.#favoured;
-    this.#isWeighed = false;
+    this.#areWeightsValid = false;
   }
 
   #evaluate(): void {
@@ -238,9 +240,9 @@ export class RuleTrials {
     for (let i = 0; i < scores.length; i++)
       if (scores[i]! > scores[this.#leader]!) this.#leader = i;
     const leader = scores[this.#leader]!;
-    const min = leader - leadMin - memoryShare * this.#shadows[this.#leader]!.size;
+    const min = leader - leadMin - historyFactor * this.#shadows[this.#leader]!.size;
     for (let i = 0; i < scores.length; i++) if (scores[i]! < min) scores[i] = min;
-    this.#isWeighed = false;
+    this.#areWeightsValid = false;
     if (leader - scores[this.best]! > leadMin) this.best = this.#leader;
   }
 }

@@ -5,33 +5,33 @@ import { performance } from "node:perf_hooks";
 import { RingBuffer } from "../../base/ring-buffer.js";
 
 /** Milliseconds of work on requests before timers run again. */
-const shareMs = 10;
+const budgetMs = 10;
 
 /** The time budget shared by all clients of a listener. */
-export class TurnShare {
-  #since: number | undefined;
+export class TurnBudget {
+  #startedAt: number | undefined;
   readonly #waiting = new RingBuffer<() => void>();
 
   /** Whether the budget is exhausted, so that further requests must wait for the next turn. */
   get isSpent(): boolean {
-    if (this.#since !== undefined) return performance.now() - this.#since >= shareMs;
+    if (this.#startedAt !== undefined) return performance.now() - this.#startedAt >= budgetMs;
     this.#begin();
     return false;
   }
 
   /** Resumes a stream in a later turn, in FIFO order. */
-  await(resume: () => void): void {
+  enqueue(resume: () => void): void {
     this.#waiting.push(resume);
-    if (this.#since === undefined) this.#begin();
+    if (this.#startedAt === undefined) this.#begin();
   }
 
   #begin(): void {
-    this.#since = performance.now();
-    setImmediate(() => this.#next());
+    this.#startedAt = performance.now();
+    setImmediate(() => this.#onNextTurn());
   }
 
-  #next(): void {
-    this.#since = undefined;
+  #onNextTurn(): void {
+    this.#startedAt = undefined;
     for (let left = this.#waiting.length; left > 0 && !this.isSpent; left--) {
       this.#waiting.shift()?.();
     }

@@ -2,11 +2,11 @@
 // keys, and each votes to keep the items that its simulated cache holds. Hot path: bench:hit-ratio.
 
 import { assert } from "../../base/assert.js";
+import { skipsMax, type Visit } from "./algorithm.js";
 import type { EvictionOrder } from "./eviction-order.js";
 import { HandleList } from "./handle-list.js";
 import { type Handle, type ItemAccess, none } from "./item-access.js";
-import { skipsMax, type Visit } from "./rule.js";
-import { evictionsRetained, type RuleTrials, voterSets } from "./rule-trials.js";
+import { evictionsRetained, type ShadowCaches, voterSets } from "./shadow-caches.js";
 
 /** A mark has 5 bits for the set of voters, and 2 bits for uses since the item was placed. */
 const setMask = voterSets - 1;
@@ -21,9 +21,9 @@ const entryBytes = 32;
  * that take turns leading therefore share the cache. With a single winner, each switch would lose
  * the items that only the previous winner kept.
  */
-export class VotedOrder implements EvictionOrder {
+export class EnsembleOrder implements EvictionOrder {
   readonly #items: ItemAccess;
-  readonly #trials: RuleTrials;
+  readonly #shadows: ShadowCaches;
   /** One list for each set of voters. Most sets never occur. */
   readonly #lists: (HandleList | undefined)[] = new Array(voterSets).fill(undefined);
   /** The items by their keys' hashes. If two keys have the same hash, only one is here. */
@@ -33,10 +33,10 @@ export class VotedOrder implements EvictionOrder {
   /** The number of shadow cache evictions processed so far. */
   #evictionsSeen: number;
 
-  constructor(items: ItemAccess, trials: RuleTrials) {
+  constructor(items: ItemAccess, shadows: ShadowCaches) {
     this.#items = items;
-    this.#trials = trials;
-    this.#evictionsSeen = trials.evictions;
+    this.#shadows = shadows;
+    this.#evictionsSeen = shadows.evictions;
   }
 
   get size(): number {
@@ -79,14 +79,14 @@ export class VotedOrder implements EvictionOrder {
     if (this.#byHash.get(hash) === item) this.#byHash.delete(hash);
   }
 
-  moved(from: Handle, to: Handle): void {
-    this.#listOf(to).moved(to);
+  onMoved(from: Handle, to: Handle): void {
+    this.#listOf(to).onMoved(to);
     const hash = this.#items.keyHash(to);
     if (this.#byHash.get(hash) === from) this.#byHash.set(hash, to);
   }
 
-  grew(item: Handle, bytes: number): void {
-    this.#listOf(item).grew(bytes);
+  onResized(item: Handle, bytes: number): void {
+    this.#listOf(item).onResized(bytes);
     this.#bytes += bytes;
   }
 
@@ -95,14 +95,14 @@ export class VotedOrder implements EvictionOrder {
     const items: Handle[] = [];
     this.visitHottest((item) => items.push(item) > 0);
     for (const item of items.reverse()) this.#reclassify(item);
-    this.#evictionsSeen = this.#trials.evictions;
+    this.#evictionsSeen = this.#shadows.evictions;
   }
 
   visit(visit: Visit): void {
     const items = this.#items;
     let next: Handle = none;
     this.#visitSets(false, (set, list) => {
-      if (next === none && this.#trials.includesHeaviest(set)) {
+      if (next === none && this.#shadows.includesHeaviest(set)) {
         next = this.#nextOfHeaviest();
         if (next !== none && !visit(next)) return false;
       }
@@ -132,7 +132,7 @@ export class VotedOrder implements EvictionOrder {
 
   /** A backup's shadow caches have not seen its primary's requests. */
   frequency(item: Handle): number {
-    const frequency = this.#trials.frequency(this.#items.keyHash(item));
+    const frequency = this.#shadows.frequency(this.#items.keyHash(item));
     return frequency > 0 ? frequency : Math.floor(this.#items.mark(item) / usesUnit);
   }
 
@@ -157,7 +157,7 @@ export class VotedOrder implements EvictionOrder {
   #register(item: Handle, frequency: number): Handle {
     const hash = this.#items.keyHash(item);
     const uses = Math.min(usesMax, frequency);
-    this.#items.setMark(item, this.#trials.votersFor(hash) + uses * usesUnit);
+    this.#items.setMark(item, this.#shadows.votersFor(hash) + uses * usesUnit);
     this.#byHash.set(hash, item);
     this.#size++;
     this.#bytes += this.#items.bytes(item);
@@ -168,23 +168,23 @@ export class VotedOrder implements EvictionOrder {
   #reclassify(item: Handle): void {
     const items = this.#items;
     this.#listOf(item).remove(item);
-    const voters = this.#trials.votersFor(items.keyHash(item));
+    const voters = this.#shadows.votersFor(items.keyHash(item));
     items.setMark(item, (items.mark(item) & ~setMask) | voters);
     this.#listOf(item).addHottest(item);
   }
 
   /** Processes the keys that have left any shadow cache since the last call. */
   #syncEvictions(): void {
-    const trials = this.#trials;
-    if (trials.evictions - this.#evictionsSeen > evictionsRetained) {
+    const shadows = this.#shadows;
+    if (shadows.evictions - this.#evictionsSeen > evictionsRetained) {
       this.recount();
       return;
     }
-    for (; this.#evictionsSeen < trials.evictions; this.#evictionsSeen++) {
-      const hash = trials.evictedAt(this.#evictionsSeen);
+    for (; this.#evictionsSeen < shadows.evictions; this.#evictionsSeen++) {
+      const hash = shadows.evictedHash(this.#evictionsSeen);
       const item = this.#byHash.get(hash);
       if (item === undefined) continue;
-      if (this.#votersOf(item) !== trials.votersFor(hash)) this.#reclassify(item);
+      if (this.#votersOf(item) !== shadows.votersFor(hash)) this.#reclassify(item);
     }
   }
 
@@ -195,18 +195,18 @@ export class VotedOrder implements EvictionOrder {
   #nextOfHeaviest(): Handle {
     let next = none;
     let skips = 0;
-    this.#trials.visitHeaviest((hash) => {
+    this.#shadows.visitHeaviest((hash) => {
       const item = this.#byHash.get(hash);
-      if (item !== undefined && this.#trials.includesHeaviest(this.#votersOf(item))) next = item;
+      if (item !== undefined && this.#shadows.includesHeaviest(this.#votersOf(item))) next = item;
       return next === none && ++skips < skipsMax;
     });
     return next;
   }
 
   /** Visits the lists that have items, by the weight of their voters. */
-  #visitSets(heaviest: boolean, visit: (set: number, list: HandleList) => boolean): void {
-    const weights = this.#trials.weights();
-    const sign = heaviest ? -1 : 1;
+  #visitSets(isDescending: boolean, visit: (set: number, list: HandleList) => boolean): void {
+    const weights = this.#shadows.weights();
+    const sign = isDescending ? -1 : 1;
     let visited = 0;
     for (;;) {
       let next = -1;

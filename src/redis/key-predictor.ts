@@ -12,14 +12,14 @@ const idsTried = 32;
 const patternsMax = 16;
 const idLengthMax = 512;
 
-export class KeyGuesses {
+export class KeyPredictor {
   #ids: ReadonlySet<string> = new Set();
   /** Sorted longest first, since a short id may be a substring of another. */
   #firstIds: readonly string[] = [];
   #patterns: (readonly [prefix: string, suffix: string])[] = [];
 
   /** Records the arguments of the script, or a reply that it receives. */
-  note(reply: Reply): void {
+  observe(reply: Reply): void {
     const ids = idsIn(reply);
     if (ids.length < idsMin) return;
     this.#ids = new Set(ids);

@@ -2,47 +2,47 @@
 // often. Their sizes adapt to hits on their recently evicted keys (ghosts). Source: Megiddo, Modha,
 // "ARC: A Self-Tuning, Low Overhead Replacement Cache" (FAST 2003). Hot path: bench:hit-ratio.
 
+import type { EvictionAlgorithm, Visit } from "./algorithm.js";
 import type { GhostTable } from "./ghost-table.js";
 import { type Handle, none } from "./item-access.js";
-import { LruRule } from "./lru-rule.js";
-import type { Rule, Visit } from "./rule.js";
+import { LruAlgorithm } from "./lru.js";
 import { main, type OrderSegments, retained, young } from "./segments.js";
-import { TinyLfuRule } from "./tinylfu-rule.js";
+import { TinyLfuAlgorithm } from "./tinylfu.js";
 
 /** The list that exceeds its share evicts its least recently used item. */
-export class ArcRule implements Rule {
+export class ArcAlgorithm implements EvictionAlgorithm {
   readonly usesGhosts = true;
   readonly #segments: OrderSegments;
   readonly #ghosts: GhostTable;
-  readonly #model: ArcRule | undefined;
+  readonly #reference: ArcAlgorithm | undefined;
   #youngShare = 0;
 
   /**
-   * @param model another cache's instance whose list sizes are used. By default, they adapt to its
-   * own ghost hits
+   * @param reference another cache's instance whose list sizes are used. By default, they adapt to
+   * its own ghost hits
    */
-  constructor(segments: OrderSegments, ghosts: GhostTable, model?: ArcRule) {
+  constructor(segments: OrderSegments, ghosts: GhostTable, reference?: ArcAlgorithm) {
     this.#segments = segments;
     this.#ghosts = ghosts;
-    this.#model = model;
+    this.#reference = reference;
   }
 
   /** The target share of items that were requested once. */
   get youngShare(): number {
-    return this.#model === undefined ? this.#youngShare : this.#model.youngShare;
+    return this.#reference === undefined ? this.#youngShare : this.#reference.youngShare;
   }
 
   /**
    * Adopts the previous algorithm's lists. Under W-TinyLFU, only protected items were requested
    * more than once; the smaller of the other two lists is evicted first.
    */
-  takeOver(from: Rule): void {
+  takeOver(from: EvictionAlgorithm): void {
     const segments = this.#segments;
     // LRU does not track which items were requested once, so preserve its order.
-    if (from instanceof LruRule) segments.rename(main, young, retained);
-    if (!(from instanceof TinyLfuRule)) return;
-    if (segments.main.bytes > segments.young.bytes) segments.rename(main, retained, young);
-    else segments.rename(young, retained, main);
+    if (from instanceof LruAlgorithm) segments.swapLists(main, young, retained);
+    if (!(from instanceof TinyLfuAlgorithm)) return;
+    if (segments.main.bytes > segments.young.bytes) segments.swapLists(main, retained, young);
+    else segments.swapLists(young, retained, main);
   }
 
   insert(item: Handle): void {
@@ -54,9 +54,9 @@ export class ArcRule implements Rule {
     const capacity = segments.size + 1;
     ghosts.limit(0, Math.max(0, capacity - segments.young.size));
     ghosts.limit(1, capacity - ghosts.size(0));
-    const [ofYoung, ofMain] = [ghosts.size(0), ghosts.size(1)];
-    if (ghosts.take(hash, 0)) this.#shift(Math.max(1, ofMain / ofYoung));
-    else if (ghosts.take(hash, 1)) this.#shift(-Math.max(1, ofYoung / ofMain));
+    const [youngGhosts, mainGhosts] = [ghosts.size(0), ghosts.size(1)];
+    if (ghosts.take(hash, 0)) this.#adaptTarget(Math.max(1, mainGhosts / youngGhosts));
+    else if (ghosts.take(hash, 1)) this.#adaptTarget(-Math.max(1, youngGhosts / mainGhosts));
     else {
       segments.place(item, young, 0);
       return;
@@ -66,7 +66,7 @@ export class ArcRule implements Rule {
 
   hit(item: Handle): void {
     const segments = this.#segments;
-    segments.used(item);
+    segments.recordUse(item);
     segments.move(item, main, segments.uses(item));
   }
 
@@ -95,9 +95,9 @@ export class ArcRule implements Rule {
     return this.#segments.hottest(main, retained, young);
   }
 
-  evicting(): void {}
+  onEvict(): void {}
 
-  #shift(items: number): void {
+  #adaptTarget(items: number): void {
     const share = this.#youngShare + items / Math.max(1, this.#segments.size);
     this.#youngShare = Math.min(1, Math.max(0, share));
   }

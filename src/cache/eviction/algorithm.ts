@@ -2,31 +2,31 @@
 // items in the lists of segments.ts.
 
 import type { Handle } from "./item-access.js";
-import type { SegmentName } from "./segments.js";
+import type { SegmentId } from "./segments.js";
 
 /** Called with items in eviction order. Return false to stop. */
 export type Visit = (item: Handle) => boolean;
 
 /** Arranges the items in the segments, starting from the previous algorithm's arrangement. */
-export interface Rule {
+export interface EvictionAlgorithm {
   /** Whether it uses recently evicted keys instead of request frequencies. */
   readonly usesGhosts?: boolean;
   /** Called for every request, before `insert` or `hit`. */
-  requested?(hit: boolean): void;
+  recordRequest?(hit: boolean): void;
   /** Called when this algorithm replaces `from`. */
-  takeOver?(from: Rule): void;
+  takeOver?(from: EvictionAlgorithm): void;
   insert(item: Handle): void;
   /** The list for an item copied from elsewhere, by its frequency there. Default: `main`. */
-  seeds?(frequency: number): SegmentName;
+  seedSegment?(frequency: number): SegmentId;
   hit(item: Handle): void;
   /** Moves an item away from the cold end, if `hit` does not. */
-  spare?(item: Handle): void;
+  promote?(item: Handle): void;
   /** Visits all items in the order of eviction. Changes nothing. */
   visit(visit: Visit): void;
   /** Approximately the last item to be evicted. */
   hottest(): Handle;
   /** Called on eviction, to reposition the items that the selection skipped. */
-  evicting(item: Handle): void;
+  onEvict(item: Handle): void;
 }
 
 /**

@@ -9,31 +9,31 @@ import type { ResolvedNamespace } from "../model/shard-store.js";
  * The number of configs interned per namespace. They differ with a shard's slot count, and during
  * changes.
  */
-const viewsMax = 4;
+const configsMax = 4;
 
-export class SharedViews {
+export class InternedConfigs {
   /** For each namespace, the latest first. */
-  readonly #views = new Map<NamespaceId, ResolvedNamespace[]>();
+  readonly #configs = new Map<NamespaceId, ResolvedNamespace[]>();
 
   /** Returns the interned object for this config. */
-  shared(view: ResolvedNamespace): ResolvedNamespace {
-    const existing = this.#views.get(view.id);
+  intern(view: ResolvedNamespace): ResolvedNamespace {
+    const existing = this.#configs.get(view.id);
     const equal = existing?.find((one) => one === view || isEqual(one, view));
     if (equal !== undefined) return equal;
     if (existing === undefined) this.#add(view);
-    else if (existing.unshift(view) > viewsMax) existing.pop();
+    else if (existing.unshift(view) > configsMax) existing.pop();
     return view;
   }
 
-  forget(namespace: NamespaceId): void {
-    this.#views.delete(namespace);
+  remove(namespace: NamespaceId): void {
+    this.#configs.delete(namespace);
   }
 
   #add(view: ResolvedNamespace): void {
-    this.#views.set(view.id, [view]);
-    if (this.#views.size <= limits.namespacesMax) return;
-    for (const oldest of this.#views.keys()) {
-      this.#views.delete(oldest);
+    this.#configs.set(view.id, [view]);
+    if (this.#configs.size <= limits.namespacesMax) return;
+    for (const oldest of this.#configs.keys()) {
+      this.#configs.delete(oldest);
       return;
     }
   }

@@ -3,7 +3,7 @@
 import { performance } from "node:perf_hooks";
 
 /** Creates a function that returns the busy fraction of the time since its last call, 0 to 1. */
-export function busyShare(): () => number {
+export function utilizationMeter(): () => number {
   let before = performance.eventLoopUtilization();
   return () => {
     const now = performance.eventLoopUtilization();

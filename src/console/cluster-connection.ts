@@ -1,9 +1,9 @@
 // The browser's connection to the cluster: one event stream from one node, with failover to another
 // node when heartbeats stop. Also sends actions and queries.
 
-import type { Action, Done, Views } from "../api/console/view.js";
+import type { Action, ActionResult, Views } from "../api/console/view.js";
 
-export type LinkState =
+export type ConnectionState =
   | { readonly kind: "seeking"; readonly lost: string }
   | { readonly kind: "live" }
   | { readonly kind: "sign-in"; readonly why: string }
@@ -18,7 +18,7 @@ export type Query = <View>(
 
 type Listener = {
   readonly onView: <Name extends keyof Views>(name: Name, view: Views[Name]) => void;
-  readonly onState: (state: LinkState) => void;
+  readonly onState: (state: ConnectionState) => void;
 };
 
 /** The timeout after which a node counts as lost. Nodes send a keepalive every 500 ms. */
@@ -28,13 +28,13 @@ const tickMs = 100;
 const retryMs = 500;
 const tokenKey = "holdfast-token";
 
-export class Link {
+export class ClusterConnection {
   readonly #listener: Listener;
   /** The node in use. Empty means the one that served the page. */
-  #base = "";
+  #baseUrl = "";
   /** The node's name, once reported. */
   #node = location.host;
-  #others: readonly string[] = [];
+  #fallbackUrls: readonly string[] = [];
   #wake: () => void = () => undefined;
 
   constructor(listener: Listener) {
@@ -43,7 +43,7 @@ export class Link {
 
   /** Sets the nodes to fail over to. */
   setNodes(urls: readonly string[]): void {
-    this.#others = urls.filter((url) => url !== location.origin);
+    this.#fallbackUrls = urls.filter((url) => url !== location.origin);
   }
 
   signIn(token: string): void {
@@ -73,18 +73,18 @@ export class Link {
         continue;
       }
       this.#listener.onState({ kind: "seeking", lost: this.#node });
-      tried.add(this.#base);
-      const next = ["", ...this.#others].find((base) => !tried.has(base));
+      tried.add(this.#baseUrl);
+      const next = ["", ...this.#fallbackUrls].find((base) => !tried.has(base));
       if (next === undefined) {
         tried.clear();
         await pause(retryMs);
       }
-      this.#base = next ?? "";
+      this.#baseUrl = next ?? "";
     }
   }
 
   /** Sends an action to the current node. The request may be retried on another node. */
-  async act(action: Action): Promise<Done> {
+  async act(action: Action): Promise<ActionResult> {
     for (let attempt = 0; ; attempt++) {
       try {
         const response = await fetch(this.#url("action"), {
@@ -94,7 +94,7 @@ export class Link {
           credentials: "omit",
           signal: AbortSignal.timeout(15_000),
         });
-        return (await response.json()) as Done;
+        return (await response.json()) as ActionResult;
       } catch {
         if (attempt === 3) {
           const message = "No node responded. The change may or may not have been applied.";
@@ -117,7 +117,7 @@ export class Link {
         credentials: "omit",
         signal: AbortSignal.timeout(15_000),
       });
-      const view = (await response.json()) as View & Done;
+      const view = (await response.json()) as View & ActionResult;
       return view.error?.message ?? view;
     } catch {
       return "The node did not respond.";
@@ -126,7 +126,7 @@ export class Link {
 
   /** Relative to the page for its own node, which may be under a reverse proxy's sub-path. */
   #url(path: string): string {
-    return `${this.#base || "."}/console/${path}`;
+    return `${this.#baseUrl || "."}/console/${path}`;
   }
 
   #credentials(): Record<string, string> {
@@ -135,11 +135,11 @@ export class Link {
   }
 
   /** Reads a node's stream to its end. Returns the node's error, or undefined on a disconnect. */
-  async #readStream(onLive: () => void): Promise<LinkState | undefined> {
+  async #readStream(onLive: () => void): Promise<ConnectionState | undefined> {
     const abort = new AbortController();
     // Count ticks instead of reading the clock, so that a stalled page does not time out.
     let silentTicks = 0;
-    const watch = setInterval(() => {
+    const watchdog = setInterval(() => {
       if (++silentTicks * tickMs > idleTimeoutMs) abort.abort();
     }, tickMs);
     try {
@@ -164,7 +164,7 @@ export class Link {
     } catch {
       return undefined;
     } finally {
-      clearInterval(watch);
+      clearInterval(watchdog);
       abort.abort();
     }
   }
@@ -183,8 +183,8 @@ export class Link {
   }
 }
 
-async function refusalOf(response: Response): Promise<LinkState | undefined> {
-  const { error } = (await response.json()) as Done;
+async function refusalOf(response: Response): Promise<ConnectionState | undefined> {
+  const { error } = (await response.json()) as ActionResult;
   const why = error?.message ?? `The node returned HTTP status ${response.status}.`;
   if (response.status === 401) return { kind: "sign-in", why };
   // Another node may be below its connection limit.

@@ -10,23 +10,23 @@
 import { isNodeId, type NodeId } from "./ids.js";
 import { userNameProblem } from "./user.js";
 
-export type CertifiedNode = {
+export type NodeCertificateIdentity = {
   readonly kind: "node";
   readonly name: NodeId;
   readonly processes: number;
 };
 
-export type CertifiedName =
-  | CertifiedNode
+export type CertificateIdentity =
+  | NodeCertificateIdentity
   /** `issuedAt`: Unix time in seconds. */
   | { readonly kind: "user"; readonly name: string; readonly issuedAt: number };
 
-export function certifiedUri(kind: CertifiedName["kind"], name: string): string {
+export function identityUri(kind: CertificateIdentity["kind"], name: string): string {
   return `holdfast://${kind}/${name}`;
 }
 
 /** Whether a node's certificate covers this ID: its own, or one that `--processes` derives. */
-export function certifies({ name, processes }: CertifiedNode, id: string): boolean {
+export function coversNodeId({ name, processes }: NodeCertificateIdentity, id: string): boolean {
   for (let at = 2; at <= processes; at++) if (id === `${name}-${at}`) return true;
   return id === name;
 }
@@ -49,22 +49,22 @@ const uriPattern = /^URI:holdfast:\/\/(node|user)\/([^/]*)$/;
  * has none for this cluster. The signature must already be verified.
  * @param validFrom Unix time in seconds, used if a third-party CA did not record the issue time
  */
-export function certifiedNameOf(
-  alternatives: string,
+export function parseCertificateIdentity(
+  altNames: string,
   validFrom: number,
-): CertifiedName | undefined {
+): CertificateIdentity | undefined {
   // Quotes appear only where a name contains separators, which could spoof another name.
-  if (alternatives.includes('"')) return undefined;
-  const named = alternatives.split(", ").flatMap((one) => {
+  if (altNames.includes('"')) return undefined;
+  const identities = altNames.split(", ").flatMap((one) => {
     const [, kind, name] = uriPattern.exec(one) ?? [];
     return kind === undefined || name === undefined ? [] : [{ kind, name }];
   });
-  const [only] = named;
-  if (only === undefined || named.length > 1) return undefined;
+  const [only] = identities;
+  if (only === undefined || identities.length > 1) return undefined;
   const { kind, name } = only;
-  const processes = Number(processesPattern.exec(alternatives)?.[1] ?? 1);
+  const processes = Number(processesPattern.exec(altNames)?.[1] ?? 1);
   if (kind === "node") return isNodeId(name) ? { kind, name, processes } : undefined;
   if (userNameProblem(name) !== undefined) return undefined;
-  const issuedAt = Number(issuedPattern.exec(alternatives)?.[1] ?? validFrom);
+  const issuedAt = Number(issuedPattern.exec(altNames)?.[1] ?? validFrom);
   return { kind: "user", name, issuedAt };
 }

@@ -8,14 +8,14 @@ import type { Sequence, ShardTime } from "../model/ids.js";
 import { ItemRun, itemWeight } from "../model/item-run.js";
 import type {
   HeldRange,
-  ItemCopy,
   KeyPage,
   KeyQuery,
   PickedItems,
   RetainedItem,
-  WalkChunk,
+  ScanChunk,
+  TransferredItem,
 } from "../model/shard-store.js";
-import { walkEnd } from "../model/shard-store.js";
+import { scanEnd } from "../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
@@ -28,7 +28,7 @@ const itemsMax = 512;
 /** The number of items read from the index at a time. A chunk of large items needs few. */
 const itemsPerCheck = 64;
 
-const fullRange: HeldRange = { to: walkEnd, isHeld: () => false };
+const fullRange: HeldRange = { to: scanEnd, isHeld: () => false };
 
 /** The maximum number of dead items that one chunk skips, since each must be checked. */
 const deadMax = 1024;
@@ -56,7 +56,7 @@ class RunWriter {
     writer.u8(frequencyOf(state, namespace, item));
     const expiresAt = items.expiresAt(item);
     const bits = items.insync(item) ? insyncBit : 0;
-    if (items.hasExtras(item)) rareFields.write(writer, items.rare(item));
+    if (items.hasExtras(item)) rareFields.write(writer, items.rareFields(item));
     else if (expiresAt === 0) writer.u8(bits);
     else writer.u8(bits | expiryBit).f64(expiresAt);
     const length = ++this.#length;
@@ -74,14 +74,14 @@ class RunWriter {
  * them. If many items are dead, a chunk may be empty although the scan continues.
  * @param withDead whether to include invalidated and expired items that are not yet freed
  */
-export function walkFrom(
+export function scanItems(
   state: ShardState,
   from: number,
   maxBytes: number,
   { to: end, isHeld }: HeldRange = fullRange,
   buffer?: Uint8Array,
   withDead = false,
-): WalkChunk {
+): ScanChunk {
   const run = new RunWriter(state, maxBytes, buffer);
   const skipped: number[] = [];
   const range: Handle[] = [];
@@ -102,41 +102,41 @@ export function walkFrom(
     }
   }
   const to = last === undefined ? end : last + 1;
-  return { items: run.finish(), skipped, to, done: to >= walkEnd };
+  return { items: run.finish(), skipped, to, done: to >= scanEnd };
 }
 
-/** The maximum number of items that one chunk of {@link walkSome} examines. */
+/** The maximum number of items that one chunk of {@link scanMatching} examines. */
 const visitsMax = 16_384;
 
-/** Like {@link walkFrom} for the items that match a predicate. Skipping the others is cheap. */
-export function walkSome(
+/** Like {@link scanItems} for the items that match a predicate. Skipping the others is cheap. */
+export function scanMatching(
   state: ShardState,
   from: number,
   maxBytes: number,
   buffer: Uint8Array | undefined,
-  isWanted: (namespace: Namespace, item: Handle) => boolean,
-): WalkChunk {
+  matches: (namespace: Namespace, item: Handle) => boolean,
+): ScanChunk {
   const run = new RunWriter(state, maxBytes, buffer);
   const range: Handle[] = [];
   let last: number | undefined;
   let to = from;
-  for (let visits = 0; to < walkEnd && last === undefined && visits < visitsMax; ) {
+  for (let visits = 0; to < scanEnd && last === undefined && visits < visitsMax; ) {
     to = state.range(to, range, itemsPerCheck);
     visits += range.length;
     for (const item of range) {
       if (last !== undefined && state.items.computeHash(item) !== last) break;
       const namespace = state.ownerOf(item);
-      if (!isWanted(namespace, item)) continue;
+      if (!matches(namespace, item)) continue;
       run.add(namespace, item);
       if (run.isFull) last ??= state.items.computeHash(item);
     }
   }
   if (last !== undefined) to = last + 1;
-  return { items: run.finish(), skipped: [], to, done: to >= walkEnd };
+  return { items: run.finish(), skipped: [], to, done: to >= scanEnd };
 }
 
 /** The live items at these hashes, until about `maxBytes` are reached. */
-export function pick(
+export function pickItems(
   state: ShardState,
   hashes: readonly number[],
   maxBytes: number,
@@ -159,7 +159,7 @@ export function pick(
 }
 
 /** Lists the hash, version and expiry of the items from a hash on, omitting hash collisions. */
-export function summariesFrom(
+export function scanSummaries(
   state: ShardState,
   from: number,
   max: number,
@@ -168,7 +168,7 @@ export function summariesFrom(
   const range: Handle[] = [];
   let last = -1;
   let to = from;
-  while (to < walkEnd && retained.length < max) {
+  while (to < scanEnd && retained.length < max) {
     to = state.range(to, range);
     for (const item of range) {
       const hash = state.items.computeHash(item);
@@ -185,7 +185,7 @@ export function summariesFrom(
 }
 
 /** The keys of a namespace's live items from a hash on; see {@link KeyQuery}. */
-export function keysFrom(
+export function scanKeys(
   state: ShardState,
   namespace: Namespace,
   from: number,
@@ -197,7 +197,7 @@ export function keysFrom(
   const { items } = state;
   let dependsOn = 0 as Sequence;
   let to = from;
-  for (let scanned = 0; to < walkEnd && scanned < looks; scanned += Math.max(1, range.length)) {
+  for (let scanned = 0; to < scanEnd && scanned < looks; scanned += Math.max(1, range.length)) {
     to = state.range(to, range, looks - scanned);
     for (const item of range) {
       if (items.owner(item) !== namespace.owner || !state.isLive(namespace, item, now)) continue;
@@ -222,7 +222,7 @@ function frequencyOf(state: ShardState, namespace: Namespace, item: Handle): num
 }
 
 /** Returns an independent copy of an item. */
-export function copyOf(state: ShardState, item: Handle): ItemCopy {
+export function copyItem(state: ShardState, item: Handle): TransferredItem {
   const namespace = state.ownerOf(item);
   const { items } = state;
   return {
@@ -233,7 +233,7 @@ export function copyOf(state: ShardState, item: Handle): ItemCopy {
     stamp: items.stamp(item),
     writtenAt: state.writtenAt(item),
     frequency: frequencyOf(state, namespace, item),
-    ...items.rare(item),
+    ...items.rareFields(item),
   };
 }
 
@@ -241,7 +241,7 @@ export function copyOf(state: ShardState, item: Handle): ItemCopy {
  * Hashes of about `max` items, the hottest of each namespace, in proportion to its items. Some may
  * be dead or removed.
  */
-export function hottestOf(state: ShardState, max: number): number[] {
+export function hottestHashes(state: ShardState, max: number): number[] {
   const hashes = new Set<number>();
   for (const namespace of state.namespaces.values()) {
     const share = Math.ceil((max * namespace.items) / Math.max(1, state.index.size));

@@ -7,7 +7,7 @@ import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
 import { BenchCluster } from "../support/cluster.js";
 import { residentBytes } from "../support/machine.js";
-import { FuzzClients } from "./doors/fuzz-clients.js";
+import { FuzzClients } from "./listeners/fuzz-clients.js";
 
 const { values } = parseArgs({
   options: {

@@ -4,9 +4,9 @@
 // and the hash flooding protection of the Caffeine library. Hot path: bench:hit-ratio.
 
 import { mix32 } from "../../base/hash.js";
+import { type EvictionAlgorithm, movesPerCall, type Visit } from "./algorithm.js";
 import type { FrequencySketch } from "./frequency-sketch.js";
 import { type Handle, none } from "./item-access.js";
-import { movesPerCall, type Rule, type Visit } from "./rule.js";
 import { main, type OrderSegments, retained, young } from "./segments.js";
 
 /** The window's share of the cache unless it adapts. */
@@ -28,7 +28,7 @@ const randomAdmitMask = 127;
 export interface WindowShare {
   readonly share: number;
   /** Counts a request in a full cache, and returns by how much the share has changed. */
-  requested?(hit: boolean, items: number): number;
+  recordRequest?(hit: boolean, items: number): number;
 }
 
 export type TinyLfuOptions = {
@@ -42,13 +42,13 @@ export type TinyLfuOptions = {
 };
 
 /** Evicts the coldest item of the window or of the rest, whichever had fewer requests. */
-export class TinyLfuRule implements Rule {
+export class TinyLfuAlgorithm implements EvictionAlgorithm {
   readonly #segments: OrderSegments;
   readonly #sketch: FrequencySketch;
   readonly #window: WindowShare;
   readonly #lead: number;
   /** Bytes to move into the window since its share changed; negative means out of it. */
-  #toMove = 0;
+  #bytesToMove = 0;
   /** The number of evictions. Until the first one, the cache's size is unknown. */
   #evictions = 0;
 
@@ -67,19 +67,19 @@ export class TinyLfuRule implements Rule {
    * Protects the items of another algorithm until they have had a chance to be requested. Under
    * cyclic access, each new item would otherwise replace the one that comes next.
    */
-  takeOver(from: Rule): void {
+  takeOver(from: EvictionAlgorithm): void {
     const segments = this.#segments;
     // Age the counts, or no new item could match the old items' frequencies while in the window.
     this.#sketch.age();
-    if (!(from instanceof TinyLfuRule) && segments.main.bytes > segments.retained.bytes)
-      segments.rename(young, retained, main);
+    if (!(from instanceof TinyLfuAlgorithm) && segments.main.bytes > segments.retained.bytes)
+      segments.swapLists(young, retained, main);
   }
 
-  requested(hit: boolean): void {
-    if (this.#evictions === 0 || this.#window.requested === undefined) return;
+  recordRequest(hit: boolean): void {
+    if (this.#evictions === 0 || this.#window.recordRequest === undefined) return;
     const { size, bytes } = this.#segments;
-    this.#toMove += this.#window.requested(hit, size) * bytes;
-    if (this.#toMove !== 0) this.#resizeWindow();
+    this.#bytesToMove += this.#window.recordRequest(hit, size) * bytes;
+    if (this.#bytesToMove !== 0) this.#resizeWindow();
   }
 
   insert(item: Handle): void {
@@ -94,7 +94,7 @@ export class TinyLfuRule implements Rule {
 
   hit(item: Handle): void {
     const segments = this.#segments;
-    segments.used(item);
+    segments.recordUse(item);
     if (segments.segmentOf(item) === young) {
       segments.young.moveToHottest(item);
       return;
@@ -109,23 +109,23 @@ export class TinyLfuRule implements Rule {
     const admitted: Handle[] = [];
     const window = this.#windowBytes();
     let windowBytes = segments.young.bytes;
-    let fresh = segments.young.coldest;
+    let candidate = segments.young.coldest;
     let old = segments.firstOld(main);
-    while (fresh !== none || old !== none) {
-      let item = fresh;
-      if (fresh === none || (old !== none && windowBytes + items.bytes(fresh) <= window)) {
+    while (candidate !== none || old !== none) {
+      let item = candidate;
+      if (candidate === none || (old !== none && windowBytes + items.bytes(candidate) <= window)) {
         item = old;
-      } else if (old !== none && this.#beats(fresh, old)) {
-        windowBytes -= items.bytes(fresh);
-        admitted.push(fresh);
-        fresh = items.hotter(fresh);
+      } else if (old !== none && this.#shouldAdmit(candidate, old)) {
+        windowBytes -= items.bytes(candidate);
+        admitted.push(candidate);
+        candidate = items.hotter(candidate);
         item = old;
       }
       if (item === old) {
         old = segments.nextOld(item, main);
       } else {
         windowBytes -= items.bytes(item);
-        fresh = items.hotter(item);
+        candidate = items.hotter(item);
       }
       if (!visit(item)) return;
     }
@@ -136,7 +136,7 @@ export class TinyLfuRule implements Rule {
     return this.#segments.hottest(retained, main, young);
   }
 
-  evicting(victim: Handle): void {
+  onEvict(victim: Handle): void {
     const segments = this.#segments;
     if (segments.segmentOf(victim) !== young) this.#admit(victim);
     this.#evictions++;
@@ -148,28 +148,31 @@ export class TinyLfuRule implements Rule {
     const { items } = segments;
     let room = items.bytes(victim);
     for (let moves = 0; moves < movesPerCall && room > 0; moves++) {
-      const fresh = segments.young.coldest;
-      if (fresh === none || segments.young.bytes + items.bytes(fresh) <= this.#windowBytes())
+      const candidate = segments.young.coldest;
+      if (
+        candidate === none ||
+        segments.young.bytes + items.bytes(candidate) <= this.#windowBytes()
+      )
         return;
-      if (!this.#beats(fresh, victim)) return;
-      room -= items.bytes(fresh);
-      segments.move(fresh, main, 0);
+      if (!this.#shouldAdmit(candidate, victim)) return;
+      room -= items.bytes(candidate);
+      segments.move(candidate, main, 0);
     }
   }
 
   /** Moves a few items into or out of the window, whose share has changed. */
   #resizeWindow(): void {
     const segments = this.#segments;
-    const grows = this.#toMove > 0;
+    const grows = this.#bytesToMove > 0;
     for (let moves = 0; moves < movesPerCall; moves++) {
       const item = grows ? segments.firstOld(main) : segments.young.coldest;
       const bytes = item === none ? Number.POSITIVE_INFINITY : segments.items.bytes(item);
-      if (bytes > Math.abs(this.#toMove)) {
-        this.#toMove = 0;
+      if (bytes > Math.abs(this.#bytesToMove)) {
+        this.#bytesToMove = 0;
         break;
       }
       segments.move(item, grows ? young : main, 0);
-      this.#toMove -= grows ? bytes : -bytes;
+      this.#bytesToMove -= grows ? bytes : -bytes;
     }
     this.#demote();
   }
@@ -187,9 +190,9 @@ export class TinyLfuRule implements Rule {
     return this.#segments.bytes * this.#window.share;
   }
 
-  #beats(fresh: Handle, old: Handle): boolean {
+  #shouldAdmit(candidate: Handle, old: Handle): boolean {
     const { items } = this.#segments;
-    const hash = items.keyHash(fresh);
+    const hash = items.keyHash(candidate);
     const frequency = this.#sketch.estimate(hash);
     if (frequency >= this.#sketch.estimate(items.keyHash(old)) + this.#lead) return true;
     return frequency >= randomAdmitMin && (mix32(hash ^ this.#evictions) & randomAdmitMask) === 0;

@@ -2,12 +2,12 @@
 // the hot end of the list `young`. Items that the previous algorithm left in other lists are
 // evicted first. Hot path: bench:hit-ratio.
 
+import type { EvictionAlgorithm, Visit } from "./algorithm.js";
 import { type Handle, none } from "./item-access.js";
-import type { Rule, Visit } from "./rule.js";
 import { main, type OrderSegments, retained, young } from "./segments.js";
 
 /** Evicts the least recently used item. */
-export class LruRule implements Rule {
+export class LruAlgorithm implements EvictionAlgorithm {
   readonly #segments: OrderSegments;
 
   constructor(segments: OrderSegments) {
@@ -20,7 +20,7 @@ export class LruRule implements Rule {
 
   hit(item: Handle): void {
     const segments = this.#segments;
-    segments.used(item);
+    segments.recordUse(item);
     segments.move(item, young, segments.uses(item));
   }
 
@@ -39,5 +39,5 @@ export class LruRule implements Rule {
     return this.#segments.hottest(young, retained, main);
   }
 
-  evicting(): void {}
+  onEvict(): void {}
 }

@@ -3,11 +3,11 @@
 /** Milliseconds of work at a time. */
 const sliceMs = 4;
 
-export class Slices {
+export class TimeSlicer {
   #endsAt = performance.now() + sliceMs;
 
   /** Whether the time slice is used up, so that the caller should yield. */
-  get isOver(): boolean {
+  get shouldYield(): boolean {
     return performance.now() >= this.#endsAt;
   }
 

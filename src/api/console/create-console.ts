@@ -10,25 +10,25 @@ import type { AccessGuard } from "../admission/guard.js";
 import type { AdminBackend } from "../grpc/admin/admin-handlers.js";
 import type { RedisListener } from "../resp/listener.js";
 import { Console } from "./console.js";
-import { KeyBrowser, type KeyBrowserParts } from "./key-browser.js";
+import { KeyBrowser, type KeyBrowserDeps } from "./key-browser.js";
 import { RedisActivity } from "./redis-activity.js";
 import { NodeConsole } from "./source.js";
 
-export function consoleOf(parts: {
+export function createConsole(deps: {
   readonly node: NodeDriver;
   readonly backend: AdminBackend;
-  readonly items: KeyBrowserParts;
+  readonly items: KeyBrowserDeps;
   readonly redis: Pick<RedisListener, "rejections" | "services">;
   readonly meter: RequestMeter;
   readonly guard: AccessGuard;
   /** Whether the node has TLS. */
   readonly isSecure: boolean;
 }): Console {
-  const { node, backend, meter, guard, isSecure } = parts;
+  const { node, backend, meter, guard, isSecure } = deps;
   const history = new TrafficHistory(node, meter);
   const watch = new ClusterWatch({ ...backend, node, history });
-  const keys = new KeyBrowser(parts.items, systemClock);
-  const activity = new RedisActivity(node, parts.redis);
+  const keys = new KeyBrowser(deps.items, systemClock);
+  const activity = new RedisActivity(node, deps.redis);
   const release = releaseVersion();
   return new Console(
     new NodeConsole({ release, isSecure, clock: systemClock, watch, backend, keys, activity }),

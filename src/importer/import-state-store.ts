@@ -4,7 +4,7 @@
 
 import { CacheError } from "../model/cache-error.js";
 import type { ImportPhase } from "../model/namespace-config.js";
-import { importsNamespace, noteKey } from "../model/relay.js";
+import { importMarkerKey, importsNamespace } from "../model/relay.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { json } from "../sdk/codec.js";
 
@@ -59,14 +59,14 @@ export type PhaseRequest = {
 export type ImportRecord = { readonly source: string; readonly switchedAt: string | null };
 
 /** Identifies the latest flushes of a namespace. Each number grows with a flush of its kind. */
-export type Flushes = {
+export type FlushVersions = {
   /** For `cachectl namespace flush`. */
   readonly generation: number;
   /** For flushes by clients: the version of the nodes' flush marker, or 0. */
   readonly note: number;
 };
 
-const boardConfig = {
+const namespaceSettings = {
   max_bytes: "4mb",
   write_concern: "insync",
   near_allowed: "false",
@@ -75,12 +75,12 @@ const boardConfig = {
 /**
  * Milliseconds after which an unresponsive importer is replaced. Requests wait longer than that.
  */
-const claimMs = 3000;
+const claimTtlMs = 3000;
 const claimTriesMax = 3;
 /** Milliseconds for which a request is valid unless it is renewed. */
 const requestTtlMs = 5000;
 
-export class Board {
+export class ImportStateStore {
   readonly #cache: CacheClient;
 
   constructor(cache: CacheClient) {
@@ -90,7 +90,7 @@ export class Board {
   async create(): Promise<void> {
     const { admin } = this.#cache;
     if ((await admin.namespaces()).some(({ name }) => name === importsNamespace)) return;
-    await admin.createNamespace(importsNamespace, boardConfig).catch((error: unknown) => {
+    await admin.createNamespace(importsNamespace, namespaceSettings).catch((error: unknown) => {
       if (!(error instanceof CacheError) || error.code !== "NAMESPACE_EXISTS") throw error;
     });
   }
@@ -105,11 +105,11 @@ export class Board {
     // A rejected write may only mean that the claim has expired, or that an earlier one was
     // delayed.
     for (let tries = 0; tries < claimTriesMax; tries++) {
-      const present = await items.lookup(key);
-      const isHeld = present.status === "HIT";
-      if (isHeld && present.value.importer !== status.importer) return undefined;
-      const condition = isHeld ? { ifVersion: present.version } : { ifAbsent: true };
-      const { stored, version } = await items.set(key, status, { ttl: claimMs, ...condition });
+      const current = await items.lookup(key);
+      const isHeld = current.status === "HIT";
+      if (isHeld && current.value.importer !== status.importer) return undefined;
+      const condition = isHeld ? { ifVersion: current.version } : { ifAbsent: true };
+      const { stored, version } = await items.set(key, status, { ttl: claimTtlMs, ...condition });
       if (stored) return version;
     }
     throw new CacheError(
@@ -129,7 +129,7 @@ export class Board {
     return this.#get(`status:${namespace}`);
   }
 
-  record(namespace: string): Promise<ImportRecord | undefined> {
+  getRecord(namespace: string): Promise<ImportRecord | undefined> {
     return this.#get(`record:${namespace}`);
   }
 
@@ -140,8 +140,8 @@ export class Board {
   /** Records a new migration, and discards the state of any earlier one. */
   async begin(namespace: string, source: string): Promise<void> {
     const stale = [
-      noteKey("script", namespace),
-      noteKey("flush", namespace),
+      importMarkerKey("script", namespace),
+      importMarkerKey("flush", namespace),
       `flushed:${namespace}`,
     ];
     await Promise.all(stale.map((key) => this.#items().delete(key)));
@@ -149,37 +149,37 @@ export class Board {
   }
 
   /** The databases of a source that were empty on both sides when its migration began. */
-  unused(address: string): Promise<readonly number[] | undefined> {
+  unusedDatabases(address: string): Promise<readonly number[] | undefined> {
     return this.#get(`unused:${address}`);
   }
 
-  async setUnused(address: string, databases: readonly number[]): Promise<void> {
+  async setUnusedDatabases(address: string, databases: readonly number[]): Promise<void> {
     await this.#items().set(`unused:${address}`, databases, { ttl: "none" });
   }
 
   /** Why a relayed script would fail after the cutover, and how to dismiss the finding. */
   async scriptProblem(namespace: string): Promise<string | undefined> {
-    const key = noteKey("script", namespace);
+    const key = importMarkerKey("script", namespace);
     const problem = await this.#get<string>(key);
     return (
       problem && `${problem}; after fixing it, run cachectl delete -n ${importsNamespace} ${key}`
     );
   }
 
-  async latestFlushes(namespace: string): Promise<Flushes> {
+  async latestFlushes(namespace: string): Promise<FlushVersions> {
     const [{ generation }, note] = await Promise.all([
       this.#cache.admin.namespace(namespace),
-      this.#items().lookup(noteKey("flush", namespace)),
+      this.#items().lookup(importMarkerKey("flush", namespace)),
     ]);
     return { generation, note: note.status === "HIT" ? note.version : 0 };
   }
 
   /** The flushes that have reached the source server. */
-  appliedFlushes(namespace: string): Promise<Flushes | undefined> {
+  appliedFlushes(namespace: string): Promise<FlushVersions | undefined> {
     return this.#get(`flushed:${namespace}`);
   }
 
-  async setAppliedFlushes(namespace: string, flushes: Flushes): Promise<void> {
+  async setAppliedFlushes(namespace: string, flushes: FlushVersions): Promise<void> {
     await this.#items().set(`flushed:${namespace}`, flushes, { ttl: "none" });
   }
 

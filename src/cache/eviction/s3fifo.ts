@@ -3,17 +3,10 @@
 // main queue, which gives second chances. Source: Yang et al., "FIFO Queues are All You Need for
 // Cache Eviction" (SOSP 2023). Hot path: bench:hit-ratio.
 
+import { type EvictionAlgorithm, skipsMax, type Visit } from "./algorithm.js";
 import type { GhostTable } from "./ghost-table.js";
 import { type Handle, none } from "./item-access.js";
-import { type Rule, skipsMax, type Visit } from "./rule.js";
-import {
-  main,
-  type OrderSegments,
-  retained,
-  type SegmentName,
-  usesMax,
-  young,
-} from "./segments.js";
+import { main, type OrderSegments, retained, type SegmentId, usesMax, young } from "./segments.js";
 
 /** The small queue's share of the cache. */
 const smallShare = 0.1;
@@ -23,24 +16,25 @@ const ghostShare = 0.9;
 const usesToPromote = 2;
 
 /** Evicts items with a single request first, then unused ones of the main queue. */
-export class S3FifoRule implements Rule {
+export class S3FifoAlgorithm implements EvictionAlgorithm {
   readonly usesGhosts = true;
   readonly #segments: OrderSegments;
   readonly #ghosts: GhostTable;
-  readonly #model: S3FifoRule | undefined;
+  readonly #reference: S3FifoAlgorithm | undefined;
 
   /**
-   * @param model an instance that has run from the start, whose small queue size this one copies
+   * @param reference an instance that has run from the start, whose small queue size this one
+   * copies
    */
-  constructor(segments: OrderSegments, ghosts: GhostTable, model?: S3FifoRule) {
+  constructor(segments: OrderSegments, ghosts: GhostTable, reference?: S3FifoAlgorithm) {
     this.#segments = segments;
     this.#ghosts = ghosts;
-    this.#model = model;
+    this.#reference = reference;
   }
 
   /** Above this size, victims come from the small queue first. */
   #smallBytes(): number {
-    return this.#segments.bytes * Math.max(smallShare, this.#model?.youngShare ?? 0);
+    return this.#segments.bytes * Math.max(smallShare, this.#reference?.youngShare ?? 0);
   }
 
   /** The small queue's actual share, including capacity that the main queue has not claimed. */
@@ -59,15 +53,15 @@ export class S3FifoRule implements Rule {
     segments.place(item, isGhost ? main : young, 0);
   }
 
-  seeds(frequency: number): SegmentName {
+  seedSegment(frequency: number): SegmentId {
     return frequency > usesToPromote ? main : young;
   }
 
   hit(item: Handle): void {
-    this.#segments.used(item);
+    this.#segments.recordUse(item);
   }
 
-  spare(item: Handle): void {
+  promote(item: Handle): void {
     this.#segments.move(item, main, 0);
   }
 
@@ -84,18 +78,18 @@ export class S3FifoRule implements Rule {
     let skipsLeft = skipsMax;
     while (fresh !== none || old !== none) {
       let item: Handle;
-      let stays: boolean;
+      let isRetained: boolean;
       if (fresh !== none && (smallBytes + items.bytes(fresh) > small || old === none)) {
         item = fresh;
         fresh = items.hotter(item);
         smallBytes -= items.bytes(item);
-        stays = segments.uses(item) >= usesToPromote;
+        isRetained = segments.uses(item) >= usesToPromote;
       } else {
         item = old;
         old = segments.nextOld(item, retained);
-        stays = segments.uses(item) > 0;
+        isRetained = segments.uses(item) > 0;
       }
-      if (stays && skips < skipsLeft) {
+      if (isRetained && skips < skipsLeft) {
         skips++;
         skipped.push(item);
       } else if (!visit(item)) {
@@ -113,7 +107,7 @@ export class S3FifoRule implements Rule {
     return this.#segments.hottest(main, retained, young);
   }
 
-  evicting(victim: Handle): void {
+  onEvict(victim: Handle): void {
     const segments = this.#segments;
     const small = this.#smallBytes();
     for (let moves = 0; moves < skipsMax; moves++) {
