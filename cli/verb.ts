@@ -25,7 +25,7 @@ export type RegisterVerb = <Options>(
   },
 ) => void;
 
-/** Parses a positive duration such as 10m. {@link Context.milliseconds} converts it. */
+/** Parses a positive duration such as 10m. {@link Context.toMillis} converts it. */
 export function durationOption(text: string): DurationArgument {
   const ms = parseDuration(text);
   if (ms !== undefined && ms >= 1 && ms <= limits.ttlMsMax) return { ms, text };

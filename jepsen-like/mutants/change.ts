@@ -133,7 +133,7 @@ function expressionOf(node: ts.Node): ts.Node {
   } else if (ts.isStatement(node) && "expression" in node) {
     return node.expression as ts.Expression;
   }
-  throw new Error("it has no value that could be another");
+  throw new Error("no expression to replace");
 }
 
 /** For a statement with a body, the part before the body; otherwise all of it. */
@@ -168,7 +168,7 @@ function outermost<N extends ts.Node>(node: ts.Node, is: (node: ts.Node) => node
 function onlyOne<N>(matches: readonly N[], what: string): N {
   const [first] = matches;
   if (first === undefined || matches.length > 1) {
-    throw new Error(`it has ${matches.length} times ${what}, not once`);
+    throw new Error(`found ${matches.length} matches for ${what}; expected one`);
   }
   return first;
 }

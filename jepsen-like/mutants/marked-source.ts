@@ -44,13 +44,13 @@ export class MarkedSource {
     const files = this.#files.get(at) ?? [];
     const [path] = files;
     if (path === undefined || files.length > 1) {
-      const times = `stands ${files.length} times in src/, not once`;
+      const times = `occurs ${files.length} times in src/, not once`;
       throw new Error(`mutant ${name}: the marker ⚑ ${at} ${times}`);
     }
     const text = readFileSync(join(root, path), "utf8");
     const source = ts.createSourceFile(path, text, ts.ScriptTarget.ES2023, true);
     const marker = markersOf(source).find((one) => one.name === at);
-    if (marker === undefined) throw new Error(`mutant ${name}: nothing stands below ⚑ ${at}`);
+    if (marker === undefined) throw new Error(`mutant ${name}: no code follows ⚑ ${at}`);
     try {
       return { path, text: applyChange(source, marker.node, change) };
     } catch (error) {

@@ -33,7 +33,7 @@ import { PeerCalls } from "./peer-calls.js";
 import { PeerDirectory } from "./peer-directory.js";
 import { BootstrapDriver } from "./raft/bootstrap-driver.js";
 import { ClusterUpgrade } from "./raft/cluster-upgrade.js";
-import { ControlMachine } from "./raft/control-machine.js";
+import { applyFailure, ControlMachine } from "./raft/control-machine.js";
 import { LostVotes } from "./raft/lost-votes.js";
 import { RaftDriver } from "./raft/raft-driver.js";
 import { recoverLog } from "./raft/recover-log.js";
@@ -97,9 +97,7 @@ export class NodeDriver {
     this.#raft = new Raft({ self: options.self, config: options.raftConfig, stored, random, now });
     this.#pacing = new Pacing(this, this.#raft, options.settings);
     this.#role = { role: "follower", term: this.#raft.status().term, leader: undefined };
-    this.machine = new ControlMachine((index, reason) =>
-      this.#fail(`entry ${index} of the Raft log cannot be applied: ${reason}`),
-    );
+    this.machine = new ControlMachine((index, reason) => this.#fail(applyFailure(index, reason)));
     const onFatal = (reason: string) => this.#fail(reason);
     this.calls = new PeerCalls(options.ports);
     this.#raftDriver = new RaftDriver({

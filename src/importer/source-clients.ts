@@ -34,9 +34,9 @@ export async function listSourceClients(
     const [command, flags] = [field("cmd"), field("flags")];
     // Clients blocked on a job or a message appear idle, but would wait forever.
     const isActive = Number(field("idle")) < activeSeconds || /[bP]/.test(flags);
-    const isOwn = field("name") === clientName || /[MS]/.test(flags);
+    const isInternal = field("name") === clientName || /[MS]/.test(flags);
     const isSentinel = /^sentinel-\w+-(?:cmd|pubsub)$/.test(field("name"));
-    if (command === "" || isSentinel || isOwn || !isActive) return [];
+    if (command === "" || isSentinel || isInternal || !isActive) return [];
     // Channels belong to no database.
     if (!flags.includes("P") && databases?.includes(Number(field("db"))) === false) return [];
     const isIgnored = ignoredCommands.has(command.split("|")[0] ?? "") && !flags.includes("P");

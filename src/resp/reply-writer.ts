@@ -205,16 +205,16 @@ export class ReplyWriter {
         else this.integer(value.value ? 1 : 0);
         return;
       case "text":
-        if (isResp3) this.#text(utf8(value.text));
+        if (isResp3) this.#verbatim(utf8(value.text));
         else this.bulk(utf8(value.text));
         return;
-      case "no-list":
+      case "null-array":
         this.#raw(nullArrays[this.version]);
         return;
     }
   }
 
-  #text(text: Uint8Array): void {
+  #verbatim(text: Uint8Array): void {
     this.#line(0x3d, String(text.length + 4));
     this.#raw(utf8("txt:"));
     this.#raw(text);

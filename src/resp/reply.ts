@@ -33,7 +33,7 @@ export type Reply =
   /** Human-readable text, sent as a bulk string in RESP2. */
   | { readonly kind: "text"; readonly text: string }
   /** A null array, which has its own encoding in RESP2. */
-  | { readonly kind: "no-list" }
+  | { readonly kind: "null-array" }
   /** An unsolicited message. Sent as an array in RESP2. */
   | { readonly kind: "push"; readonly items: readonly Reply[] }
   /** A reply that is already encoded for this client. */

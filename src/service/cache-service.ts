@@ -87,7 +87,7 @@ export class CacheService {
       abandon: (request, executed) => this.#releaseUndelivered(request, executed),
     });
     this.#batches = new ForwardBatches(node, {
-      conclude: (forward, outcome) => this.#completeForward(forward, outcome),
+      onComplete: (forward, outcome) => this.#completeForward(forward, outcome),
       resend: (forward, reason) => this.#resend(forward, reason),
       serve: (request, options, respond) => peers.serveBatched(request, options, respond),
     });
@@ -329,7 +329,9 @@ export class CacheService {
       return;
     }
     this.#node.metrics.count("holdfast_forwards_total");
-    const waitMs = context.isLong ? limits.longDeadlineMs + waitMsOf(request) : waitMsOf(request);
+    const waitMs = context.isLongRunning
+      ? limits.longDeadlineMs + waitMsOf(request)
+      : waitMsOf(request);
     const { serveBy, isOverdue } = resendTimer(this.#node, deadline, waitMs);
     const { method, requestCodec, responseCodec } = forwardFormatOf(clusterVersion);
     const payload = requestCodec.encodePooled({ epoch, request, trace });

@@ -1,4 +1,4 @@
-// Sends the requests that one turn forwards to the same node as one call (PROTOCOL §C1). They stay
+// Sends the requests forwarded to the same node in one turn as one call (PROTOCOL §C1). They stay
 // independent: each has its own epoch, identity and response, and one that has to wait at its
 // primary does not delay the others, since the response is sent in several parts.
 // Hot path: bench:mix.
@@ -36,7 +36,7 @@ const turnBytes = 2 * 1024 * 1024;
 
 export type ForwardBatchesOptions<Handle> = {
   /** Called once for each request that was added. */
-  readonly conclude: (handle: Handle, outcome: CallOutcome<ForwardResponse>) => void;
+  readonly onComplete: (handle: Handle, outcome: CallOutcome<ForwardResponse>) => void;
   /** Requests a resend. `conclude` is still called later. */
   readonly resend: (handle: Handle, reason: ResendReason) => void;
   /** Runs another node's request, and calls `respond` once. */
@@ -63,13 +63,16 @@ type ReceivedRequest = {
 type ResponsePart = readonly { readonly at: number; readonly response: ForwardResponse }[];
 
 /** Whether a forward needs no deadline, trace or late response of its own. */
-export function mayBatch({ request, options, isLong }: RequestContext, now: Instant): boolean {
+export function mayBatch(
+  { request, options, isLongRunning }: RequestContext,
+  now: Instant,
+): boolean {
   if (options.deadline - now < remainingMsMin) return false;
-  if (isLong || options.trace !== undefined || request.kind === "load") return false;
+  if (isLongRunning || options.trace !== undefined || request.kind === "load") return false;
   return waitMsOf(request) === 0 && valueBytesOf(request) <= batchedBytesMax;
 }
 
-/** @template Sent the caller's handle for a request */
+/** @template Handle the caller's handle for a request */
 export class ForwardBatches<Handle> {
   readonly #node: DataNode;
   readonly #options: ForwardBatchesOptions<Handle>;
@@ -87,7 +90,7 @@ export class ForwardBatches<Handle> {
 
   add(to: NodeId, epoch: number, request: DataRequest, deadline: Instant, handle: Handle): void {
     if ((this.#inFlight.get(to) ?? 0) >= limits.peerCallsMax) {
-      this.#options.conclude(handle, { kind: "unsent" });
+      this.#options.onComplete(handle, { kind: "unsent" });
       return;
     }
     const batch = this.#batchFor(to, deadline);
@@ -126,13 +129,13 @@ export class ForwardBatches<Handle> {
   #send({ to, deadline, writer, requests }: Batch<Handle>): void {
     let pending = requests.length;
     let isResent = false;
-    const conclude = (at: number, outcome: CallOutcome<ForwardResponse>): void => {
+    const complete = (at: number, outcome: CallOutcome<ForwardResponse>): void => {
       const handle = requests[at];
       if (handle === undefined) return;
       requests[at] = undefined;
       pending--;
       if (!isResent) this.#adjustInFlight(to, -1);
-      this.#options.conclude(handle, outcome);
+      this.#options.onComplete(handle, outcome);
     };
     const onResend = (reason: ResendReason): void => {
       if (!isResent) this.#adjustInFlight(to, -pending);
@@ -147,10 +150,10 @@ export class ForwardBatches<Handle> {
     const call = { to, method, payload, deadline, decode, isComplete, onResend, ...timer } as const;
     this.#node.calls.call(call, (outcome) => {
       if (outcome.kind !== "answered") {
-        for (let at = 0; at < requests.length; at++) conclude(at, outcome);
+        for (let at = 0; at < requests.length; at++) complete(at, outcome);
       } else
         for (const { at, response } of outcome.answer)
-          conclude(at, { kind: "answered", answer: response });
+          complete(at, { kind: "answered", answer: response });
     });
   }
 

@@ -115,7 +115,7 @@ export type RequestContext = {
   /** Whether this node has synced with the Raft leader after an unknown namespace error. */
   hasSyncedWithLeader: boolean;
   /** Whether its deadlines were extended for a long operation. */
-  isLong: boolean;
+  isLongRunning: boolean;
   done: boolean;
 };
 
@@ -145,7 +145,7 @@ export function requestContextOf(
     forwardIndex: -1,
     triedNearby: false,
     hasSyncedWithLeader: false,
-    isLong: false,
+    isLongRunning: false,
     done: false,
   };
 }
@@ -199,8 +199,8 @@ export function longDeadlineOf({ options, startedAt }: RequestContext): Instant 
  */
 export function extendDeadlines(context: RequestContext): boolean {
   const deadline = longDeadlineOf(context);
-  if (deadline === undefined || context.isLong) return false;
-  context.isLong = true;
+  if (deadline === undefined || context.isLongRunning) return false;
+  context.isLongRunning = true;
   context.options = { ...context.options, deadline };
   context.ownerDeadline = deadline;
   return true;

@@ -110,7 +110,7 @@ describe("rateLimit", () => {
       limiter({ ip }, response, (error) => resolve(error ?? true));
     });
 
-  it("counts a strict limit separately from a general one", async () => {
+  it("counts a tighter limit separately from a general one", async () => {
     const limits = new FakeCache().namespace("limits");
     const general = rateLimit(limits, { max: 9, per: "1m" });
     for (let at = 0; at < 3; at++) await isAllowed(general, "10.0.0.1");

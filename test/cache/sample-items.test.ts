@@ -80,7 +80,7 @@ it("continues during deletes and ends when the store is emptied", () => {
   expect(emptied).toEqual([]);
 });
 
-it("revives no invalidated item when its shard is split between two steps", () => {
+it("revives no invalidated item when its shard is split during sampling", () => {
   const node = new PrimaryShards({ config, curves: false });
   const keys = Array.from({ length: 50 }, (_, at) => `k${at}`);
   for (const key of keys) node.send(setRequest(key, "v", { tags: ["t"] }));

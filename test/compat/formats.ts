@@ -45,15 +45,15 @@ import { nodeReport } from "../../src/service/admin/node-report.js";
 import { transferResponse } from "../../src/service/admin/transfer-report.js";
 import { forwardFormats, forwardRequest, forwardResponse } from "../../src/service/forward.js";
 import {
-  invalidateRequest,
-  invalidateResponse,
-} from "../../src/service/invalidation/fan-out-message.js";
-import {
   decodeRequest,
   deliveryRequest,
   deliveryResponse,
   encodeRequest,
-} from "../../src/service/invalidation/reach-message.js";
+} from "../../src/service/invalidation/delivery-message.js";
+import {
+  invalidateRequest,
+  invalidateResponse,
+} from "../../src/service/invalidation/fan-out-message.js";
 import { traceRequest, traceResponse } from "../../src/service/invalidation/receipts.js";
 import { positionRequest, positionResponse } from "../../src/service/replica-reads.js";
 import { callFormat, responseFormat } from "./call-formats.js";

@@ -20,16 +20,16 @@ it("exits only after it stops being a voter, since a quorum may need it", () => 
     ports: { transport, identity: { unique: () => record?.bootId } },
     onFatal: (reason: string) => reasons.push(reason),
   } as unknown as NodeOptions;
-  let votes = true;
+  let isVoter = true;
   const machine = { state: cluster.state } as ControlMachine;
   const registration = new Registration(options, {} as Submitter, machine, {
     voters: () => [],
-    votes: () => votes,
+    votes: () => isVoter,
     knowsLeader: () => true,
   });
   registration.tick(instant(0));
   expect(reasons).toEqual([]);
-  votes = false;
+  isVoter = false;
   registration.tick(instant(0));
   expect(reasons).toEqual([expect.stringContaining("removed from the cluster")]);
 });
@@ -72,7 +72,7 @@ it("does not exit when a registration from before its removal is refused", () =>
   expect(reasons).toEqual(["n1 was removed"]);
 });
 
-it("retries rarely while its logged registration has not arrived", () => {
+it("backs off until its committed registration is applied locally", () => {
   const cluster = threeNodes();
   let now = 0;
   let submissions = 0;
@@ -101,9 +101,9 @@ it("retries rarely while its logged registration has not arrived", () => {
 it.each([
   ["after", true],
   ["before it learns of", false],
-])("does not exit while it is a voter, if restarted %s its removal", (_, hasContact) => {
+])("does not exit while it is a voter, if restarted %s its removal", (_, knowsRemoval) => {
   const cluster = threeNodes();
-  if (hasContact) cluster.must(cluster.setState("n1", "GONE"));
+  if (knowsRemoval) cluster.must(cluster.setState("n1", "GONE"));
   const reasons: string[] = [];
   const options = {
     self: { id: cluster.member("n1").node },
@@ -117,13 +117,13 @@ it.each([
       done({ ok: true, result });
     },
   } as unknown as Submitter;
-  let votes = true;
+  let isVoter = true;
   const machine = { state: cluster.state } as ControlMachine;
-  const raft = { voters: () => [], votes: () => votes, knowsLeader: () => true };
+  const raft = { voters: () => [], votes: () => isVoter, knowsLeader: () => true };
   const registration = new Registration(options, submitter, machine, raft);
   registration.tick(instant(0));
   expect(reasons).toEqual([]);
-  votes = false;
+  isVoter = false;
   registration.tick(instant(10));
   expect(reasons).toEqual(["n1 was removed"]);
 });

@@ -110,6 +110,7 @@ describe.skipIf(isPostgresMissing)("a table", () => {
       expect(await row(900)).toMatchObject({ name: "Ada" });
       expect(await writer.call("DEL", 900)).toBeTypeOf("number");
       expect(await row(900)).toBeUndefined();
+      // Change data capture may drop the row at any time, so the order is not fixed.
       const events = () => subscriber.pushed.map((message) => (message as string[])[2]);
       await eventually(() => expect(events()).toEqual(expect.arrayContaining(["set", "del"])));
     },

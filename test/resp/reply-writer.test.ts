@@ -37,7 +37,7 @@ describe("the reply writer", () => {
   it("maps RESP3 types to their closest RESP2 equivalents", () => {
     const rows: readonly (readonly [Reply, string, string])[] = [
       [null, "$-1\r\n", "_\r\n"],
-      [{ kind: "no-list" }, "*-1\r\n", "_\r\n"],
+      [{ kind: "null-array" }, "*-1\r\n", "_\r\n"],
       [ok, "+OK\r\n", "+OK\r\n"],
       [errorReply("ERR a\r\nb"), "-ERR a b\r\n", "-ERR a b\r\n"],
       [{ kind: "map", entries: [["a", 1]] }, "*2\r\n$1\r\na\r\n:1\r\n", "%1\r\n$1\r\na\r\n:1\r\n"],

@@ -72,16 +72,16 @@ it("reports a non-gRPC port with a consistent message", async () => {
     client.close();
     return response;
   };
-  const why = "the server at that address does not speak gRPC";
+  const reason = "the server at that address does not speak gRPC";
   const at = "(2026-12-22T05:44:23.831Z)";
-  expect(await send()).toMatchObject({ why });
+  expect(await send()).toMatchObject({ reason });
   expect(
     ["Failed to connect", "read ECONNRESET"].map((text) => dialFailure(`${text} ${at}`)),
-  ).toEqual([why, "read ECONNRESET"]);
+  ).toEqual([reason, "read ECONNRESET"]);
   // On a busy machine the deadline may pass before the first attempt has failed.
   await eventually(() =>
     expect(connect({ endpoints: [address], timeoutMs: 500 })).rejects.toMatchObject({
-      message: `no node can be reached at ${address}; ${why}, or requires TLS`,
+      message: `no node can be reached at ${address}; ${reason}, or requires TLS`,
     }),
   );
   web.close();

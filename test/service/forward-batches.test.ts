@@ -32,7 +32,7 @@ function pair(padding = "") {
     const node = { state, clock, calls, timers, metrics: { count: () => undefined } };
     const batches = new ForwardBatches<string>(node as unknown as DataNode, {
       resend: () => undefined,
-      conclude: (key, outcome) => {
+      onComplete: (key, outcome) => {
         const isError = outcome.kind === "answered" && !outcome.answer.ok;
         outcomes.push(`${key}: ${isError ? outcome.answer.error.message : outcome.kind}`);
       },

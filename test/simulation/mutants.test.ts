@@ -91,12 +91,12 @@ describe("gate", () => {
   it("refuses a mutant whose marker is not there, or marks something else", () => {
     const source = new MarkedSource();
     const make = (changed: Partial<Mutant>) => () => source.mutated({ ...harmless, ...changed });
-    expect(make({ at: "no-such-rule" })).toThrow(/mutant harmless: .*no-such-rule stands 0 times/);
+    expect(make({ at: "no-such-rule" })).toThrow(/mutant harmless: .*no-such-rule occurs 0 times/);
     expect(make({ at: "lease-to-serve", change: without(1, { of: 3 }) })).toThrow(
       /mutant harmless at ⚑ lease-to-serve: there are 2 operands, not 3/,
     );
-    expect(make({ change: without(1, { of: 2 }) })).toThrow(/it has 0 times a chain/);
+    expect(make({ change: without(1, { of: 2 }) })).toThrow(/found 0 matches for a chain/);
     expect(make({ change: replaced("nothing like that", "") })).toThrow(/occurs 0 times in it/);
-    expect(make({ at: "freeze", change: alwaysTrue })).toThrow(/it has no value/);
+    expect(make({ at: "freeze", change: alwaysTrue })).toThrow(/no expression to replace/);
   });
 });

@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => node[Symbol.asyncDispose]());
 
-it("stores what each stream has sent, although its frame takes many turns", async () => {
+it("stores what each stream has sent, even if a frame spans many event loop turns", async () => {
   const pool = new ChannelPool({ socket: () => ({ tls: undefined }) });
   const tags = Array.from({ length: 2000 }, (_, at) => at + 1);
   const names = ["a", "b", "c"];

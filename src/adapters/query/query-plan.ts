@@ -38,7 +38,7 @@ export type PlanContext = {
   readonly scope: string | undefined;
   /** Whether all callers have the same scope, and hence the session's role. */
   readonly isScopeFixed: boolean;
-  /** @throws {Uncacheable} if a value cannot be encoded in a key */
+  /** @throws {UncacheableError} if a value cannot be encoded in a key */
   readonly encode: (parts: unknown) => string;
 };
 

@@ -29,7 +29,7 @@ export class ResultCodec {
     this.#classes = classes;
   }
 
-  /** @throws {Uncacheable} */
+  /** @throws {UncacheableError} */
   encode(result: unknown): Uint8Array {
     this.#hasInstances = false;
     const bytes = this.#write(this.#pack(result));
@@ -39,7 +39,7 @@ export class ResultCodec {
   /**
    * Returns a canonical string that uniquely identifies a value. V8's format cannot serve as a key:
    * it shows how arrays, numbers and strings are laid out, which changes when code is optimized.
-   * @throws {Uncacheable}
+   * @throws {UncacheableError}
    */
   keyOf(parts: unknown): string {
     return canonical(this.#pack(parts));

@@ -45,7 +45,7 @@ export function linkHandlers(
       (request, deadline, reply, caller) => {
         const has = (name?: string): boolean => guard.allows(caller, "write", name);
         const writable = has() ? undefined : { has };
-        if (!incomingLinks.admits(writable)) {
+        if (!incomingLinks.isAuthorized(writable)) {
           throw new CacheError("PERMISSION_DENIED", "a link needs the role writer in its target");
         }
         checkHeartbeat(request);

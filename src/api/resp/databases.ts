@@ -163,10 +163,10 @@ export class Databases {
 
   #initialConfig(name: string): NamespaceConfig {
     const { namespaces, clusterVersion } = this.#options.node.state;
-    const first = namespaces.get(defaultNamespaceName)?.config;
+    const db0Config = namespaces.get(defaultNamespaceName)?.config;
     const defaults = newNamespaceConfigAt(clusterVersion);
     // In Redis these settings are server-wide.
-    const { keyspaceEvents, eviction } = first ?? defaults;
+    const { keyspaceEvents, eviction } = db0Config ?? defaults;
     const redisDb = numberInName(name) ?? 0;
     const maxBytesPct = clusterVersion >= grantsSince ? 100 : fixedSharePct;
     return { ...defaults, maxBytesPct, redisDb, keyspaceEvents, eviction };

@@ -36,7 +36,7 @@ import { failedWatchError, notAtomicError, WatchGuard } from "./transaction-watc
 type Failure = ErrorReply & Partial<Rejection>;
 
 /** The reply of EXEC when a watched key has changed. */
-const watchFailed: Reply = { kind: "no-list" };
+const watchFailed: Reply = { kind: "null-array" };
 const watchFailedLate = errorReply(
   "ERR a watched key changed after earlier commands of the transaction had already run",
 );

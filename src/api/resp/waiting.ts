@@ -14,7 +14,7 @@ import type { BlockingAttempt, Data, DataClient } from "./data.js";
 
 /** The interval at which a blocked request is resent to the primary. */
 const renewalMs = 30_000;
-const timedOut: Reply = { kind: "no-list" };
+const timedOut: Reply = { kind: "null-array" };
 /** The replies to an unblocked client, unless its command has just produced a result. */
 const unblockReplies = {
   timeout: timedOut,

@@ -21,8 +21,8 @@ export function applyReportStale(draft: Draft, command: ReportStale): CommandRes
 }
 
 /**
- * Writes the count into the loss record of the ended epoch, once. The reporter compared itself with
- * the primary of the epoch it names: the one that took over, or a later one.
+ * Writes the count into the loss record of the ended epoch, once. The reporter compared its log
+ * with the primary of the epoch it names: the one that took over, or a later one.
  */
 export function applyReportLoss(draft: Draft, command: ReportLoss): CommandResult {
   const { lostCount } = command;

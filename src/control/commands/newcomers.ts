@@ -21,7 +21,7 @@ export function registersAsNewcomer(draft: Draft, before: NodeRecord | undefined
 }
 
 /** Marks nodes that joined after the first placement, but before newcomers were tracked. */
-export function recordEarlyNewcomers(draft: Draft): void {
+export function backfillNewcomers(draft: Draft): void {
   for (const node of [...draft.nodes.values()]) {
     const isLate = draft.shards.every(
       ({ coldEpoch }) => 0 < coldEpoch && coldEpoch < node.incarnation,

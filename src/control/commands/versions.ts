@@ -9,7 +9,7 @@ import {
 import type { Draft } from "../state/draft.js";
 import { autoSizeDefaultNamespace, moveDatabasesToPool } from "./budget.js";
 import type { CommandResult, RaiseVersion } from "./command.js";
-import { recordEarlyNewcomers } from "./newcomers.js";
+import { backfillNewcomers } from "./newcomers.js";
 import { done, refused } from "./outcome.js";
 
 export function applyRaiseVersion(draft: Draft, { to, reason }: RaiseVersion): CommandResult {
@@ -39,7 +39,7 @@ export function migrate(
   if (crosses(3) && isNew) {
     autoSizeDefaultNamespace(draft);
     draft.changeSettings({ ...draft.settings, autoBalance: true, autoSplit: true });
-    recordEarlyNewcomers(draft);
+    backfillNewcomers(draft);
   }
   if (crosses(4)) {
     removeElementLimits(draft);

@@ -99,3 +99,7 @@ export class ControlMachine implements StateMachine {
     }
   }
 }
+
+export function applyFailure(index: number, reason: string): string {
+  return `entry ${index} of the Raft log cannot be applied: ${reason}`;
+}

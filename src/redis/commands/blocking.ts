@@ -38,7 +38,7 @@ function timeoutMsOf(arg: Uint8Array = none): number {
 function blockOn(items: Items, keys: Args, kind: Kind): Reply {
   // ⚑ blocking-pop-waits
   items.wait(keys, kind);
-  return { kind: "no-list" };
+  return { kind: "null-array" };
 }
 
 /** The keys that may have elements. After blocking, a value of another type is not an error. */

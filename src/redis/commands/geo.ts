@@ -94,6 +94,6 @@ export const geoCommands = itemCommands("geo", {
   geopos: [
     -2,
     "Returns the positions of members.",
-    { run: forMembers(pointReply, { kind: "no-list" }) },
+    { run: forMembers(pointReply, { kind: "null-array" }) },
   ],
 });

@@ -41,7 +41,7 @@ function pop(end: ListEnd): ItemCommand["run"] {
     const count = requested === undefined ? 1 : Number(bigintOf(requested, notPositive));
     if (count < 0) throw new CommandError(notPositive);
     const list = items.list(key);
-    if (list.size === 0) return requested === undefined ? null : { kind: "no-list" };
+    if (list.size === 0) return requested === undefined ? null : { kind: "null-array" };
     items.work.spend(Math.min(count, list.size), splitHint);
     const elements = list.take(end, count);
     if (elements.length > 0) items.putList(key, list);
@@ -73,7 +73,7 @@ function popFirst(items: Items, args: Args): Reply {
     items.putList(key, list);
     return [key, elements];
   }
-  return { kind: "no-list" };
+  return { kind: "null-array" };
 }
 
 type Move = {

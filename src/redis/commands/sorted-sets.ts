@@ -220,7 +220,7 @@ function rank(isReverse: boolean): ItemCommand["run"] {
     }
     const scores = items.scores(key);
     const score = scores.get(textOf(member));
-    if (score === undefined) return option === undefined ? null : { kind: "no-list" };
+    if (score === undefined) return option === undefined ? null : { kind: "null-array" };
     const index = scores.rankOf(textOf(member));
     const at = isReverse ? scores.size - 1 - index : index;
     return option === undefined ? at : [at, double(score)];
@@ -255,7 +255,7 @@ function popFirst(items: Items, args: Args): Reply {
     if (entries.length === 0) continue;
     return [key, entries.map(([member, score]) => [bytesOf(member), double(score)])];
   }
-  return { kind: "no-list" };
+  return { kind: "null-array" };
 }
 
 function random(items: Items, args: Args): Reply {

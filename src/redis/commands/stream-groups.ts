@@ -91,7 +91,7 @@ function summary(groups: Groups, { name }: Group): Reply {
     first = id;
     break;
   }
-  if (first === undefined || last === undefined) return [0, null, null, { kind: "no-list" }];
+  if (first === undefined || last === undefined) return [0, null, null, { kind: "null-array" }];
   const consumers = groups
     .consumers(name)
     .filter(({ pending: own }) => own > 0)

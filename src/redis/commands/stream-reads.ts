@@ -136,7 +136,7 @@ function read(items: Items, args: Args): Reply {
   if (replies.length > 0) return { kind: "rows", entries: replies };
   // Readers do not compete for entries.
   items.wait(keys, "");
-  return { kind: "no-list" };
+  return { kind: "null-array" };
 }
 
 /** A group's reader of one stream. */
@@ -189,7 +189,7 @@ function readPending({ groups, group, options, wall, stream }: Reader, from: Str
     const entry: StreamEntry | undefined = stream.entry(one.id);
     for (const { length } of entry?.fields ?? []) bytesLeft -= length;
     if (bytesLeft < 0 && replies.length > 0) break;
-    if (entry === undefined) replies.push([idText(one.id), { kind: "no-list" }]);
+    if (entry === undefined) replies.push([idText(one.id), { kind: "null-array" }]);
     else {
       replies.push(entryReply(entry));
       groups.putPending(group.name, {
@@ -239,7 +239,7 @@ function readAsGroup(items: Items, args: Args): Reply {
   }
   if (replies.length > 0) return { kind: "rows", entries: replies };
   items.wait(options.keys, `group ${name}`);
-  return { kind: "no-list" };
+  return { kind: "null-array" };
 }
 
 const blocking = {

@@ -105,7 +105,7 @@ function range(isReverse: boolean) {
     }
     const stream = openStream(items, key);
     if (stream === undefined) return [];
-    if (count === 0) return { kind: "no-list" };
+    if (count === 0) return { kind: "null-array" };
     const all = stream.rangeOf(start, end, count, isReverse);
     const part = items.replyRange(all.index, all.count, isReverse);
     return entryReplies(stream.entriesAt(part, isReverse));

@@ -82,7 +82,7 @@ function pushResp2(state: LuaState, reply: TaggedReply, mode: ScriptMode): void 
     case "boolean":
       lua.lua_pushnumber(state, reply.value ? 1 : 0);
       return;
-    case "no-list":
+    case "null-array":
     case "encoded":
       pushNull(state, mode);
       return;

@@ -185,8 +185,8 @@ export class VerifiedPool {
         .channel(target)
         .getChannel()
         .createCall(...args);
-    const normal = this.#aliases.get(address) ?? address;
-    if (!pool.isClosed && this.#mayCarry(address, normal, method)) return open(normal);
+    const resolved = this.#aliases.get(address) ?? address;
+    if (!pool.isClosed && this.#mayCarry(address, resolved, method)) return open(resolved);
     const call = new BufferedCall(deadline);
     void this.#routeOf(address, method).then(({ target, headers }) => {
       if (pool.isClosed) call.fail(unsentCloseStatus("this client is closed"));
@@ -230,8 +230,13 @@ export class VerifiedPool {
     const mismatch = unsentCloseStatus(
       `the address leads to node ${identity.node} instead of ${node}`,
     );
-    const own = firstAddress([Promise.resolve(mismatch), ...this.#endpointsWith(isTargetNode)]);
-    const found = await (identity.relays ? Promise.race([own, pause(directMs)]) : own);
+    const directEndpoint = firstAddress([
+      Promise.resolve(mismatch),
+      ...this.#endpointsWith(isTargetNode),
+    ]);
+    const found = await (identity.relays
+      ? Promise.race([directEndpoint, pause(directMs)])
+      : directEndpoint);
     if (typeof found === "string" || !identity.relays) return { target: found ?? mismatch };
     return { target, headers: { [relayHeader]: node } };
   }
@@ -293,9 +298,9 @@ export class VerifiedPool {
       } else if (health.include(address)) health.recordResponse(address, now());
       return found;
     });
-    const late = new Promise<Target>((resolve) => {
+    const timedOut = new Promise<Target>((resolve) => {
       const giveUp = (): void => {
-        if (this.#searches.get(address) !== search || this.#isReliable(address)) return;
+        if (this.#searches.get(address) !== search || this.#isKnownGood(address)) return;
         this.#onFailure(address);
         resolve(unsentCloseStatus("it does not respond"));
       };
@@ -303,13 +308,13 @@ export class VerifiedPool {
       const waitMs = this.#deps.health.excluded.has(address) ? 0 : holdMs;
       timer = setTimeout(() => setImmediate(giveUp), waitMs).unref();
     });
-    const search = { target, timeLimited: Promise.race([target, late]) };
+    const search = { target, timeLimited: Promise.race([target, timedOut]) };
     this.#searches.set(address, search);
     return search;
   }
 
   /** Whether a failure at this address is an outage of its node, rather than a wrong address. */
-  #isReliable(address: string): boolean {
+  #isKnownGood(address: string): boolean {
     return (
       (this.#verified.has(address) || this.#isEndpoint(address)) && !this.#foreign.has(address)
     );
@@ -318,7 +323,7 @@ export class VerifiedPool {
   #onFailure(address: string): void {
     if (this.isClosed) return;
     const { health, now } = this.#deps;
-    if (this.#isReliable(address)) {
+    if (this.#isKnownGood(address)) {
       health.recordUnreachable(address, now());
       return;
     }
@@ -380,7 +385,7 @@ export class VerifiedPool {
     const recent = this.#foreign.get(address);
     const isRecent = recent !== undefined && now() < recent.until;
     const identity = isRecent ? recent.identity : await this.#identities.query(address);
-    if (!("node" in identity)) return this.#identifyError(address, identity);
+    if (!("node" in identity)) return this.#attributeError(address, identity);
     const { clusterId } = map();
     if (identity.clusterId === clusterId) {
       this.#verified.add(address);
@@ -403,7 +408,7 @@ export class VerifiedPool {
    * A node's error, such as UNAUTHENTICATED, may be another cluster's. It applies to the waiting
    * calls only at an endpoint, or at a verified address while no endpoint accepts this client.
    */
-  async #identifyError(address: string, failure: CloseStatus): Promise<CloseStatus> {
+  async #attributeError(address: string, failure: CloseStatus): Promise<CloseStatus> {
     if (failure.error === undefined || this.#isEndpoint(address)) return failure;
     if (this.#verified.has(address)) {
       const accepting = firstAddress(this.#endpointsWith(() => true));

@@ -29,7 +29,7 @@ const ifMissOrStale = 2;
 const [hit, stale, negative, loading] = [1, 2, 4, 5];
 /** The fields of a `FillRequest` that end a lease without a value. */
 const failed: ProtoField[] = [[6, true]];
-const unused: ProtoField[] = [...failed, [17, true]];
+const releaseFields: ProtoField[] = [...failed, [17, true]];
 const defaultHardMs = 10_000;
 const hardMsMax = 60_000;
 /** Milliseconds between checks of another caller's load. */
@@ -119,7 +119,7 @@ export class FetchLoad<Value> {
       }
       const outcome = usableOutcome(load);
       if (outcome !== undefined) {
-        await this.#fill(lease, unused);
+        await this.#fill(lease, releaseFields);
         if ("bytes" in outcome) return outcome.bytes && decodeValue(this.#codec, outcome.bytes);
         if (cached !== undefined) return cached;
         throw outcome.error;
@@ -141,7 +141,7 @@ export class FetchLoad<Value> {
       [10, this.#hardMs],
     ];
     const timeoutMs = Math.min(this.#calls.timeoutMs, this.#hardMs);
-    const onUnused = (reply: ProtoMessage): void => void this.#fill(leaseOf(reply), unused);
+    const onUnused = (reply: ProtoMessage): void => void this.#fill(leaseOf(reply), releaseFields);
     try {
       return await this.#send("Get", fields, { timeoutMs, waitMs, onUnused });
     } catch (error) {
@@ -194,7 +194,9 @@ export class FetchLoad<Value> {
     });
     load.outcome = { bytes };
     // Other callers would wait for the lease of a rejected value until it expires.
-    const filled = this.#fill(lease, fields).then((isDone) => isDone || this.#fill(lease, unused));
+    const filled = this.#fill(lease, fields).then(
+      (isDone) => isDone || this.#fill(lease, releaseFields),
+    );
     const { waitUntil } = this.#calls.options;
     if (waitUntil === undefined) await filled;
     else waitUntil(filled);

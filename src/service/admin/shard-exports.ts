@@ -200,5 +200,5 @@ function* scan(session: Session, position: Position): Iterable<ExportFrame> {
 }
 
 function noPrimaryError({ id }: Shard): CacheError {
-  return new CacheError("NO_PRIMARY", `shard ${id} has no primary, or another one by now`);
+  return new CacheError("NO_PRIMARY", `shard ${id} has no primary, or its primary changed`);
 }

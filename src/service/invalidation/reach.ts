@@ -8,13 +8,13 @@ import { linksOf, selfLink } from "../../model/settings.js";
 import { followersOf, hasMember, type Member, sameMember } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import type { LinkProgress } from "../link/link-progress.js";
-import type { SharedRequest } from "./fan-out-message.js";
 import {
   type DeliveryReport,
   type DeliveryRequest,
   decodeRequest,
   deliveryResponse,
-} from "./reach-message.js";
+} from "./delivery-message.js";
+import type { SharedRequest } from "./fan-out-message.js";
 import { nearExpiryMs } from "./subscription.js";
 import type { NearCacheListener, Subscriptions } from "./subscriptions.js";
 

@@ -12,14 +12,14 @@ import {
   type SlotRange,
 } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
-import type { DeliveryObserver } from "./reach.js";
 import {
   type DeliveryAck,
   type DeliveryReport,
   deliveryAck,
   deliveryResponse,
   encodeRequest,
-} from "./reach-message.js";
+} from "./delivery-message.js";
+import type { DeliveryObserver } from "./reach.js";
 
 /** One shard's part of an invalidation. */
 const tracedPart = struct({

@@ -9,7 +9,7 @@ import { limits } from "../../model/limits.js";
 import { isShardIdReused } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import { type LinkReader, linkUpdate } from "../link/link-updates.js";
-import type { InvalidationScope } from "./reach-message.js";
+import type { InvalidationScope } from "./delivery-message.js";
 import type { NamespaceFilter, ShardReader, ShardUpdate } from "./shard-updates.js";
 
 /** A message to a subscriber. An empty one is a keepalive. */

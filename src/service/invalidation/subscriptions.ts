@@ -7,7 +7,7 @@ import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { DataNode } from "../data-node.js";
 import { LinkProgress, type LinkReport } from "../link/link-progress.js";
-import type { InvalidationScope } from "./reach-message.js";
+import type { InvalidationScope } from "./delivery-message.js";
 import { type NamespaceFilter, ShardReader } from "./shard-updates.js";
 import { type ReadPosition, type Subscriber, Subscription } from "./subscription.js";
 

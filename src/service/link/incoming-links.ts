@@ -1,6 +1,7 @@
 // The target's side of links (PROTOCOL §20). A worker's heartbeat registers its link in the control
 // state, and reports to every node when the link was last caught up. That time stays in memory. It
-// is relative to a reading of the node's own clock, so a delayed heartbeat proves nothing newer.
+// is relative to a reading of the node's own clock, so a delayed heartbeat cannot understate the
+// lag.
 
 import { double, list, message, pair, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
@@ -45,12 +46,12 @@ type Progress = {
 
 /** A process's boot id, and a time on its clock. */
 const clockReading = pair(text(), double());
-const notice = struct({
+const progressUpdate = struct({
   clusterId: text(),
   namespaces: list(text()),
   caughtUp: list(clockReading),
 });
-const noticeMessage = message(notice);
+const progressMessage = message(progressUpdate);
 const readingMessage = message(clockReading);
 
 /** Workers send a heartbeat every second. After this long, one is considered disconnected. */
@@ -69,13 +70,13 @@ export class IncomingLinks {
     this.#node = node;
     this.#admin = admin;
     node.calls.serve("link-heartbeat", ({ payload, reply }) => {
-      reply(readingMessage.encode(this.#record(noticeMessage.decode(payload))));
+      reply(readingMessage.encode(this.#record(progressMessage.decode(payload))));
     });
     node.onTick(() => void this.#syncLinks());
   }
 
   /** Whether a user who may write these namespaces can be a link's worker. */
-  admits(writable: Sender["writable"]): boolean {
+  isAuthorized(writable: Sender["writable"]): boolean {
     return !writable || [...this.#node.state.namespaces.keys()].some((name) => writable.has(name));
   }
 
@@ -107,7 +108,7 @@ export class IncomingLinks {
     }
   }
 
-  /** See {@link LinkLag}. Infinite while this process has no proof. */
+  /** See {@link LinkLag}. Infinite until a heartbeat reports the link caught up. */
   lagMs(namespace: string): number {
     const links = this.#syncLinks();
     if (links.length === 0) return 0;
@@ -179,11 +180,11 @@ export class IncomingLinks {
     }
     const replaced = others.filter((one) => hasSameName(one) || one.clusterId === replaces);
     // Without a name, a rebuilt region cannot be distinguished from a new one.
-    const mayReplace = others.some(
+    const maybeRebuilt = others.some(
       (one) => (one.name === "" || name === "") && this.#silenceMs(one) >= workerTimeoutMs,
     );
     // ⚑ link-rebuilt-source-is-gap
-    const isGap = replaced.length > 0 || (known === undefined && mayReplace);
+    const isGap = replaced.length > 0 || (known === undefined && maybeRebuilt);
     // A sender cannot end the link of namespaces that it has no role on.
     const removable = replaced.filter((one) =>
       one.namespaces.every((name) => coversNamespace({ namespaces }, name)),
@@ -209,7 +210,7 @@ export class IncomingLinks {
     });
     const request = {
       method: "link-heartbeat",
-      payload: noticeMessage.encode(sent),
+      payload: progressMessage.encode(sent),
       deadline: earlier(deadline, after(clock.now(), broadcastTimeoutMs)),
       decode: readingMessage.decode,
     } as const;
@@ -228,7 +229,7 @@ export class IncomingLinks {
     clusterId,
     namespaces,
     caughtUp,
-  }: ValueOf<typeof notice>): ValueOf<typeof clockReading> {
+  }: ValueOf<typeof progressUpdate>): ValueOf<typeof clockReading> {
     const { bootId, clock } = this.#node;
     const now = clock.now();
     this.#syncLinks();
@@ -249,8 +250,8 @@ export class IncomingLinks {
   }
 
   #isConnected(link: IncomingLink): boolean {
-    const hasResponded = this.#progress.get(link.clusterId)?.lastContactAt !== undefined;
-    return hasResponded && this.#silenceMs(link) < workerTimeoutMs;
+    const hasHeartbeat = this.#progress.get(link.clusterId)?.lastContactAt !== undefined;
+    return hasHeartbeat && this.#silenceMs(link) < workerTimeoutMs;
   }
 
   #silenceMs({ clusterId }: IncomingLink): number {

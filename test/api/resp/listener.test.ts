@@ -79,7 +79,7 @@ describe("strings", () => {
     expect(await redis.strlen("s")).toBe(0);
   });
 
-  it("of many slots are written, read and deleted at once", async () => {
+  it("support multi-key commands across slots", async () => {
     expect(await redis.mset({ a: "1", b: "2", c: "3" })).toBe("OK");
     expect(await redis.mget("c", "none", "a", "b")).toEqual(["3", null, "1", "2"]);
     expect(await redis.exists("a", "b", "none", "a")).toBe(3);

@@ -136,7 +136,7 @@ it("need no cold start when two nodes stop in quick succession", () => {
   const world = servingCluster();
   for (const name of ["n2", "n3"]) {
     world.node(name).leaving = true;
-    world.node(name).holder.expedite();
+    world.node(name).leaseHolder.expedite();
     world.run(50);
   }
   const isSurvivor = (node: string) => node !== "n2" && node !== "n3";
@@ -145,7 +145,7 @@ it("need no cold start when two nodes stop in quick succession", () => {
   );
   for (const name of ["n2", "n3"]) world.node(name).alive = false;
   world.run(5000);
-  expect(world.allServe()).toBe(true);
+  expect(world.allShardsServing()).toBe(true);
   expect(world.commands("failover").filter(({ items }) => items.some(({ cold }) => cold))).toEqual(
     [],
   );

@@ -8,7 +8,7 @@ import { World, type WorldOptions } from "./coordinator-world.js";
 /** A cluster whose leader has been elected for longer than one lease duration. */
 function stableCluster(options: WorldOptions = {}): World {
   const world = World.serving(options);
-  expect(world.allServe()).toBe(true);
+  expect(world.allShardsServing()).toBe(true);
   expect(world.commands("failover")).toHaveLength(1);
   return world;
 }
@@ -110,7 +110,7 @@ describe("the lease freeze", () => {
     const from = world.now;
     world.holdReads = true;
     world.holdProposals = true;
-    world.node("n1").holder.relinquish();
+    world.node("n1").leaseHolder.relinquish();
     world.sendHeartbeats();
     expect(world.heldProposals).toMatchObject([{ command: { fence: { node: "n1" } } }]);
     // A round does not start immediately after the previous one.
@@ -242,7 +242,7 @@ describe("the wait of a new primary", () => {
     const second = world.node(world.shard(0).primary?.node ?? "");
     expect(second.id).not.toBe(first.id);
     // The node relinquishes its lease immediately, so there is no need to wait for it.
-    second.holder.relinquish();
+    second.leaseHolder.relinquish();
     world.run(600, () => world.commands("failover").length > 2);
     const third = world.node(world.shard(0).primary?.node ?? "");
     expect([first.id, second.id]).not.toContain(third.id);
@@ -271,7 +271,7 @@ describe("a new leader", () => {
     // The node relinquishes to the new leader, which does not know the old leader's grants.
     world.electLeader();
     const electedAt = world.now;
-    world.node("n1").holder.relinquish();
+    world.node("n1").leaseHolder.relinquish();
     world.node("n1").canReceive = false;
     world.run(2500, () => world.servers(shard ?? -1).some((node) => node !== "n1"));
     expect(world.now - electedAt).toBeGreaterThanOrEqual(maxLeaseDuration(world.state.settings));
@@ -283,7 +283,7 @@ describe("a new leader", () => {
     world.electLeader();
     world.run(3000);
     expect(world.commands("failover")).toHaveLength(1);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
   });
 });
 
@@ -315,7 +315,7 @@ describe("surrendering a lease", () => {
     const world = stableCluster();
     const [shard] = primariesOn(world, "n1");
     const from = world.now;
-    world.node("n1").holder.relinquish();
+    world.node("n1").leaseHolder.relinquish();
     world.run(400, () => world.servers(shard ?? -1).length > 0);
     expect(world.servers(shard ?? -1)).not.toEqual(["n1"]);
     expect(world.now - from).toBeLessThan(200);
@@ -326,7 +326,7 @@ describe("surrendering a lease", () => {
   it("results in a new lease if there is no successor", () => {
     const world = stableCluster({ settings: { copies: 1 } });
     const [shard] = primariesOn(world, "n1");
-    world.node("n1").holder.relinquish();
+    world.node("n1").leaseHolder.relinquish();
     world.run(100);
     expect(world.servers(shard ?? -1)).toEqual(["n1"]);
     expect(world.commands("failover")).toHaveLength(1);
@@ -336,10 +336,10 @@ describe("surrendering a lease", () => {
     const world = stableCluster();
     const node = world.node("n1");
     const state = () => world.state.nodes.get(node.id)?.state;
-    node.holder.relinquish();
+    node.leaseHolder.relinquish();
     world.run(3000);
     expect(state()).toBe("ACTIVE");
-    node.holder.relinquish();
+    node.leaseHolder.relinquish();
     world.run(1000);
     expect(state()).toBe("DRAINING");
     expect(primariesOn(world, "n1")).toEqual([]);
@@ -353,9 +353,9 @@ describe("surrendering a lease", () => {
     const world = stableCluster();
     const node = world.node("n1");
     const state = () => world.state.nodes.get(node.id)?.state;
-    node.holder.relinquish();
+    node.leaseHolder.relinquish();
     world.run(3000);
-    node.holder.relinquish();
+    node.leaseHolder.relinquish();
     world.run(1000);
     expect(state()).toBe("DRAINING");
     world.electLeader();
@@ -368,9 +368,9 @@ describe("surrendering a lease", () => {
   it("does not end an operator's drain", () => {
     const world = stableCluster();
     const node = world.node("n1");
-    node.holder.relinquish();
+    node.leaseHolder.relinquish();
     world.run(3000);
-    node.holder.relinquish();
+    node.leaseHolder.relinquish();
     world.run(1000);
     const drain = { state: "DRAINING", resting: false, reason: "asked" } as const;
     world.commit({ kind: "set-node-state", node: node.member, ...drain });
@@ -382,7 +382,7 @@ describe("surrendering a lease", () => {
     const world = stableCluster();
     for (const turn of [1, 2, 3]) {
       for (const node of world.nodes.values()) {
-        node.holder.relinquish();
+        node.leaseHolder.relinquish();
         world.run(500 * turn);
       }
     }
@@ -393,7 +393,7 @@ describe("surrendering a lease", () => {
   it("respects the drain limit when all nodes surrender at once", () => {
     const world = stableCluster();
     for (let turn = 0; turn < 2; turn++) {
-      for (const node of world.nodes.values()) node.holder.relinquish();
+      for (const node of world.nodes.values()) node.leaseHolder.relinquish();
       world.run(3000);
     }
     const drained = [...world.state.nodes.values()].filter(({ state }) => state === "DRAINING");

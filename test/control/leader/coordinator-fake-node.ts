@@ -32,7 +32,7 @@ export class FakeNode {
   readonly #memoryBytes: number;
   readonly #bootId: string;
   member: Member;
-  holder: LeaseHolder;
+  leaseHolder: LeaseHolder;
   readonly waits = new TakeoverWaits(defaultSettings);
   readonly origins = new Origins(new Random(1));
   alive = true;
@@ -71,7 +71,7 @@ export class FakeNode {
     this.#storeId = options.storeId;
     this.#bootId = `${options.id}-${options.boot}`;
     this.member = { node: options.id, incarnation: 0 as Incarnation };
-    this.holder = new LeaseHolder({ self: this.member, settings: defaultSettings });
+    this.leaseHolder = new LeaseHolder({ self: this.member, settings: defaultSettings });
   }
 
   registration(): Register {
@@ -91,7 +91,7 @@ export class FakeNode {
   onRegistered(state: ControlState, value: number, now: Instant): void {
     this.member = { node: this.id, incarnation: incarnation(value) };
     const { settings } = state;
-    this.holder = new LeaseHolder({ self: this.member, settings });
+    this.leaseHolder = new LeaseHolder({ self: this.member, settings });
     this.waits.changeSettings(settings);
     this.onApplied(state, now);
   }
@@ -104,7 +104,7 @@ export class FakeNode {
         if (this.#primaryEpochs.get(shard.id) === shard.epoch) continue;
         this.#primaryEpochs.set(shard.id, shard.epoch);
         this.waits.begin(shard, now);
-        this.holder.expedite();
+        this.leaseHolder.expedite();
       } else if (this.#primaryEpochs.delete(shard.id)) {
         this.waits.remove(shard.id);
       }
@@ -117,8 +117,8 @@ export class FakeNode {
     state: ControlState,
     hashOf: (state: ControlState) => number,
   ): Heartbeat | undefined {
-    if (!this.alive || !this.canSend || !this.holder.isHeartbeatDue(now)) return undefined;
-    return this.holder.nextHeartbeat({
+    if (!this.alive || !this.canSend || !this.leaseHolder.isHeartbeatDue(now)) return undefined;
+    return this.leaseHolder.nextHeartbeat({
       now,
       wall: now + this.wallShift,
       lagMs: this.lagMs,
@@ -145,7 +145,7 @@ export class FakeNode {
     if (!this.alive) return undefined;
     switch (message.kind) {
       case "confirmation":
-        if (this.holder.confirm(message, now, now + this.wallShift) !== "foreign") {
+        if (this.leaseHolder.confirm(message, now, now + this.wallShift) !== "foreign") {
           const { heartbeatSeq, origins = [] } = message;
           this.origins.applyGrants(heartbeatSeq, origins, { settings: state.settings, now });
         }
@@ -187,7 +187,7 @@ export class FakeNode {
     return (
       this.alive &&
       sameMember(shard.primary, this.member) &&
-      this.holder.isHeld({ now, wall: now + this.wallShift, mapVersion: state.mapVersion }) &&
+      this.leaseHolder.isHeld({ now, wall: now + this.wallShift, mapVersion: state.mapVersion }) &&
       this.waits.isOver(at, now) &&
       !this.#released.some((one) => one.shard === shard.id && one.epoch === shard.epoch)
     );
@@ -211,6 +211,6 @@ export class FakeNode {
     if (this.#released.some((one) => one.operation === item.operation)) return;
     const { shard: id, epoch, operation } = item;
     this.#released.push({ shard: id, epoch, operation, lastSequence: 100 as Sequence });
-    this.holder.expedite();
+    this.leaseHolder.expedite();
   }
 }

@@ -23,20 +23,20 @@ function begin(world: World) {
 }
 
 describe("a node that is shutting down", () => {
-  it("is drained once and hands everything over, clean and without a gap", () => {
+  it("is drained once and hands over all shards without failover or data loss", () => {
     const world = World.serving({ shards: 12 });
     const before = primariesOn(world, "n1").length;
     expect(before).toBeGreaterThan(1);
     const from = world.now;
     world.node("n1").leaving = true;
-    world.node("n1").holder.expedite();
+    world.node("n1").leaseHolder.expedite();
     world.run(1000, () => primariesOn(world, "n1").length === 0);
     expect(world.now - from).toBeLessThan(500);
     expect(world.commands("set-node-state", from)).toHaveLength(1);
     expect(world.commands("transfer", from).flatMap(({ items }) => items)).toHaveLength(before);
     expect(world.commands("failover", from)).toEqual([]);
     expect(world.state.losses).toEqual([]);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
     const counts = ["n2", "n3"].map((node) => primariesOn(world, node).length);
     expect(Math.abs((counts[0] ?? 0) - (counts[1] ?? 0))).toBeLessThan(before);
   });
@@ -45,7 +45,7 @@ describe("a node that is shutting down", () => {
     const world = World.serving({ shards: 60 });
     const primaryCount = primariesOn(world, "n1").length;
     world.node("n1").leaving = true;
-    world.node("n1").holder.expedite();
+    world.node("n1").leaseHolder.expedite();
     let max = 0;
     world.run(2000, () => {
       const inFlight = world.state.shards.filter(({ pendingOp }) => pendingOp !== undefined);
@@ -75,7 +75,7 @@ describe("a node that is shutting down", () => {
     world.node("n1").releases = false;
     world.run(200);
     const from = world.now;
-    world.node("n1").holder.relinquish();
+    world.node("n1").leaseHolder.relinquish();
     world.run(400, () => primariesOn(world, "n1").length === 0);
     expect(primariesOn(world, "n1")).toEqual([]);
     expect(world.now - from).toBeLessThan(200);
@@ -172,7 +172,7 @@ describe("a handover", () => {
 });
 
 describe("a release", () => {
-  it("must wait for the primary's own takeover, since its successor does not wait ⚑", () => {
+  it("waits out the previous primary's lease, since the handover target will not ⚑", () => {
     const world = World.serving({ shards: 1, settings: { copies: 3, leaseWaitMs: 4000 } });
     world.node(world.shard(0).primary?.node ?? "").alive = false;
     world.run(2000, () => world.commands("failover").length > 1);

@@ -172,7 +172,7 @@ describe("an unreachable home region", () => {
     world.run(2500);
     world.electLeader();
     world.run(9000);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
   });
 
   it("is awaited for the region timeout before its shards cold-start elsewhere", () => {
@@ -182,14 +182,14 @@ describe("an unreachable home region", () => {
       world.commands("failover").flatMap(({ items }) => items.filter(({ cold }) => cold)),
     ).toHaveLength(4);
     world.run(6000);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
     expect(world.state.shards.every(({ beginning }) => beginning === "cold")).toBe(true);
   });
 
   it("fails over to its read replicas if stale items are allowed", () => {
     const world = withHomeUnreachable("stale");
     world.run(26_000);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
     for (const shard of world.state.shards) {
       expect(shard).toMatchObject({ beginning: "kept", staleEpoch: expect.any(Number) });
     }
@@ -201,7 +201,7 @@ describe("an unreachable home region", () => {
     world.run(32_000);
     expect(world.commands("promote-followers")).toEqual([]);
     expect(world.state.shards.every(({ beginning }) => beginning === "cold")).toBe(true);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
   });
 
   it("is not awaited once an operator has abandoned it", () => {
@@ -210,7 +210,7 @@ describe("an unreachable home region", () => {
     world.run(4000);
     world.commit({ kind: "change-settings", change: { ...change, home: "us", givenUp: "eu" } });
     world.run(4000);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
     expect(world.state.shards.every(({ staleEpoch }) => staleEpoch !== undefined)).toBe(true);
   });
 });
@@ -268,7 +268,7 @@ describe("replicas that are reachable only indirectly", () => {
     world.commit({ kind: "change-settings", change: { ...change, home: "us", givenUp: "eu" } });
     world.run(7000);
     expect(world.commands("promote-followers", from).length).toBeGreaterThan(0);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
   });
 
   it("move leadership to a voter that reaches them before their leases expire", () => {
@@ -288,7 +288,7 @@ describe("replicas that are reachable only indirectly", () => {
     world.node("n1").alive = false;
     world.run(1000);
     expect(coldStarts(world, from)).toEqual([]);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
   });
 
   it("are also awaited by a new leader that reaches another node in their region", () => {

@@ -44,7 +44,7 @@ describe("replicas", () => {
     const world = World.serving({ shards: 12 });
     world.start("n1");
     world.run(1000);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
     for (const shard of world.state.shards) expect(shard.inSync).toHaveLength(2);
   });
 

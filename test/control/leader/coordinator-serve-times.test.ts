@@ -164,6 +164,6 @@ describe("a new leader", () => {
     world.run(2000, () => world.commands("failover", electedAt).length > 0);
     expect(world.now - electedAt).toBeGreaterThanOrEqual(fullLeaseMs);
     world.run(300);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
   });
 });

@@ -138,7 +138,7 @@ export class World {
   shutDown(name: string): SealedReplicas {
     const node = this.node(name);
     node.leaving = true;
-    node.holder.expedite();
+    node.leaseHolder.expedite();
     const isNeeded = () => {
       const { shards } = this.state;
       return shards.some(({ inSync }) => hasMember(inSync, node.member));
@@ -279,7 +279,7 @@ export class World {
       .map(({ id }) => id);
   }
 
-  allServe(): boolean {
+  allShardsServing(): boolean {
     return this.state.shards.every((shard) => this.servers(shard.id).length === 1);
   }
 

@@ -14,7 +14,7 @@ describe("initial placement", () => {
     world.electLeader();
     world.run(500);
     expect(world.commands("failover").map(({ items }) => items.length)).toEqual([12]);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
     const primaries = new Set(world.state.shards.map((shard) => shard.primary?.node));
     expect([...primaries].sort()).toEqual(["n1", "n2", "n3"]);
     for (const shard of world.state.shards) expect(shard.inSync).toHaveLength(2);
@@ -108,7 +108,7 @@ describe("a restart of all processes", () => {
     world.electLeader();
     const from = world.now;
     for (const name of ["n1", "n2", "n3"]) world.start(name);
-    world.run(2500, () => world.allServe());
+    world.run(2500, () => world.allShardsServing());
     expect(world.now - from).toBeLessThan(maxLeaseDuration(world.state.settings) + 300);
     expect(world.commands("failover", from).map(({ items }) => items.length)).toEqual([12]);
     for (const [id, epoch] of before.entries()) {
@@ -125,8 +125,8 @@ describe("a shard whose replicas are all down", () => {
     const lost = world.state.shards.filter((one) => one.primary?.node === "n1").length;
     const from = world.now;
     world.start("n1");
-    world.run(300 + maxLeaseDuration(world.state.settings), () => world.allServe());
-    expect(world.allServe()).toBe(true);
+    world.run(300 + maxLeaseDuration(world.state.settings), () => world.allShardsServing());
+    expect(world.allShardsServing()).toBe(true);
     expect(world.commands("failover", from).flatMap(({ items }) => items)).toHaveLength(lost);
   });
 
@@ -140,7 +140,7 @@ describe("a shard whose replicas are all down", () => {
     world.run(600);
     expect(cold()).toHaveLength(1);
     world.run(200);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
   });
 
   it("waits indefinitely if configured to, and resumes with its data", () => {
@@ -320,7 +320,7 @@ describe("proposals", () => {
     world.run(50);
     expect(world.commands("failover")).toHaveLength(2);
     world.run(300);
-    expect(world.allServe()).toBe(true);
+    expect(world.allShardsServing()).toBe(true);
   });
 
   it("that are repeatedly refused back off", () => {

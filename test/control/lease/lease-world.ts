@@ -153,7 +153,7 @@ export class FaultyCluster {
     else if (what === 2) this.#partition(process, this.t + span);
     else if (what === 3) this.#restart(process.id);
     else if (what === 4) this.#replace(process.id);
-    else if (what === 5) process.node.holder.relinquish();
+    else if (what === 5) process.node.leaseHolder.relinquish();
     else if (what === 6) process.node.leaving = !process.node.leaving;
     else if (what === 7) process.node.lagMs = process.node.lagMs === 0 ? 400 : 0;
     else if (what === 9) process.stalledUntil = this.t + span;

@@ -51,7 +51,7 @@ class Callers {
       const origin = originOf(node);
       if (origin === undefined) continue;
       this.servedMs.set(node, (this.servedMs.get(node) ?? 0) + stepMs);
-      if (node.origins.hasUpdates()) node.holder.expedite();
+      if (node.origins.hasUpdates()) node.leaseHolder.expedite();
       for (const address of [...node.origins.admit(now)]) this.#load(node, origin, address, now);
       const address = keyAddress(shardId(0), this.#random.u32());
       if (origin.mayLoad(address, now)) this.#load(node, origin, address, now);

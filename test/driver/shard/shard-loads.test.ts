@@ -58,7 +58,7 @@ function leaseOf(executed: ShardResult | undefined): number {
   return reply?.lease?.stamp ?? Number.NaN;
 }
 
-/** A primary without backups, whose turns end automatically. */
+/** A primary without backups, that flushes replies after each request and tick. */
 function singlePrimary() {
   const world = primary();
   world.driver.configure(shard(6, [self], { backups: [] }), state, instant(5));
@@ -107,12 +107,12 @@ it("serves a fresh hit immediately and counts each read once", () => {
 });
 
 it("keeps ticking while a caller waits, to enforce its deadline", () => {
-  const { driver, send, marks, outcomes } = singlePrimary();
+  const { driver, send, dirtyCalls, outcomes } = singlePrimary();
   send(load());
   driver.tick(instant(20));
-  const before = marks.count;
+  const before = dirtyCalls.count;
   send(load({ waitMs: 60 }), 30);
-  expect(marks.count).toBeGreaterThan(before);
+  expect(dirtyCalls.count).toBeGreaterThan(before);
   expect(driver.isIdle).toBe(false);
   driver.tick(instant(91));
   expect(outcomes()).toEqual(["MISS lease", "LOADING"]);
@@ -130,7 +130,7 @@ it("grants the next waiter a lease after a failure, expiry or delete", () => {
   expect(new Set([0, 2, 3, 5].map((at) => leaseOf(responses[at]))).size).toBe(4);
 });
 
-it("serves waiters from any write, and a late load only to its own caller", () => {
+it("serves waiters from any write, and discards the superseded fill", () => {
   const { send, responses, outcomes } = singlePrimary();
   send(load());
   send(load());

@@ -149,10 +149,10 @@ export function primary() {
   const responses: ShardResult[] = [];
   const lease = { held: true };
   /** How often the driver has signaled pending work. */
-  const marks = { count: 0 };
+  const dirtyCalls = { count: 0 };
   const driver = standaloneDriver({
     hasLease: () => lease.held,
-    markDirty: () => void marks.count++,
+    markDirty: () => void dirtyCalls.count++,
   });
   driver.configure(shard(5, [self, backup]), state, instant(0));
   const send = (request: DataRequest, now = 10, deadline = 1000): boolean =>
@@ -161,5 +161,5 @@ export function primary() {
       now: instant(now),
       respond: (executed) => responses.push(executed),
     });
-  return { driver, responses, lease, marks, send };
+  return { driver, responses, lease, dirtyCalls, send };
 }

@@ -38,7 +38,7 @@ export type DeliveryRequest = ValueOf<typeof requestShape> & {
 export type InvalidationScope = Pick<DeliveryRequest, "namespace" | "isKeysOnly">;
 export const deliveryRequest = message(requestShape);
 /** Older formats begin with the position count, which is never 0. */
-const newestRequest = message(
+const deliveryRequestV3 = message(
   requestShape,
   { what: "an invalidation progress request", format: 0 },
   3,
@@ -46,7 +46,7 @@ const newestRequest = message(
 
 /** @param clusterVersion selects a format that all nodes can read */
 export function encodeRequest(request: DeliveryRequest, clusterVersion: number): Uint8Array {
-  const bytes = (clusterVersion < 3 ? deliveryRequest : newestRequest).encode(request);
+  const bytes = (clusterVersion < 3 ? deliveryRequest : deliveryRequestV3).encode(request);
   const flags = (request.isKeysOnly ? 1 : 0) | (request.isLocal ? 2 : 0);
   if (clusterVersion < 4 || flags === 0) return bytes;
   // A second leading 0 announces the flags.
@@ -57,9 +57,9 @@ export function decodeRequest(bytes: Uint8Array): DeliveryRequest {
   if (bytes[0] === 0 && bytes[1] === 0) {
     const [, , flags = 0] = bytes;
     const scope = { isKeysOnly: (flags & 1) !== 0, isLocal: (flags & 2) !== 0 };
-    return { ...scope, ...newestRequest.decode(bytes.subarray(3)) };
+    return { ...scope, ...deliveryRequestV3.decode(bytes.subarray(3)) };
   }
-  return (bytes[0] === 0 ? newestRequest : deliveryRequest).decode(bytes);
+  return (bytes[0] === 0 ? deliveryRequestV3 : deliveryRequest).decode(bytes);
 }
 
 /** A primary's response, once all have confirmed, or at the deadline. */
