@@ -238,6 +238,8 @@ export class CommandPipeline {
     this.#lastSlot = undefined;
     this.#startJoined();
     if (groups.some(({ slot }) => this.#mustWait(slot))) return false;
+    // Backpressure sees a reply only once it is complete, so large reads must not overlap.
+    if (command.spread === "list" && this.#reserved.size > 0) return false;
     if (mayMove(this.#client, command, this.#meta())) return this.#move(command, args, groups);
     const { kind, namespace, tracker, services, isOrdered } = this.#client;
     const { open, complete, logger } = this.#replies;

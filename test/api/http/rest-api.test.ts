@@ -1,8 +1,10 @@
 // Commands over HTTP, with the public client that applications use, and as plain requests.
+
 import { connect } from "node:net";
 import { Ratelimit } from "@upstash/ratelimit";
 import { Redis } from "@upstash/redis";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { ClientMemory } from "../../../src/api/resp/client-memory.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
 let listener: RedisNode;
@@ -95,6 +97,23 @@ describe("@upstash/redis", () => {
     expect(await redis.get("large")).toBe(large);
     const plain = new Redis({ url: listener.url, token: "any", responseEncoding: false });
     expect(await plain.get("large")).toBe(large);
+  });
+
+  it("does not collect the replies of several large MGETs at once", async () => {
+    const value = "v".repeat(1_000_000);
+    const lists = [..."abcdef"].map((name) => [..."0123456789"].map((at) => `big:${name}${at}`));
+    const client = listener.client();
+    for (const key of lists.flat()) await client.set(key, value);
+    using record = vi.spyOn(ClientMemory.prototype, "record");
+    const { text } = await send(
+      "/pipeline",
+      lists.map((keys) => ["MGET", ...keys]),
+      json,
+    );
+    expect(Math.floor(text.length / value.length)).toBe(60);
+    const peak = Math.max(...record.mock.calls.map(([, bytes]) => bytes));
+    expect(peak).toBeLessThan(35 * value.length);
+    await client.del(lists.flat());
   });
 
   it("streams a reply of many parts in every form", async () => {
