@@ -1,12 +1,12 @@
 // The settings that `cachectl namespace create --queue` expands to.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { introducedIn } from "../../src/model/feature-versions.js";
 import { newNamespaceConfig } from "../../src/model/namespace-config.js";
 import { canonicalName, parseNamespaceAssignments } from "../../src/model/namespace-schema.js";
 import type { Context } from "../context.js";
 
 const durable = "durable=true";
-const durableSince = 4;
 /** A new cluster serves before it reaches the newest version. Each step takes up to 5 s. */
 const upgradeWait = { intervalMs: 250, pollsMax: 80 };
 
@@ -49,10 +49,10 @@ async function versionBlocker(context: Context): Promise<string | undefined> {
     const status = await context.query("the cluster version", (admin, options) =>
       admin.status(options),
     );
-    if (status.version >= durableSince) return undefined;
+    if (status.version >= introducedIn.durableNamespaces) return undefined;
     const isUpgrading = status.nextVersion !== null && status.nextVersionWaitsFor.length === 0;
     if (!isUpgrading || poll === upgradeWait.pollsMax) {
-      return `it needs cluster version ${durableSince}, and this cluster has ${status.version}`;
+      return `it needs cluster version ${introducedIn.durableNamespaces}, and this cluster has ${status.version}`;
     }
     await delay(upgradeWait.intervalMs);
   }

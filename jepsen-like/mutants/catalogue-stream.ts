@@ -72,7 +72,7 @@ export const streamMutants: readonly Mutant[] = [
     name: "stream-numbered-too-early",
     rule: "§5 stream: frames have numbers once every node understands them",
     at: "frames-are-numbered-once-all-understand",
-    change: replaced("numberedSince", "0"),
+    change: replaced("introducedIn.numberedFrames", "0"),
     test,
   },
 ];

@@ -6,7 +6,7 @@ import { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
 import type { HandOverRecord, Operations } from "../../src/control/state/operation.js";
 import type { SettingsChange } from "../../src/model/cluster-settings.js";
-import { grantsSince } from "../../src/model/memory/room.js";
+import { introducedIn } from "../../src/model/feature-versions.js";
 import { slotOf } from "../../src/model/slot.js";
 import { operationText } from "../history.js";
 import { checkAdminHistory } from "../invariants/admin-model.js";
@@ -131,7 +131,7 @@ class Run {
     const cluster = this.#cluster;
     cluster.bootAll();
     this.#until("boot", bootMsMax, () => missingForLiveness(cluster));
-    if (this.#memory !== undefined) this.#awaitVersion(grantsSince);
+    if (this.#memory !== undefined) this.#awaitVersion(introducedIn.grants);
     this.#createNamespaces();
     this.#setHome();
     const { returnWaitMs } = this.#plan;

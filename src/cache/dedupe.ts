@@ -13,6 +13,7 @@ import { DecodeError, type Reader, type Writer } from "../base/binary.js";
 import type { Dedupe } from "../model/data-record.js";
 import { decodeMutationOutcome, encodeMutationOutcome } from "../model/data-record-codec.js";
 import type { RequestIdentity } from "../model/data-request.js";
+import { introducedIn } from "../model/feature-versions.js";
 import { type Sequence, type ShardTime, shardTime, sequence as toSequence } from "../model/ids.js";
 import { type DedupeRow, OutcomeRows } from "./outcome-rows.js";
 
@@ -44,9 +45,6 @@ type Session = {
   older: Session | undefined;
   newer: Session | undefined;
 };
-
-/** The cluster version that introduced atomic operations, whose results are stored too. */
-const stepsSince = 2;
 
 const newRequest: DedupeLookup = { kind: "new" };
 const expired: DedupeLookup = { kind: "expired" };
@@ -196,7 +194,8 @@ export class DedupeTable {
       to.list([...session.rows.entries()], (out, [seq, row]) => {
         out.varint(seq).varint(row.version).bool(row.insync);
         encodeMutationOutcome(out, row.outcome);
-        if (out.version >= stepsSince) out.optional(row.result, (into, bytes) => into.bytes(bytes));
+        if (out.version >= introducedIn.steps)
+          out.optional(row.result, (into, bytes) => into.bytes(bytes));
       });
     });
     writer.list([...this.#expiredClients], (to, [client, highest]) =>
@@ -298,7 +297,8 @@ function decodeSession(reader: Reader): Session {
     const version = toSequence(from.varint());
     const insync = from.bool();
     const outcome = decodeMutationOutcome(from);
-    const result = from.version < stepsSince ? undefined : from.optional((one) => one.bytes());
+    const result =
+      from.version < introducedIn.steps ? undefined : from.optional((one) => one.bytes());
     // Avoid retaining the rest of the tables' buffer.
     session.rows.add(seq, { outcome, version, insync, result: result?.slice() });
   });

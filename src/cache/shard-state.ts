@@ -6,6 +6,7 @@ import { bytesEqual } from "../base/bytes.js";
 import { hash32 } from "../base/hash.js";
 import { TagFloors } from "../compat/tag-floors.js";
 import type { PageRef } from "../model/data-record.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import type { ItemCursor } from "../model/item-run.js";
 import type { MemoryAccount } from "../model/memory/room.js";
@@ -35,9 +36,6 @@ import type { TagOwner } from "./tags/tag-names.js";
 import { TagSkips } from "./tags/tag-skips.js";
 import { TagStamps } from "./tags/tag-stamps.js";
 import { WriteTimes } from "./write-times.js";
-
-/** The first cluster version in which a shard may exceed its share. */
-const sharedBudgetsSince = 3;
 
 /** Items awaiting transfer after a split or merge; see waiting-items.ts. */
 export type ItemSupply = {
@@ -534,7 +532,7 @@ export class ShardState {
    * replicas evict nothing.
    */
   chooseBudgets(): void {
-    const isPrimary = this.isPrimary && this.rules.clusterVersion >= sharedBudgetsSince;
+    const isPrimary = this.isPrimary && this.rules.clusterVersion >= introducedIn.sharedBudgets;
     // ⚑ released-gives-no-items
     const mayEvict = !this.isReleased;
     this.namespaces.setPrimary(isPrimary, mayEvict);

@@ -3,6 +3,7 @@
 // released node may be among them. Delete this file when version 3 is no longer supported.
 
 import type { ClusterVersion } from "../model/cluster-version.js";
+import { introducedIn } from "../model/feature-versions.js";
 
 /** The current and the released text. Both have the same values, `{}`, in the same order. */
 const rewordings: readonly (readonly [string, string])[] = [
@@ -74,7 +75,7 @@ const templates = rewordings.map(([current, released]) => ({
 
 /** The text that a cluster of `version` stores for an error message. */
 export function messageForVersion(version: ClusterVersion, message: string): string {
-  if (version >= 4) return message;
+  if (version >= introducedIn.rewordedMessages) return message;
   for (const { pattern, parts } of templates) {
     const values = pattern.exec(message);
     if (values !== null) return parts.map((part, at) => part + (values[at + 1] ?? "")).join("");

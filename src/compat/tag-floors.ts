@@ -5,6 +5,7 @@
 import { fromUtf8 } from "../base/bytes.js";
 import type { ClusterVersion } from "../model/cluster-version.js";
 import type { TagFloorRecord } from "../model/data-record.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { NamespaceId, Sequence } from "../model/ids.js";
 
 type TagStamp = { readonly number: number; readonly stamp: Sequence };
@@ -44,7 +45,7 @@ export class TagFloors<Owner> {
 
   /** Whether the cluster still has version 1. */
   get areNeeded(): boolean {
-    return this.#rules.clusterVersion < 2;
+    return this.#rules.clusterVersion < introducedIn.tagStampRetention;
   }
 
   /** How many tags one request may invalidate. */

@@ -4,6 +4,7 @@
 
 import { after, distantPast, type Instant, isSameInterval } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { allReplicasOf, type Member, sameMember } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
@@ -27,8 +28,6 @@ export type AgeDriverOptions = {
 
 type Call = Parameters<CallHandler>[0];
 
-/** The first cluster version whose nodes support this request. */
-const minVersion = 2;
 /** Milliseconds between requests to a node. */
 const pollMs = 200;
 /** How long after a read further reads are expected. */
@@ -65,7 +64,7 @@ export class AgeDriver {
 
   /** Polls the primaries that are due. */
   tick(now: Instant): void {
-    if (this.#options.state().clusterVersion < minVersion) return;
+    if (this.#options.state().clusterVersion < introducedIn.replicaAges) return;
     if (!this.#isDue(now)) {
       for (const node of this.#expedited) this.#poll(node);
     } else {

@@ -4,6 +4,7 @@
 import type { Instant } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { holdsItems } from "../control/state/registry.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import type { Shard } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
@@ -73,7 +74,12 @@ function isShutdownUnrecorded(
   const { nodes, clusterVersion } = state();
   const hasOthers = [...nodes.values()].some(({ id, state }) => id !== self && state !== "GONE");
   // ⚑ announced-before-the-end
-  return hasOthers && clusterVersion >= 3 && leader !== undefined && isActive(nodes.get(self));
+  return (
+    hasOthers &&
+    clusterVersion >= introducedIn.restartNotices &&
+    leader !== undefined &&
+    isActive(nodes.get(self))
+  );
 }
 
 function isActive(node: { readonly state: string } | undefined): boolean {
@@ -107,7 +113,12 @@ function isVoteNeeded({ raft, self, state }: DepartureOptions): boolean {
   const isVoter = (id: NodeId): boolean => voters.some((one) => one.id === id);
   // ⚑ leaves-after-the-change
   if (votersOutgoing !== undefined) return true;
-  if (clusterVersion < 3 || settings.autoVoters !== true || !isVoter(self)) return false;
+  if (
+    clusterVersion < introducedIn.restartNotices ||
+    settings.autoVoters !== true ||
+    !isVoter(self)
+  )
+    return false;
   const staying = [...nodes.values()].filter(({ id, state }) => id !== self && state === "ACTIVE");
   const remainingVoters = staying.filter(({ id }) => isVoter(id)).length;
   // ⚑ vote-is-passed-on-first

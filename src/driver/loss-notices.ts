@@ -4,9 +4,6 @@
 
 import type { NodeId } from "../model/ids.js";
 
-/** The cluster version from which all nodes send these notices. */
-export const lossNoticesSince = 5;
-
 export class LossNotices {
   readonly #send: (to: NodeId, lastCall: number) => boolean;
   /** The id of each peer's latest call. */

@@ -3,6 +3,7 @@
 
 import { after, type Duration, distantPast, earlier, type Instant } from "../base/time.js";
 import type { ControlState } from "../control/state/control-state.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import type { Settings } from "../model/settings.js";
 import { idleTimingFor, timingForLease } from "../raft/config.js";
@@ -12,8 +13,6 @@ import type { PeerCalls } from "./peer-calls.js";
 import type { RegisteredProcess } from "./registered-process.js";
 import type { TickRate } from "./ticker.js";
 
-/** The first cluster version in which all nodes expect an idle leader's infrequent heartbeats. */
-const idleTimingVersion = 3;
 /** How long an idle node's heartbeat waits to be piggybacked on a response to the leader. */
 const piggybackMs = 50;
 /** A process at this utilization does not count as idle, even if nothing changes. */
@@ -72,7 +71,7 @@ export class Pacing {
   /** Adjusts Raft's timing, since an election must be shorter than a lease. */
   retime({ clusterId, clusterVersion, settings }: ControlState): void {
     const { leaseMs, home } = settings;
-    const [before, mayIdle] = [this.#timingInputs, clusterVersion >= idleTimingVersion];
+    const [before, mayIdle] = [this.#timingInputs, clusterVersion >= introducedIn.idleTiming];
     const isSame = leaseMs === before.leaseMs && home === before.home && mayIdle === before.mayIdle;
     if (clusterId === undefined || isSame) return;
     this.#timingInputs = { leaseMs, home, mayIdle };

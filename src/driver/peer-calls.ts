@@ -4,13 +4,14 @@
 
 import { Reader, Writer } from "../base/binary.js";
 import { after, type Duration, type Instant } from "../base/time.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { Clock } from "../ports/clock.js";
 import type { Identity } from "../ports/identity.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
 import { LargeMessages, unsplitBytesMax } from "./large-messages.js";
-import { LossNotices, lossNoticesSince } from "./loss-notices.js";
+import { LossNotices } from "./loss-notices.js";
 
 /**
  * The outcome of a call: `unsent` if it certainly never reached the peer, or `timed-out` if no
@@ -196,7 +197,7 @@ export class PeerCalls {
   #sendNotice(to: NodeId, lastCall: number): boolean {
     const info = this.#transport.peerInfo(to);
     if (info === undefined) return false;
-    if (info.versions.newest < lossNoticesSince) return true;
+    if (info.versions.newest < introducedIn.lossNotices) return true;
     const id = ++this.#lastId;
     const payload = encodeCall(id, "answers-lost", 0, new Writer(8).varint(lastCall).finish());
     return this.#send(to, "call", id, payload);

@@ -3,6 +3,7 @@
 // that have moved report their new address.
 
 import { type ControlState, initialControlState } from "../control/state/control-state.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import type { NodeOptions } from "./node-options.js";
 
@@ -53,7 +54,7 @@ export class PeerDirectory {
     const own = nodes.get(self.id)?.region;
     if (own === undefined) return;
     for (const { id, region } of nodes.values()) {
-      ports.transport.setRemote?.(id, clusterVersion >= 2 && region !== own);
+      ports.transport.setRemote?.(id, clusterVersion >= introducedIn.regions && region !== own);
     }
   }
 

@@ -5,6 +5,7 @@ import { counter, double, message, struct, text } from "../base/shape.js";
 import { after, type Duration, type Instant } from "../base/time.js";
 import { type SealedReplicas, sealedReplicas } from "../control/commands/command.js";
 import type { ControlState } from "../control/state/control-state.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { ClusterId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { followersOf, hasMember, type Member, type Shard } from "../model/shard-map.js";
@@ -15,7 +16,6 @@ import type { ShardTable } from "./shard/shard-table.js";
 
 /** From cluster version 4, the unevictable items of all replicas precede the evictable ones. */
 const formats = { byShard: 1, unevictableFirst: 2 };
-const unevictableFirstSince = 4;
 export const checkpointSummary = message(
   struct({
     format: counter(),
@@ -179,7 +179,7 @@ export class WarmRestart {
     // Stopping empties the stores. A replica written after that must not be recorded as complete ⚑.
     // ⚑ emptied-replica-is-not-kept
     const isAborted = (): boolean => clock.now() >= deadline || shards.isStopped;
-    const isOrdered = state.clusterVersion >= unevictableFirstSince;
+    const isOrdered = state.clusterVersion >= introducedIn.unevictableFirst;
     const format = isOrdered ? formats.unevictableFirst : formats.byShard;
     let complete = 0;
     /** Returns whether all parts were written. */

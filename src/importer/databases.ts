@@ -1,7 +1,7 @@
 // Maps the databases of a source Redis server to namespaces, creating those that are missing.
 
 import { CacheError } from "../model/cache-error.js";
-import { grantsSince } from "../model/memory/room.js";
+import { introducedIn } from "../model/feature-versions.js";
 import { defaultNamespaceName, type ImportPhase } from "../model/namespace-config.js";
 import type { ExportedNamespace } from "../redis/rdb/rdb-layout.js";
 import type { NamespaceView } from "../sdk/admin/admin-view.js";
@@ -51,7 +51,7 @@ export async function createDatabase(
   const config = {
     redis_db: String(database),
     // Without the shared memory pool, the namespaces' shares must not overlap.
-    max_bytes_pct: version >= grantsSince ? "100" : "25",
+    max_bytes_pct: version >= introducedIn.grants ? "100" : "25",
     keyspace_events: first?.keyspaceEvents ?? "none",
     eviction: first?.eviction ?? "adaptive",
   };

@@ -2,7 +2,7 @@
 // worker is running.
 
 import { CacheError } from "../model/cache-error.js";
-import { linkStateSince } from "../model/links.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 
 /** Resolves with the cluster's other links. */
@@ -16,12 +16,12 @@ export async function registerLinks(
   if (missing.length === 0) return others;
   const all = [...others, ...names].join(",");
   try {
-    if (version < linkStateSince) await admin.setCluster({ links: all });
+    if (version < introducedIn.linkState) await admin.setCluster({ links: all });
     else await admin.addLinks(missing);
     return others;
   } catch (cause) {
     const isDenied = cause instanceof CacheError && cause.code === "PERMISSION_DENIED";
-    if (!isDenied || version >= linkStateSince) throw cause;
+    if (!isDenied || version >= introducedIn.linkState) throw cause;
     const text =
       "this worker's targets are missing from the cluster's links; run: cachectl cluster set " +
       `links=${all}`;

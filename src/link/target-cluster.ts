@@ -4,8 +4,8 @@
 
 import type { Names } from "../changes/link/name-set.js";
 import { CacheError } from "../model/cache-error.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { Heartbeat, HeartbeatReply } from "../model/links.js";
-import { linkStateSince } from "../model/links.js";
 import { selfLink } from "../model/settings.js";
 import { CacheClient } from "../sdk/cache-client.js";
 import { type LinkInvalidateOptions, linkFields } from "../sdk/invalidator.js";
@@ -82,7 +82,7 @@ export class TargetCluster {
     const { admin } = this.#client;
     const { eviction } = (await admin.namespace(namespace)).config;
     if (!String(eviction).startsWith("volatile")) return "complete";
-    if ((await admin.cluster()).version >= linkStateSince) return "sparing";
+    if ((await admin.cluster()).version >= introducedIn.linkState) return "sparing";
     const text = `invalidations of ${namespace} were missed, but it has eviction=${eviction}`;
     throw new CacheError("CONFLICT", `${text} in the target; upgrade that cluster`);
   }

@@ -23,9 +23,6 @@ export type SupportedVersions = {
  */
 export const supportedVersions: SupportedVersions = { oldest: 1, newest: 5 };
 
-/** From this version on, a cluster can start at a version, or rise to it from any earlier one. */
-export const directVersionsSince = 5;
-
 export function supportsVersion(supported: SupportedVersions, version: ClusterVersion): boolean {
   return supported.oldest <= version && version <= supported.newest;
 }

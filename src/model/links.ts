@@ -5,12 +5,6 @@ import { counter, flag, list, struct, text, type ValueOf } from "../base/shape.j
 import type { Sequence } from "./ids.js";
 import { formatDuration } from "./quantity.js";
 
-/**
- * The cluster version that introduced stored positions, incoming links and gaps that spare
- * unevictable items.
- */
-export const linkStateSince = 5;
-
 /** The maximum number of links in each direction. */
 export const linksMax = 64;
 

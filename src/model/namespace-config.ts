@@ -12,6 +12,7 @@ import {
   text,
 } from "../base/shape.js";
 import type { ClusterVersion } from "./cluster-version.js";
+import { introducedIn } from "./feature-versions.js";
 import { limits } from "./limits.js";
 
 /** How items are chosen for eviction. `none` rejects writes instead. */
@@ -367,8 +368,6 @@ export const settingRows = Object.entries(namespaceSettings) as readonly (readon
   NamespaceSetting,
 ])[];
 
-const newDefaultsSince = 4;
-
 /** A setting with a value that clusters of an earlier version cannot store. */
 export type UnsupportedSetting = { readonly what: string; readonly needed: ClusterVersion };
 
@@ -381,7 +380,7 @@ export function findUnsupportedSetting(
     const value = config[key];
     const later = setting.kind === "choice" ? setting.later?.[value as string] : undefined;
     const isNew = value === setting.newDefault;
-    const needed = Math.max(setting.since ?? 1, later ?? 1, isNew ? newDefaultsSince : 1);
+    const needed = Math.max(setting.since ?? 1, later ?? 1, isNew ? introducedIn.newDefaults : 1);
     if (needed > version && value !== setting.default) {
       return { what: `${setting.name}=${value}`, needed };
     }
@@ -401,7 +400,7 @@ export const newNamespaceConfig = Object.fromEntries(
 
 /** The defaults for a new namespace at the given cluster version. */
 export function newNamespaceConfigAt(version: ClusterVersion): NamespaceConfig {
-  return version >= newDefaultsSince ? newNamespaceConfig : defaultNamespaceConfig;
+  return version >= introducedIn.newDefaults ? newNamespaceConfig : defaultNamespaceConfig;
 }
 
 /** The namespace that every cluster starts with. */

@@ -7,11 +7,6 @@ import type { Instant } from "../base/time.js";
 import type { NamespaceId, Sequence, Slot } from "./ids.js";
 import { slotOfText } from "./slot.js";
 
-/**
- * Primaries of earlier cluster versions would accept loads that their predecessor has invalidated.
- */
-export const tagSkipsSince = 5;
-
 /** The shard of this slot logs all tag invalidations of the namespace, for links and CDN purges. */
 export function tagLogSlotOf(namespace: string): Slot {
   return slotOfText(namespace);

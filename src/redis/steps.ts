@@ -20,6 +20,7 @@ import {
   type ValueOf,
 } from "../base/shape.js";
 import type { ClusterVersion } from "../model/cluster-version.js";
+import { introducedIn } from "../model/feature-versions.js";
 import { codedResult, codedResultFormat } from "../model/step.js";
 import { replyOfCode } from "../resp/reply-code.js";
 import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
@@ -123,7 +124,11 @@ export class PreparedCall {
   }
 
   encode(): Uint8Array {
-    const format = this.isOrdered ? orderedCall : this.#clusterVersion < 3 ? call : v3Call;
+    const format = this.isOrdered
+      ? orderedCall
+      : this.#clusterVersion < introducedIn.thirdStepFormat
+        ? call
+        : v3Call;
     return format.encodePooled(this.step, this.length + fixedBytes);
   }
 
@@ -137,7 +142,9 @@ export class PreparedCall {
   /** Whether the result can describe every message of a script: its position, and its kind. */
   get isOrdered(): boolean {
     const { kind } = this.step.work;
-    return (kind === "mixed" || kind === "script") && this.#clusterVersion >= 4;
+    return (
+      (kind === "mixed" || kind === "script") && this.#clusterVersion >= introducedIn.orderedSteps
+    );
   }
 }
 

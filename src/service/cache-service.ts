@@ -14,6 +14,7 @@ import {
   valueBytesOf,
   waitMsOf,
 } from "../model/data-request.js";
+import { introducedIn } from "../model/feature-versions.js";
 import { IdentitySource } from "../model/identity-source.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { clientId } from "../model/ids.js";
@@ -25,7 +26,7 @@ import type { TraceContext } from "../model/trace-context.js";
 import type { AdminService } from "./admin/admin-service.js";
 import type { DataNode } from "./data-node.js";
 import { type ForwardResponse, forwardFormatOf } from "./forward.js";
-import { ForwardBatches, forwardBatchesSince, mayBatch } from "./forward-batches.js";
+import { ForwardBatches, mayBatch } from "./forward-batches.js";
 import { HotReadCache } from "./hot-read-cache.js";
 import { LoadRates } from "./load-rates.js";
 import { NearbyReads } from "./nearby-reads.js";
@@ -324,7 +325,7 @@ export class CacheService {
     context.forwarded = forward;
     this.#forwards.add(context);
     const { clusterVersion } = this.#node.state;
-    if (clusterVersion >= forwardBatchesSince && mayBatch(context, now)) {
+    if (clusterVersion >= introducedIn.forwardBatches && mayBatch(context, now)) {
       this.#batches.add(to, epoch, request, deadline, forward);
       return;
     }

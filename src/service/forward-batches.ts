@@ -14,6 +14,7 @@ import {
   valueBytesOf,
   waitMsOf,
 } from "../model/data-request.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { DataNode } from "./data-node.js";
@@ -21,7 +22,6 @@ import { type ForwardResponse, forwardResponseShape } from "./forward.js";
 import type { RequestContext } from "./request-context.js";
 import { resendTimer } from "./resends.js";
 
-export const forwardBatchesSince = 4;
 /** A request with larger values is not batched. */
 const batchedBytesMax = 16 * 1024;
 /** Milliseconds by which a batch may time out before one of its requests. */
@@ -113,7 +113,7 @@ export class ForwardBatches<Handle> {
     const batch = {
       to,
       deadline,
-      writer: new Writer().withVersion(forwardBatchesSince),
+      writer: new Writer().withVersion(introducedIn.forwardBatches),
       requests: [],
     };
     if (this.#open.push(batch) === 1) this.#node.timers.soon(this.#sendAll);
@@ -159,7 +159,7 @@ export class ForwardBatches<Handle> {
 
   /** @throws {DecodeError} before any request has run */
   #serve(payload: Uint8Array, deadline: Instant, reply: (part: Uint8Array) => void): void {
-    const reader = new Reader(payload).withVersion(forwardBatchesSince);
+    const reader = new Reader(payload).withVersion(introducedIn.forwardBatches);
     const requests: ReceivedRequest[] = [];
     while (reader.remaining > 0) {
       if (requests.length === requestsMax) throw new DecodeError("too many requests in a batch");
@@ -196,7 +196,7 @@ export class ForwardBatches<Handle> {
         // Combined with other responses, this one might exceed the message size limit.
         if (response.ok && bytesIn(response.reply) >= messageBytes) flush();
         if (part === undefined && isDeferred) this.#node.timers.soon(flush);
-        part ??= new Writer().withVersion(forwardBatchesSince);
+        part ??= new Writer().withVersion(introducedIn.forwardBatches);
         forwardResponseShape.write(part.varint(at), response);
         if (part.length >= messageBytes) flush();
       });
@@ -221,7 +221,7 @@ function bytesIn(reply: DataReply): number {
 }
 
 function decode(payload: Uint8Array): ResponsePart {
-  const reader = new Reader(payload).withVersion(forwardBatchesSince);
+  const reader = new Reader(payload).withVersion(introducedIn.forwardBatches);
   const responses: ResponsePart[number][] = [];
   while (reader.remaining > 0) {
     responses.push({ at: reader.varint(), response: forwardResponseShape.read(reader) });

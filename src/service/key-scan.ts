@@ -7,6 +7,7 @@ import type { Instant } from "../base/time.js";
 import { CacheError } from "../model/cache-error.js";
 import { versionRequiredError } from "../model/cluster-version.js";
 import type { ScanReply } from "../model/data-request.js";
+import { introducedIn } from "../model/feature-versions.js";
 import { type ShardId, slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
@@ -64,7 +65,6 @@ const scanMs = 20;
 const visitsMin = 64;
 /** The number of shards that a scan queries concurrently. */
 const concurrencyMax = 16;
-const requiredVersion = 2;
 const positionEnd = slotCount * scanEnd;
 /** A cursor also encodes its shard's merge count, using this many distinct values. */
 const mergeMarks = 64;
@@ -92,8 +92,8 @@ export class KeyScan {
     respond: (response: ScannedKeys | CacheError) => void,
   ): void {
     const present = this.#options.clusterVersion();
-    if (present < requiredVersion) {
-      respond(versionRequiredError("listing keys", { needed: requiredVersion, present }));
+    if (present < introducedIn.keyScans) {
+      respond(versionRequiredError("listing keys", { needed: introducedIn.keyScans, present }));
       return;
     }
     const home = this.#options.slots?.homeOf(request.namespace);

@@ -11,6 +11,7 @@ import {
   type ReplicaReply,
   readMode,
 } from "../model/data-request.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId, Sequence } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import { allReplicasOf, type Shard } from "../model/shard-map.js";
@@ -18,8 +19,6 @@ import type { DataNode } from "./data-node.js";
 import type { ReplicaReads } from "./replica-reads.js";
 import { shardOf } from "./request-shard.js";
 
-/** The first cluster version whose nodes support the request. */
-const minClusterVersion = 3;
 /** The timeout within the region, and how long an unresponsive node is skipped. */
 const requestTimeoutMs = 150;
 const backoffMs = 1000;
@@ -35,10 +34,10 @@ const requestFormat = message(
     isCutOff: flag,
   }),
   undefined,
-  minClusterVersion,
+  introducedIn.nearbyReads,
 );
 /** Undefined if the remote replica cannot serve the read either. */
-const responseFormat = message(optional(dataReply), undefined, minClusterVersion);
+const responseFormat = message(optional(dataReply), undefined, introducedIn.nearbyReads);
 
 export class NearbyReads {
   readonly #node: DataNode;
@@ -72,7 +71,7 @@ export class NearbyReads {
     const node = this.#node;
     if (
       (mode ?? "linearizable") === "linearizable" ||
-      node.state.clusterVersion < minClusterVersion
+      node.state.clusterVersion < introducedIn.nearbyReads
     )
       return undefined;
     if (node.shard(shard.id) !== undefined) return undefined;

@@ -12,6 +12,7 @@ import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
 import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { CacheError } from "../model/cache-error.js";
 import { type DataRequest, dataRequest, valueBytesOf } from "../model/data-request.js";
+import { introducedIn } from "../model/feature-versions.js";
 import { IdentitySource } from "../model/identity-source.js";
 import { clientId, type NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
@@ -23,11 +24,10 @@ import type { ExecuteOptions, QueuedRequest, RequestQueue } from "./request-cont
 import { shardOf } from "./request-shard.js";
 import { EarlierAttempts, hasPrimaryFailed, resendTimer } from "./resends.js";
 
-const batchesSince = 4;
-const batchRequest = message(list(dataRequest), undefined, batchesSince);
+const batchRequest = message(list(dataRequest), undefined, introducedIn.orderedRequests);
 /** The responses to the first requests of the batch. The others have not started. */
 const batchResponse = message(list(bytes));
-const { responseCodec: response } = forwardFormatOf(batchesSince);
+const { responseCodec: response } = forwardFormatOf(introducedIn.orderedRequests);
 
 /** Bytes of requests or responses after which a batch ends. */
 const batchBytesMax = 512 * 1024;
@@ -157,7 +157,7 @@ export class OrderedRequests implements ClientCache {
     const primary = shardOf(node.map(), request)?.primary?.node;
     if (primary === undefined || primary === node.self || node.isCutOffFrom(primary))
       return undefined;
-    return node.state.clusterVersion < batchesSince ? undefined : primary;
+    return node.state.clusterVersion < introducedIn.orderedRequests ? undefined : primary;
   }
 
   /** The longest prefix of requests whose primaries are closer to `to` than to this node. */

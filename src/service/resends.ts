@@ -5,9 +5,9 @@
 // client if it arrives by the deadline.
 
 import { after, type Duration, earlier, type Instant } from "../base/time.js";
-import { lossNoticesSince } from "../driver/loss-notices.js";
 import type { PeerCall } from "../driver/peer-calls.js";
 import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
+import { introducedIn } from "../model/feature-versions.js";
 import { replyLostText } from "../model/long-steps/signals.js";
 import type { Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
@@ -20,7 +20,7 @@ export type ResendTimer = Pick<PeerCall<unknown>, "isOverdue"> & { readonly serv
 /** @param waitMs how long the request may legitimately block at the peer */
 export function resendTimer(node: DataNode, deadline: Instant, waitMs: Duration = 0): ResendTimer {
   // ⚑ slow-reply-is-awaited
-  if (node.state.clusterVersion >= lossNoticesSince) return { serveBy: deadline };
+  if (node.state.clusterVersion >= introducedIn.lossNotices) return { serveBy: deadline };
   const serveBy = earlier(deadline, after(node.clock.now(), olderPeerMs + waitMs));
   return { serveBy, isOverdue: (now) => now >= serveBy };
 }

@@ -2,9 +2,10 @@
 // far from the namespace's home shard.
 
 import type { SetRequest } from "../../../src/model/data-request.js";
+import { introducedIn } from "../../../src/model/feature-versions.js";
 import { shardId } from "../../../src/model/ids.js";
 import { slotCount, slotOfText } from "../../../src/model/slot.js";
-import { tagLogSlotOf, tagSkipsSince } from "../../../src/model/tag-skips.js";
+import { tagLogSlotOf } from "../../../src/model/tag-skips.js";
 import type { Invalidation } from "../../../src/service/invalidation/invalidation.js";
 import type { ReceiptPart } from "../../../src/service/invalidation/receipt-part.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
@@ -29,7 +30,10 @@ export class SkipStage {
 
   constructor(stage: Stage, settings: Record<string, string> | "durable" = {}) {
     this.#stage = stage;
-    stage.until("version 5", () => stage.cluster.control.newest.clusterVersion >= tagSkipsSince);
+    stage.until(
+      "version 5",
+      () => stage.cluster.control.newest.clusterVersion >= introducedIn.tagSkips,
+    );
     if (settings === "durable") createDurable(stage, namespace);
     else {
       const config = { write_concern: "insync", max_bytes: "1mb", ...settings };

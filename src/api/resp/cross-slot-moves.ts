@@ -7,6 +7,7 @@
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { copyReplaces } from "../../redis/commands/keys.js";
 import type { StepCall, Watched } from "../../redis/steps.js";
@@ -17,13 +18,12 @@ import type { Client } from "./client.js";
 import { errorOf } from "./data.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
 
-const movesSince = 5;
 const attemptsMax = 8;
 const moveCommands = new Set(["rename", "renamenx", "copy"]);
 
 export function mayMove(client: Client, { name }: ItemCommand, meta: NamespaceMeta): boolean {
   if (client.kind !== "proxy" || client.isImporter || meta.isRelayed) return false;
-  return moveCommands.has(name) && meta.clusterVersion >= movesSince;
+  return moveCommands.has(name) && meta.clusterVersion >= introducedIn.crossSlotMoves;
 }
 
 /** @throws {CommandError | CacheError} when it fails without effect */

@@ -17,9 +17,9 @@ import {
   type StepRequest,
   waitMsOf,
 } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { longStepsSince } from "../../model/long-steps/signals.js";
 import type { ReadMode } from "../../model/namespace-config.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
@@ -144,8 +144,6 @@ type Routing = Pick<ExecuteOptions, "readYourWrites" | "caller" | "queue" | "isR
 
 const noWatches: readonly Watched[] = [];
 const versionNeeded = 2;
-/** The cluster version from which collections may be so large that they are read in parts. */
-const chunkedReadsSince = 3;
 /** The step size limit below cluster version 4, where a step must fit into one peer message. */
 const callBytesMax = limits.messageBytesMax - 128 * 1024;
 
@@ -197,7 +195,7 @@ export class Data {
     const send = (work: StepCall["work"]): MaybeAsync<StepResponse> =>
       this.step(client, key, { work, isRead, isCached, isForReplicas, turn, repeats });
     const isChunked = command.isLong === true && !isRelayed(client, meta);
-    if (isChunked && meta.clusterVersion >= chunkedReadsSince) return readInChunks(args, send);
+    if (isChunked && meta.clusterVersion >= introducedIn.pages) return readInChunks(args, send);
     return andThen(send(commandsOf([args])), onlyReply);
   }
 
@@ -467,7 +465,7 @@ export function onlyReply(response: StepResponse): Reply {
 
 /** Returns an error if a step of this size exceeds the limit. */
 export function checkStepSize(bytes: number, clusterVersion: number): Rejection | undefined {
-  const bytesMax = clusterVersion < longStepsSince ? callBytesMax : limits.longStepBytesMax;
+  const bytesMax = clusterVersion < introducedIn.longSteps ? callBytesMax : limits.longStepBytesMax;
   if (bytes <= bytesMax) return undefined;
   const text = `the request exceeds the limit of ${bytesMax} bytes for one slot`;
   return errorOf(new CacheError("ITEM_TOO_LARGE", text));

@@ -6,8 +6,8 @@ import { after } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
-import { grantsSince } from "../../model/memory/room.js";
 import {
   defaultNamespaceName,
   findUnsupportedSetting,
@@ -168,7 +168,7 @@ export class Databases {
     // In Redis these settings are server-wide.
     const { keyspaceEvents, eviction } = db0Config ?? defaults;
     const redisDb = numberInName(name) ?? 0;
-    const maxBytesPct = clusterVersion >= grantsSince ? 100 : fixedSharePct;
+    const maxBytesPct = clusterVersion >= introducedIn.grants ? 100 : fixedSharePct;
     return { ...defaults, maxBytesPct, redisDb, keyspaceEvents, eviction };
   }
 

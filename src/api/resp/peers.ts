@@ -17,6 +17,7 @@ import {
 } from "../../base/shape.js";
 import { after, distantPast, type Instant, isSameInterval } from "../../base/time.js";
 import type { PeerCalls } from "../../driver/peer-calls.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
@@ -116,11 +117,6 @@ const suspectedMs = 3000;
 /** The interval between checks for lost nodes, unless a client triggers a check. */
 const pollMs = 500;
 const versionNeeded = 2;
-const rowsVersion = 3;
-/** The cluster version from which messages name their namespace, and requests their viewer. */
-const accessVersion = 4;
-
-const confirmedSubscriptionsSince = 5;
 
 export class Peers {
   readonly #options: PeersOptions;
@@ -212,7 +208,7 @@ export class Peers {
   /** Sends messages to the subscribers of all other nodes. Resolves with their number. */
   publish(messages: readonly PubSubMessage[]): Promise<number> {
     const [only] = messages;
-    if (this.#options.clusterVersion() >= accessVersion) {
+    if (this.#options.clusterVersion() >= introducedIn.channelAccess) {
       return this.broadcast({ kind: "messages", messages });
     }
     // Batches are keyspace notifications, which need cluster version 3 themselves.
@@ -228,9 +224,9 @@ export class Peers {
     return {
       self,
       map,
-      confirmsSubscriptions: () => clusterVersion() >= confirmedSubscriptionsSince,
+      confirmsSubscriptions: () => clusterVersion() >= introducedIn.confirmedSubscriptions,
       reachable: () =>
-        clusterVersion() < accessVersion ? [] : this.#otherNodes().filter(isConnected),
+        clusterVersion() < introducedIn.channelAccess ? [] : this.#otherNodes().filter(isConnected),
       send: (to, update) =>
         new Promise((resolve) => {
           const payload = peerRequest.encode({ kind: "subscribers", ...update });
@@ -263,10 +259,11 @@ export class Peers {
   async rows(request: RowsRequest): Promise<PeerRows> {
     const { calls, clock, clusterVersion, rows } = this.#options;
     const all = [...rows(request)];
-    const needed = request.of === "rejection" ? accessVersion : rowsVersion;
+    const needed =
+      request.of === "rejection" ? introducedIn.channelAccess : introducedIn.publishBatches;
     const others = this.#otherNodes().filter((node) => !this.#timedOut.has(node));
     if (others.length > 0 && clusterVersion() >= needed) {
-      const isFiltered = clusterVersion() >= accessVersion;
+      const isFiltered = clusterVersion() >= introducedIn.channelAccess;
       const requested = {
         method: isFiltered ? "door-rows-4" : "door-rows",
         payload: (isFiltered ? filteredRowsRequest : rowsRequest).encode(request),

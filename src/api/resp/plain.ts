@@ -5,6 +5,7 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DataRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { setOptions } from "../../redis/commands/strings.js";
 import { stringWriteEvents } from "../../redis/key-events.js";
@@ -19,9 +20,6 @@ import type { NamespaceMeta } from "./namespace-meta.js";
 import { filtersOwnWrites } from "./push/tracking.js";
 
 const unconditional = { kind: "none" } as const;
-
-/** The cluster version that introduced steps. */
-const stepsSince = 2;
 
 /** Runs a command as a native request. Returns undefined, without effect, if it needs a step. */
 export function runNative(
@@ -69,7 +67,7 @@ export function runNative(
  */
 export function isNativeDelete({ operation }: ItemCommand, meta: NamespaceMeta): boolean {
   if (operation !== "delete") return false;
-  return meta.config.writePolicy !== "cache" || meta.clusterVersion < stepsSince;
+  return meta.config.writePolicy !== "cache" || meta.clusterVersion < introducedIn.steps;
 }
 
 function setRequest(

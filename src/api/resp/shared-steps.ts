@@ -2,6 +2,7 @@
 // a round trip and a replication record (PROTOCOL §16).
 
 import type { ErrorCode } from "../../model/cache-error.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { CommandGroup, ItemCommand } from "../../redis/commands/command.js";
 import { mayShareStep } from "../../redis/pipeline-step.js";
 import type { Client } from "./client.js";
@@ -12,10 +13,6 @@ import type { SlotCommand } from "./slot-queues.js";
 const writesMax = 128;
 const readsMax = 512;
 const stepBytesMax = 256 * 1024;
-/** The cluster version from which a step may be a pipeline. */
-const pipelinesSince = 3;
-/** Older primaries end a step of reads after a few kilobytes. */
-const readPipelinesSince = 5;
 
 /** Errors that a single command of a step may have caused. The step had no effect. */
 export const perCommandErrors: ReadonlySet<ErrorCode | undefined> = new Set([
@@ -59,7 +56,7 @@ export function isUnorderedRead(
   meta: NamespaceMeta,
 ): boolean {
   if (isServedElsewhere(command, client, meta)) return true;
-  return command.writes !== true && meta.clusterVersion < readPipelinesSince;
+  return command.writes !== true && meta.clusterVersion < introducedIn.readPipelineSteps;
 }
 
 function isServedElsewhere(command: ItemCommand, client: Client, meta: NamespaceMeta): boolean {
@@ -94,5 +91,5 @@ export function batchableCount(
 }
 
 function hasPipelines({ clusterVersion, isRelayed, isUnused }: NamespaceMeta): boolean {
-  return clusterVersion >= pipelinesSince && !isRelayed && !isUnused;
+  return clusterVersion >= introducedIn.pipelineSteps && !isRelayed && !isUnused;
 }

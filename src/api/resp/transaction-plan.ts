@@ -2,6 +2,7 @@
 // on one slot become one atomic operation (step), so that a rejection rolls them back together.
 
 import { emptyBytes } from "../../base/bytes.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";
 import { slotCount } from "../../model/slot.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
@@ -70,9 +71,6 @@ export function isBarrier(stage: Stage): boolean {
   return "single" in stage && !isIndependent(stage.single.command);
 }
 
-/** The cluster version from which a script without keys runs in the slot of its step. */
-const scriptSlotSince = 5;
-
 /** @param watched one of the watched keys */
 export function planTransaction(
   client: Client,
@@ -104,7 +102,7 @@ class Planner {
   #position = -1;
 
   constructor(client: Client, isBulk: boolean, watched: WatchedKey | undefined) {
-    const mayPlace = client.services.data.options.clusterVersion() >= scriptSlotSince;
+    const mayPlace = client.services.data.options.clusterVersion() >= introducedIn.scriptSlots;
     this.#watched = mayPlace ? watched : undefined;
     this.#isBulk = isBulk;
     this.#client = client;

@@ -2,6 +2,7 @@
 // effect, and no later command on its slot runs. Other slots may still commit.
 
 import { CacheError } from "../../model/cache-error.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { keysOf } from "../../redis/commands/command.js";
@@ -46,15 +47,11 @@ const watchCrossSlot =
 
 /** The maximum scripts per step. More would block the node for too long. */
 const scriptsPerStepMax = 256;
-/** The cluster version from which a step may have several scripts. */
-const multiScriptSince = 3;
-/** From this cluster version on, a script's own error is a reply, and the script is undone. */
-const rollbackSince = 4;
 
 /** Matches ITEM_TOO_LARGE errors about a single item rather than the size of a step. */
 const singleItemError = /^ERR (?:value has|the item's footprint)/;
 
-/** Before `rollbackSince`: matches errors of scripts that Redis would have run. Do not reword. */
+/** Before `introducedIn.scriptRollback`: matches errors of scripts that Redis would have run. Do not reword. */
 const nonRedisError = /^CROSSSLOT |has had no effect/;
 
 /**
@@ -309,14 +306,15 @@ class TransactionRun {
     const { clusterVersion, imports } = this.#client.services.data.options;
     const scripts = pieces.filter(({ script }) => script !== undefined).length;
     if (scripts === 0) return true;
-    if (scripts > scriptsPerStepMax || clusterVersion() < multiScriptSince) return false;
+    if (scripts > scriptsPerStepMax || clusterVersion() < introducedIn.multiScriptSteps)
+      return false;
     return !imports.relays(namespace);
   }
 
   /** Whether the units of a rejected step may succeed one by one. */
   #mayDivide({ namespace, pieces }: SlotStep, { code, text }: Failure): boolean {
     const { clusterVersion, imports } = this.#client.services.data.options;
-    if (clusterVersion() < rollbackSince || imports.relays(namespace)) {
+    if (clusterVersion() < introducedIn.scriptRollback || imports.relays(namespace)) {
       return code === "ITEM_TOO_LARGE" || code === "INVALID_ARGUMENT";
     }
     if (code !== "ITEM_TOO_LARGE" || singleItemError.test(text)) return false;
@@ -330,7 +328,7 @@ class TransactionRun {
   #isScriptError(piece: Pick<Piece, "command"> | undefined, error: ErrorReply): boolean {
     if (piece === undefined || !isScript(piece.command)) return false;
     const version = this.#client.services.data.options.clusterVersion();
-    if (version >= rollbackSince || nonRedisError.test(error.text)) return false;
+    if (version >= introducedIn.scriptRollback || nonRedisError.test(error.text)) return false;
     return "code" in error && error.code === "INVALID_ARGUMENT";
   }
 

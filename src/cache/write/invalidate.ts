@@ -2,12 +2,11 @@
 
 import type { DataRecord } from "../../model/data-record.js";
 import type { DeleteRequest, InvalidateShardRequest } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import { none } from "../eviction/item-access.js";
 import { type Decision, storedOutcome, type Target } from "./decision.js";
 import { checkTags, refuse } from "./request-check.js";
-
-const gapRecordsSince = 5;
 
 /** Logs a record even for an absent key: fills whose load began earlier must be refused. */
 export function decideDelete(
@@ -58,7 +57,7 @@ function recordsOf(
   tags: readonly string[],
 ): DataRecord[] {
   const { id: namespace, isVolatile } = decision.namespace;
-  const isGap = local === "gap" && decision.state.rules.clusterVersion >= gapRecordsSince;
+  const isGap = local === "gap" && decision.state.rules.clusterVersion >= introducedIn.gapRecords;
   // ⚑ gap-spares-unevictable
   if (isGap) return [{ kind: "link-gap", namespace, isVolatile, isSoft: !!soft && !isVolatile }];
   return soft ? softRecords(decision, tags) : hardRecords(decision, tags);

@@ -14,6 +14,7 @@ import type {
   SetRequest,
   TouchRequest,
 } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence } from "../../model/ids.js";
 import { earliestStamp } from "../../model/sequence.js";
 import type { Evaluation } from "../../model/shard-store.js";
@@ -74,7 +75,7 @@ export function decideSet(
 
 /** The `isLoaded` flag costs memory, and only namespaces that never evict need it. */
 function marksLoads({ namespace, state }: Decision): boolean {
-  return !namespace.evicts && state.rules.clusterVersion >= 4;
+  return !namespace.evicts && state.rules.clusterVersion >= introducedIn.loadedFlag;
 }
 
 /** The last record after a load began that makes its value outdated; 0 when it may be stored. */

@@ -6,9 +6,10 @@ import { assertValid } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { GroupChange, PageChange, PageRef } from "../../model/data-record.js";
 import type { StepRequest, TtlChoice } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence, ShardTime, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { longStepsSince, sliceExceededError } from "../../model/long-steps/signals.js";
+import { sliceExceededError } from "../../model/long-steps/signals.js";
 import { aliasEmptyKey } from "../../model/one-slot.js";
 import { pagesId } from "../../model/page-key.js";
 import { scanEnd } from "../../model/shard-store.js";
@@ -33,8 +34,6 @@ import { withOwnChanges } from "./step-keys.js";
 import { DraftPages, storedPages, tooManyPages } from "./step-pages.js";
 import { isSooner } from "./ttl.js";
 
-/** The cluster version that introduced pages. */
-const pagesSince = 3;
 /** Up to this many drafts, comparing keys is faster than a Map. */
 const unindexedMax = 24;
 
@@ -124,7 +123,7 @@ export class StepView implements StepItems {
   }
 
   get hasPages(): boolean {
-    return this.#decision.state.rules.clusterVersion >= pagesSince;
+    return this.#decision.state.rules.clusterVersion >= introducedIn.pages;
   }
 
   get hasLargeRecords(): boolean {
@@ -132,7 +131,7 @@ export class StepView implements StepItems {
   }
 
   get mayDefer(): boolean {
-    return this.#decision.state.rules.clusterVersion >= longStepsSince;
+    return this.#decision.state.rules.clusterVersion >= introducedIn.longSteps;
   }
 
   pages(key: Uint8Array): StepPages | undefined {

@@ -5,6 +5,7 @@ import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
 import type { GroupRecord } from "../../model/data-record.js";
 import type { StepRequest } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import type { StepProgram } from "../../model/step.js";
@@ -14,18 +15,18 @@ import { type RequestRefusal, refuse } from "./request-check.js";
 import { planEvictions } from "./room.js";
 import { StepView } from "./step-view.js";
 
-/** The cluster version that introduced steps. */
-const stepsSince = 2;
-
 export function decideStep(
   decision: Decision,
   request: StepRequest,
   program: StepProgram | undefined,
 ): Evaluation {
   const { clusterVersion } = decision.state.rules;
-  if (clusterVersion < stepsSince) {
+  if (clusterVersion < introducedIn.steps) {
     return refusalOf(
-      versionRequiredError("an atomic operation", { needed: stepsSince, present: clusterVersion }),
+      versionRequiredError("an atomic operation", {
+        needed: introducedIn.steps,
+        present: clusterVersion,
+      }),
     );
   }
   if (program === undefined)

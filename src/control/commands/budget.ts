@@ -1,9 +1,8 @@
 // Checks that the namespaces' memory limits fit the memory of the ACTIVE nodes (PROTOCOL §8, §C2).
 
 import { type MapPart, memoizeByPart, SortedMap } from "../../base/sorted-map.js";
-import { directVersionsSince } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
-import { grantsSince } from "../../model/memory/room.js";
 import {
   defaultNamespaceName,
   initialNamespaceConfig,
@@ -54,7 +53,7 @@ function budgetBalances(basis: BudgetState, total = totalBytes(basis)): readonly
 /** The sites of the replicas. Nothing is reserved for replicas that cannot be placed. */
 export function budgetSites(basis: BudgetState): readonly Site[] {
   const sites = sitesOf(basis);
-  if (basis.clusterVersion < grantsSince) return sites;
+  if (basis.clusterVersion < introducedIn.grants) return sites;
   const nodes = [...basis.nodes.values()].filter(
     (node) => node.state !== "GONE" && holdsItems(node),
   );
@@ -105,7 +104,7 @@ function totalBytes(
   count(change && namespaces.get(change.namespace)?.config, -1);
   count(change?.config, 1);
   // The pool has one reservation, however many namespaces share it.
-  const isPool = clusterVersion >= grantsSince;
+  const isPool = clusterVersion >= introducedIn.grants;
   return sum.fixed + (isPool ? Math.min(sum.automatic, automaticBytesMin) : sum.automatic);
 }
 
@@ -210,7 +209,7 @@ export function resizeAutoNamespaces(draft: Draft): void {
   const autoSized = [...draft.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
   if (autoSized.length === 0) return;
   // A new cluster has no memory to divide until its first node registers.
-  if (draft.nodes.size === 0 && draft.clusterVersion >= directVersionsSince) return;
+  if (draft.nodes.size === 0 && draft.clusterVersion >= introducedIn.directVersions) return;
   const countedNodes = [...draft.nodes.values()].filter(
     (node) => node.state !== "GONE" && !node.drained,
   );
@@ -224,7 +223,7 @@ export function resizeAutoNamespaces(draft: Draft): void {
   });
   const max = Math.min(...capacities);
   if (!Number.isFinite(max)) return;
-  const isPool = draft.clusterVersion >= grantsSince;
+  const isPool = draft.clusterVersion >= introducedIn.grants;
   // Automatically sized namespaces get the memory that others cannot reserve, even from the margin
   // for uneven nodes.
   const retained = Math.min(

@@ -2,6 +2,7 @@
 // (PROTOCOL §7). Once the primary has stopped serving (released) the shard, only a committed entry
 // can make it serve again.
 
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import {
@@ -65,7 +66,9 @@ export function applyHandOverShard(draft: Draft, command: HandOverShard): Comman
   const refusal = beginRefusal(draft, shard, to);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
   const chosen =
-    draft.clusterVersion < 3 ? undefined : primaryChoiceOf(shard, to, command.relieves);
+    draft.clusterVersion < introducedIn.primaryChoices
+      ? undefined
+      : primaryChoiceOf(shard, to, command.relieves);
   return done(draft, beginHandOver(draft, shard, { to, reason: command.reason, chosen }));
 }
 
@@ -120,7 +123,8 @@ export function handOverToMoveTarget(
 ): void {
   const { id, from, to, what } = move;
   const shard = draft.shard(move.shard);
-  if (draft.clusterVersion < 2 || what !== "copy" || shard === before) return;
+  if (draft.clusterVersion < introducedIn.handoverOnJoin || what !== "copy" || shard === before)
+    return;
   if (shard === undefined || before === undefined || hasMember(before.inSync, to)) return;
   if (!sameMember(shard.primary, from) || beginRefusal(draft, shard, to) !== undefined) return;
   // ⚑ moved-in-small-numbers
@@ -190,7 +194,7 @@ export function applyTransfer(draft: Draft, command: Transfer): CommandResult {
 
 /** Whether an operator explicitly requested this shard's move to the target. */
 function isMovedOnRequest(draft: Draft, { id }: Shard, to: Member): boolean {
-  if (draft.clusterVersion < 3) return false;
+  if (draft.clusterVersion < introducedIn.primaryChoices) return false;
   const move = movesByShard(draft.inProgress).get(id);
   return move?.parent === 0 && sameMember(move.to, to);
 }

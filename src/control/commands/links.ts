@@ -1,7 +1,8 @@
 // The commands that add and remove links to and from other clusters (PROTOCOL §20). They address
 // individual links, so concurrent workers and operators cannot undo each other's changes.
 
-import { incomingLinkName, linkStateSince, linksMax } from "../../model/links.js";
+import { introducedIn } from "../../model/feature-versions.js";
+import { incomingLinkName, linksMax } from "../../model/links.js";
 import { linksOf, type Settings } from "../../model/settings.js";
 import type { Draft } from "../state/draft.js";
 import type { AddLinks, CommandResult, PutIncomingLink, RemoveLink } from "./command.js";
@@ -49,7 +50,7 @@ export function withLinks(
   { settings, clusterVersion }: Draft,
   links: string,
 ): Pick<Settings, "links" | "removedLinks"> {
-  if (clusterVersion < linkStateSince) return { links, removedLinks: [] };
+  if (clusterVersion < introducedIn.linkState) return { links, removedLinks: [] };
   const retained = linksOf({ links });
   const known = [...settings.removedLinks, ...linksOf(settings)];
   return { links, removedLinks: known.filter((name) => !retained.includes(name)).slice(-linksMax) };

@@ -1,6 +1,7 @@
 // Records data loss in the control plane: how many unreplicated writes a former primary had when it
 // returned (PROTOCOL §6.6), and how many unevictable items an outage made stale (§12).
 
+import { introducedIn } from "../../model/feature-versions.js";
 import { memberText, sameMember } from "../../model/shard-map.js";
 import type { LossRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
@@ -46,7 +47,8 @@ export function applyReportLoss(draft: Draft, command: ReportLoss): CommandResul
   draft.replaceLoss(index, { ...loss, lostCount });
   // Each shard reports separately. If nothing was lost, the loss record is enough: a thousand such
   // rows would push the failover itself out of the history.
-  if (lostCount === 0 && draft.clusterVersion >= 2) return done(draft);
+  if (lostCount === 0 && draft.clusterVersion >= introducedIn.emptyLossesIgnored)
+    return done(draft);
   draft.record({
     kind: "loss",
     shards: [loss.shard],

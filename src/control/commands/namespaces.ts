@@ -1,9 +1,9 @@
 // The commands that create, update, flush and delete namespaces (PROTOCOL §8). A change's version
 // is its log index, and `Effective` records that every primary has applied it.
 
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { linkStateSince } from "../../model/links.js";
 import { defaultNamespaceName, type NamespaceConfig } from "../../model/namespace-config.js";
 import type { NamespaceRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
@@ -52,7 +52,8 @@ export function applyCreateNamespace(draft: Draft, command: CreateNamespace): Co
 /** Adds a namespace without validating it. */
 export function addNamespace(draft: Draft, name: string, config: NamespaceConfig): NamespaceId {
   const id = draft.nextNamespaceId();
-  const readMode = draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
+  const readMode =
+    draft.clusterVersion >= introducedIn.explicitReadMode ? { hasReadMode: true } : {};
   draft.putNamespace({
     ...newNamespace(draft.index, name, config),
     id,
@@ -78,8 +79,12 @@ export function applySetNamespace(draft: Draft, command: SetNamespace): CommandR
     budgetRefusal(draft, { namespace: name, config }) ??
     oneSlotRefusal(draft, name, config, namespace.config);
   if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
-  const readMode = command.setsReadMode && draft.clusterVersion >= 2 ? { hasReadMode: true } : {};
-  const isConfigSet = command.isConfigSet === true && draft.clusterVersion >= 5;
+  const readMode =
+    command.setsReadMode && draft.clusterVersion >= introducedIn.explicitReadMode
+      ? { hasReadMode: true }
+      : {};
+  const isConfigSet =
+    command.isConfigSet === true && draft.clusterVersion >= introducedIn.configSetMarker;
   const changed = updateOverrides(namespace, config, isConfigSet);
   replaceConfig(draft, { ...changed, ...readMode }, config);
   return done(draft, namespace.id);
@@ -101,7 +106,9 @@ export function replaceConfig(
 
 /** Data lost before a namespace was linked does not cause a gap in its links. */
 function linkFields(draft: Draft, { link }: NamespaceConfig): Pick<NamespaceRecord, "linkedAt"> {
-  return link === "none" || draft.clusterVersion < linkStateSince ? {} : { linkedAt: draft.index };
+  return link === "none" || draft.clusterVersion < introducedIn.linkState
+    ? {}
+    : { linkedAt: draft.index };
 }
 
 export function applyFlushNamespace(draft: Draft, command: FlushNamespace): CommandResult {

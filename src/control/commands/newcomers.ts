@@ -2,6 +2,7 @@
 // §7). The flag is replicated, so any leader can continue, and is cleared only once, so that
 // automatic rebalancing never undoes later manual placement.
 
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { currentRecord } from "../state/registry.js";
@@ -13,7 +14,7 @@ import { done } from "./outcome.js";
  * @param before the node's previous record
  */
 export function registersAsNewcomer(draft: Draft, before: NodeRecord | undefined): boolean {
-  if (draft.clusterVersion < 3) return false;
+  if (draft.clusterVersion < introducedIn.newcomers) return false;
   // ⚑ newcomer-across-restarts
   if (before?.isNewcomer === true) return true;
   const isNew = before === undefined || before.state === "GONE";

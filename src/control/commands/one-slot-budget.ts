@@ -1,7 +1,7 @@
 // Checks that a namespace whose keys are all in one hash slot fits into the memory of a single
 // node. The cluster's total capacity does not guarantee that.
 
-import { grantsSince } from "../../model/memory/room.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import { namespaceSlotOf } from "../../model/one-slot.js";
 import { replicasOf } from "../../model/shard-map.js";
@@ -22,7 +22,10 @@ export function oneSlotRefusal(
   config: NamespaceConfig,
   before: NamespaceConfig | undefined,
 ): Refusal | undefined {
-  if (basis.clusterVersion < grantsSince || bytesInOneSlot(config) <= bytesInOneSlot(before)) {
+  if (
+    basis.clusterVersion < introducedIn.grants ||
+    bytesInOneSlot(config) <= bytesInOneSlot(before)
+  ) {
     return undefined;
   }
   const others = [...basis.namespaces.values()].filter(

@@ -5,8 +5,8 @@
 
 import { applyGrantChange } from "../../model/access.js";
 import type { SettingsChange } from "../../model/cluster-settings.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
-import { linkStateSince } from "../../model/links.js";
 import {
   defaultNamespaceName,
   isVolatile,
@@ -105,7 +105,7 @@ function applyNamespacesAndSettings(draft: Draft, command: ApplyPolicy): Refusal
   putNamespaces(draft, declared);
   // A new home region adjusts the lease and the size of `default`. Declared values override both.
   const { leaseMs, links: listed } = command.settings;
-  const isAdditive = draft.clusterVersion >= linkStateSince;
+  const isAdditive = draft.clusterVersion >= introducedIn.linkState;
   const links = isAdditive ? linksAfterPolicy(draft.settings, listed) : listed;
   const refusal =
     changeSettings(draft, { ...command.settings, links, leaseMs: undefined }) ??

@@ -2,6 +2,7 @@
 // (PROTOCOL §21). Nodes report what their write-ahead logs (journals) contain, the chosen node
 // restores the shard, and an operator may end the wait for the others.
 
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch } from "../../model/ids.js";
 import { firstSequence, noSequence } from "../../model/sequence.js";
 import {
@@ -17,7 +18,7 @@ import {
 } from "../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
 import { durableNamespaces, hasItemsIn } from "../state/durable-namespaces.js";
-import { checkedRecoverySince, withGap } from "../state/recovery-gaps.js";
+import { withGap } from "../state/recovery-gaps.js";
 import { isConfirmed, recoveryNotesOf, recoverySourceOf } from "../state/recovery-source.js";
 import { isCurrent } from "../state/registry.js";
 import type { CommandResult, MakeOffers, OfferItem, RecoverNamespace, Restore } from "./command.js";
@@ -121,7 +122,7 @@ function restore(draft: Draft, shard: Shard, offer: RecoveryOffer): void {
   };
   const followers = withoutMember(followersOf(shard), by);
   const isLossless = isExact && lacking.length === 0;
-  const isChecked = draft.clusterVersion >= checkedRecoverySince;
+  const isChecked = draft.clusterVersion >= introducedIn.checkedRecovery;
   const isUnconfirmed = isLossless && isChecked && !isConfirmed(shard, offer);
   const isFullyRestored = offer.isWhole && namespaces.length === recovery.namespaces.length;
   const gapped = withGap(draft, reopened, isFullyRestored ? offer.last : noSequence);

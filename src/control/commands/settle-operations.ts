@@ -2,6 +2,7 @@
 // succeed. It runs after every command, since any command may end one, so a leader change cannot
 // leave an operation dangling.
 
+import { introducedIn } from "../../model/feature-versions.js";
 import {
   hasMember,
   type Member,
@@ -83,7 +84,8 @@ function settleMove(draft: Draft, move: MoveRecord): void {
 /** Pins a manually placed replica, and removes the pins of replicas that no longer exist. */
 function recordPinned(draft: Draft, { shard: id, to, what, parent }: MoveRecord): void {
   const shard = draft.shard(id);
-  if (shard === undefined || draft.clusterVersion < 3 || what !== "copy") return;
+  if (shard === undefined || draft.clusterVersion < introducedIn.pinnedReplicas || what !== "copy")
+    return;
   const isManual = parent === 0;
   if (!isManual && shard.pinned === undefined) return;
   const pinned = replicasOf(shard)

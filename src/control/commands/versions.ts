@@ -1,6 +1,7 @@
 // Migrates the control state to a later cluster version.
 
-import { type ClusterVersion, directVersionsSince } from "../../model/cluster-version.js";
+import type { ClusterVersion } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import {
   defaultNamespaceConfig,
   defaultNamespaceName,
@@ -14,7 +15,7 @@ import { done, refused } from "./outcome.js";
 
 export function applyRaiseVersion(draft: Draft, { to, reason }: RaiseVersion): CommandResult {
   const current = draft.clusterVersion;
-  const isDirect = to >= directVersionsSince;
+  const isDirect = to >= introducedIn.directVersions;
   if (isDirect ? to <= current : to !== current + 1) {
     const message = `the cluster has version ${current}; version ${to} does not follow it`;
     return refused(draft, "CONFLICT", message);

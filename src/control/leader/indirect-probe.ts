@@ -2,13 +2,12 @@
 // discarding its data the leader asks the other nodes whether they can reach it.
 
 import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, Term } from "../../model/ids.js";
 import { type Member, memberText } from "../../model/shard-map.js";
 import type { IndirectProbeQuery, IndirectProbeResponse } from "../lease/message.js";
 import type { LeaderView, RosterEntry } from "./roster.js";
 
-/** The first cluster version whose nodes support the request. */
-const probeVersion = 3;
 /** Rounds after which a response is too old to prove anything. */
 const freshRounds = 3;
 
@@ -32,7 +31,7 @@ export class IndirectProbe {
 
   /** Whether the last round is complete, so that the next one can begin. */
   isRoundOver({ state, time }: LeaderView): boolean {
-    if (state.clusterVersion < probeVersion) return false;
+    if (state.clusterVersion < introducedIn.indirectProbes) return false;
     return time.hasPassed(after(this.#requestedAt, intervalOf(state.settings.leaseMs)));
   }
 
@@ -88,7 +87,7 @@ export class IndirectProbe {
    * Until all nodes support indirect probes, only the leader's own view counts.
    */
   areUnreachable(members: readonly Member[], { state, roster }: LeaderView): boolean {
-    if (state.clusterVersion < probeVersion) return true;
+    if (state.clusterVersion < introducedIn.indirectProbes) return true;
     const since = this.#round - freshRounds;
     if (since < 0) return false;
     const hasReported = ({ member }: RosterEntry): boolean =>

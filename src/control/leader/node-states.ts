@@ -3,6 +3,7 @@
 // repeatedly, is drained.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch, ShardId } from "../../model/ids.js";
 import { expectationOf, type Member, memberText, sameMember } from "../../model/shard-map.js";
 import type { SetNodeState } from "../commands/command.js";
@@ -17,9 +18,6 @@ import type { LeaderView, RosterEntry } from "./roster.js";
  * A node that relinquishes its lease twice within this time is drained, so that it does not flap.
  */
 const flapWindowMs: Duration = 60_000;
-
-/** Before this cluster version, a node cannot announce that it will return. */
-const restartNoticeVersion = 3;
 
 /**
  * The last heartbeat whose lease was relinquished, and the times of relinquishments in the window.
@@ -84,7 +82,7 @@ export class NodeStates {
       const nodes = [record.id];
       proposals.propose({ kind: "set-node-state", node: member, ...to }, { shards: [], nodes });
     };
-    const returns = cluster.state.clusterVersion >= restartNoticeVersion;
+    const returns = cluster.state.clusterVersion >= introducedIn.restartNotices;
     const isAnnounced = record.leftAt !== undefined || record.drained || !returns;
     if (heartbeat?.leaving && (record.state === "ACTIVE" || !isAnnounced)) {
       this.#drainedSince.delete(memberText(member));

@@ -2,11 +2,8 @@
 // while, so that a node that was just rolled back is not locked out.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
-import {
-  type ClusterVersion,
-  directVersionsSince,
-  type SupportedVersions,
-} from "../../model/cluster-version.js";
+import type { ClusterVersion, SupportedVersions } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import type { RaiseVersion } from "../commands/command.js";
 import type { ControlState } from "../state/control-state.js";
@@ -52,7 +49,7 @@ export function nextVersion(
   const following = inputs.state.clusterVersion + 1;
   if (following > newest) return undefined;
   const obstacles = findBlockers(newest, inputs);
-  if (newest >= directVersionsSince && !obstacles.some(({ why }) => why === "old")) {
+  if (newest >= introducedIn.directVersions && !obstacles.some(({ why }) => why === "old")) {
     return { version: newest, obstacles };
   }
   return { version: following, obstacles: findBlockers(following, inputs) };
@@ -109,7 +106,8 @@ export class AutoUpgrader {
   /** The version at which to start a new cluster; undefined means not known yet. */
   firstVersion(inputs: UpgradeInputs, now: Instant): ClusterVersion | undefined {
     const blockers = findBlockers(this.#newest, inputs);
-    if (this.#newest < directVersionsSince || blockers.some(({ why }) => why !== "down")) return 1;
+    if (this.#newest < introducedIn.directVersions || blockers.some(({ why }) => why !== "down"))
+      return 1;
     this.#bootstrapDeadline ??= after(now, bootstrapWaitMs);
     return blockers.length === 0 || now >= this.#bootstrapDeadline ? this.#newest : undefined;
   }

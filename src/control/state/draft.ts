@@ -4,6 +4,7 @@
 
 import { SortedMap } from "../../base/sorted-map.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { ConfigVersion, MapVersion, NamespaceId, NodeId, ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Settings } from "../../model/settings.js";
@@ -53,7 +54,7 @@ export class Draft {
     this.#state = state;
     this.index = entry.index;
     this.time = entry.time;
-    this.#user = state.clusterVersion < 2 ? undefined : entry.by;
+    this.#user = state.clusterVersion < introducedIn.users ? undefined : entry.by;
     this.basisIndex = entry.basisIndex;
   }
 
@@ -216,7 +217,7 @@ export class Draft {
       operations: pruneOperations(this.operations, this.inProgress),
       losses: appendBounded(this.losses, this.#losses, limits.lossRowsMax),
       history:
-        this.clusterVersion < 2
+        this.clusterVersion < introducedIn.historyRetention
           ? appendBounded(this.#state.history, rows, limits.historyRowsMax)
           : appendHistory(this.#state.history, rows),
     };

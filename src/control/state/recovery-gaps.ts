@@ -1,12 +1,10 @@
 // Records which writes a shard's recoveries may have left out, so that a node that returns at any
 // later time can tell whether its journal is their only copy (PROTOCOL §21).
 
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch, Sequence, Slot } from "../../model/ids.js";
 import { firstSequence } from "../../model/sequence.js";
 import type { RecoveryGap, Shard } from "../../model/shard-map.js";
-
-/** From this cluster version, recoveries compare journals, stop at damage and record gaps. */
-export const checkedRecoverySince = 5;
 
 const gapsMax = 8;
 
@@ -16,7 +14,7 @@ export function withGap(
   shard: Shard,
   after: Sequence,
 ): Shard {
-  if (clusterVersion < checkedRecoverySince) return shard;
+  if (clusterVersion < introducedIn.checkedRecovery) return shard;
   const { slots, ordinal, gaps = [] } = shard;
   const gap = { epoch: index as Epoch, slots, after, before: firstSequence(ordinal) };
   return { ...shard, gaps: limitGaps([...gaps, gap]) };

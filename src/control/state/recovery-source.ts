@@ -2,11 +2,11 @@
 // nodes to wait for (PROTOCOL §21). The choice depends only on the control state, so all nodes
 // agree.
 
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import type { RecoveryOffer as PlainOffer, Shard } from "../../model/shard-map.js";
 import type { ControlState } from "./control-state.js";
 import { hasItemsIn } from "./durable-namespaces.js";
-import { checkedRecoverySince } from "./recovery-gaps.js";
 import { isEligible, memberOf } from "./registry.js";
 
 type Offer = PlainOffer & { readonly problem: string | undefined };
@@ -28,7 +28,7 @@ export function recoverySourceOf(cluster: Cluster, shard: Shard): RecoverySource
   // ⚑ newest-offer-wins
   const ranked = offers.toSorted((a, b) => +b.isWhole - +a.isWhole || b.last - a.last);
   const awaited = recovery.isForced ? [] : awaitedNodes(cluster, shard, responses);
-  const compares = clusterVersion >= checkedRecoverySince;
+  const compares = clusterVersion >= introducedIn.checkedRecovery;
   // ⚑ exact-offer-first
   const exact = (compares ? ranked : offers).find(({ isExact }) => isExact);
   if (exact !== undefined) {

@@ -6,6 +6,7 @@ import { hash32, mix32 } from "../../base/hash.js";
 import { counter, type Shape, since, struct } from "../../base/shape.js";
 import { type MapPart, memoizeByPart, SortedMap } from "../../base/sorted-map.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { type ControlState, recordShapes, storedState } from "./control-state.js";
 import { RequestTable } from "./request-table.js";
 
@@ -78,7 +79,7 @@ class StateHasher {
       this.#hashOfList(history, recordShapes.historyRow),
       this.#requests(RequestTable.of(requests).inOrder),
     ];
-    if (this.#version >= 2) parts.push(this.#users(users));
+    if (this.#version >= introducedIn.users) parts.push(this.#users(users));
     for (const part of parts) writer.u32(part);
     return hash32(writer.finish());
   }
@@ -116,7 +117,7 @@ class StateHasher {
     return (map) =>
       this.#memoized(map, () => {
         const { parts } = SortedMap.of(map);
-        if (this.#version < 2) return combineHashes(parts.map(hashesOf));
+        if (this.#version < introducedIn.secondStateHash) return combineHashes(parts.map(hashesOf));
         return parts.map(sumOf).reduce(sum32, 0);
       });
   }

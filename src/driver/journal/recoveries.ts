@@ -6,7 +6,6 @@ import { after, distantPast, type Instant } from "../../base/time.js";
 import type { Command, OfferItem } from "../../control/commands/command.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { durableNamespaces } from "../../control/state/durable-namespaces.js";
-import { checkedRecoverySince } from "../../control/state/recovery-gaps.js";
 import {
   offersOf,
   recoveryNotesOf,
@@ -14,6 +13,7 @@ import {
 } from "../../control/state/recovery-source.js";
 import { isEligible } from "../../control/state/registry.js";
 import { unevictableWaitMs } from "../../control/state/unevictable-wait.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import { type Member, type Shard, sameMember } from "../../model/shard-map.js";
@@ -203,7 +203,7 @@ export class Recoveries {
     // ⚑ recovery-waits-for-timeout
     const isOverdue = recoveryTimeoutMs > 0 && now >= after(seenAt, remainingMs);
     const known = offersOf(shard).find(({ by }) => sameMember(by, this.#deps.self));
-    const isChecked = clusterVersion >= checkedRecoverySince;
+    const isChecked = clusterVersion >= introducedIn.checkedRecovery;
     const isComparisonOver = (isChecked && now >= after(seenAt, comparisonMs)) || undefined;
     const problem = isChecked ? problemOf(attempt) : undefined;
     const hasNewTimeout =

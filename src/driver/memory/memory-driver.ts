@@ -5,8 +5,9 @@ import type { RoomPlan } from "../../cache/budget/room-plan.js";
 import { Allowances } from "../../compat/allowances.js";
 import type { MemoryReport } from "../../control/lease/message.js";
 import { type ControlState, initialControlState } from "../../control/state/control-state.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
-import { grantsSince, unevictableBytesOf } from "../../model/memory/room.js";
+import { unevictableBytesOf } from "../../model/memory/room.js";
 import {
   allReplicasOf,
   hasMember,
@@ -85,8 +86,8 @@ export class MemoryDriver {
   configure(state: ControlState, isRestored = false): void {
     const before = this.#state;
     this.#state = state;
-    if (state.clusterVersion < grantsSince) return;
-    const isNew = before.clusterVersion < grantsSince;
+    if (state.clusterVersion < introducedIn.grants) return;
+    const isNew = before.clusterVersion < introducedIn.grants;
     if (isNew || state.namespaces !== before.namespaces) {
       const pool = [...state.namespaces.values()].filter(({ config }) => config.maxBytesPct > 0);
       this.#options.engine.setPool(new Map(pool.map(({ id, config }) => [id, config.maxBytesPct])));
@@ -106,7 +107,7 @@ export class MemoryDriver {
   }
 
   tick(now: Instant): void {
-    const hasGrants = this.#state.clusterVersion >= grantsSince;
+    const hasGrants = this.#state.clusterVersion >= introducedIn.grants;
     if (hasGrants) {
       this.#reads.tick(now);
       this.accounts.tick(now);
@@ -126,7 +127,7 @@ export class MemoryDriver {
 
   /** Sends the reports and grants that are due. */
   settle(now: Instant): void {
-    if (this.#state.clusterVersion < grantsSince) return;
+    if (this.#state.clusterVersion < introducedIn.grants) return;
     this.accounts.settle(now);
     this.#receiveLocal(now);
     if (!this.#grants.isStale) return;

@@ -6,6 +6,7 @@ import { message, struct, text } from "../../base/shape.js";
 import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
 import { voterSpreadProblem } from "../../control/leader/vote-spread.js";
 import type { ControlState } from "../../control/state/control-state.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Raft } from "../../raft/raft.js";
@@ -21,10 +22,9 @@ export type HomeVotesOptions = {
   readonly wake: () => void;
 };
 
-const minVersion = 3;
-const requestFormat = message(struct({ home: text() }), undefined, minVersion);
+const requestFormat = message(struct({ home: text() }), undefined, introducedIn.homeVotes);
 /** `missing` is the unmet requirement; empty if the voters are placed for that home region. */
-const responseFormat = message(struct({ missing: text() }), undefined, minVersion);
+const responseFormat = message(struct({ missing: text() }), undefined, introducedIn.homeVotes);
 
 /** How long a placement request lasts unless it is renewed. */
 const requestTtlMs: Duration = 3000;

@@ -20,6 +20,7 @@ import {
 import type { ControlState } from "../../control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Clock } from "../../ports/clock.js";
@@ -67,9 +68,6 @@ const attemptMs = 1000;
 const searchMs = 200;
 /** Milliseconds before the next attempt. */
 const retryDelayMs = 50;
-
-/** The first cluster version in which nodes restart from checkpoints. */
-const checkpointVersion = 2;
 
 /** `not-leader` guarantees that this attempt did not append the command to the log. */
 type AttemptCode = "done" | "not-leader" | "unknown";
@@ -186,7 +184,7 @@ export class Submitter {
     // A process that has just started may have applied nothing yet. But checkpoints exist only from
     // this version on, and the cluster version never decreases.
     const keepsReplicas = command.kind === "register" && command.sealed !== undefined;
-    return keepsReplicas ? Math.max(version, checkpointVersion) : version;
+    return keepsReplicas ? Math.max(version, introducedIn.checkpoints) : version;
   }
 
   #forward(to: NodeId, payload: Uint8Array, deadline: Instant, settle: AttemptCallback): void {

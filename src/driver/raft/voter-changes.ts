@@ -9,6 +9,7 @@ import { nextVoterStep } from "../../control/leader/voter-replacement.js";
 import { nextVoters, nextZoneSwap, sortBySpread } from "../../control/leader/voters.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, nodeNameOrNone } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
 import type { GroupMember } from "../../raft/membership.js";
@@ -54,11 +55,6 @@ export const voterResponse = message(
 
 /** Before this cluster version, there is no setting for automatic voter management. */
 const settingsVersion = firstVersionOf("change-settings");
-
-/** Before this cluster version, nodes do not announce that they will return. */
-const restartNoticeVersion = 3;
-/** From this cluster version on, voters are placed to suit the home region. */
-const spreadVersion = 3;
 
 /** The timeout after which a member counts as unresponsive. */
 const unresponsiveMs = 1000;
@@ -140,7 +136,7 @@ export class VoterChanges {
   #replaceGone(state: ControlState, now: Instant): boolean {
     const { clusterVersion, settings } = state;
     // Do not override manual voter management.
-    if (clusterVersion < restartNoticeVersion || settings.autoVoters !== true) return false;
+    if (clusterVersion < introducedIn.restartNotices || settings.autoVoters !== true) return false;
     const { raft, self } = this.#options;
     const status = raft.status();
     const { voters, learners } = status.membership;
@@ -193,7 +189,7 @@ export class VoterChanges {
     now: Instant,
   ): boolean {
     const { raft, self } = this.#options;
-    if (clusterVersion < spreadVersion) return false;
+    if (clusterVersion < introducedIn.voterSpread) return false;
     const status = raft.status();
     const voters = status.membership.voters.map(({ id }) => id);
     const wanted = { nodes, settings: { ...settings, home: this.home.regionAt(now) } };

@@ -10,8 +10,9 @@ import {
   type LinkInvalidation,
   type LinkRecord,
 } from "../../model/data-record.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
-import { gapTag, linkStateSince } from "../../model/links.js";
+import { gapTag } from "../../model/links.js";
 import type { LinkMode } from "../../model/namespace-config.js";
 import { namespaceTagOf } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -70,7 +71,7 @@ export class LinkRecords {
   /** Call it as primary whenever the namespaces or the shard's slots may have changed. */
   reconfigure({ namespaces, clusterVersion }: ControlState, { lo, hi }: SlotRange): void {
     this.#linked = linkedNamespaces(namespaces);
-    this.#hasLinkState = clusterVersion >= linkStateSince;
+    this.#hasLinkState = clusterVersion >= introducedIn.linkState;
     const share = Math.floor((retainedBytesTotal / slotCount) * (hi - lo + 1));
     this.#retainedBytes = Math.min(retainedBytesMax, Math.max(retainedBytesMin, share));
   }

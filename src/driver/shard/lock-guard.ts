@@ -7,6 +7,7 @@ import type { Command } from "../../control/commands/command.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { lockHeldProgram, lockToGrant } from "../../model/coordination/coordinate.js";
 import type { StepRequest } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch } from "../../model/ids.js";
 import { maxLeaseDuration, withClockDrift } from "../../model/settings.js";
 import type { Shard } from "../../model/shard-map.js";
@@ -22,8 +23,6 @@ export type LockGuardOptions = {
   readonly submit: (command: Command, retry: boolean) => void;
 };
 
-/** The cluster version that introduced lock waits. */
-const lockWaitsSince = 4;
 /** The resubmission interval for a command that has not taken effect. */
 const resubmitMs = 250;
 
@@ -45,7 +44,7 @@ export class LockGuard {
   admit(request: StepRequest, shard: Shard, now: Instant): StepRequest | undefined {
     const state = this.#options.state();
     const namespace = state.namespaces.get(request.namespace);
-    if (namespace === undefined || state.clusterVersion < lockWaitsSince) return request;
+    if (namespace === undefined || state.clusterVersion < introducedIn.lockWaits) return request;
     const lock = lockToGrant(request.call, namespace);
     if (lock === undefined) return request;
     const { lockWait } = shard;

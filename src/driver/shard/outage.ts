@@ -4,6 +4,7 @@
 import type { Command } from "../../control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
 import type { DataRecord } from "../../model/data-record.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
@@ -17,9 +18,6 @@ export type Outage = {
 };
 
 type StaleRecord = Extract<DataRecord, { kind: "distrust" | "distrust-loaded" }>;
-
-/** The cluster version that introduced loss records for stale items. */
-const reportsSince = 4;
 
 /** The first records of the primary that ends the outage. */
 export function outageRecords({ namespaces }: ControlState, outage: Outage): StaleRecord[] {
@@ -39,7 +37,7 @@ export function staleReport(
   { store, shard }: { readonly store: ShardStore; readonly shard: Shard },
 ): Command | undefined {
   // The promotion of a read replica has its own loss record.
-  if (clusterVersion < reportsSince || outage.beganStale) return undefined;
+  if (clusterVersion < introducedIn.staleItemLosses || outage.beganStale) return undefined;
   const populated = new Set(store.populatedNamespaces());
   const isAffected = ({ id, config }: NamespaceRecord): boolean =>
     config.eviction === "none" && scopeOf(config, outage) !== "none" && populated.has(id);

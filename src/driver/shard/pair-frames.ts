@@ -3,6 +3,7 @@
 
 import type { Allowances } from "../../compat/allowances.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
@@ -14,8 +15,6 @@ import { Ledger, PendingAck } from "../../replication/pair-stream.js";
 const frameBytes = 96 * 1024;
 /** The maximum number of frame buffers pooled between turns. */
 const framesRetainedMax = 8;
-/** The cluster version from which every node understands numbered frames. */
-const numberedSince = 3;
 
 /** Both streams between this process and another. */
 type Pair = {
@@ -50,7 +49,7 @@ export class PairFrames {
 
   setClusterVersion(version: ClusterVersion): void {
     // ⚑ frames-are-numbered-once-all-understand
-    const isNumbered = version >= numberedSince;
+    const isNumbered = version >= introducedIn.numberedFrames;
     // The ledger must have all appends of a frame, or none.
     if (isNumbered !== this.#isNumbered) this.send();
     this.#isNumbered = isNumbered;

@@ -4,13 +4,13 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { bytes, counter, message, struct, text } from "../../base/shape.js";
 import { after } from "../../base/time.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { ClientId, Sequence, ShardId } from "../../model/ids.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
 import type { PeerCalls } from "../peer-calls.js";
 import type { RetainedResults } from "./retained-results.js";
 
-const transfersSince = 5;
 /** A larger transfer would delay the handover, during which writes wait. */
 const bytesMax = 4 * 1024 * 1024;
 const transfer = message(
@@ -43,7 +43,7 @@ export class ResultTransfer {
   }
 
   send({ id, primary, inSync }: Shard, clusterVersion: number): void {
-    if (clusterVersion < transfersSince) return;
+    if (clusterVersion < introducedIn.resultTransfers) return;
     let sent = 0;
     for (const { deadline, ...one } of this.#results.listForShard(id)) {
       if (sent + one.result.length > bytesMax) continue;

@@ -21,6 +21,7 @@ import type {
   StepReply,
   StepRequest,
 } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch, NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { StoredPosition } from "../../model/links.js";
@@ -35,7 +36,6 @@ import {
   type ShardStore,
 } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
-import { tagSkipsSince } from "../../model/tag-skips.js";
 import type { ReplicationMessage } from "../../replication/message.js";
 import { Replica } from "../../replication/replica.js";
 import type { SealedParts } from "../../replication/sealed-replica.js";
@@ -223,7 +223,8 @@ export class ShardDriver {
     const newEpoch = this.#record?.epoch !== shard.epoch;
     if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
     if (newEpoch) this.store.skips.reset();
-    if (newEpoch) this.#inheritsSkips = shard.ordinal > 1 && state.clusterVersion >= tagSkipsSince;
+    if (newEpoch)
+      this.#inheritsSkips = shard.ordinal > 1 && state.clusterVersion >= introducedIn.tagSkips;
     const wasPrimary = this.#isPrimary();
     this.#nodes = state.nodes;
     this.#record = shard;

@@ -4,9 +4,6 @@
 
 import { CacheError } from "../cache-error.js";
 
-/** The cluster version from which the client's node knows how to wait for a long operation. */
-export const longStepsSince = 4;
-
 const sliceExceededText = "the operation is too long for the main thread";
 const timeoutText = "the request timed out during a long operation, and has had no effect";
 

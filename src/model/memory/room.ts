@@ -3,9 +3,6 @@
 
 import { counter, flag, signed, struct, type ValueOf } from "../../base/shape.js";
 
-/** The cluster version that introduced grants, and the pool of `max_bytes=auto`. */
-export const grantsSince = 4;
-
 /** The fraction of memory for items. The rest allows for fragmentation (PROTOCOL §C2: 12 %). */
 export const itemsFraction = 1 / 1.12;
 

@@ -5,6 +5,7 @@ import { after, type Duration, distantPast, type Instant } from "../../base/time
 import { LagMonitor } from "../../control/lease/slowness.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { isValidLease } from "../../model/cluster-settings.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Clock } from "../../ports/clock.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
 
@@ -17,9 +18,6 @@ const pollMs = 50;
 const watchMs = 10_000;
 /** The timeout of a settings change. */
 const changeTimeoutMs = 5000;
-
-/** The first cluster version that stores the baseline lease duration. */
-const minClusterVersion = 3;
 
 /** Watches this process until the returned function is called. */
 export function adaptLeases(
@@ -49,7 +47,8 @@ export function adaptLeases(
   };
   const adjust = (now: Instant): void => {
     const { settings, clusterVersion } = node.state;
-    if (isChanging || node.leader !== node.self || clusterVersion < minClusterVersion) return;
+    if (isChanging || node.leader !== node.self || clusterVersion < introducedIn.adaptiveLeases)
+      return;
     // No timer was late, and there is no baseline lease to restore.
     if (now >= watchUntil && settings.leaseUsualMs === undefined) return;
     const desired = slowness.targetLease(settings, now);

@@ -12,6 +12,7 @@ import type { NodeDriver } from "../../driver/node.js";
 import type { ControlPlaneRequest } from "../../driver/raft/voter-changes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { isNodeId, type NodeId, type ShardId } from "../../model/ids.js";
 import type { LinkHealth } from "../../model/links.js";
 import {
@@ -26,7 +27,7 @@ import {
 } from "../../model/namespace-schema.js";
 import { ControlReader, flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { DelayMeter } from "./delay-meter.js";
-import { fullNodeReport, fullReportsSince, type NodeReport, nodeReport } from "./node-report.js";
+import { fullNodeReport, type NodeReport, nodeReport } from "./node-report.js";
 import { queryNodes } from "./query-nodes.js";
 import { Waiters } from "./waiters.js";
 
@@ -148,10 +149,10 @@ export class AdminService {
     const deadline = after(this.#node.options.ports.clock.now(), reportTimeoutMs);
     const reports = new Map<NodeId, NodeReport>([[this.#node.self, this.localReport()]]);
     const others = this.#knownNodes().filter((id) => id !== this.#node.self);
-    const isFull = this.#node.state.clusterVersion >= fullReportsSince;
+    const isFull = this.#node.state.clusterVersion >= introducedIn.fullNodeReports;
     const request = {
       method: "status",
-      payload: isFull ? Uint8Array.of(fullReportsSince) : emptyPayload,
+      payload: isFull ? Uint8Array.of(introducedIn.fullNodeReports) : emptyPayload,
       deadline,
       decode: (isFull ? fullNodeReport : nodeReport).decode,
     } as const;

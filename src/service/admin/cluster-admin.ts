@@ -9,6 +9,7 @@ import { encodeBackup } from "../../driver/raft/cluster-backup.js";
 import { CacheError } from "../../model/cache-error.js";
 import { parseClusterSettings, type SettingsChange } from "../../model/cluster-settings.js";
 import { type ClusterVersion, versionRequiredError } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import {
   type AdminChangeOptions,
   type AdminService,
@@ -138,7 +139,12 @@ export class ClusterAdmin {
   /** Whether the change moves home without declaring the current home region lost. */
   #movesHome({ home = "", givenUp = "" }: SettingsChange): boolean {
     const { settings, clusterVersion } = this.#node.state;
-    return clusterVersion >= 3 && home !== "" && home !== settings.home && givenUp === "";
+    return (
+      clusterVersion >= introducedIn.homeVotes &&
+      home !== "" &&
+      home !== settings.home &&
+      givenUp === ""
+    );
   }
 
   /** Why the leader cannot place the voters as the new home region requires. */

@@ -3,6 +3,7 @@
 import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { ShardId } from "../../model/ids.js";
 import { ClusterTraffic } from "../traffic/cluster-traffic.js";
 import {
@@ -39,8 +40,6 @@ const statusMs = 1000;
 const trafficMs = 2000;
 /** The response timeout for other nodes. */
 const responseTimeoutMs = 1000;
-/** The first cluster version that supports traffic queries. */
-const neededVersion = 2;
 
 export class ClusterWatch {
   readonly #deps: ClusterWatchDeps;
@@ -105,7 +104,7 @@ export class ClusterWatch {
     traffic.addReport(node.self, local);
     traffic.dropBefore(local.present - slotsMax);
     const { nodes, shards, clusterVersion } = node.state;
-    if (clusterVersion < neededVersion) return;
+    if (clusterVersion < introducedIn.clusterWatch) return;
     const { method, responseCodec } = trafficCallOf(clusterVersion);
     traffic.countItemsOf(new Set(shards.map(({ primary }) => primary?.node)));
     for (const { id, state } of nodes.values()) {

@@ -14,6 +14,7 @@ import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, nodeName, type ShardId } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
 import { OneSlots } from "../one-slots.js";
@@ -57,8 +58,6 @@ export type ClusterHotKeys = {
 
 /** The response timeout for other nodes. */
 const responseTimeoutMs = 1000;
-/** The first cluster version in which all nodes support this query. */
-const minClusterVersion = 2;
 
 export class HotKeyReports {
   readonly #node: NodeDriver;
@@ -84,8 +83,11 @@ export class HotKeyReports {
         .filter((node) => node.id !== self && node.state !== "GONE")
         .map((node) => node.id);
       const { clusterVersion: present } = state;
-      if (others.length > 0 && present < minClusterVersion) {
-        const error = versionRequiredError("hotkeys", { needed: minClusterVersion, present });
+      if (others.length > 0 && present < introducedIn.hotKeyReports) {
+        const error = versionRequiredError("hotkeys", {
+          needed: introducedIn.hotKeyReports,
+          present,
+        });
         respond(flagIfUnconfirmed(error, asOf));
         return;
       }

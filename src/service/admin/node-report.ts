@@ -13,12 +13,10 @@ import {
   text,
   type ValueOf,
 } from "../../base/shape.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { nodeNameOrNone, type ShardId } from "../../model/ids.js";
 import { linkHealth } from "../../model/links.js";
 import type { Role } from "../../raft/ready.js";
-
-/** The cluster version from which a request with a payload gets the newer fields. */
-export const fullReportsSince = 5;
 
 const delays = struct({
   eventLoopMs: counter(),
@@ -40,11 +38,14 @@ const report = struct({
   bytesUsed: counter(),
   /** Shards that the node serves as primary with a valid lease. */
   serving: list(counter<ShardId>()),
-  delays: omittable(since(fullReportsSince, optional(delays), undefined), undefined),
-  disk: omittable(since(fullReportsSince, optional(disk), undefined), undefined),
-  links: omittable(since(fullReportsSince, optional(list(linkHealth)), undefined), undefined),
+  delays: omittable(since(introducedIn.fullNodeReports, optional(delays), undefined), undefined),
+  disk: omittable(since(introducedIn.fullNodeReports, optional(disk), undefined), undefined),
+  links: omittable(
+    since(introducedIn.fullNodeReports, optional(list(linkHealth)), undefined),
+    undefined,
+  ),
 });
 export type NodeReport = ValueOf<typeof report>;
 
 export const nodeReport = message(report);
-export const fullNodeReport = message(report, undefined, fullReportsSince);
+export const fullNodeReport = message(report, undefined, introducedIn.fullNodeReports);

@@ -3,6 +3,7 @@
 import { counter, message, optional, struct, type ValueOf } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import { queryNodes } from "./query-nodes.js";
 
@@ -20,8 +21,6 @@ const regionResponse = message(nodeCounts);
 
 export type RegionRow = RegionCounts & { readonly region: string; readonly nodes: number };
 
-/** The first cluster version whose nodes support the request. */
-const minClusterVersion = 2;
 /** The response timeout for other nodes. */
 const responseTimeoutMs = 1000;
 
@@ -59,7 +58,7 @@ export class RegionStatistics {
     const { self, calls, options, state } = this.#node;
     const members = [...state.nodes.values()].filter((node) => node.state !== "GONE");
     const regions = new Map<NodeId, string>(members.map(({ id, region }) => [id, region]));
-    if (state.clusterVersion < minClusterVersion || new Set(regions.values()).size < 2) {
+    if (state.clusterVersion < introducedIn.regions || new Set(regions.values()).size < 2) {
       respond([]);
       return;
     }

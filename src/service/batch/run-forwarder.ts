@@ -6,6 +6,7 @@
 // Hot path: bench:mix.
 
 import { after, type Instant } from "../../base/time.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { IdentitySource } from "../../model/identity-source.js";
 import { clientId, type NodeId, type Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -20,7 +21,6 @@ import {
   serveFrame,
 } from "./run-frames.js";
 
-const runsSince = 5;
 /** No further run joins a frame of this size. */
 const frameMax = { commands: 256, bytes: 128 * 1024 };
 /** Declines a whole frame of cluster version 4, whose sender then forwards each command alone. */
@@ -54,7 +54,7 @@ export class RunForwarder {
   }
 
   get isAvailable(): boolean {
-    return this.#node.state.clusterVersion >= runsSince && !this.#node.isCutOff();
+    return this.#node.state.clusterVersion >= introducedIn.forwardedRuns && !this.#node.isCutOff();
   }
 
   /** The slot's shard, if its primary is another node that accepts runs. */

@@ -13,6 +13,7 @@ import {
   text,
   type ValueOf,
 } from "../../base/shape.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
 
 /** A node or near cache, and the milliseconds until it confirmed; undefined means not in time. */
@@ -46,9 +47,11 @@ const deliveryRequestV3 = message(
 
 /** @param clusterVersion selects a format that all nodes can read */
 export function encodeRequest(request: DeliveryRequest, clusterVersion: number): Uint8Array {
-  const bytes = (clusterVersion < 3 ? deliveryRequest : deliveryRequestV3).encode(request);
+  const bytes = (
+    clusterVersion < introducedIn.thirdDeliveryFormat ? deliveryRequest : deliveryRequestV3
+  ).encode(request);
   const flags = (request.isKeysOnly ? 1 : 0) | (request.isLocal ? 2 : 0);
-  if (clusterVersion < 4 || flags === 0) return bytes;
+  if (clusterVersion < introducedIn.deliveryFlags || flags === 0) return bytes;
   // A second leading 0 announces the flags.
   return concatBytes([Uint8Array.of(0, 0, flags), bytes]);
 }

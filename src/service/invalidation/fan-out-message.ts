@@ -17,9 +17,9 @@ import {
 } from "../../base/shape.js";
 import type { CallMethod } from "../../driver/peer-calls.js";
 import { type InvalidateShardRequest, slotRange } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch, MapVersion } from "../../model/ids.js";
 import type { Shard } from "../../model/shard-map.js";
-import { tagSkipsSince } from "../../model/tag-skips.js";
 import { type ForwardResponse, forwardResponse, forwardResponseShape } from "../forward.js";
 import { confirmedPart, type ReceiptPart } from "./receipt-part.js";
 
@@ -154,6 +154,6 @@ const firstFormat: ResponseFormat = {
 export const responseFormats: readonly ResponseFormat[] = [firstFormat, v4Format, currentFormat];
 
 export function responseFormatOf(clusterVersion: number): ResponseFormat {
-  if (clusterVersion >= tagSkipsSince) return currentFormat;
-  return clusterVersion === 4 ? v4Format : firstFormat;
+  if (clusterVersion >= introducedIn.tagSkips) return currentFormat;
+  return clusterVersion === introducedIn.fourthFanOutFormat ? v4Format : firstFormat;
 }

@@ -6,10 +6,11 @@ import { after, earlier, type Instant } from "../../base/time.js";
 import type { CallOutcome } from "../../driver/peer-calls.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { skipTags, type TagProbe } from "../../driver/shard/tag-skipping.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, type ShardId, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard, SlotRange } from "../../model/shard-map.js";
-import { hashedTag, tagLogSlotOf, tagSkipsSince } from "../../model/tag-skips.js";
+import { hashedTag, tagLogSlotOf } from "../../model/tag-skips.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import type { ExecuteOptions } from "../request-context.js";
@@ -74,7 +75,7 @@ export class FanOut {
     done: (parts: readonly ReceiptPart[]) => void,
   ): void {
     const { deadline, isBarrier } = terms;
-    const maySkip = this.#node.state.clusterVersion >= tagSkipsSince;
+    const maySkip = this.#node.state.clusterVersion >= introducedIn.tagSkips;
     const { shards } = this.#node.map();
     const options = { deadline, mayForward: true, epoch: anyEpoch };
     const results: ReceiptPart[] = [];

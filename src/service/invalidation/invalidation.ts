@@ -5,8 +5,8 @@ import { after, type Instant } from "../../base/time.js";
 import { countProblem, type Problem, tagsProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { InvalidateShardRequest } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
-import { linkStateSince } from "../../model/links.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { TraceContext } from "../../model/trace-context.js";
@@ -232,8 +232,8 @@ export class InvalidationService {
   /** Earlier cluster versions have no links, and cannot encode the field. */
   #scope({ local }: Invalidation): Pick<Invalidation, "local"> {
     const { clusterVersion } = this.#node.state;
-    if (!local || clusterVersion < 4) return {};
-    return { local: clusterVersion >= linkStateSince ? local : true };
+    if (!local || clusterVersion < introducedIn.localInvalidations) return {};
+    return { local: clusterVersion >= introducedIn.linkState ? local : true };
   }
 }
 

@@ -8,13 +8,13 @@ import { after, earlier, type Instant } from "../../base/time.js";
 import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Heartbeat, HeartbeatReply } from "../../model/links.js";
 import {
   coversNamespace,
   type IncomingLink,
   incomingLinkName,
   type LinkHealth,
-  linkStateSince,
 } from "../../model/links.js";
 import type { AdminService } from "../admin/admin-service.js";
 import { queryNodes } from "../admin/query-nodes.js";
@@ -89,7 +89,7 @@ export class IncomingLinks {
     const { writable, by, deadline } = sender;
     const namespaces = this.#linkedNamespaces().filter((name) => writable?.has(name) ?? true);
     const scope = writable === undefined ? ["*"] : namespaces;
-    const plan = state.clusterVersion < linkStateSince ? "ignore" : this.#plan(beat, scope);
+    const plan = state.clusterVersion < introducedIn.linkState ? "ignore" : this.#plan(beat, scope);
     if (plan === "ignore") respond({ clocks: {}, missed: [] });
     else if (plan === "known") this.#broadcast(beat, namespaces, deadline, respond);
     else if (plan instanceof CacheError) respond(plan);

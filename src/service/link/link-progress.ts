@@ -5,13 +5,9 @@
 import { counter, flag, list, message, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence, ShardId } from "../../model/ids.js";
-import {
-  advancePosition,
-  linkStateSince,
-  positionIn,
-  type StoredPosition,
-} from "../../model/links.js";
+import { advancePosition, positionIn, type StoredPosition } from "../../model/links.js";
 import { linksOf } from "../../model/settings.js";
 import type { LinkLogView } from "../../model/shard-store.js";
 import { queryNodes } from "../admin/query-nodes.js";
@@ -147,7 +143,7 @@ export class LinkProgress {
     const node = this.#node;
     const now = node.clock.now();
     this.#nextStoreAt = after(now, storeIntervalMs);
-    if (node.state.clusterVersion < linkStateSince) return;
+    if (node.state.clusterVersion < introducedIn.linkState) return;
     const names = linksOf(node.state.settings);
     for (const { id } of node.map().shards) {
       const driver = node.shard(id);

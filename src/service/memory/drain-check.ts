@@ -9,9 +9,9 @@ import { holdsItems } from "../../control/state/registry.js";
 import { isAtSite } from "../../control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import {
-  grantsSince,
   poolFraction,
   type ShardUsage,
   shardUsage,
@@ -44,7 +44,11 @@ export class DrainCheck {
     const mayPin = [...state.namespaces.values()].some(
       ({ config }) => config.eviction === "none" || isVolatile(config.eviction),
     );
-    if (!mayPin || state.clusterVersion < grantsSince || state.nodes.get(leaving)?.drained) {
+    if (
+      !mayPin ||
+      state.clusterVersion < introducedIn.grants ||
+      state.nodes.get(leaving)?.drained
+    ) {
       respond(undefined);
       return;
     }

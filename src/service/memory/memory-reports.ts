@@ -9,6 +9,7 @@ import type { ControlState, NamespaceRecord } from "../../control/state/control-
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId, NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { SampledItem, Steps } from "../../model/statistics/item-sample.js";
@@ -64,8 +65,6 @@ type Contents = ReadonlyMap<NamespaceId, MemoryContents>;
 const sampleSize = 10_000;
 /** The response timeout for other nodes. */
 const timeoutMs = 10_000;
-/** The first cluster version in which all nodes support this query. */
-const requiredVersion = 3;
 
 export class MemoryReports {
   readonly #node: NodeDriver;
@@ -167,9 +166,9 @@ export class MemoryReports {
 
 function requestError(request: MemoryRequest, state: ControlState): CacheError | undefined {
   const { namespace, prefix } = request;
-  if (state.clusterVersion < requiredVersion) {
+  if (state.clusterVersion < introducedIn.memoryReports) {
     return versionRequiredError("memory", {
-      needed: requiredVersion,
+      needed: introducedIn.memoryReports,
       present: state.clusterVersion,
     });
   }

@@ -4,6 +4,7 @@ import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
 import type { RejectedWritesReply, RejectedWritesRequest } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { slot } from "../../model/ids.js";
 import { slotCount, slotOf } from "../../model/slot.js";
 import type { CacheService } from "../cache-service.js";
@@ -14,8 +15,6 @@ export type RefusedParts = {
   readonly cache: Pick<CacheService, "execute">;
   readonly clusterVersion: () => number;
 };
-
-const minClusterVersion = 2;
 
 /**
  * Lists and resolves rejected items, shard by shard.
@@ -32,8 +31,13 @@ export function settleRefused(
 ): void {
   const { namespace, action, keys, deadline } = options;
   const present = clusterVersion();
-  if (present < minClusterVersion) {
-    done(versionRequiredError("listing rejected changes", { needed: minClusterVersion, present }));
+  if (present < introducedIn.refusedItems) {
+    done(
+      versionRequiredError("listing rejected changes", {
+        needed: introducedIn.refusedItems,
+        present,
+      }),
+    );
     return;
   }
   const items: RefusedItems[number][] = [];

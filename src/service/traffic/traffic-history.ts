@@ -5,6 +5,7 @@ import { latencyBuckets } from "../../base/latencies.js";
 import { counter, list, message, since, struct, text, type ValueOf } from "../../base/shape.js";
 import { distantPast, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
 import {
   type NamespaceCounts,
@@ -45,7 +46,7 @@ const responseShape = struct({ present: counter(), slots: list(slot) });
 export type TrafficResponse = ValueOf<typeof responseShape>;
 /** Returns the peer call that fetches traffic history at a cluster version. */
 export function trafficCallOf(clusterVersion: number) {
-  return clusterVersion < 3 ? calls[0] : calls[1];
+  return clusterVersion < introducedIn.thirdTrafficFormat ? calls[0] : calls[1];
 }
 const calls = [
   { method: "traffic", responseCodec: message(responseShape) },

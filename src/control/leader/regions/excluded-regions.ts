@@ -4,6 +4,7 @@
 // has caught up.
 
 import { after, type Instant } from "../../../base/time.js";
+import { introducedIn } from "../../../model/feature-versions.js";
 import type { ShardId } from "../../../model/ids.js";
 import type { Shard } from "../../../model/shard-map.js";
 import { holdsItems } from "../../state/registry.js";
@@ -19,7 +20,13 @@ export class ExcludedRegions {
 
   plan({ state, time }: LeaderView, proposals: ProposalTracker): void {
     const { home, survive, copies, leftOut, regionPatienceMs } = state.settings;
-    if (state.clusterVersion < 3 || home === "" || survive !== "region" || copies < 2) return;
+    if (
+      state.clusterVersion < introducedIn.regionSurvival ||
+      home === "" ||
+      survive !== "region" ||
+      copies < 2
+    )
+      return;
     const regionsOf = ({ inSync }: Shard): ReadonlySet<string> =>
       new Set(inSync.flatMap(({ node }) => state.nodes.get(node)?.region ?? []));
     const singleRegion = state.shards.filter(

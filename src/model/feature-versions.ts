@@ -1,0 +1,96 @@
+// The cluster version that introduced each behavior. Code compares the cluster's version with an
+// entry of this table, never with a number. Encoded fields declare theirs in their format (`since`).
+// The entries of released versions are frozen.
+
+export const introducedIn = {
+  // Release 0.2.0
+  historyRetention: 2,
+  checkpoints: 2,
+  clusterWatch: 2,
+  emptyLossesIgnored: 2,
+  explicitReadMode: 2,
+  hotKeyReports: 2,
+  keyScans: 2,
+  refusedItems: 2,
+  regions: 2,
+  replicaAges: 2,
+  handoverOnJoin: 2,
+  secondStateHash: 2,
+  /** Atomic operations, whose results are stored for retries. */
+  steps: 2,
+  tagStampRetention: 2,
+  users: 2,
+
+  // Release 0.3.0
+  adaptiveLeases: 3,
+  homeVotes: 3,
+  idleTiming: 3,
+  indirectProbes: 3,
+  memoryReports: 3,
+  multiScriptSteps: 3,
+  nearbyReads: 3,
+  newcomers: 3,
+  numberedFrames: 3,
+  /** Large collections are stored in pages, and read in parts. */
+  pages: 3,
+  pipelineSteps: 3,
+  primaryChoices: 3,
+  publishBatches: 3,
+  regionSurvival: 3,
+  restartNotices: 3,
+  pinnedReplicas: 3,
+  /** A shard may exceed its share. */
+  sharedBudgets: 3,
+  thirdDeliveryFormat: 3,
+  thirdStepFormat: 3,
+  thirdTrafficFormat: 3,
+  voterSpread: 3,
+
+  // Release 0.4.0
+  /** Published messages name their namespace, and requests their viewer. */
+  channelAccess: 4,
+  deliveryFlags: 4,
+  durableNamespaces: 4,
+  forwardBatches: 4,
+  fourthFanOutFormat: 4,
+  /** Memory grants, and the pool of `max_bytes=auto`. */
+  grants: 4,
+  localInvalidations: 4,
+  lockWaits: 4,
+  /** The client's node knows how to wait for a long operation. */
+  longSteps: 4,
+  newDefaults: 4,
+  orderedRequests: 4,
+  orderedSteps: 4,
+  rewordedMessages: 4,
+  /** A script's own error is a reply, and the script is undone. */
+  scriptRollback: 4,
+  /** Loss records for stale items. */
+  staleItemLosses: 4,
+  /** In a checkpoint, the unevictable items of all replicas precede the evictable ones. */
+  unevictableFirst: 4,
+  loadedFlag: 4,
+
+  // Release 0.5.0
+  /** Recoveries compare journals, stop at damage and record gaps. */
+  checkedRecovery: 5,
+  configSetMarker: 5,
+  confirmedSubscriptions: 5,
+  crossSlotMoves: 5,
+  /** A cluster can start at a version, or rise to it from any earlier one. */
+  directVersions: 5,
+  forwardedRuns: 5,
+  /** A request with a payload gets the newer fields. */
+  fullNodeReports: 5,
+  gapRecords: 5,
+  /** Stored positions, incoming links, and gaps that spare unevictable items. */
+  linkState: 5,
+  lossNotices: 5,
+  /** Earlier primaries end a step of reads after a few kilobytes. */
+  readPipelineSteps: 5,
+  resultTransfers: 5,
+  /** A script without keys runs in the slot of its step. */
+  scriptSlots: 5,
+  /** Earlier primaries would accept loads that their predecessor has invalidated. */
+  tagSkips: 5,
+} as const;
