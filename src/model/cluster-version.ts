@@ -3,8 +3,9 @@
 // nodes support that. Until then, an older release may be started again on any node. It decodes
 // strictly and hashes its state, so no format or rule unknown to it may be used. To add something:
 //
-// - a field or a kind described by base/shape.ts: `since(5, …)`, `kindSince(5, …)`;
-// - another outcome of `apply` for a known command: check `draft.clusterVersion`;
+// - a field or a kind described by base/shape.ts: `since(6, …)`, `kindSince(6, …)`;
+// - another outcome of `apply` for a known command: compare `draft.clusterVersion` with a new entry
+//   in feature-versions.ts;
 // - a request that needs the new version: refuse it with {@link versionRequiredError}.
 
 import { CacheError } from "./cache-error.js";
@@ -21,7 +22,7 @@ export type SupportedVersions = {
 /**
  * The versions that this release supports. Clusters at version 1 can still be upgraded directly.
  */
-export const supportedVersions: SupportedVersions = { oldest: 1, newest: 5 };
+export const supportedVersions: SupportedVersions = { oldest: 1, newest: 6 };
 
 export function supportsVersion(supported: SupportedVersions, version: ClusterVersion): boolean {
   return supported.oldest <= version && version <= supported.newest;

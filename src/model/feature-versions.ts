@@ -93,4 +93,6 @@ export const introducedIn = {
   scriptSlots: 5,
   /** Earlier primaries would accept loads that their predecessor has invalidated. */
   tagSkips: 5,
+
+  // Release 0.6.0
 } as const;
