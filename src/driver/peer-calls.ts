@@ -81,6 +81,10 @@ const methods = [
   "invalidate-5",
   "runs",
   "retained-result",
+  "data-6",
+  "data-batch-6",
+  "ordered-6",
+  "near-read-6",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

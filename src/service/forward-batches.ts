@@ -6,6 +6,7 @@
 import { DecodeError, Reader, Writer } from "../base/binary.js";
 import { after, type Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
+import type { ClusterVersion } from "../model/cluster-version.js";
 import {
   type DataReply,
   type DataRequest,
@@ -18,9 +19,19 @@ import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { DataNode } from "./data-node.js";
-import { type ForwardResponse, forwardResponseShape } from "./forward.js";
+import {
+  type CallFormat,
+  type ForwardResponse,
+  formatAt,
+  forwardResponseShape,
+} from "./forward.js";
 import type { RequestContext } from "./request-context.js";
 import { resendTimer } from "./resends.js";
+
+const formats: readonly [CallFormat, CallFormat] = [
+  { method: "data-batch", version: introducedIn.forwardBatches },
+  { method: "data-batch-6", version: 6 },
+];
 
 /** A request with larger values is not batched. */
 const batchedBytesMax = 16 * 1024;
@@ -83,9 +94,12 @@ export class ForwardBatches<Handle> {
   constructor(node: DataNode, options: ForwardBatchesOptions<Handle>) {
     this.#node = node;
     this.#options = options;
-    node.calls.serve("data-batch", ({ payload, remaining, reply }) => {
-      this.#serve(payload, after(node.clock.now(), remaining), reply);
-    });
+    for (const { method, version } of formats) {
+      node.calls.serve(method, ({ payload, remaining, reply }) => {
+        const deadline = after(node.clock.now(), remaining);
+        this.#run(decodeRequests(payload, version), version, deadline, reply);
+      });
+    }
   }
 
   add(to: NodeId, epoch: number, request: DataRequest, deadline: Instant, handle: Handle): void {
@@ -106,16 +120,13 @@ export class ForwardBatches<Handle> {
   }
 
   #batchFor(to: NodeId, deadline: Instant): Batch<Handle> {
+    const { version } = formatAt(formats, this.#node.state.clusterVersion);
     for (const batch of this.#open) {
+      if (batch.writer.version !== version) continue;
       const slack = deadline - batch.deadline;
       if (batch.to === to && slack >= 0 && slack <= deadlineSlackMs) return batch;
     }
-    const batch = {
-      to,
-      deadline,
-      writer: new Writer().withVersion(introducedIn.forwardBatches),
-      requests: [],
-    };
+    const batch = { to, deadline, writer: new Writer().withVersion(version), requests: [] };
     if (this.#open.push(batch) === 1) this.#node.timers.soon(this.#sendAll);
     return batch;
   }
@@ -145,7 +156,8 @@ export class ForwardBatches<Handle> {
     const timer = resendTimer(this.#node, deadline);
     const payload = writer.finishPooled();
     const isComplete = (): boolean => pending === 0;
-    const method = "data-batch";
+    const { method, version } = formatAt(formats, writer.version);
+    const decode = (part: Uint8Array): ResponsePart => decodeResponses(part, version);
     this.#node.metrics.count("holdfast_forwards_total", pending);
     const call = { to, method, payload, deadline, decode, isComplete, onResend, ...timer } as const;
     this.#node.calls.call(call, (outcome) => {
@@ -157,23 +169,9 @@ export class ForwardBatches<Handle> {
     });
   }
 
-  /** @throws {DecodeError} before any request has run */
-  #serve(payload: Uint8Array, deadline: Instant, reply: (part: Uint8Array) => void): void {
-    const reader = new Reader(payload).withVersion(introducedIn.forwardBatches);
-    const requests: ReceivedRequest[] = [];
-    while (reader.remaining > 0) {
-      if (requests.length === requestsMax) throw new DecodeError("too many requests in a batch");
-      requests.push({
-        at: requests.length,
-        epoch: reader.varint(),
-        request: dataRequest.read(reader),
-      });
-    }
-    this.#run(requests, deadline, reply);
-  }
-
   #run(
     requests: readonly ReceivedRequest[],
+    version: ClusterVersion,
     deadline: Instant,
     reply: (part: Uint8Array) => void,
   ): void {
@@ -196,7 +194,7 @@ export class ForwardBatches<Handle> {
         // Combined with other responses, this one might exceed the message size limit.
         if (response.ok && bytesIn(response.reply) >= messageBytes) flush();
         if (part === undefined && isDeferred) this.#node.timers.soon(flush);
-        part ??= new Writer().withVersion(introducedIn.forwardBatches);
+        part ??= new Writer().withVersion(version);
         forwardResponseShape.write(part.varint(at), response);
         if (part.length >= messageBytes) flush();
       });
@@ -206,7 +204,7 @@ export class ForwardBatches<Handle> {
     if (postponed.length === 0) return;
     this.#node.timers.soon(() => {
       // After the deadline, the sender has given up on this call.
-      if (this.#node.clock.now() < deadline) this.#run(postponed, deadline, reply);
+      if (this.#node.clock.now() < deadline) this.#run(postponed, version, deadline, reply);
     });
   }
 }
@@ -220,8 +218,20 @@ function bytesIn(reply: DataReply): number {
       : 0;
 }
 
-function decode(payload: Uint8Array): ResponsePart {
-  const reader = new Reader(payload).withVersion(introducedIn.forwardBatches);
+/** @throws {DecodeError} before any request has run */
+function decodeRequests(payload: Uint8Array, version: ClusterVersion): ReceivedRequest[] {
+  const reader = new Reader(payload).withVersion(version);
+  const requests: ReceivedRequest[] = [];
+  while (reader.remaining > 0) {
+    const at = requests.length;
+    if (at === requestsMax) throw new DecodeError("too many requests in a batch");
+    requests.push({ at, epoch: reader.varint(), request: dataRequest.read(reader) });
+  }
+  return requests;
+}
+
+function decodeResponses(payload: Uint8Array, version: ClusterVersion): ResponsePart {
+  const reader = new Reader(payload).withVersion(version);
   const responses: ResponsePart[number][] = [];
   while (reader.remaining > 0) {
     responses.push({ at: reader.varint(), response: forwardResponseShape.read(reader) });

@@ -69,36 +69,40 @@ export const forwardResponseShape = encodedAs<ForwardResponse, ValueOf<typeof wi
 export const forwardRequest = message(forward);
 export const forwardResponse = message(forwardResponseShape);
 
-/** The forwarding method and codecs of one cluster version. */
-export type ForwardFormat = {
-  readonly method: Extract<CallMethod, `data${string}`>;
+/** A peer method and the version of its encoding, which the messages themselves do not carry. */
+export type CallFormat = { readonly method: CallMethod; readonly version: ClusterVersion };
+
+/** Returns the newest of `formats`, which are in ascending order, that a cluster may use. */
+export function formatAt<Format extends CallFormat>(
+  formats: readonly [Format, ...Format[]],
+  version: ClusterVersion,
+): Format {
+  return formats.findLast((format) => format.version <= version) ?? formats[0];
+}
+
+export type ForwardFormat = CallFormat & {
   readonly requestCodec: typeof forwardRequest;
   readonly responseCodec: typeof forwardResponse;
 };
 
+function forwardFormat(method: CallMethod, version: ClusterVersion): ForwardFormat {
+  const requestCodec = message(forward, undefined, version);
+  const responseCodec = message(forwardResponseShape, undefined, version);
+  return { method, version, requestCodec, responseCodec };
+}
+
 /**
- * The method identifies the version, since the messages carry none. One entry per version, in
- * order, up to the last that added a field.
+ * A version that adds a field to requests or replies needs an entry here, and in the tables of
+ * forward-batches.ts, ordered-requests.ts and nearby-reads.ts.
  */
 export const forwardFormats = [
-  { method: "data", requestCodec: forwardRequest, responseCodec: forwardResponse },
-  {
-    method: "data-2",
-    requestCodec: message(forward, undefined, 2),
-    responseCodec: message(forwardResponseShape, undefined, 2),
-  },
-  {
-    method: "data-3",
-    requestCodec: message(forward, undefined, 3),
-    responseCodec: message(forwardResponseShape, undefined, 3),
-  },
-  {
-    method: "data-4",
-    requestCodec: message(forward, undefined, 4),
-    responseCodec: message(forwardResponseShape, undefined, 4),
-  },
-] as const satisfies readonly ForwardFormat[];
+  forwardFormat("data", 1),
+  forwardFormat("data-2", 2),
+  forwardFormat("data-3", 3),
+  forwardFormat("data-4", 4),
+  forwardFormat("data-6", 6),
+] as const;
 
 export function forwardFormatOf(version: ClusterVersion): ForwardFormat {
-  return forwardFormats[Math.min(version, forwardFormats.length) - 1] ?? forwardFormats[0];
+  return formatAt(forwardFormats, version);
 }

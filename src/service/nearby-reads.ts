@@ -16,6 +16,7 @@ import type { NodeId, Sequence } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import { allReplicasOf, type Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
+import { type CallFormat, formatAt } from "./forward.js";
 import type { ReplicaReads } from "./replica-reads.js";
 import { shardOf } from "./request-shard.js";
 
@@ -23,21 +24,22 @@ import { shardOf } from "./request-shard.js";
 const requestTimeoutMs = 150;
 const backoffMs = 1000;
 
+const formats: readonly [CallFormat, CallFormat] = [
+  { method: "near-read", version: introducedIn.nearbyReads },
+  { method: "near-read-6", version: 6 },
+];
+
 /** The read, including fields that forwarded requests normally omit. */
-const requestFormat = message(
-  struct({
-    request: dataRequest,
-    readMode,
-    atLeast: counter<Sequence>(),
-    maxStalenessMs: optional(counter()),
-    /** Whether the requesting node is partitioned. */
-    isCutOff: flag,
-  }),
-  undefined,
-  introducedIn.nearbyReads,
-);
+const requestShape = struct({
+  request: dataRequest,
+  readMode,
+  atLeast: counter<Sequence>(),
+  maxStalenessMs: optional(counter()),
+  /** Whether the requesting node is partitioned. */
+  isCutOff: flag,
+});
 /** Undefined if the remote replica cannot serve the read either. */
-const responseFormat = message(optional(dataReply), undefined, introducedIn.nearbyReads);
+const responseShape = optional(dataReply);
 
 export class NearbyReads {
   readonly #node: DataNode;
@@ -46,7 +48,14 @@ export class NearbyReads {
 
   constructor(node: DataNode, replicas: ReplicaReads) {
     this.#node = node;
-    node.calls.serve("near-read", ({ payload, reply }) => {
+    for (const format of formats) this.#serve(format, replicas);
+  }
+
+  #serve({ method, version }: CallFormat, replicas: ReplicaReads): void {
+    const node = this.#node;
+    const requestFormat = message(requestShape, undefined, version);
+    const responseFormat = message(responseShape, undefined, version);
+    node.calls.serve(method, ({ payload, reply }) => {
       const { request: requested, isCutOff, ...mode } = requestFormat.decode(payload);
       const now = node.clock.now();
       const map = node.map();
@@ -94,10 +103,11 @@ export class NearbyReads {
     const { atLeast = noSequence, maxStalenessMs } = request;
     const { calls, clock } = this.#node;
     const isCutOff = this.#node.isCutOff();
+    const { method, version } = formatAt(formats, this.#node.state.clusterVersion);
     const call = {
       to,
-      method: "near-read",
-      payload: requestFormat.encode({
+      method,
+      payload: message(requestShape, undefined, version).encode({
         request,
         readMode: request.readMode,
         atLeast,
@@ -105,7 +115,7 @@ export class NearbyReads {
         isCutOff,
       }),
       deadline: earlier(deadline, after(clock.now(), requestTimeoutMs)),
-      decode: responseFormat.decode,
+      decode: message(responseShape, undefined, version).decode,
     } as const;
     calls.call(call, (outcome) => {
       if (outcome.kind === "answered") this.#skippedUntil.delete(to);

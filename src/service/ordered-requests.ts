@@ -11,6 +11,7 @@ import { after, type Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
 import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
 import { CacheError } from "../model/cache-error.js";
+import type { ClusterVersion } from "../model/cluster-version.js";
 import { type DataRequest, dataRequest, valueBytesOf } from "../model/data-request.js";
 import { introducedIn } from "../model/feature-versions.js";
 import { IdentitySource } from "../model/identity-source.js";
@@ -19,15 +20,18 @@ import { limits } from "../model/limits.js";
 import type { Timers } from "../ports/timers.js";
 import type { ClientCache } from "./client-cache.js";
 import type { DataNode } from "./data-node.js";
-import { forwardFormatOf } from "./forward.js";
+import { type CallFormat, formatAt, forwardFormatOf } from "./forward.js";
 import type { ExecuteOptions, QueuedRequest, RequestQueue } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
 import { EarlierAttempts, hasPrimaryFailed, resendTimer } from "./resends.js";
 
-const batchRequest = message(list(dataRequest), undefined, introducedIn.orderedRequests);
+const formats: readonly [CallFormat, CallFormat] = [
+  { method: "ordered", version: introducedIn.orderedRequests },
+  { method: "ordered-6", version: 6 },
+];
+const batchRequest = list(dataRequest);
 /** The responses to the first requests of the batch. The others have not started. */
 const batchResponse = message(list(bytes));
-const { responseCodec: response } = forwardFormatOf(introducedIn.orderedRequests);
 
 /** Bytes of requests or responses after which a batch ends. */
 const batchBytesMax = 512 * 1024;
@@ -49,9 +53,12 @@ export class OrderedRequests implements ClientCache {
     this.#cache = cache;
     this.#timers = timers;
     this.#identities = new IdentitySource(clientId(`batch-${node.bootId}`));
-    node.calls.serve("ordered", ({ payload, remaining, reply }) => {
-      this.#serve(batchRequest.decode(payload), after(node.clock.now(), remaining), reply);
-    });
+    for (const { method, version } of formats) {
+      const { decode } = message(batchRequest, undefined, version);
+      node.calls.serve(method, ({ payload, remaining, reply }) => {
+        this.#serve(decode(payload), version, after(node.clock.now(), remaining), reply);
+      });
+    }
   }
 
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
@@ -182,10 +189,12 @@ export class OrderedRequests implements ClientCache {
       // ⚑ batch-has-identities
       one.request = { ...one.request, identity: this.#identities.next() };
     }
-    const payload = batchRequest.encodePooled(batch.map(({ request }) => request));
+    const { method, version } = formatAt(formats, this.#node.state.clusterVersion);
+    const requests = batch.map(({ request }) => request);
+    const payload = message(batchRequest, undefined, version).encodePooled(requests);
     const deadline = after(clock.now(), limits.defaultDeadlineMs);
     const decode = (encoded: Uint8Array): ShardResult[] =>
-      batchResponse.decode(encoded).map(response.decode);
+      batchResponse.decode(encoded).map(forwardFormatOf(version).responseCodec.decode);
     const shards = batch.map(({ request }) => shardOf(this.#node.map(), request));
     const { serveBy, isOverdue: isLate } = resendTimer(this.#node, deadline, batchMs);
     const isOverdue = (now: Instant): boolean =>
@@ -211,7 +220,7 @@ export class OrderedRequests implements ClientCache {
     };
     metrics.count("holdfast_forwards_total");
     calls.call(
-      { to, method: "ordered", payload, deadline, decode, serveBy, isOverdue, onResend },
+      { to, method, payload, deadline, decode, serveBy, isOverdue, onResend },
       (outcome) => {
         if (isResent) endAttempts(outcome.kind === "answered" ? outcome.answer : []);
         else if (outcome.kind === "timed-out") this.#timeOut(batch.length, queue);
@@ -259,6 +268,7 @@ export class OrderedRequests implements ClientCache {
   /** Runs another node's batch up to its first error. */
   #serve(
     requests: readonly DataRequest[],
+    version: ClusterVersion,
     end: Instant,
     reply: (payload: Uint8Array) => void,
   ): void {
@@ -271,7 +281,7 @@ export class OrderedRequests implements ClientCache {
       const request = requests[responses.length];
       if (request === undefined) return;
       this.#run(request, options, (executed) => {
-        const encoded = response.encodePooled(
+        const encoded = forwardFormatOf(version).responseCodec.encodePooled(
           executed.ok ? executed : { shard: undefined, ...executed },
         );
         size += encoded.length;

@@ -10,7 +10,7 @@ import { forwardFormatOf, forwardFormats } from "../../src/service/forward.js";
 
 it.each([setRequest("k", "v"), step("LPOP k")])("omits no field of a $kind request", (request) => {
   const newest = message(dataRequest, undefined, supportedVersions.newest);
-  const forwarded = message(dataRequest, undefined, forwardFormats.length);
+  const forwarded = message(dataRequest, undefined, forwardFormats.at(-1)?.version);
   expect(forwarded.encode(request)).toEqual(newest.encode(request));
 });
 

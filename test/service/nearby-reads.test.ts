@@ -41,7 +41,8 @@ function region() {
   let respond = (_question: Query): void => undefined;
   const node = (side: keyof typeof cutOff, calls: object): DataNode => {
     const clock = { now: () => instant(0) };
-    return { clock, calls, map: () => map, isCutOff: () => cutOff[side], copyReads: 0 } as never;
+    const state = { clusterVersion: 6 };
+    return { state, clock, calls, map: () => map, isCutOff: () => cutOff[side] } as never;
   };
   const replicas = {
     read: () => undefined,
