@@ -11628,6 +11628,13 @@ export namespace cache {
             /** With `failed`: the origin was never queried, so this does not count as an origin failure. */
             unused: boolean;
 
+            /**
+             * The value was built from other cached values, which the caller read fresh from their primaries
+             * after it got the lease. From cluster version 6, the fill is SUPERSEDED if an invalidation of
+             * one of its tags was in progress on any shard during the load.
+             */
+            derived: boolean;
+
             /** The result of the load; required. */
             loaded?: ("value"|"notFound"|"failed")|undefined;
 
@@ -11720,6 +11727,13 @@ export namespace cache {
                 /** With `failed`: the origin was never queried, so this does not count as an origin failure. */
                 unused?: (boolean|null)|undefined;
 
+                /**
+                 * The value was built from other cached values, which the caller read fresh from their primaries
+                 * after it got the lease. From cluster version 6, the fill is SUPERSEDED if an invalidation of
+                 * one of its tags was in progress on any shard during the load.
+                 */
+                derived?: (boolean|null)|undefined;
+
                 /** The result of the load; required. */
                 loaded?: ("value"|"notFound"|"failed")|undefined;
 
@@ -11749,6 +11763,7 @@ export namespace cache {
               ackedUpTo?: number|null|undefined;
               epoch?: number|null|undefined;
               unused?: boolean|null|undefined;
+              derived?: boolean|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
               ({ loaded?: undefined; value?: null; notFound?: null; failed?: null }|{ loaded?: "value"; value: Uint8Array; notFound?: null; failed?: null }|{ loaded?: "notFound"; value?: null; notFound: boolean; failed?: null }|{ loaded?: "failed"; value?: null; notFound?: null; failed: boolean })

@@ -17204,6 +17204,7 @@ export const cache = $root.cache = (() => {
             FillRequest.prototype.ackedUpTo = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             FillRequest.prototype.epoch = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             FillRequest.prototype.unused = false;
+            FillRequest.prototype.derived = false;
 
             let $oneOfFields;
 
@@ -17275,6 +17276,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(128).uint64(message.epoch);
                 if (message.unused != null && $Object.hasOwnProperty.call(message, "unused") && message.unused !== false)
                     writer.uint32(136).bool(message.unused);
+                if (message.derived != null && $Object.hasOwnProperty.call(message, "derived") && message.derived !== false)
+                    writer.uint32(144).bool(message.derived);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -17444,6 +17447,15 @@ export const cache = $root.cache = (() => {
                                 message.unused = value;
                             else
                                 delete message.unused;
+                            continue;
+                        }
+                    case 18: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.derived = value;
+                            else
+                                delete message.derived;
                             continue;
                         }
                     }

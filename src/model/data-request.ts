@@ -243,6 +243,8 @@ export const dataRequest = union({
     ...writeFields,
     /** Whether it completes a write-through, which linked clusters must learn of. */
     isWrite: omittable(since(4, optional(flag), undefined), undefined),
+    /** Whether the value was built from other cached values (a nested load). */
+    derived: omittable(since(6, optional(flag), undefined), undefined),
   }),
   /**
    * Runs a program on the items of one slot, in one turn of the shard's primary (PROTOCOL §16).

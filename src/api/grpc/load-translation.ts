@@ -73,6 +73,7 @@ export function fillRequest(message: cache.v1.FillRequest): FillRequest {
     tags: tagsField(message.tags),
     writeConcern: writeConcernOf(message.writeConcern),
     identity: identityOf(message),
+    derived: message.derived || undefined,
   };
 }
 
