@@ -6,11 +6,20 @@ import { limits } from "../../src/model/limits.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { percentileMs } from "../load/latency.js";
+import {
+  bytesFor,
+  existingTarget,
+  isScratchRefusal,
+  type LoadTarget,
+  scratchTarget,
+  type WriteOriginFlag,
+  writeOriginHelp,
+} from "../load/load-target.js";
 import { SteadyLoad } from "../load/steady-load.js";
 import { propertyTable } from "../output/table.js";
 import { integerOption, type RegisterVerb, sizeOption } from "../verb.js";
 
-type Flags = {
+type Flags = WriteOriginFlag & {
   seconds: number;
   concurrency: number;
   valueBytes: number;
@@ -21,12 +30,13 @@ type Flags = {
 export function addBench(program: Command, register: RegisterVerb): void {
   const bench = program
     .command("bench")
-    .description("measure throughput and latency under random reads and writes")
+    .description("measure throughput and latency in a scratch namespace, or in --namespace")
     .option("--seconds <n>", "duration in seconds", secondsOption, 10)
     .option("--concurrency <n>", "concurrent requests", integerOption(1, 65_536), 64)
     .option("--value-bytes <size>", "size of each value", sizeOption, 64)
     .option("--reads <share>", "fraction of requests that are reads, 0 to 1", fractionOption, 0.9)
-    .option("--keys <n>", "number of distinct keys", integerOption(1, 100_000_000), 10_000);
+    .option("--keys <n>", "number of distinct keys", integerOption(1, 100_000_000), 10_000)
+    .option("--write-origin", writeOriginHelp);
   register<Flags>(
     bench,
     async (context, call): Promise<ExitCode> => {
@@ -34,10 +44,9 @@ export function addBench(program: Command, register: RegisterVerb): void {
       if (options.valueBytes > limits.valueBytesMax) {
         throw new UsageError(`--value-bytes must be at most ${limits.valueBytesMax}`);
       }
-      const client = await context.connected();
-      await client.admin.namespace(context.namespace);
+      await context.connected();
       const load = new SteadyLoad();
-      await runBench(context, load, options);
+      await context.stoppable(() => load.stop(), runBench(context, load, options));
       return printResults(context, load);
     },
     { namespace: true },
@@ -45,7 +54,8 @@ export function addBench(program: Command, register: RegisterVerb): void {
 }
 
 async function runBench(context: Context, load: SteadyLoad, flags: Flags): Promise<void> {
-  const plan = { ...flags, items: await context.items() };
+  await using target = await targetOf(context, flags);
+  const plan = { ...flags, items: context.client.namespace(target.name) };
   await context.withProgress(`writing ${flags.keys} keys`, load.fill(plan));
   using progress = context.progress({ what: "bench", total: Math.ceil(flags.seconds * 10) });
   const startedAt = performance.now();
@@ -54,8 +64,23 @@ async function runBench(context: Context, load: SteadyLoad, flags: Flags): Promi
     const rate = Math.round(load.operations / elapsed);
     progress.update(Math.floor(elapsed * 10), `${rate} operations/s`);
   }, 200);
-  const work = load.run(plan).finally(() => clearInterval(progressTimer));
-  await context.stoppable(() => load.stop(), work);
+  await load.run(plan).finally(() => clearInterval(progressTimer));
+}
+
+async function targetOf(context: Context, flags: Flags): Promise<LoadTarget> {
+  if (context.options.namespace !== undefined) return existingTarget(context, flags);
+  const { keys, valueBytes } = flags;
+  const neededBytes = bytesFor(context.client.map.nodes.size, valueBytes);
+  try {
+    const wantedBytes = bytesFor(keys, valueBytes);
+    return await scratchTarget(context, { verb: "bench", neededBytes, wantedBytes });
+  } catch (error) {
+    if (!isScratchRefusal(error)) throw error;
+    const target = await existingTarget(context, flags);
+    context.note(`warning: cannot create a scratch namespace: ${error.message}`);
+    context.note(`warning: writing the keys bench:* to ${target.name}, which may evict its items`);
+    return target;
+  }
 }
 
 function printResults(context: Context, load: SteadyLoad): ExitCode {

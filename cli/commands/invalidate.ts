@@ -4,6 +4,7 @@
 import type { Command } from "commander";
 import { rangesText } from "../../src/model/id-ranges.js";
 import type { InvalidationTrace, ReachedView, Receipt } from "../../src/sdk/index.js";
+import { confirmRemoval } from "../confirm-removal.js";
 import type { Context } from "../context.js";
 import { UsageError } from "../exit-code.js";
 import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
@@ -45,6 +46,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
       if (allNamespaces) checkAllNamespaces(context, tag);
       const keys = await readKeys(context, call.args, call.options);
       const client = await context.connected();
+      if (all) await confirmRemoval(context, "Flush", context.namespace);
       const items = client.namespace(context.namespace);
       const options = { wait, soft };
       const requested = all

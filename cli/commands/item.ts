@@ -2,12 +2,13 @@
 
 import type { Command } from "commander";
 import { limits } from "../../src/model/limits.js";
+import type { NamespaceConfig } from "../../src/model/namespace-config.js";
 import { parseDuration } from "../../src/model/quantity.js";
 import type { SetOptions } from "../../src/sdk/index.js";
 import type { Context, DurationArgument } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
-import { durationText } from "../output/table.js";
+import { countText, durationText } from "../output/table.js";
 import {
   argument,
   type Call,
@@ -131,7 +132,7 @@ function setOptions(context: Context, flags: SetFlags): SetOptions {
 function addDelete(program: Command, register: RegisterVerb): void {
   const remove = program
     .command("delete")
-    .description("delete items and invalidate in-flight loads of their keys")
+    .description("delete items, and with a write policy also their rows in the origin database")
     .argument("<key...>")
     .option("--key-file", keyFileHelp);
   register<KeyFileFlag>(
@@ -139,14 +140,31 @@ function addDelete(program: Command, register: RegisterVerb): void {
     async (context, call) => {
       const requested = await readKeys(context, call.args, call.options);
       const items = await context.items();
+      // The settings only affect the output, so a delete does not fail for lack of them.
+      const view = context.client.admin.namespace(context.namespace).catch(() => undefined);
       const work = Promise.all(requested.map((key) => items.delete(key)));
       const existed = await context.change(writingInto(context), work);
       const keys = requested.map((key, index) => ({ key, existed: existed[index] ?? false }));
       const deleted = existed.filter(Boolean).length;
-      return context.emit({ deleted, keys }, () => `deleted ${deleted} of ${keys.length}`);
+      const config = (await view)?.config;
+      const writePolicy = config?.writePolicy === "cache" ? undefined : config?.writePolicy;
+      const result = { deleted, keys, ...(writePolicy && { writePolicy }) };
+      return context.emit(result, () => deletionText(deleted, keys.length, config));
     },
     inNamespace,
   );
+}
+
+/** An origin does not report whether it had the row. */
+function deletionText(existed: number, total: number, config: NamespaceConfig | undefined): string {
+  const plain = `deleted ${existed} of ${total}`;
+  if (config === undefined)
+    return `${plain}; with a write policy, the origin's rows are deleted too`;
+  const keys = `${countText(total, "key")} from the origin database (${existed} cached)`;
+  if (config.writePolicy === "write_through") return `deleted ${keys}`;
+  if (config.writePolicy === "write_behind") return `queued the deletion of ${keys}`;
+  const isMigrating = config.import !== "none" && config.import !== "finished";
+  return isMigrating ? `${plain}, also on the source server of the migration` : plain;
 }
 
 function addTtl(program: Command, register: RegisterVerb): void {

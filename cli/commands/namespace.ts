@@ -19,6 +19,7 @@ import {
 import { fieldChanges } from "../../src/model/policy.js";
 import { parseDuration } from "../../src/model/quantity.js";
 import { CacheError, type ChangeView, type NamespaceView } from "../../src/sdk/index.js";
+import { confirmRemoval } from "../confirm-removal.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
 import { changesText, dryRunText } from "../output/changes.js";
@@ -128,6 +129,7 @@ function addFlush(namespace: Command, register: RegisterVerb): void {
     .option("--wait", "has no effect: a flush always waits");
   register<WaitOption>(flush, async (context, call) => {
     const name = checkedName(argument(call, 0));
+    await confirmRemoval(context, "Flush", name);
     const work = context.client.admin.flushNamespace(name, { wait: false });
     const change = await context.change(`flushing ${name}`, work);
     return showCommitted(context, { name, change, wait: true });
@@ -142,6 +144,7 @@ function addDelete(namespace: Command, register: RegisterVerb): void {
     .option("--wait", "wait until every shard has applied the change");
   register<WaitOption>(remove, async (context, call) => {
     const name = checkedName(argument(call, 0));
+    await confirmRemoval(context, "Delete", name);
     const work = context.client.admin.deleteNamespace(name);
     const change = await context.change(`deleting ${name}`, work);
     if (call.options.wait) await awaitEffective(context, name, change);

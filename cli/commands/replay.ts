@@ -4,16 +4,27 @@
 import type { Command } from "commander";
 import { limits } from "../../src/model/limits.js";
 import { CacheError } from "../../src/sdk/index.js";
+import { confirmRemoval } from "../confirm-removal.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { Replay } from "../load/cache-aside.js";
 import { percentileMs } from "../load/latency.js";
+import {
+  bytesFor,
+  existingTarget,
+  isScratchRefusal,
+  type LoadTarget,
+  namedTarget,
+  scratchTarget,
+  type WriteOriginFlag,
+  writeOriginHelp,
+} from "../load/load-target.js";
 import { defaultTimeoutMs } from "../load/persistent.js";
 import { TraceReader } from "../load/trace-reader.js";
 import { propertyTable } from "../output/table.js";
 import { argument, choiceOption, integerOption, type RegisterVerb, sizeOption } from "../verb.js";
 
-type Flags = {
+type Flags = WriteOriginFlag & {
   create?: boolean;
   eviction?: string;
   items?: number;
@@ -26,24 +37,23 @@ const evictions = ["lru", "lfu", "tinylfu", "s3fifo", "adaptive", "none"] as con
 export function addReplay(program: Command, register: RegisterVerb): void {
   const replay = program
     .command("replay")
-    .description("replay a key trace: get each key, and set it on a miss")
+    .description("get each key of a trace, and set it on a miss; by default in a scratch namespace")
     .argument("<file>", "one key per line, plain or gzip; `-` is stdin")
-    .option("--create", "create the namespace first, or reconfigure and flush an existing one")
+    .option("--create", "create --namespace first, or reconfigure and flush it if it exists")
     .option("--eviction <policy>", "with --create: eviction policy", choiceOption(evictions))
     .option("--items <n>", "with --create: maximum number of items", integerOption(1, 2 ** 40))
     .option("--value-bytes <size>", "size of each value", sizeOption, 100)
-    .option("--concurrency <n>", "concurrent requests", integerOption(1, 65_536), 256);
+    .option("--concurrency <n>", "concurrent requests", integerOption(1, 65_536), 256)
+    .option("--write-origin", writeOriginHelp);
   register<Flags>(
     replay,
     async (context, call): Promise<ExitCode> => {
       const { options } = call;
       checkFlags(options);
       await using trace = await TraceReader.open(argument(call, 0));
-      const client = await context.connected();
-      if (options.create) await prepareNamespace(context, options);
-      else await client.admin.namespace(context.namespace);
+      await context.connected();
       const run = new Replay();
-      await runReplay(context, run, trace, options);
+      await context.stoppable(() => run.stop(), runReplay(context, run, trace, options));
       return printResults(context, run);
     },
     { namespace: true },
@@ -56,6 +66,7 @@ async function runReplay(
   trace: TraceReader,
   flags: Flags,
 ): Promise<void> {
+  await using target = await targetOf(context, flags);
   const { concurrency, valueBytes } = flags;
   const total = trace.fractionRead === undefined ? undefined : 1000;
   using progress = context.progress({ what: "replay", total });
@@ -67,10 +78,9 @@ async function runReplay(
     progress.update(Math.floor(1000 * (trace.fractionRead ?? 0)), detail);
   }, 200);
   try {
-    const items = await context.items();
+    const items = context.client.namespace(target.name);
     const timeoutMs = timeoutOf(context.options.timeout);
-    const work = run.run({ trace, items, concurrency, valueBytes, timeoutMs });
-    await context.stoppable(() => run.stop(), work);
+    await run.run({ trace, items, concurrency, valueBytes, timeoutMs });
   } finally {
     clearInterval(progressTimer);
   }
@@ -116,6 +126,26 @@ function checkFlags(flags: Flags): void {
   if (flags.items !== undefined) throw new UsageError("--items requires --create");
 }
 
+async function targetOf(context: Context, flags: Flags): Promise<LoadTarget> {
+  if (context.options.namespace !== undefined) {
+    if (!flags.create) return existingTarget(context, flags);
+    await prepareNamespace(context, flags);
+    return namedTarget(context.namespace);
+  }
+  const { items, valueBytes } = flags;
+  return scratchTarget(context, {
+    verb: "replay",
+    settings: configOf(flags),
+    neededBytes: bytesFor(items ?? context.client.map.nodes.size, valueBytes),
+    wantedBytes: items === undefined ? undefined : budgetMin,
+  }).catch((error: unknown) => {
+    if (!isScratchRefusal(error)) throw error;
+    // A trace may contain the application's own keys, so `default` is never a fallback.
+    const text = `cannot create a scratch namespace: ${error.message}; or use --namespace`;
+    throw new CacheError(error.code, text);
+  });
+}
+
 /**
  * Creates the namespace, or resets and flushes an existing one. Waits until every shard has applied
  * it.
@@ -130,6 +160,9 @@ async function prepareNamespace(context: Context, flags: Flags): Promise<void> {
   });
   let index = created?.index ?? 0;
   if (created === undefined) {
+    await existingTarget(context, flags);
+    await confirmRemoval(context, "Flush", name);
+    if (context.isInterrupted) return;
     context.note(`cachectl: namespace ${name} exists; reconfiguring and flushing it`);
     await admin.setNamespace(name, config);
     index = (await admin.flushNamespace(name, { wait: false })).index;
@@ -137,14 +170,9 @@ async function prepareNamespace(context: Context, flags: Flags): Promise<void> {
   await context.withProgress(
     `waiting for every shard to apply the settings of namespace ${name}`,
     admin.waitEffective(name, index, { timeoutMs: context.waitMs }),
-    `namespace ${name} was set up, but the replay had not started`,
   );
 }
 
-/** An upper limit on the bytes of an item besides its value. */
-const itemOverheadBytes = 256;
-/** Headroom for an uneven distribution of items over shards. */
-const skewFactor = 2;
 const budgetMin = 16 * 1024 * 1024;
 
 /** The config of the namespace. With --items, the limit on bytes must never evict an item. */
@@ -152,9 +180,7 @@ function configOf(flags: Flags): Record<string, string> {
   const config: Record<string, string> = {};
   if (flags.eviction !== undefined) config["eviction"] = flags.eviction;
   if (flags.items !== undefined) {
-    // A value may also be rounded up to a size class, by at most a quarter.
-    const itemBytes = Math.ceil(flags.valueBytes * 1.25) + itemOverheadBytes;
-    const maxBytes = Math.max(budgetMin, flags.items * itemBytes * skewFactor);
+    const maxBytes = Math.max(budgetMin, bytesFor(flags.items, flags.valueBytes));
     config["max_items"] = `${flags.items}`;
     config["max_bytes"] = `${maxBytes}`;
   }

@@ -78,3 +78,8 @@ export function timeText(ms: number): string {
 function round(value: number): string {
   return value >= 100 ? `${Math.round(value)}` : `${Math.round(value * 10) / 10}`;
 }
+
+/** A count with its noun, such as "1 key" or "2 keys". */
+export function countText(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}

@@ -336,6 +336,10 @@ export class CacheShardStore implements ShardStore {
     return this.#state.dirty.namespaces;
   }
 
+  dirtyCount(id: NamespaceId): number {
+    return this.#state.dirty.sizeOf(id).items;
+  }
+
   dirtyItems(id: NamespaceId): Iterable<DirtyItem> {
     return this.#state.dirty.of(id);
   }

@@ -85,6 +85,7 @@ const methods = [
   "data-batch-6",
   "ordered-6",
   "near-read-6",
+  "namespace-stats-6",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

@@ -3119,6 +3119,9 @@ export namespace cache {
             /** NamespaceStats invalidations. */
             invalidations: number;
 
+            /** Write-behind changes that have not reached the origin. Absent below cluster version 6. */
+            unflushed?: (number|null)|undefined;
+
             /**
              * Creates a new NamespaceStats instance using the specified properties.
              * @param [properties] Properties to set
@@ -3198,6 +3201,9 @@ export namespace cache {
 
                 /** NamespaceStats invalidations */
                 invalidations?: (number|null)|undefined;
+
+                /** Write-behind changes that have not reached the origin. Absent below cluster version 6. */
+                unflushed?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -4740,12 +4740,19 @@ export const cache = $root.cache = (() => {
             NamespaceStats.prototype.evictedAgeMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             NamespaceStats.prototype.expirations = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             NamespaceStats.prototype.invalidations = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            NamespaceStats.prototype.unflushed = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(NamespaceStats.prototype, "_shard", {
                 get: $util.oneOfGetter($oneOfFields = ["shard"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceStats.prototype, "_unflushed", {
+                get: $util.oneOfGetter($oneOfFields = ["unflushed"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -4792,6 +4799,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(120).uint64(message.expirations);
                 if (message.invalidations != null && $Object.hasOwnProperty.call(message, "invalidations") && (typeof message.invalidations === "object" ? message.invalidations.low || message.invalidations.high : message.invalidations !== 0))
                     writer.uint32(128).uint64(message.invalidations);
+                if (message.unflushed != null && $Object.hasOwnProperty.call(message, "unflushed"))
+                    writer.uint32(136).uint64(message.unflushed);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -4965,6 +4974,13 @@ export const cache = $root.cache = (() => {
                                 message.invalidations = value;
                             else
                                 delete message.invalidations;
+                            continue;
+                        }
+                    case 17: {
+                            if (wireType !== 0)
+                                break;
+                            message.unflushed = reader.uint64();
+                            message._unflushed = "unflushed";
                             continue;
                         }
                     }

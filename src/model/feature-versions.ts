@@ -95,4 +95,5 @@ export const introducedIn = {
   tagSkips: 5,
 
   // Release 0.6.0
+  unflushedCounts: 6,
 } as const;

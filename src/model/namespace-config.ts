@@ -31,6 +31,11 @@ export function isVolatile(policy: EvictionPolicy): boolean {
   return policy === "volatile-lru" || policy === "volatile-lfu";
 }
 
+/** Whether a namespace never evicts some or all of its items. */
+export function isUnevictable({ eviction }: NamespaceConfig): boolean {
+  return eviction === "none" || isVolatile(eviction);
+}
+
 /** When a write is acknowledged (PROTOCOL §5). */
 export type WriteConcern = "async" | "coherent" | "insync";
 

@@ -373,6 +373,7 @@ export type ShardStore = {
   hasDirty(): boolean;
   /** The namespaces with dirty items. */
   dirtyNamespaces(): readonly NamespaceId[];
+  dirtyCount(namespace: NamespaceId): number;
   /** The dirty items of a namespace, in the order in which they became dirty. */
   dirtyItems(namespace: NamespaceId): Iterable<DirtyItem>;
   dirtyItem(name: NamespacedKey): DirtyItem | undefined;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createHistogram } from "node:perf_hooks";
 import { gzipSync } from "node:zlib";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { percentileMs, recordMs } from "../../cli/load/latency.js";
 import { Outcomes, retry } from "../../cli/load/persistent.js";
 import { TraceReader } from "../../cli/load/trace-reader.js";
@@ -111,7 +111,7 @@ describe("a trace", () => {
     // A trace short enough to be read completely before the first key is requested.
     const args = [...at, "replay", await traceFile(gzipSync("a\nb\n").subarray(0, 20))];
     const { code, err } = await cachectl(args);
-    expect([code, err]).toEqual([2, expect.stringMatching(/^cachectl: .*truncated.*\n$/)]);
+    expect([code, err]).toEqual([2, expect.stringMatching(/^cachectl: .*truncated.*\n$/m)]);
   });
 });
 
@@ -120,7 +120,7 @@ describe("replay", () => {
     const path = await traceFile(["a", "b", "a", "c", "b", "a"].join("\n"));
     const args = [...at, "replay", path, "--concurrency", "1"];
     const { code, json, err } = await cachectlJson(args);
-    expect([code, err]).toEqual([0, ""]);
+    expect([code, err]).toEqual([0, expect.stringMatching(/^cachectl: using scratch .*\n$/)]);
     expect(Object.keys(json as object)).toEqual([
       "requests",
       "hits",
@@ -181,7 +181,7 @@ describe("replay", () => {
       node.intercept = (kind) =>
         kind === "set" ? new Refusal("ITEM_TOO_LARGE", "at most 64 bytes") : undefined;
     }
-    const refused = await cachectl([...at, "replay", path]);
+    const refused = await cachectl([...at, "replay", path, "-n", "default"]);
     expect(refused).toMatchObject({
       code: 1,
       err: "cachectl: at most 64 bytes [ITEM_TOO_LARGE]\n",
@@ -205,6 +205,33 @@ describe("bench", () => {
     expect(operations).toBeGreaterThan(50);
     expect(errors).toBe(0);
     expect((await cachectl(args)).out).toMatch(/^operations +\d+\nper second +\d+\n/);
+  });
+});
+
+describe("a scratch namespace", () => {
+  it("is deleted after a failure", async () => {
+    for (const node of cluster.nodes) {
+      node.intercept = (kind) => (kind === "set" ? new Refusal("ITEM_TOO_LARGE", "no") : undefined);
+    }
+    for (const args of [["bench"], ["replay", await traceFile("a\n")]]) {
+      const { code, err } = await cachectl([...at, ...args]);
+      expect([code, err]).toEqual([1, expect.stringContaining("using scratch namespace")]);
+      expect([...cluster.namespaces.keys()]).toEqual(["default"]);
+    }
+  });
+
+  it("that the user may not create is replaced by `default` in bench, but not in replay", async () => {
+    vi.spyOn(cluster, "configOf").mockImplementation(() => {
+      throw new Refusal("PERMISSION_DENIED", "that needs the role operator");
+    });
+    const replay = await cachectl([...at, "replay", await traceFile("a\n")]);
+    expect([replay.code, replay.err]).toEqual([1, expect.stringContaining("or use --namespace")]);
+    const bench = await cachectl([...at, "bench", "--seconds", "0.1", "--keys", "1"]);
+    expect([bench.code, bench.err]).toEqual([
+      0,
+      expect.stringMatching(/role operator.*may evict/s),
+    ]);
+    expect([...cluster.items.keys()]).toEqual(["default/bench:0"]);
   });
 });
 

@@ -86,7 +86,8 @@ describe("Ctrl-C", () => {
     const args = [...at, "bench", "--seconds", "600", "--keys", "3", "--concurrency", "2"];
     const { code, json, err } = await cachectlJson(args, { interruption });
     expect([code, json]).toEqual([130, expect.objectContaining({ errors: 0 })]);
-    expect(err).toContain("interrupted");
+    expect(err).toMatch(/using scratch namespace.*interrupted/s);
+    expect([...cluster.namespaces.keys()]).toEqual(["default"]);
   });
 
   it("and SIGTERM exit with the conventional codes", async () => {

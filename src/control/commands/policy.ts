@@ -9,7 +9,7 @@ import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
 import {
   defaultNamespaceName,
-  isVolatile,
+  isUnevictable,
   type NamespaceConfig,
   settingRows,
 } from "../../model/namespace-config.js";
@@ -39,10 +39,6 @@ const noChange: SettingsChange = { leaseMs: undefined, copies: undefined, autoUp
 export function applyPolicy(draft: Draft, command: ApplyPolicy): CommandResult {
   const refusal = applyNamespacesAndSettings(draft, command) ?? applyUsers(draft, command);
   return refusal === undefined ? done(draft) : refused(draft, refusal.code, refusal.message);
-}
-
-export function isUnevictable({ eviction }: NamespaceConfig): boolean {
-  return eviction === "none" || isVolatile(eviction);
 }
 
 /** Whether a namespace may hold data that exists nowhere else. */

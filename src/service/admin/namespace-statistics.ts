@@ -6,7 +6,9 @@ import {
   flag,
   list,
   message,
+  omittable,
   optional,
+  since,
   struct,
   text,
   type ValueOf,
@@ -14,6 +16,7 @@ import {
 import { after, earlier, type Instant } from "../../base/time.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import {
   type NamespaceCounts,
@@ -40,9 +43,15 @@ const row = struct({
   /** Undefined means the sum of the whole cluster. */
   shard: optional(counter<ShardId>()),
   counts: namespaceCounts,
+  /** Write-behind changes that the origin lacks. Undefined if older nodes do not report them. */
+  unflushed: omittable(since(6, optional(counter()), undefined), undefined),
 });
 export type StatsRow = ValueOf<typeof row>;
 export const statsResponse = message(list(row));
+const responses = {
+  "namespace-stats": statsResponse,
+  "namespace-stats-6": message(list(row), undefined, introducedIn.unflushedCounts),
+} as const;
 
 /** Sorted by namespace and shard. Totals exclude unresponsive nodes. */
 export type Statistics = {
@@ -64,9 +73,11 @@ export class NamespaceStatistics {
   }) {
     this.#node = options.node;
     this.#admin = options.admin;
-    this.#node.calls.serve("namespace-stats", ({ payload, reply }) => {
-      reply(statsResponse.encode(rowsOf(this.#node, statsRequest.decode(payload))));
-    });
+    for (const method of ["namespace-stats", "namespace-stats-6"] as const) {
+      this.#node.calls.serve(method, ({ payload, reply }) => {
+        reply(responses[method].encode(rowsOf(this.#node, statsRequest.decode(payload))));
+      });
+    }
   }
 
   /**
@@ -97,16 +108,20 @@ export class NamespaceStatistics {
       const others = [...state.nodes.values()]
         .filter((node) => node.id !== self && node.state !== "GONE")
         .map((node) => node.id);
+      const hasUnflushed = state.clusterVersion >= introducedIn.unflushedCounts;
+      const method = hasUnflushed ? "namespace-stats-6" : "namespace-stats";
       const call = {
-        method: "namespace-stats",
+        method,
         payload: statsRequest.encode(request),
         deadline: earlier(deadline, after(options.ports.clock.now(), responseTimeoutMs)),
-        decode: statsResponse.decode,
+        decode: responses[method].decode,
       } as const;
       queryNodes(calls, others, call, {
         onResponse: (_from, rows) => take(rows),
         done: (silent) => {
-          respond({ rows: [...sums.values()].sort(byNamespaceAndShard), silent, asOf });
+          const rows = [...sums.values()].sort(byNamespaceAndShard);
+          const known = hasUnflushed ? rows : rows.map((row) => ({ ...row, unflushed: undefined }));
+          respond({ rows: known, silent, asOf });
         },
       });
     });
@@ -163,13 +178,23 @@ export function* statsByRole(
 /** This node's part of the sums. Items count only at their primary. */
 function rowsOf(node: NodeDriver, request: StatsRequest): readonly StatsRow[] {
   const sums = new Map<string, StatsRow>();
-  const isSelected = ({ name }: NamespaceStats): boolean =>
+  const isSelected = ({ name }: Pick<NamespaceStats, "name">): boolean =>
     request.namespace === "" || request.namespace === name;
   // DBSIZE must count all keys of an atomic operation.
   for (const { isPrimary, stats, times } of statsByRole(node, true)) {
     if (!isSelected(stats)) continue;
     const row = { namespace: stats.name, shard: undefined, counts: countsOf(stats, isPrimary) };
     add(sums, row, times);
+  }
+  for (const { shard, store, replica } of node.copies()) {
+    if (!store.hasDirty() || replica.role() !== "primary") continue;
+    for (const id of store.dirtyNamespaces()) {
+      const namespace = store.configOf(id);
+      if (namespace === undefined || !isSelected(namespace)) continue;
+      const row = { namespace: namespace.name, counts: noCounts, unflushed: store.dirtyCount(id) };
+      add(sums, { shard: undefined, ...row });
+      if (request.byShard) add(sums, { shard, ...row });
+    }
   }
   if (!request.byShard) return [...sums.values()];
   for (const { shard, isPrimary, stats } of replicaStats(node)) {
@@ -185,8 +210,13 @@ function countsOf(stats: NamespaceStats, isPrimary: boolean): NamespaceCounts {
 
 function add(sums: Map<string, StatsRow>, row: StatsRow, times = 1): void {
   const rowKey = `${row.shard ?? ""}/${row.namespace}`;
-  const sum = sums.get(rowKey)?.counts ?? noCounts;
-  sums.set(rowKey, { ...row, counts: sumOfCounts(sum, row.counts, times) });
+  const sum = sums.get(rowKey);
+  sums.set(rowKey, {
+    namespace: row.namespace,
+    shard: row.shard,
+    counts: sumOfCounts(sum?.counts ?? noCounts, row.counts, times),
+    unflushed: (sum?.unflushed ?? 0) + (row.unflushed ?? 0),
+  });
 }
 
 function byNamespaceAndShard(a: StatsRow, b: StatsRow): number {

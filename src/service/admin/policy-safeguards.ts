@@ -3,11 +3,12 @@
 
 import type { ApplyPolicy } from "../../control/commands/command.js";
 import { overridingValues, pruneOverrides } from "../../control/commands/overrides.js";
-import { isIrreplaceable, isUnevictable } from "../../control/commands/policy.js";
+import { isIrreplaceable } from "../../control/commands/policy.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import {
   defaultNamespaceConfig,
   defaultNamespaceName,
+  isUnevictable,
   type NamespaceConfig,
   newNamespaceConfig,
 } from "../../model/namespace-config.js";

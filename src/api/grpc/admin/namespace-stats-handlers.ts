@@ -51,5 +51,6 @@ function regionMessage(row: RegionRow): cache.v1.RegionStats.$Properties {
 
 function statsMessage(row: StatsRow): cache.v1.NamespaceStats.$Properties {
   const { shareBytes: budgetBytes, ...counts } = row.counts;
-  return { namespace: row.namespace, shard: row.shard ?? null, budgetBytes, ...counts };
+  const { namespace, shard = null, unflushed = null } = row;
+  return { namespace, shard, unflushed, budgetBytes, ...counts };
 }
