@@ -10,7 +10,14 @@ import { fileURLToPath } from "node:url";
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const recorders = ["record-bytes.ts", "record-logs.ts", "record-surfaces.ts", "record-stores.ts"];
 /** The samples of a version may be written after its release, so they come from this checkout. */
-const samples = ["samples", "byte-files.ts", "formats.ts", "record-durable.ts", "durable-items.ts"];
+const samples = [
+  "samples",
+  "byte-files.ts",
+  "formats.ts",
+  "batch-formats.ts",
+  "record-durable.ts",
+  "durable-items.ts",
+];
 
 function run(command, args, cwd = root) {
   const result = spawnSync(command, args, { cwd, encoding: "utf8" });

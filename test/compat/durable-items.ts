@@ -2,6 +2,8 @@
 import { Redis } from "ioredis";
 
 export const durableSince = 4;
+/** The first cluster version whose release exports RDB files. */
+export const exportsSince = 5;
 
 export const queueConfig = {
   eviction: "none",

@@ -41,7 +41,7 @@ import type { StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord, decodeStreamRecord } from "../../src/replication/stream-record.js";
 import { readIndexResponse } from "../../src/service/admin/control-reader.js";
 import { statsRequest, statsResponse } from "../../src/service/admin/namespace-statistics.js";
-import { nodeReport } from "../../src/service/admin/node-report.js";
+import { fullNodeReport, nodeReport } from "../../src/service/admin/node-report.js";
 import { transferResponse } from "../../src/service/admin/transfer-report.js";
 import { forwardFormats, forwardRequest, forwardResponse } from "../../src/service/forward.js";
 import {
@@ -56,6 +56,7 @@ import {
 } from "../../src/service/invalidation/fan-out-message.js";
 import { traceRequest, traceResponse } from "../../src/service/invalidation/receipts.js";
 import { positionRequest, positionResponse } from "../../src/service/replica-reads.js";
+import { invalidationResultsFormat, runFormat } from "./batch-formats.js";
 import { callFormat, responseFormat } from "./call-formats.js";
 
 /** How one kind of message or record is written and read. */
@@ -207,10 +208,13 @@ export const formats: Readonly<Record<string, Format>> = {
   "voter-answer": voterResponse,
   invalidate: invalidateRequest,
   "invalidate-answer": invalidateResponse,
+  "invalidate-answer-5": invalidationResultsFormat,
   "position-question": positionRequest,
   position: positionResponse,
   "read-index": readIndexResponse,
   status: nodeReport,
+  "status-5": fullNodeReport,
+  run: runFormat,
   transfers: transferResponse,
   reach: deliveryRequest,
   "reach-3": { encode: encodeRequest, decode: decodeRequest },

@@ -1,13 +1,14 @@
 // Records a release's journals after a crash, its link state with undelivered invalidations, and
-// its exported policy. scripts/record-release.mjs runs it in a checkout of the release.
+// its exported policy and data. scripts/record-release.mjs runs it in a checkout of the release.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { LinkWorker } from "../../src/link/link-worker.js";
+import { text } from "../../src/sdk/index.js";
 import { repoRoot } from "../house/scratch.js";
 import { removeOnExit } from "../support/command-line.js";
-import { fillQueue, linkedConfig, queueConfig } from "./durable-items.js";
+import { exportsSince, fillQueue, linkedConfig, queueConfig } from "./durable-items.js";
 import { pack } from "./stores.js";
 import { MixedCluster } from "./upgrade/mixed-cluster.js";
 
@@ -50,6 +51,12 @@ async function record(): Promise<void> {
   await source.client.admin.users.create("shop", [{ role: "writer", namespaces: "jobs" }]);
   const exporting = [join(repoRoot, "dist/cli/cachectl.js"), "export", "--endpoints", cache];
   writeFileSync(join(folder, "policy.yaml"), execFileSync(process.execPath, exporting));
+  if (Number(clusterVersion) >= exportsSince) {
+    const defaults = source.client.namespace("default", { codec: text });
+    await defaults.set("plain", "value");
+    await defaults.set("tagged", "value", { tags: ["org:7"] });
+    execFileSync(process.execPath, exporting.toSpliced(2, 0, "rdb", join(folder, "export.rdb")));
+  }
   await source.stopAndCopy(join(scratch, "stopped"));
   writeFileSync(join(folder, "linked.br"), pack(join(scratch, "stopped")));
 }

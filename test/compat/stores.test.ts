@@ -16,9 +16,10 @@ import { connect, text } from "../../src/sdk/index.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
+import { startRedisNode } from "../redis/redis-node.js";
 import { startOneNode } from "../server/one-node.js";
 import { expectedItems, readBack } from "./checkpoint-items.js";
-import { durableSince, queueContents, readQueue } from "./durable-items.js";
+import { durableSince, exportsSince, queueContents, readQueue } from "./durable-items.js";
 import { invalidItemsFile, invalidTags } from "./invalid-items.js";
 import { folderOf, readFixture, releases } from "./releases.js";
 import { type RecordedState, unpack } from "./stores.js";
@@ -152,6 +153,16 @@ for (const release of releases.filter(({ clusterVersion }) => clusterVersion >= 
       });
       const values = await Promise.all(keys.map((key) => items.get(key)));
       expect([...values, worker.status()[0]?.gaps]).toEqual([undefined, undefined, "cached", 0]);
+    });
+
+    if (release.clusterVersion < exportsSince) return;
+    it("exported an RDB file that restores its namespaces and data", async () => {
+      await using node = await startRedisNode();
+      const flags = ["--endpoints", node.endpoint, "--timeout=60s"];
+      const { code, out, err } = await cachectl(["import", pathOf("export.rdb"), ...flags]);
+      expect(code, out + err).toBe(0);
+      expect(await readQueue(node.proxy)).toEqual(queueContents);
+      expect(await node.client().get("plain")).toBe("value");
     });
   });
 }
