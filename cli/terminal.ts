@@ -4,6 +4,7 @@
 import { fstatSync, readFileSync, writeSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
 import { buffer } from "node:stream/consumers";
+import { repeatedSignalMs } from "../src/base/repeated-signals.js";
 
 /** A signal that ends a running command. */
 export type TerminationSignal = "SIGINT" | "SIGTERM";
@@ -69,6 +70,9 @@ export function processTerminal(): Terminal {
         process.off("SIGINT", onSignal).off("SIGTERM", onSignal);
       };
       const onSignal = (signal: TerminationSignal): void => {
+        const ignore = (): void => {};
+        process.on(signal, ignore);
+        setTimeout(() => process.off(signal, ignore), repeatedSignalMs).unref();
         release();
         handler(signal);
       };

@@ -131,7 +131,8 @@ export async function openLogStore(directory: string): Promise<OpenLogStore> {
 class LevelLogStore implements LogStore {
   readonly #directory: string;
   readonly #database: Database;
-  #mark: DurableMark;
+  /** Undefined from a change of format until the next write. */
+  #mark: DurableMark | undefined;
   /** The cluster version that is needed to read the directory. */
   #version: ClusterVersion;
   readonly #waiting = new RingBuffer<{
@@ -179,7 +180,7 @@ class LevelLogStore implements LogStore {
     this.#closed = true;
     await this.#running;
     await this.#database.close();
-    this.#mark.close();
+    this.#mark?.close();
   }
 
   async #run(): Promise<void> {
@@ -201,6 +202,7 @@ class LevelLogStore implements LogStore {
       operations.push({ type: "put", key: keys.batch, value: number });
       await this.#database.batch(operations, { sync: true });
       if (version < this.#version) this.#changeVersion(version);
+      this.#mark ??= new DurableMark(markPath(this.#directory));
       this.#mark.write(this.#batchNumber);
       return undefined;
     } catch (error) {
@@ -209,10 +211,11 @@ class LevelLogStore implements LogStore {
   }
 
   #changeVersion(version: ClusterVersion): void {
+    // Windows cannot replace a file that is open, or rename its folder.
+    const mark = this.#mark;
+    this.#mark = undefined;
+    mark?.close();
     changeFormat(this.#directory, version);
-    const mark = new DurableMark(markPath(this.#directory));
-    this.#mark.close();
-    this.#mark = mark;
     this.#version = version;
   }
 

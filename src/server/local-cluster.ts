@@ -8,7 +8,7 @@ import { CacheError } from "../model/cache-error.js";
 import { shardCountHelp } from "../model/first-shards.js";
 import { limits } from "../model/limits.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
-import { onTerminationSignal } from "../platform/end-signals.js";
+import { onStopRequest, onTerminationSignal } from "../platform/end-signals.js";
 import { AddressInUseError, busyAddresses } from "../platform/free-ports.js";
 import { printFailure } from "./config/failure.js";
 import {
@@ -158,11 +158,13 @@ class LocalCluster {
   /** Starts all nodes. Returns once the cluster is healthy, or cannot become so. */
   async run(): Promise<void> {
     const startedAt = Date.now();
-    onTerminationSignal(() => this.#stop());
+    onStopRequest(() => this.#stop());
     // A closed terminal must not end the cluster.
     process.stdout.on("error", () => undefined);
     process.stderr.on("error", () => undefined);
     watchParent(() => {
+      // Ctrl-C also ends the parent, which is no request to discard the cache.
+      if (this.#stopping) return;
       process.stdout.write("Stopping: the process that started this one has ended.\n");
       this.#stop();
     });

@@ -2,7 +2,7 @@
 // metrics endpoint, shutdown and exit codes.
 
 import { HttpServer } from "../api/http/server.js";
-import { onTerminationSignal } from "../platform/end-signals.js";
+import { onStopRequest, onTerminationSignal } from "../platform/end-signals.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
 import { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import type { Logger } from "../ports/logger.js";
@@ -80,7 +80,7 @@ export async function serveWorker<Options>(
       return metrics.text();
     },
   });
-  onTerminationSignal(() => {
+  onStopRequest(() => {
     void Promise.allSettled([worker.close(), server.close()]).then(() => {
       logger.flush();
       process.exit(0);

@@ -3,7 +3,8 @@ import fs, { mkdtempSync, rmSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, it, vi } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { DurableMark } from "../../src/platform/durable-mark.js";
 import { openLogStore } from "../../src/platform/level-log-store.js";
 import { changeFormat, readFormat } from "../../src/platform/store-format.js";
 
@@ -46,4 +47,21 @@ it.each([
     rmSync(directory, { recursive: true });
   }
   expect(steps).toBeGreaterThan(2);
+});
+
+it("closes the durable mark before replacing it, and only once if that fails", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "holdfast-steps-"));
+  const opened = await openLogStore(directory);
+  const close = vi.spyOn(DurableMark.prototype, "close");
+  onTestFinished(() => {
+    close.mockRestore();
+    rmSync(directory, { recursive: true });
+  });
+  const raise = (done: (error: unknown) => void): void =>
+    opened.store.write({ version: 2, entries: [] }, done);
+  expect(await new Promise((done) => withSteps(0, () => raise(done)))).toBeDefined();
+  expect(close).toHaveBeenCalledTimes(1);
+  expect(await new Promise(raise)).toBeUndefined();
+  await opened.close();
+  expect([readFormat(directory), close.mock.calls.length]).toEqual([2, 2]);
 });

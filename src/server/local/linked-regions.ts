@@ -15,7 +15,7 @@ import { linkNamePattern } from "../../model/cluster-settings.js";
 import { defaultNamespaceName } from "../../model/namespace-config.js";
 import { selfLink } from "../../model/settings.js";
 import { defaultMemory } from "../../platform/default-memory.js";
-import { onTerminationSignal } from "../../platform/end-signals.js";
+import { onStopRequest } from "../../platform/end-signals.js";
 import { type Flags, UsageError } from "../config/flags.js";
 import { createNodeClient, NoResponse, queryNode } from "../node/query-node.js";
 import { type ClusterSpec, planCluster } from "./cluster-plan.js";
@@ -39,13 +39,18 @@ const setupMsMax = 60_000;
 export async function runLinkedRegions(flags: Flags, base: ClusterSpec): Promise<void> {
   const regions = regionsOf(flags, base);
   const children: ChildProcess[] = [];
+  let isStopping = false;
   const stop = (): void => {
+    isStopping = true;
     const running = children.filter(({ exitCode, signalCode }) => exitCode === null && !signalCode);
     for (const child of running) child.kill("SIGTERM");
     void Promise.all(running.map((child) => once(child, "exit"))).then(() => process.exit(0));
   };
-  onTerminationSignal(stop);
-  watchParent(stop);
+  onStopRequest(stop);
+  watchParent(() => {
+    // A second signal would make the clusters discard their caches.
+    if (!isStopping) stop();
+  });
   process.on("exit", () => {
     for (const child of children) child.kill("SIGTERM");
   });
