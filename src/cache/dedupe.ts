@@ -10,8 +10,7 @@
 // lasts 10 min.
 
 import { DecodeError, type Reader, type Writer } from "../base/binary.js";
-import type { Dedupe } from "../model/data-record.js";
-import { decodeMutationOutcome, encodeMutationOutcome } from "../model/data-record-codec.js";
+import { type Dedupe, mutationOutcome } from "../model/data-record.js";
 import type { RequestIdentity } from "../model/data-request.js";
 import { introducedIn } from "../model/feature-versions.js";
 import { type Sequence, type ShardTime, shardTime, sequence as toSequence } from "../model/ids.js";
@@ -193,7 +192,7 @@ export class DedupeTable {
       to.optional(session.idleSince, (out, time) => out.f64(time));
       to.list([...session.rows.entries()], (out, [seq, row]) => {
         out.varint(seq).varint(row.version).bool(row.insync);
-        encodeMutationOutcome(out, row.outcome);
+        mutationOutcome.write(out, row.outcome);
         if (out.version >= introducedIn.steps)
           out.optional(row.result, (into, bytes) => into.bytes(bytes));
       });
@@ -296,7 +295,7 @@ function decodeSession(reader: Reader): Session {
     const seq = from.varint();
     const version = toSequence(from.varint());
     const insync = from.bool();
-    const outcome = decodeMutationOutcome(from);
+    const outcome = mutationOutcome.read(from);
     const result =
       from.version < introducedIn.steps ? undefined : from.optional((one) => one.bytes());
     // Avoid retaining the rest of the tables' buffer.

@@ -16,7 +16,10 @@ export type DedupeRow = {
   readonly result?: Uint8Array | undefined;
 };
 
-/** The fields per row: request number, version, in-sync flag, status, value and expiry. */
+/**
+ * The fields per row: request number, version, in-sync flag plus twice the fingerprint, status,
+ * value and expiry.
+ */
 const rowLength = 6;
 
 const statuses: readonly MutationOutcome["status"][] = [
@@ -48,7 +51,7 @@ export class OutcomeRows {
     this.#record(requestSeq);
     if (result !== undefined) this.#results.set(requestSeq, result);
     this.#hasResults ||= result !== undefined;
-    this.#push(requestSeq, version, insync ? 1 : 0);
+    this.#push(requestSeq, version, (insync ? 1 : 0) + 2 * (outcome.fingerprint ?? 0));
     this.#push(
       outcome.status === "STORED" ? 0 : statuses.indexOf(outcome.status),
       outcome.value,
@@ -126,10 +129,11 @@ export class OutcomeRows {
     const numbers = this.#numbers;
     const status = statuses[numbers.at(at + 3)] ?? "STORED";
     const expiresAt = shardTime(numbers.at(at + 5));
+    const fingerprint = Math.floor(numbers.at(at + 2) / 2) || undefined;
     return {
-      outcome: { status, value: numbers.at(at + 4), expiresAt },
+      outcome: { status, value: numbers.at(at + 4), expiresAt, fingerprint },
       version: toSequence(numbers.at(at + 1)),
-      insync: numbers.at(at + 2) === 1,
+      insync: numbers.at(at + 2) % 2 === 1,
       result: this.#results.size === 0 ? undefined : this.#results.get(numbers.at(at)),
     };
   }

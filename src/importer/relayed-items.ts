@@ -11,6 +11,7 @@ import type { Epoch, MapVersion, NodeId, Sequence, ShardId } from "../model/ids.
 import { limits } from "../model/limits.js";
 import type { RelayRequest, RelayResponse } from "../model/relay.js";
 import { crc16 } from "../model/slot.js";
+import { fingerprintOf, reusedIdentityText } from "../model/write-fingerprint.js";
 import { type ParsedReply, ServerError } from "../resp/reply-parser.js";
 import { bytesOf, type Command, textOf, unwrapReply } from "./connection.js";
 import type { RedisServer } from "./redis-server.js";
@@ -29,6 +30,8 @@ export type RelayedItemsDeps = {
 
 /** A running load, or a completed load that found nothing. */
 type Load = { readonly stamp: number; readonly isAbsent: boolean };
+
+type Attempt = { readonly fingerprint: number; readonly outcome: Promise<data.DataReply> };
 
 /** A placeholder that the node fills in. */
 const fence = { shard: 0 as ShardId, epoch: 0 as Epoch, mapVersion: 0 as MapVersion, sequence: 0 };
@@ -52,7 +55,7 @@ export class RelayedItems {
   /** The last change by key hash. Collisions only cause spurious rejections of loads. */
   readonly #changedAt = new Uint32Array(2 ** 16);
   readonly #loads = new LRUCache<string, Load>({ max: limits.loadWaitersPerNodeMax });
-  readonly #outcomes = new LRUCache<string, Promise<data.DataReply>>({ max: 100_000 });
+  readonly #outcomes = new LRUCache<string, Attempt>({ max: 100_000 });
   /** Random, so that another importer's stamps are most likely out of range. */
   #firstStamp = randomInt(1, stampsMax / 2);
   #stamp = this.#firstStamp;
@@ -78,9 +81,13 @@ export class RelayedItems {
     if (identity === undefined) return this.#perform(request);
     const name = `${identity.clientId} ${identity.requestSeq}`;
     const earlier = this.#outcomes.get(name);
-    if (earlier !== undefined) return earlier;
+    const fingerprint = fingerprintOf(request);
+    if (earlier?.fingerprint === fingerprint) return earlier.outcome;
+    if (earlier !== undefined) {
+      return Promise.reject(new CacheError("INVALID_ARGUMENT", reusedIdentityText(identity)));
+    }
     const outcome = this.#perform(request);
-    this.#outcomes.set(name, outcome);
+    this.#outcomes.set(name, { fingerprint, outcome });
     outcome.catch((error: { readonly wasSent?: boolean }) => {
       // An increment that may have been applied must not be applied again.
       if (error.wasSent !== true || request.kind !== "increment") this.#outcomes.delete(name);

@@ -1,7 +1,7 @@
 // The binary encoding of replication records. Most records are sets, so these are encoded by hand;
 // a test compares them with their schema in data-record.ts. Hot path: bench:sdk.
 
-import { DecodeError, type Reader, type Writer } from "../base/binary.js";
+import type { Reader, Writer } from "../base/binary.js";
 import {
   type DataRecord,
   type Dedupe,
@@ -9,10 +9,8 @@ import {
   dedupeClient,
   itemKey,
   itemValue,
-  type MutationOutcome,
-  mutationStatuses,
+  mutationOutcome,
   rareFields,
-  recordTime,
 } from "./data-record.js";
 import { namespaceId, sequence } from "./ids.js";
 
@@ -65,7 +63,7 @@ export function decodeDataRecord(reader: Reader): DataRecord {
 function encodeDedupe(writer: Writer, dedupe: Dedupe): void {
   // ⚑ outcome-in-record
   writer.string(dedupe.clientId).varint(dedupe.requestSeq).varint(dedupe.ackedUpTo);
-  encodeMutationOutcome(writer, dedupe.outcome);
+  mutationOutcome.write(writer, dedupe.outcome);
 }
 
 function decodeDedupe(reader: Reader): Dedupe {
@@ -73,19 +71,6 @@ function decodeDedupe(reader: Reader): Dedupe {
     clientId: dedupeClient.read(reader),
     requestSeq: reader.varint(),
     ackedUpTo: reader.varint(),
-    outcome: decodeMutationOutcome(reader),
+    outcome: mutationOutcome.read(reader),
   };
-}
-
-export function encodeMutationOutcome(writer: Writer, outcome: MutationOutcome): void {
-  writer.u8(mutationStatuses.indexOf(outcome.status));
-  writer.signed(outcome.value).f64(outcome.expiresAt);
-}
-
-/** @throws {DecodeError} when the bytes are malformed */
-export function decodeMutationOutcome(reader: Reader): MutationOutcome {
-  const code = reader.u8();
-  const status = mutationStatuses[code];
-  if (status === undefined) throw new DecodeError(`unknown outcome status ${code}`);
-  return { status, value: reader.signed(), expiresAt: recordTime.read(reader) };
 }

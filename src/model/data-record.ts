@@ -1,6 +1,7 @@
 // The records of a shard's replication log (PROTOCOL §5). They are physical and idempotent: they
 // carry results, not requests. Only records change or remove items, on every replica.
 
+import { DecodeError } from "../base/binary.js";
 import { InternedTexts } from "../base/bytes.js";
 import {
   bits8,
@@ -43,23 +44,40 @@ export const itemTags: Shape<readonly string[]> = {
   read: list(text()).read,
 };
 
-export const mutationStatuses = [
-  "STORED",
-  "TOUCHED",
-  "INCREMENTED",
-  "CONDITION_NOT_MET",
-  "MISS",
-] as const;
+const mutationStatuses = ["STORED", "TOUCHED", "INCREMENTED", "CONDITION_NOT_MET", "MISS"] as const;
 
-/** A mutation's result, stored so that a retry gets it without being applied again. */
-const mutationOutcome = struct({
+const outcomeFields = struct({
   status: enumOf(mutationStatuses),
   /** An increment's result, or the version that failed a condition; otherwise 0. */
   value: signed,
   /** An increment's or touch's expiry in shard time; 0 means none. */
   expiresAt: recordTime,
+  /** The request's fingerprint, if it has one. Set only from cluster version 6. */
+  fingerprint: omittable(optional(counter()), undefined),
 });
-export type MutationOutcome = ValueOf<typeof mutationOutcome>;
+/** A mutation's result, stored so that a retry gets it without being applied again. */
+export type MutationOutcome = ValueOf<typeof outcomeFields>;
+
+/** Records carry no version, so this bit of the status announces a fingerprint. */
+const fingerprintBit = 0x80;
+
+export const mutationOutcome: Shape<MutationOutcome> = {
+  ...outcomeFields,
+  write(writer, { status, value, expiresAt, fingerprint }) {
+    const code = mutationStatuses.indexOf(status);
+    if (fingerprint === undefined) writer.u8(code);
+    else writer.u8(code | fingerprintBit).varint(fingerprint);
+    writer.signed(value).f64(expiresAt);
+  },
+  read(reader) {
+    const code = reader.u8();
+    const status = mutationStatuses[code & ~fingerprintBit];
+    if (status === undefined) throw new DecodeError(`unknown outcome status ${code}`);
+    const fingerprint = code & fingerprintBit ? reader.varint() : undefined;
+    const outcome = { status, value: reader.signed(), expiresAt: recordTime.read(reader) };
+    return fingerprint === undefined ? outcome : { fingerprint, ...outcome };
+  },
+};
 
 const clients = new InternedTexts();
 const internedClient: Shape<ClientId> = {

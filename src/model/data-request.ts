@@ -106,6 +106,8 @@ const identity = struct({
   clientId: text<ClientId>(),
   requestSeq: counter(),
   ackedUpTo: counter(),
+  /** See write-fingerprint.ts. */
+  fingerprint: omittable(since(6, optional(counter()), undefined), undefined),
 });
 
 /** The result of a load: a value, no value at the origin, or a failure. */

@@ -70,6 +70,8 @@ export const introducedIn = {
   /** In a checkpoint, the unevictable items of all replicas precede the evictable ones. */
   unevictableFirst: 4,
   loadedFlag: 4,
+  /** Forwarded sets keep this flag. */
+  ignoreDeletes: 4,
 
   // Release 0.5.0
   /** Recoveries compare journals, stop at damage and record gaps. */
@@ -96,4 +98,5 @@ export const introducedIn = {
 
   // Release 0.6.0
   unflushedCounts: 6,
+  writeFingerprints: 6,
 } as const;

@@ -196,6 +196,8 @@ export const limits = {
    * outlasts most failovers.
    */
   ownerWaitOfLoadsMs: 3000,
+  /** The wait for unary gRPC calls. Deduplication assumes that retries end within a minute. */
+  failoverWaitMs: 30_000,
   /** Milliseconds for a request without a deadline. */
   defaultDeadlineMs: 5000,
   /** Milliseconds for a Redis request that is a long operation, or waits for one. */

@@ -20,6 +20,10 @@ export class WaitQueue<Item, Key = void> {
     return this.#length;
   }
 
+  get isHalfFull(): boolean {
+    return 2 * this.#length >= limits.parkedRequestsMax || 2 * this.#bytes >= limits.parkedBytesMax;
+  }
+
   has(key: Key): boolean {
     return this.#byKey.has(key);
   }

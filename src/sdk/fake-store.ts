@@ -197,7 +197,9 @@ export class FakeStore {
     const { loadStamp, condition, namespace, tags, value, graceMs } = request;
     const scopes = scopesOf(namespace, tags);
     const checked = request.ignoreDeletes ? scopes : [nameOf(request), ...scopes];
-    const isLate = loadStamp > 0 && this.#isInvalidatedSince(checked, loadStamp);
+    const isNewer = (this.#items.get(nameOf(request))?.version ?? 0) > loadStamp;
+    const keepsNewer = isNewer && !condition && !request.ignoreDeletes;
+    const isLate = loadStamp > 0 && (keepsNewer || this.#isInvalidatedSince(checked, loadStamp));
     if (isLate || !isConditionMet(condition, existing)) {
       const version = existing?.version ?? 0;
       return { status: SetResponse.Status.CONDITION_NOT_MET, version, achieved: 1 };

@@ -39,6 +39,7 @@ import {
   type ExecuteOptions,
   extendDeadlines,
   type Forward,
+  isCancelled,
   longDeadlineOf,
   type RequestContext,
   RunningForwards,
@@ -188,7 +189,7 @@ export class CacheService {
       return;
     }
     // ⚑ cancelled-request-is-not-forwarded
-    if (context.options.caller?.isDisconnected === true) {
+    if (isCancelled(context.options)) {
       this.#refuse(context, "DEADLINE_EXCEEDED", "the caller cancelled the request");
       return;
     }
@@ -456,12 +457,13 @@ export class CacheService {
       this.#refuse(context, "SHUTTING_DOWN", "this node is stopping");
       return;
     }
+    const now = this.#node.clock.now();
     // A partitioned node will not find a primary soon.
-    if (this.#node.clock.now() >= context.ownerDeadline || this.#node.isCutOff()) {
+    if (now >= context.ownerDeadline || this.#node.isCutOff()) {
       this.#failNoPrimary(context);
       return;
     }
-    if (this.#parking.add(context, shard)) return;
+    if (this.#parking.park(context, shard, now)) return;
     this.#refuse(context, "OVERLOADED", "too many requests are waiting for a primary on this node");
   }
 

@@ -35,6 +35,7 @@ export type KeyScanRequest = {
   readonly includes?: (shard: ShardId) => boolean;
   /** The connection's session state, if replicas may serve the scan; see {@link ExecuteOptions}. */
   readonly readYourWrites?: ExecuteOptions["readYourWrites"];
+  readonly waitsForFailover?: ExecuteOptions["waitsForFailover"];
   readonly readMode?: ReadMode | undefined;
   /** For the source Redis of an import: only keys of this type. */
   readonly type?: string | undefined;
@@ -289,7 +290,9 @@ class Page {
     const range = { slot: slot(at), cursor, looks: this.#visits };
     const filter = { namespace, prefix, pattern, headBytes, readMode };
     const request = { kind: "scan", ...filter, ...range } as const;
-    const options = { deadline: this.#call.deadline, mayForward: true, epoch: 0, readYourWrites };
+    const { deadline } = this.#call;
+    const { waitsForFailover } = this.#call.request;
+    const options = { deadline, mayForward: true, epoch: 0, readYourWrites, waitsForFailover };
     this.#replies.set(at, undefined);
     this.#options.cache.execute(request, options, (executed) => {
       if (!executed.ok) this.#replies.set(at, executed.error);

@@ -1,10 +1,11 @@
 // Queues requests until their shard has a serving primary.
 
-import type { Instant } from "../base/time.js";
+import { after, earlier, type Instant } from "../base/time.js";
 import { valueBytesOf } from "../model/data-request.js";
 import type { ShardId } from "../model/ids.js";
+import { limits } from "../model/limits.js";
 import { WaitQueue } from "../model/wait-queue.js";
-import type { RequestContext } from "./request-context.js";
+import { isCancelled, type RequestContext } from "./request-context.js";
 
 /** A node's waiting requests by shard. The key is `undefined` until the cluster has shards. */
 export class Parking extends WaitQueue<RequestContext, ShardId | undefined> {
@@ -12,8 +13,18 @@ export class Parking extends WaitQueue<RequestContext, ShardId | undefined> {
     super(({ request }) => valueBytesOf(request));
   }
 
-  /** Removes and returns the requests whose deadline has passed. */
+  /** Returns false if the queue is full. Long waits may use only half of it. */
+  park(context: RequestContext, shard: ShardId | undefined, now: Instant): boolean {
+    // A request that probes the primary is parked repeatedly, and keeps the wait that it was given.
+    if (context.options.waitsForFailover === true && !context.wasParked && this.isHalfFull) {
+      context.ownerDeadline = earlier(context.ownerDeadline, after(now, limits.ownerWaitMs));
+    }
+    context.wasParked = true;
+    return this.add(context, shard);
+  }
+
+  /** Removes and returns the requests whose deadline has passed or whose caller has given up. */
   expired(now: Instant): RequestContext[] {
-    return this.take(({ ownerDeadline }) => ownerDeadline <= now);
+    return this.take(({ ownerDeadline, options }) => ownerDeadline <= now || isCancelled(options));
   }
 }

@@ -64,14 +64,19 @@ export type ExecuteOptions = {
    * another node.
    */
   readonly ownerWaitMs?: number;
+  /** Whether a request without an epoch waits up to `limits.failoverWaitMs` instead. */
+  readonly waitsForFailover?: boolean | undefined;
   /** Whether the deadline is extended if the request is a long operation or waits for one. */
   readonly mayTakeLong?: boolean;
   /** Requests with the same queue take effect in order; see ordered-requests.ts. */
   readonly queue?: RequestQueue | undefined;
   /** The caller of a step that may block. */
   readonly caller?: Caller | undefined;
-  /** Whether the caller still waits. Default: until the deadline. */
-  readonly isAwaited?: () => boolean;
+  /**
+   * Whether the caller still waits; otherwise the request does not start. Omit it from follow-up
+   * requests that must run regardless.
+   */
+  readonly isAwaited?: (() => boolean) | undefined;
   /**
    * The connection's read and write history. If present, reads without an explicit mode use the
    * namespace's mode. Clients that know the namespace settings specify the mode themselves.
@@ -80,6 +85,15 @@ export type ExecuteOptions = {
   /** The caller's trace context, for logging. */
   readonly trace?: TraceContext | undefined;
 };
+
+/** How long a caller waits, for operations that consist of several requests. */
+export type WaitOptions = Pick<ExecuteOptions, "deadline" | "waitsForFailover" | "isAwaited">;
+
+/** Whether this node's client has given up. A peer that is silent may still be waiting. */
+export function isCancelled({ caller, mayForward, isAwaited }: ExecuteOptions): boolean {
+  // ⚑ cancelled-call-is-dropped
+  return caller?.isDisconnected === true || (mayForward && isAwaited?.() === false);
+}
 
 /** One attempt to forward a request. */
 export type Forward = {
@@ -116,6 +130,7 @@ export type RequestContext = {
   hasSyncedWithLeader: boolean;
   /** Whether its deadlines were extended for a long operation. */
   isLongRunning: boolean;
+  wasParked: boolean;
   done: boolean;
 };
 
@@ -146,16 +161,17 @@ export function requestContextOf(
     triedNearby: false,
     hasSyncedWithLeader: false,
     isLongRunning: false,
+    wasParked: false,
     done: false,
   };
 }
 
 /** How long this node waits for a primary. */
-function ownerWaitMs(
-  request: DataRequest,
-  { deadline, mayForward, ownerWaitMs: requested = limits.ownerWaitMs }: ExecuteOptions,
-  now: Instant,
-): number {
+function ownerWaitMs(request: DataRequest, options: ExecuteOptions, now: Instant): number {
+  const { deadline, mayForward, epoch, waitsForFailover } = options;
+  // ⚑ call-waits-for-failover
+  const isLong = waitsForFailover === true && epoch === 0;
+  const requested = options.ownerWaitMs ?? (isLong ? limits.failoverWaitMs : limits.ownerWaitMs);
   const remainingMs = Math.max(0, deadline - now);
   const waitMs = waitMsOf(request);
   // A blocking request can also wait that long for a primary.

@@ -96,6 +96,20 @@ export function cacheConformance(
     expect(await items().get(key)).toBeUndefined();
   });
 
+  it.each([
+    [{}, "new"],
+    [{ tags: ["late"] }, "new"],
+    [{ ifPresent: true }, "old"],
+    [{ ignoreDeletes: true }, "old"],
+  ] as const)("after a late stamped set with %j, has the %s value", async (options, expected) => {
+    const [key = ""] = uniqueKeys("stamped");
+    const missed = await items().lookup(key);
+    const loadStamp = missed.status === "MISS" ? missed.loadStamp : 0;
+    await items().set(key, "new");
+    const { stored } = await items().set(key, "old", { loadStamp, ...options });
+    expect([stored, await items().get(key)]).toEqual([expected === "old", expected]);
+  });
+
   it("invalidates by key and by tag", async () => {
     const [a = "", b = "", c = "", tag = ""] = uniqueKeys("a", "b", "c", "tag");
     await items().set(a, "1", { tags: [tag] });

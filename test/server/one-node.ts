@@ -45,7 +45,7 @@ export type OneNode = AsyncDisposable & {
   readonly data: string;
   readonly running: RunningNode;
   /** Calls a unary method, for example "CacheService.Get". */
-  call(method: string, request: Message): Promise<Message>;
+  call(method: string, request: Message, timeoutMs?: number): Promise<Message>;
   /** Calls a method that must be refused. */
   expectError(method: string, request: Message): Promise<Refusal>;
   /** Opens a bidirectional stream. */
@@ -86,14 +86,14 @@ export async function startOneNode({
     stubs.set(service, stub);
     return stub;
   };
-  const call = (method: string, request: Message): Promise<Message> => {
+  const call = (method: string, request: Message, timeoutMs = 25_000): Promise<Message> => {
     const [service = "", name = ""] = method.split(".");
     const stub = stubOf(service);
     return new Promise((resolve, reject) => {
       (stub[name] as Unary).call(
         stub,
         request,
-        { deadline: Date.now() + 25_000 },
+        { deadline: Date.now() + timeoutMs },
         (error, reply) => (error === null ? resolve(reply) : reject(error)),
       );
     });

@@ -18,12 +18,13 @@ import {
   shardId,
   slot,
 } from "../../src/model/ids.js";
+import { limits } from "../../src/model/limits.js";
 import type { Shard } from "../../src/model/shard-map.js";
 import type { PeerMessage } from "../../src/ports/peer-transport.js";
 import { CacheService } from "../../src/service/cache-service.js";
 import type { DataNode } from "../../src/service/data-node.js";
 import { forwardResponse } from "../../src/service/forward.js";
-import { Caller } from "../../src/service/request-context.js";
+import { Caller, type ExecuteOptions } from "../../src/service/request-context.js";
 
 const owner = { node: nodeId("n2"), incarnation: incarnation(2) };
 const shard: Shard = {
@@ -88,9 +89,9 @@ function setUp() {
     },
   };
   const service = new CacheService(node as unknown as DataNode, { read: () => undefined });
-  const get = (key: string, caller?: Caller): void => {
+  const get = (key: string, overrides: Partial<ExecuteOptions> = {}): void => {
     const request = { kind: "get", namespace: "n", key: utf8(key), readMode: undefined } as const;
-    const options = { deadline: instant(5000), mayForward: true, epoch: 0, caller };
+    const options = { deadline: instant(5000), mayForward: true, epoch: 0, ...overrides };
     service.execute(request, options, (executed) => results.push(executed));
   };
   const ticks = async (count: number): Promise<void> => {
@@ -116,10 +117,27 @@ it("probes a lost owner once per tick, and resumes all waiters when it responds"
   expect(results).toHaveLength(1000);
 });
 
+it("bounds the wait for a failover in time, and to half of the queue", async () => {
+  const { results, get, ticks } = setUp();
+  const options = { deadline: instant(600_000), waitsForFailover: true };
+  let isAwaited = true;
+  get("first", options);
+  const half = limits.parkedRequestsMax / 2;
+  for (let i = 1; i < half; i++) get(`k${i}`, { isAwaited: () => isAwaited, ...options });
+  get("beyond", options);
+  await ticks(limits.ownerWaitMs / 25);
+  expect(results).toHaveLength(1);
+  isAwaited = false;
+  await ticks(1);
+  expect(results).toHaveLength(half);
+  await ticks(limits.failoverWaitMs / 25);
+  expect(results).toHaveLength(half + 1);
+});
+
 it("does not forward a request whose caller left while there was no owner", async () => {
   const { link, results, get, ticks } = setUp();
   const caller = new Caller();
-  get("k", caller);
+  get("k", { caller });
   await ticks(2);
   caller.disconnect();
   link.isUp = true;

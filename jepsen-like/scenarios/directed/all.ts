@@ -55,6 +55,7 @@ import { stepScenarios } from "./steps.js";
 import { tagSkipScenarios } from "./tag-skips.js";
 import { tagScenarios } from "./tags.js";
 import { trackingScenarios } from "./tracking.js";
+import { unaryCallScenarios } from "./unary-calls.js";
 import { upgradeScenarios } from "./upgrades.js";
 import { whatFailsScenarios } from "./what-fails.js";
 import { writeBehindScenarios } from "./write-behind.js";
@@ -76,6 +77,7 @@ export const directedScenarios: readonly Directed[] = [
   ...splitScenarios,
   ...mergeScenarios,
   ...serviceScenarios,
+  ...unaryCallScenarios,
   ...replicaReadScenarios,
   ...fanOutScenarios,
   ...nearScenarios,

@@ -6,10 +6,11 @@ import type { Instant } from "../../base/time.js";
 import type { ShardResult } from "../../driver/shard/shard-call.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { DataReply, DataRequest } from "../../model/data-request.js";
+import { type DataReply, type DataRequest, isRead } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { TraceContext } from "../../model/trace-context.js";
+import { withFingerprint } from "../../model/write-fingerprint.js";
 import { enlargeWindow } from "../../platform/peer/peer-window.js";
 import type { ClientCache } from "../../service/client-cache.js";
 import type { InvalidationService } from "../../service/invalidation/invalidation.js";
@@ -56,6 +57,8 @@ export type CacheBackend = {
   /** This node's region, for `served_by`. */
   readonly region: string;
   readonly map: () => ShardMap;
+  /** Whether callers leave retries to this node, as generated gRPC stubs do. */
+  readonly waitsForFailover?: boolean;
 };
 
 /**
@@ -144,9 +147,10 @@ function handlerFactory(
         epoch: message.epoch,
         trace,
         isAwaited,
+        waitsForFailover: backend.waitsForFailover,
         readYourWrites,
       };
-      const request = read(message);
+      const request = withFingerprint(read(message));
       backend.cache.execute(request, options, (executed) => {
         const revoked = recheckDataAccess(context.guard, caller, request);
         if (!isAwaited() || revoked !== undefined) leases.onUndelivered(request, executed);
@@ -167,7 +171,9 @@ function invalidateHandler(
   const handle = unary<Message<"InvalidateRequest">, cache.v1.InvalidateResponse.$Properties>(
     context,
     (request, deadline, reply, _caller, trace) => {
-      runInvalidation(backend.invalidations, request, { deadline, trace }, (result, parts) => {
+      const { waitsForFailover } = backend;
+      const call = { deadline, trace, waitsForFailover, isAwaited: reply.isAwaited };
+      runInvalidation(backend.invalidations, request, call, (result, parts) => {
         connections.forPeer(reply.peer, context.clock.now())?.recordAll(parts);
         if (result instanceof CacheError) reply.fail(result);
         else reply.ok(invalidateResponse(result, backend.map().mapVersion));
@@ -192,7 +198,8 @@ function scanHandler(
       checkRange("cursor", cursor, 0, 2 * cursorEnd - 1);
       checkRange("count", count, 0, limits.scanKeysMax);
       const namespace = namespaceName(request.namespace);
-      const query = { namespace, cursor, prefix, pattern, headBytes: 0 };
+      const { waitsForFailover } = backend;
+      const query = { namespace, cursor, prefix, pattern, headBytes: 0, waitsForFailover };
       backend.keys.scan({ ...query, count: count || defaultScanCount }, deadline, (response) => {
         if (response instanceof CacheError) reply.fail(response);
         else reply.ok({ keys: response.entries.map(({ key }) => key), cursor: response.cursor });
@@ -236,14 +243,16 @@ function runBatch(
   const refuse = (at: number, error: unknown): void => {
     put(at, { error: errorMessage(asCacheError(error)) });
   };
+  const { trace, readYourWrites, waitsForFailover } = backend;
+  const options = { deadline, mayForward: true, trace, readYourWrites, waitsForFailover };
   for (const [at, item] of items.entries()) {
     try {
       const { request: one, epoch } = batchItem(item);
       const refusal = backend.refusal(one);
       if (refusal !== undefined) throw refusal;
-      const { trace, readYourWrites } = backend;
-      const options = { deadline, mayForward: true, epoch, trace, readYourWrites };
-      backend.cache.execute(one, options, (executed) => {
+      // A cancelled wait for a load gets no response, so the batch would not release its leases.
+      const isAwaited = isRead(one) ? undefined : reply.isAwaited;
+      backend.cache.execute(withFingerprint(one), { epoch, isAwaited, ...options }, (executed) => {
         const revoked = one.kind === "load" ? backend.refusal(one) : undefined;
         if (revoked !== undefined) {
           backend.leases.onUndelivered(one, executed);

@@ -4,7 +4,12 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Server } from "@grpc/grpc-js";
-import { type EnumTypeDefinition as Described, loadSync } from "@grpc/proto-loader";
+import {
+  type EnumTypeDefinition as Described,
+  loadSync,
+  type PackageDefinition,
+  type ServiceDefinition,
+} from "@grpc/proto-loader";
 import { ReflectionService } from "@grpc/reflection";
 import { HealthImplementation, protoPath as healthProto } from "grpc-health-check";
 import descriptor, { type IDescriptorProto } from "protobufjs/ext/descriptor.js";
@@ -25,18 +30,32 @@ const protoFiles = ["cache/v1/cache.proto", "cache/v1/admin.proto", "cache/v1/pe
 
 /** Shared by the nodes of a process, since parsing the files dominates a node's startup. */
 let reflection: ReflectionService | undefined;
+let definitions: PackageDefinition = {};
 
 export function addReflection(server: Services): void {
   reflection ??= loadReflection();
   reflection.addToServer(server as Server);
 }
 
+/** Decodes a request with its .proto field names, rounding large integers; undefined on failure. */
+export function decodeByReflection(path: string, bytes: Buffer): object | undefined {
+  const [, service = "", method = ""] = path.split("/");
+  const methods = definitions[service] as ServiceDefinition | undefined;
+  try {
+    return methods?.[method]?.requestDeserialize(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
 function loadReflection(): ReflectionService {
   const includeDirs = [protoRoot(), dirname(healthProto)];
   const files = [...protoFiles, healthProto];
-  const loaded = loadSync(files, { keepCase: true, longs: String, includeDirs });
+  definitions = loadSync(files, { keepCase: true, longs: Number, includeDirs });
   // Every message carries the descriptors of all files, and each would be decoded again.
-  const first = Object.values(loaded).find((one) => "fileDescriptorProtos" in one) as Described;
+  const first = Object.values(definitions).find(
+    (one) => "fileDescriptorProtos" in one,
+  ) as Described;
   const all = { ...first, fileDescriptorProtos: first.fileDescriptorProtos.map(withEntryNames) };
   return new ReflectionService({ all });
 }

@@ -1,10 +1,9 @@
 // Runs a gRPC invalidation, for the unary method and for request streams.
 
-import type { Instant } from "../../base/time.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { TraceContext } from "../../model/trace-context.js";
 import type {
+  Invalidation,
   InvalidationReceipt,
   InvalidationService,
 } from "../../service/invalidation/invalidation.js";
@@ -28,10 +27,11 @@ const emptyReceipt: InvalidationReceipt = {
 export function runInvalidation(
   invalidations: Invalidations,
   request: cache.v1.InvalidateRequest,
-  { deadline, trace }: { readonly deadline: Instant; readonly trace: TraceContext | undefined },
+  call: Pick<Invalidation, "deadline" | "trace" | "waitsForFailover" | "isAwaited">,
   done: (result: InvalidationReceipt | CacheError, parts: InvalidationReceipt["parts"]) => void,
 ): void {
-  const requested = { trace, ...parseInvalidation(request, deadline) };
+  const { deadline, trace, waitsForFailover, isAwaited } = call;
+  const requested = { trace, waitsForFailover, isAwaited, ...parseInvalidation(request, deadline) };
   if (!requested.wholeNamespace && requested.keys.length + requested.tags.length === 0) {
     done(emptyReceipt, []);
     return;

@@ -108,6 +108,7 @@ export const writeConcerns = [undefined, "async", "coherent", "insync"] as const
 
 /** @throws {CacheError} INVALID_ARGUMENT on an unknown number */
 export function writeConcernOf(concern: cache.v1.WriteConcern): WriteConcern | undefined {
-  if (!(concern in writeConcerns)) throw requestError(`unknown write_concern ${concern}`);
+  if (!(concern in writeConcerns))
+    throw requestError(`unknown write_concern ${concern}; use ASYNC, COHERENT or INSYNC`);
   return writeConcerns[concern];
 }

@@ -23,6 +23,7 @@ import { type ImportBackend, ImportStreams } from "./import-streams.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
 import { linkHandlers } from "./link-handlers.js";
+import { capDeadlines } from "./long-deadlines.js";
 import { NodeRelay, type RelayBackend } from "./node-relay.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
 import { FrameListener, type StreamHandler } from "./session/frame-listener.js";
@@ -127,7 +128,7 @@ export class GrpcServer {
     const servePeer: StreamHandler = (stream, caller) =>
       transport.accept(stream, certifiedNodeOf(caller));
     server.addService(withLenientDecoding({ ...cacheServiceDefinition, session: sessionMethod }), {
-      ...cacheHandlers(context, unaryBackend),
+      ...cacheHandlers(context, { ...unaryBackend, waitsForFailover: true }),
       session: (call: StreamCall) => serveRequests(acceptCall(call), callerOf(call)),
     });
     server.addService(
@@ -166,6 +167,7 @@ export class GrpcServer {
     this.#frames = new FrameListener({ ...callOptions, handlers, frameBytesMax: receivedBytesMax });
     // Connections are secure before gRPC sees them, so it needs no credentials of its own.
     const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
+    capDeadlines(this.#server);
     this.#port = new SharedPort({
       http2: (socket) => injector.injectConnection(socket),
       frames: (socket) => this.#frames.accept(socket),

@@ -172,7 +172,7 @@ export function withLenientDecoding<
       try {
         return method.requestDeserialize(bytes);
       } catch (error) {
-        return new MalformedRequest(error instanceof Error ? error.message : String(error));
+        return new MalformedRequest(method.path, bytes, error);
       }
     };
     return [name, { ...method, requestDeserialize }];

@@ -5,6 +5,7 @@ import { unreachable } from "../../base/assert.js";
 import { hash32 } from "../../base/hash.js";
 import type { Dedupe, MutationOutcome } from "../../model/data-record.js";
 import type { RequestIdentity, SetCondition, TtlChoice } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
 import type { Evaluation, EvaluationContext, Eviction } from "../../model/shard-store.js";
@@ -88,8 +89,11 @@ export class Decision {
   dedupe(outcome: MutationOutcome): Dedupe | undefined {
     const { identity } = this.#writer;
     if (identity === undefined) return undefined;
-    const { clientId, requestSeq, ackedUpTo } = identity;
-    return { clientId, requestSeq, ackedUpTo, outcome };
+    const { clientId, requestSeq, ackedUpTo, fingerprint } = identity;
+    // ⚑ fingerprint-needs-version
+    const isSupported = this.state.rules.clusterVersion >= introducedIn.writeFingerprints;
+    const stored = fingerprint !== undefined && isSupported ? { fingerprint, ...outcome } : outcome;
+    return { clientId, requestSeq, ackedUpTo, outcome: stored };
   }
 
   meetsCondition(condition: SetCondition, { live }: Target): boolean {

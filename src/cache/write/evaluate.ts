@@ -7,6 +7,7 @@ import type { RequestIdentity } from "../../model/data-request.js";
 import { replyLostText } from "../../model/long-steps/signals.js";
 import type { Evaluation, EvaluationContext, MutationRequest } from "../../model/shard-store.js";
 import { codedResult, type StepProgram } from "../../model/step.js";
+import { reusedIdentityText } from "../../model/write-fingerprint.js";
 import { none } from "../eviction/item-access.js";
 import type { ShardState } from "../shard-state.js";
 import { decideWriteBehind } from "./behind.js";
@@ -14,7 +15,7 @@ import { Decision, dirtyMessage, type WriterOptions } from "./decision.js";
 import { decideFill } from "./fill.js";
 import { decideDelete, decideInvalidation } from "./invalidate.js";
 import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
-import { decideIncrement, decideSet, decideTouch } from "./set.js";
+import { decideIncrement, decideSet, decideTouch, rejectLateSet } from "./set.js";
 import { decideStep } from "./step.js";
 
 /** See {@link ShardStore.evaluate}. */
@@ -66,7 +67,9 @@ function decide(
   }
   switch (request.kind) {
     case "set":
-      return decision.withOutcomeRecord(decideSet(decision, target, request));
+      return decision.withOutcomeRecord(
+        rejectLateSet(decision, target, request) ?? decideSet(decision, target, request),
+      );
     case "fill":
       return decideFill(decision, target, request);
     case "increment":
@@ -99,6 +102,10 @@ function replayResponse(
     return refuse("REQUEST_EXPIRED", `${text} is too old to be deduplicated`);
   }
   const { outcome, version, insync } = earlier.row;
+  // ⚑ reused-identity-is-refused
+  if (outcome.fingerprint && identity.fingerprint && outcome.fingerprint !== identity.fingerprint) {
+    return refuse("INVALID_ARGUMENT", reusedIdentityText(identity));
+  }
   const isCoded = kind === "step" && outcome.value > 0;
   const logged = isCoded ? codedResult.encode(outcome.value) : earlier.row.result;
   // ⚑ large-result-is-retained

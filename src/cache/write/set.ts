@@ -73,6 +73,26 @@ export function decideSet(
   });
 }
 
+/**
+ * Rejects a stamped set if its key was written after the load began. Fills need no such check,
+ * since a write ends their lease.
+ */
+export function rejectLateSet(
+  decision: Decision,
+  target: Target,
+  request: SetRequest,
+): Evaluation | undefined {
+  const { loadStamp, condition, ignoreDeletes } = request;
+  if (loadStamp === undefined || target.present === none) return undefined;
+  const { items, rules } = decision.state;
+  const mayIgnoreDeletes = ignoreDeletes || rules.clusterVersion < introducedIn.ignoreDeletes;
+  if (mayIgnoreDeletes || condition.kind !== "none") return undefined;
+  const version = items.version(target.present);
+  // ⚑ stamped-set-keeps-newer
+  if (version <= loadStamp) return undefined;
+  return checkSet(request) ?? decision.conditionFailed(target, true, version);
+}
+
 /** The `isLoaded` flag costs memory, and only namespaces that never evict need it. */
 function marksLoads({ namespace, state }: Decision): boolean {
   return !namespace.evicts && state.rules.clusterVersion >= introducedIn.loadedFlag;

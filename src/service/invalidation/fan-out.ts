@@ -13,7 +13,7 @@ import type { Shard, SlotRange } from "../../model/shard-map.js";
 import { hashedTag, tagLogSlotOf } from "../../model/tag-skips.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
-import type { ExecuteOptions } from "../request-context.js";
+import type { ExecuteOptions, WaitOptions } from "../request-context.js";
 import { hasPrimaryFailed, resendTimer } from "../resends.js";
 import {
   type FanOutRequest,
@@ -71,13 +71,13 @@ export class FanOut {
   /** Calls `done` once, with parts that cover all slots. The map must have shards. */
   execute(
     request: SharedRequest,
-    terms: { readonly deadline: Instant; readonly isBarrier: boolean },
+    terms: { readonly waiting: WaitOptions; readonly isBarrier: boolean },
     done: (parts: readonly ReceiptPart[]) => void,
   ): void {
-    const { deadline, isBarrier } = terms;
+    const { waiting, isBarrier } = terms;
     const maySkip = this.#node.state.clusterVersion >= introducedIn.tagSkips;
     const { shards } = this.#node.map();
-    const options = { deadline, mayForward: true, epoch: anyEpoch };
+    const options = { mayForward: true, epoch: anyEpoch, ...waiting };
     const results: ReceiptPart[] = [];
     let pending = shards.length;
     const onResponse = (part: ReceiptPart, requested: SlotRange): void => {
@@ -99,7 +99,7 @@ export class FanOut {
     for (const [to, parts] of byNode) {
       // An unreachable region is not awaited: the cache refuses these parts at once.
       if (to === this.#node.self || this.#node.isCutOffFrom(to)) local = local.concat(parts);
-      else this.#send(to, { request, maySkip, isBarrier, parts }, deadline, onResponse);
+      else this.#send(to, { request, maySkip, isBarrier, parts }, options, onResponse);
     }
     this.#run({ request, maySkip, isBarrier, parts: local }, options, onResponse);
   }
@@ -107,10 +107,11 @@ export class FanOut {
   #send(
     to: NodeId,
     query: Omit<FanOutRequest, "parts"> & { readonly parts: readonly Shard[] },
-    deadline: Instant,
+    options: ExecuteOptions,
     onResponse: (part: ReceiptPart, requested: SlotRange) => void,
   ): void {
     const { request, parts } = query;
+    const { deadline } = options;
     const { clock, calls, state } = this.#node;
     const serveBy = earlier(deadline, after(clock.now(), responseTimeoutMs));
     const payload = invalidateRequest.encode(query);
@@ -130,8 +131,7 @@ export class FanOut {
         if (typeof result === "object") onResponse(result, slots);
         else {
           const isRepeated = result === "indeterminate" || outcome.kind === "timed-out";
-          const options = { deadline, isRepeated, mayForward: true, epoch: anyEpoch };
-          this.#route(request, slots, options, onResponse);
+          this.#route(request, slots, { isRepeated, ...options }, onResponse);
         }
       });
     };
@@ -154,9 +154,10 @@ export class FanOut {
   /** Starts parts on local primaries. Only those that fail there need the cache's routing state. */
   #run(
     { request, maySkip, isBarrier, parts }: FanOutRequest,
-    { deadline, mayForward }: Pick<ExecuteOptions, "deadline" | "mayForward">,
+    routing: Omit<ExecuteOptions, "epoch">,
     report: OnResponse,
   ): void {
+    const { deadline, mayForward } = routing;
     const node = this.#node;
     const now = node.clock.now();
     const map = node.map();
@@ -166,13 +167,14 @@ export class FanOut {
       !concernsOthers && this.#observer.isDelivered(shard, achieved, now);
     const log = (slots: SlotRange, epoch: number, tags: readonly string[], at: number): void => {
       const route = (retry?: Pick<ExecuteOptions, "isRepeated" | "ownerWaitMs">): void => {
-        const options = { deadline, mayForward, epoch: mayForward ? anyEpoch : epoch, ...retry };
+        const options = { ...routing, epoch: mayForward ? anyEpoch : epoch, ...retry };
         this.#route(request, slots, options, (part) => report(part, slots, at));
       };
       const respond: Respond = (executed) => {
         if (!executed.ok) {
           // An attempt that failed late must not restart the wait for a primary.
-          const ownerWaitMs = limits.ownerWaitMs - (node.clock.now() - now);
+          const waitMs = routing.waitsForFailover ? limits.failoverWaitMs : limits.ownerWaitMs;
+          const ownerWaitMs = waitMs - (node.clock.now() - now);
           const isRepeated = executed.error.outcome === "indeterminate";
           if (ownerWaitMs <= 0) report(partOf(node.map(), slots, executed), slots, at);
           // Deferred, since the shard may be in the middle of a role change.

@@ -13,6 +13,7 @@ import type { TraceContext } from "../../model/trace-context.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import { OneSlots } from "../one-slots.js";
+import type { WaitOptions } from "../request-context.js";
 import { FanOut } from "./fan-out.js";
 import { PeerPolls } from "./peer-polls.js";
 import { DeliveryObserver } from "./reach.js";
@@ -22,7 +23,7 @@ import { Rounds } from "./rounds.js";
 import { Subscriptions } from "./subscriptions.js";
 
 /** The targets of an invalidation: keys, tags or the whole namespace. */
-export type Invalidation = {
+export type Invalidation = WaitOptions & {
   readonly namespace: string;
   readonly keys: readonly Uint8Array[];
   readonly tags: readonly string[];
@@ -38,7 +39,6 @@ export type Invalidation = {
   readonly local?: InvalidateShardRequest["local"];
   /** The caller's region, if specified. Default: that of this node. */
   readonly region?: string;
-  readonly deadline: Instant;
   /** The caller's trace context, for logging. */
   readonly trace?: TraceContext | undefined;
 };
@@ -139,7 +139,7 @@ export class InvalidationService {
   }
 
   #run(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
-    const { namespace, keys, tags, soft, deadline } = invalidation;
+    const { namespace, keys, tags, soft } = invalidation;
     const startedAt = this.#node.clock.now();
     const { shards } = this.#node.map();
     const isAwaited = waitsBeyondInSync(invalidation);
@@ -158,13 +158,17 @@ export class InvalidationService {
       const wait = invalidation.wait === "PRIMARY" ? "PRIMARY" : "IN_SYNC";
       const scope = this.#scope(invalidation);
       const request = { kind: "invalidate", namespace, tags, wait, soft, ...scope } as const;
-      this.#fanOut.execute(request, { deadline, isBarrier: isAwaited }, finish);
+      this.#fanOut.execute(
+        request,
+        { waiting: waitOptionsOf(invalidation), isBarrier: isAwaited },
+        finish,
+      );
     }
   }
 
   #deleteKeys(invalidation: Invalidation, done: (parts: readonly ReceiptPart[]) => void): void {
-    const { namespace, keys, soft, deadline } = invalidation;
-    const options = { deadline, mayForward: true, epoch: 0 };
+    const { namespace, keys, soft } = invalidation;
+    const options = { mayForward: true, epoch: 0, ...waitOptionsOf(invalidation) };
     const scope = this.#scope(invalidation);
     const parts: ReceiptPart[] = [];
     for (const clientKey of keys) {
@@ -237,8 +241,13 @@ export class InvalidationService {
   }
 }
 
-function groupOf({ namespace, soft, wait, local = false, region = "" }: Invalidation): string {
-  return JSON.stringify([namespace, soft, wait, local, region]);
+function groupOf(invalidation: Invalidation): string {
+  const { namespace, soft, wait, local = false, region = "", waitsForFailover } = invalidation;
+  return JSON.stringify([namespace, soft, wait, local, region, waitsForFailover]);
+}
+
+function waitOptionsOf({ deadline, waitsForFailover, isAwaited }: Invalidation): WaitOptions {
+  return { deadline, waitsForFailover, isAwaited };
 }
 
 function waitsBeyondInSync({ wait }: Invalidation): boolean {

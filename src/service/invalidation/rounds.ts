@@ -5,14 +5,15 @@
 import { earlier, type Instant } from "../../base/time.js";
 import { limits } from "../../model/limits.js";
 import type { Timer, Timers } from "../../ports/timers.js";
+import type { WaitOptions } from "../request-context.js";
 
 /** The invalidation fields that a round uses. */
-type Call = { readonly tags: readonly string[]; readonly deadline: Instant };
+type Call = WaitOptions & { readonly tags: readonly string[] };
 
 type Round<Request, Result> = {
   readonly first: Request;
   readonly tags: Set<string>;
-  readonly callers: ((result: Result) => void)[];
+  readonly callers: { readonly request: Request; readonly respond: (result: Result) => void }[];
   deadline: Instant;
 };
 
@@ -58,7 +59,7 @@ export class Rounds<Request extends Call, Result> {
     }
     for (const tag of tags) round.tags.add(tag);
     round.deadline = earlier(round.deadline, deadline);
-    round.callers.push(respond);
+    round.callers.push({ request, respond });
     if (++this.#calls === this.#expected) this.#timers.soon(this.flush);
   }
 
@@ -77,9 +78,10 @@ export class Rounds<Request extends Call, Result> {
     const running = { count: rounds.length };
     this.#running = running;
     for (const { first, tags, deadline, callers } of rounds) {
-      this.#run({ ...first, tags: [...tags], deadline }, (result) => {
+      const isAwaited = (): boolean => callers.some(({ request }) => request.isAwaited?.() ?? true);
+      this.#run({ ...first, tags: [...tags], deadline, isAwaited }, (result) => {
         if (--running.count === 0 && running === this.#running) this.#onRoundsDone(calls);
-        for (const respond of callers) respond(result);
+        for (const { respond } of callers) respond(result);
       });
     }
   };

@@ -132,7 +132,9 @@ export class WriteThrough {
    */
   #invalidateAgain(write: Write): void {
     const { request, respond } = write;
-    this.#invalidate(write, 0, (invalidated) => {
+    // The old value must be removed even if the caller has cancelled.
+    const options = { ...write.options, isAwaited: undefined };
+    this.#invalidate({ ...write, options }, 0, (invalidated) => {
       if (invalidated instanceof CacheError) {
         const text = `the origin was updated, but the invalidation failed: ${invalidated.message}`;
         respond({ ok: false, error: new CacheError("INDETERMINATE", text) });

@@ -90,6 +90,35 @@ describe("data", () => {
     expect(missing).toMatchObject({ status: "MISS" });
   });
 
+  it("tells retries from different writes with the same request_seq", async () => {
+    const [item, value] = [key("{reused}a"), Buffer.from("1")];
+    const writes: [string, Message][] = [
+      ["Set", { ...item, value }],
+      ["Set", { ...key("{reused}b"), value }],
+      ["Set", { ...item, value: Buffer.from("2") }],
+      ["Set", { ...item, value, tags: ["t"] }],
+      ["Set", { ...item, value, condition: { if_absent: true } }],
+      ["Increment", item],
+      ["Increment", { ...item, delta: 2 }],
+      ["Touch", item],
+    ];
+    for (const [first, [method, fields]] of writes.entries()) {
+      const identity = { client_id: "forked", request_seq: first + 1 };
+      await node.call(`CacheService.${method}`, { ...fields, ...identity });
+      const items = writes.map(([name, other]) => ({
+        [name.toLowerCase()]: { ttl_ms: 9000, ...other, ...identity },
+      }));
+      const { results } = await node.call("CacheService.Batch", { items });
+      const codes = (results as { error?: Message }[]).map(({ error }) => error?.["code"]);
+      expect(codes).toEqual(writes.map((_, at) => (at === first ? undefined : "INVALID_ARGUMENT")));
+    }
+  });
+
+  it.each([25, 30, 49, 3650, 365_000])("accepts a deadline of %i days", async (days) => {
+    const reply = await node.call("CacheService.Get", key("absent"), days * 86_400_000);
+    expect(reply).toMatchObject({ status: "MISS" });
+  });
+
   it("returns per-item results and errors for a batch, in order", async () => {
     const items = [
       { set: { ...key("b1"), value: Buffer.from("x") } },
@@ -307,10 +336,20 @@ describe("bad bytes", () => {
     }
   });
 
-  it("refuses an integer beyond 2^53", async () => {
-    const ttl = Buffer.from([0x20, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f]);
-    const error = await sendRaw("/cache.v1.CacheService/Set", ttl);
-    expect(error?.details).toMatch(/INVALID_ARGUMENT.*safe integers/);
+  it.each([
+    ["Set", { ttl_ms: 2 ** 53 }, "ttl_ms must be at most 2^53 - 1"],
+    ["Set", { condition: { source_version: 2 ** 60 } }, "condition.source_version must be at most"],
+    [
+      "Batch",
+      { items: [{}, { increment: { delta: -(2 ** 60) } }] },
+      "items[1].increment.delta must be at least",
+    ],
+  ])("names the integer that is too large in %s %j", async (method, request, text) => {
+    const { error } = await node.expectError(`CacheService.${method}`, request);
+    expect(error).toMatchObject({
+      code: "INVALID_ARGUMENT",
+      message: expect.stringContaining(text),
+    });
   });
 
   it("survives garbage on its ports", async () => {

@@ -121,7 +121,7 @@ it.each([3, 4, 5])(
   async (version) => {
     const { fanOut, sent, retried, advance } = setUp(4, version);
     const received: number[] = [];
-    fanOut.execute(shared, { deadline: instant(5000), isBarrier: true }, (parts) => {
+    fanOut.execute(shared, { waiting: { deadline: instant(5000) }, isBarrier: true }, (parts) => {
       for (const { shard, ...part } of parts) {
         const { slots } = shards[shard] ?? {};
         expect(part).toMatchObject({
