@@ -99,4 +99,5 @@ export const introducedIn = {
   // Release 0.6.0
   unflushedCounts: 6,
   writeFingerprints: 6,
+  expiryReports: 6,
 } as const;

@@ -17,6 +17,7 @@ import { allowedWhenFull } from "./commands/when-full.js";
 import { eventsOf, type KeyEvent } from "./key-events.js";
 import { KeyPredictor } from "./key-predictor.js";
 import { backgroundScriptMs, ScriptBudget, type ScriptClock } from "./lua/budget.js";
+import { MicrosecondClock } from "./microsecond-clock.js";
 import { runPipeline } from "./pipeline-step.js";
 import { PrefixedItems } from "./prefixed-items.js";
 import {
@@ -28,7 +29,13 @@ import {
   unknownInScript,
   WrongSlotError,
 } from "./step-scripts.js";
-import { LocalCall, PreparedCall, type StepCall, type StepResult } from "./steps.js";
+import {
+  LocalCall,
+  PreparedCall,
+  type StepCall,
+  type StepResult,
+  tentativeScript,
+} from "./steps.js";
 import { type Args, bytesOf, integerOf, textOf } from "./types/args.js";
 import { Items } from "./types/items.js";
 
@@ -54,8 +61,11 @@ export type StepEnvironment = {
   readonly thread?: { readonly slice: number } | "background";
 };
 
+type ExecutorEnvironment = StepEnvironment & { readonly time: MicrosecondClock };
+
 /** The executor that every node runs, for Redis commands and scripts, locks and rate limits. */
-export function createStepProgram(environment: StepEnvironment): StepProgram {
+export function createStepProgram(given: StepEnvironment): StepProgram {
+  const environment = { time: new MicrosecondClock(), ...given };
   const execute = (call: PreparedCall, view: StepItems): Uint8Array =>
     call.encodeResult(new Step(environment, call, view).execute());
   return (payload, view) => {
@@ -84,12 +94,12 @@ class Step implements ScriptHost {
   /** The element limit before the step moves to the background; undefined if it cannot move. */
   readonly slice: number | undefined;
   readonly hasShardedMessages: boolean;
-  readonly #environment: StepEnvironment;
+  readonly #environment: ExecutorEnvironment;
   readonly #call: StepCall;
   readonly #view: StepItems;
   readonly #predictor: KeyPredictor | undefined;
 
-  constructor(environment: StepEnvironment, prepared: PreparedCall, view: StepItems) {
+  constructor(environment: ExecutorEnvironment, prepared: PreparedCall, view: StepItems) {
     const call = prepared.step;
     this.hasShardedMessages = prepared.isOrdered;
     const { tag = emptyBytes } = call;
@@ -137,21 +147,28 @@ class Step implements ScriptHost {
     return this.#environment.subscribers?.({ namespace, channel, isSharded }) ?? 0;
   }
 
+  time(): Reply {
+    return this.#environment.time.read(this.items.wall);
+  }
+
   execute(): StepResult {
     const { watched, work, isKept } = this.#call;
-    const { items } = this;
     this.#view.expect?.([...watched.map(({ key }) => key), ...declaredKeys(work)]);
     const isAborted =
-      watched.length > 0 && watched.some(({ key, mark }) => versionTagOf(items.item(key)) !== mark);
+      watched.length > 0 &&
+      watched.some(({ key, mark }) => versionTagOf(this.items.item(key)) !== mark);
     let replies: Reply[] = [];
     let elsewhere: Uint8Array | undefined;
     try {
       if (!isAborted) replies = runWork(this, work);
     } catch (error) {
-      if (error instanceof ScriptFailure) return this.#restart();
-      if (!(error instanceof WrongSlotError)) throw error;
+      if (!(error instanceof ScriptFailure || error instanceof WrongSlotError)) throw error;
+      this.#undo();
+      if (!(error instanceof WrongSlotError)) return this.execute();
       elsewhere = error.key;
+      replies = new Array<Reply>(error.at).fill(null);
     }
+    const { items } = this;
     if (items.isChanged && !this.#needsMemory) this.#view.allowOverLimit();
     return {
       isAborted,
@@ -159,7 +176,7 @@ class Step implements ScriptHost {
       isChanged: items.isChanged,
       seen: isKept ? items.trackedKeys() : [],
       elsewhere,
-      messages: elsewhere === undefined ? this.messages : [],
+      messages: this.messages,
       events: this.#events,
     };
   }
@@ -221,13 +238,12 @@ class Step implements ScriptHost {
     }
   }
 
-  #restart(): StepResult {
+  #undo(): void {
     // ⚑ failed-script-is-undone
     this.#view.discard();
     this.items = this.#open(this.items.wall);
     this.messages = [];
     this.#events = [];
-    return this.execute();
   }
 
   #open(wall: number): Items {
@@ -305,7 +321,8 @@ function runMixed(
     const keys = rest.splice(0, integerOf(count));
     const isRead = textOf(name).toLowerCase() === "evalsha_ro";
     const home = keys[0] ?? step.key;
-    return step.runScript({ ...script, keys, args: rest, isRead, home }, at);
+    const mayLeave = textOf(name) === tentativeScript;
+    return step.runScript({ ...script, keys, args: rest, isRead, home, mayLeave }, at);
   });
 }
 

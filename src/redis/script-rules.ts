@@ -24,6 +24,8 @@ export type ForeignValue = { readonly key: Uint8Array; readonly value: Uint8Arra
 type ScriptPlacement = {
   /** A key in the script's slot; empty if it declares no keys. */
   readonly home: Uint8Array;
+  /** Whether `home` is only a guess, which the first command with keys may correct. */
+  readonly mayLeave?: boolean;
   readonly borrowed?: readonly ForeignValue[] | undefined;
 };
 
@@ -36,8 +38,8 @@ export class ScriptSlot {
   readonly #isOneSlot: boolean;
 
   /** @param isOneSlot whether the namespace has all its keys in one slot */
-  constructor({ home, borrowed }: ScriptPlacement, isOneSlot: boolean) {
-    this.hasSlot = home.length > 0;
+  constructor({ home, mayLeave, borrowed }: ScriptPlacement, isOneSlot: boolean) {
+    this.hasSlot = home.length > 0 && mayLeave !== true;
     this.#slot = slotOf(home);
     this.#borrowed = borrowed;
     this.#isOneSlot = isOneSlot;

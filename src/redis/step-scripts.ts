@@ -46,6 +46,8 @@ export type ScriptHost = {
   /** Whether the client's node can be notified of a SPUBLISH. */
   readonly hasShardedMessages: boolean;
   subscribers(channel: Uint8Array, isSharded: boolean): number;
+  /** The reply of TIME. */
+  time(): Reply;
   readonly refusal: RefusalText;
   /** Undefined means the step cannot move to the background thread. */
   readonly slice: number | undefined;
@@ -65,16 +67,20 @@ type ScriptWork = {
   readonly isRead: boolean;
   /** A key in the script's slot; empty if it declares no keys. */
   readonly home: Uint8Array;
+  readonly mayLeave?: boolean;
   readonly borrowed?: readonly ForeignValue[] | undefined;
 };
 
 /** A script without declared keys first accessed a key in another slot. */
 export class WrongSlotError extends Error {
   readonly key: Uint8Array;
+  /** The position of the script in its step. */
+  readonly at: number;
 
-  constructor(key: Uint8Array) {
+  constructor(key: Uint8Array, at: number) {
     super("the script belongs to another slot");
     this.key = key;
+    this.at = at;
   }
 }
 
@@ -101,6 +107,7 @@ export function runScriptAt(step: ScriptHost, work: ScriptWork, at: number): Rep
     budget.beginScript();
     const reply = runScript(work, {
       budget,
+      random: step.items.random,
       call: (one) => calls.call(one),
       permits: (one) => calls.permits(one),
     });
@@ -162,7 +169,7 @@ class ScriptCalls {
     const borrowed = this.#slot.foreignValue(command, foreign);
     if (borrowed !== undefined) return borrowed.value ?? null;
     if (this.#slot.hasSlot) return this.#unsupported(crossSlot);
-    throw new WrongSlotError(foreign);
+    throw new WrongSlotError(foreign, this.#at);
   }
 
   /** Permissions cover whole namespaces, and were checked for EVAL or EVAL_RO. */
@@ -203,10 +210,7 @@ class ScriptCalls {
 /** Runs a keyless command, such as TIME or PUBLISH; undefined for any other command. */
 function runKeyless(name: string, args: Args, step: ScriptHost, at: number): Reply | undefined {
   const [, first, second] = args;
-  if (name === "time" && args.length === 1) {
-    const { wall } = step.items;
-    return [String(Math.floor(wall / 1000)), String((wall % 1000) * 1000)];
-  }
+  if (name === "time" && args.length === 1) return step.time();
   if (name === "ping" && args.length < 3) return first ?? { kind: "status", text: "PONG" };
   if (name === "echo" && args.length === 2) return first ?? null;
   const isSharded = name === "spublish" && step.hasShardedMessages;

@@ -35,6 +35,12 @@ export type Watched = ValueOf<typeof watched>;
 /** Fields added in cluster version 3, which are empty in earlier versions. */
 const v3Bytes = omittable(since(3, bytes, emptyBytes), emptyBytes);
 
+/**
+ * Replaces EVALSHA in `mixed` work for a script that may belong to another slot. Older releases read
+ * it as EVALSHA, and reject the step with CROSSSLOT in that case.
+ */
+export const tentativeScript = "evalsha_try";
+
 const stepCall = struct({
   /** The version of the protocol in which the replies are written. */
   version: intRange<RespVersion>(2, 3),
@@ -219,7 +225,10 @@ const stepResult = struct({
   isChanged: flag,
   /** Present only for tracking clients. */
   seen: list(trackedKey),
-  /** A key in the slot where the script must run instead. The step has had no effect. */
+  /**
+   * A key in the slot where a script must run instead. The step has had no effect, and has a null
+   * reply for each command before that script.
+   */
   elsewhere: optional(bytes),
   /** The messages that a script has published. */
   messages: list(

@@ -131,7 +131,12 @@ export type StepOptions = {
 export type Rejection = ErrorReply & { readonly code: ErrorCode };
 
 export type StepResponse =
-  | { readonly isAborted: boolean; readonly replies: readonly Reply[] }
+  | {
+      readonly isAborted: boolean;
+      readonly replies: readonly Reply[];
+      /** Nothing has run, because the script at this position belongs to the slot of this key. */
+      readonly misplaced?: { readonly at: number; readonly key: Uint8Array };
+    }
   | (ErrorReply & Partial<Rejection>);
 
 type SentStep = SentRequest & {
@@ -338,8 +343,15 @@ export class Data {
   #complete(sent: SentStep, fence: ReplyFence, result: StepResult): MaybeAsync<StepResponse> {
     const { work, isRead, watched = noWatches, isCached = false } = sent.options;
     const { isAborted, replies, elsewhere } = result;
-    if (elsewhere !== undefined && work.kind === "script") {
+    if (elsewhere !== undefined) {
       sent.onResponse?.();
+      if (work.kind !== "script") {
+        return {
+          isAborted,
+          replies: [],
+          misplaced: { at: replies.length, key: elsewhere.slice() },
+        };
+      }
       // The script declared no keys, so its first command determined its slot.
       const placed = { ...work, home: elsewhere };
       return this.step(sent.client, elsewhere, { work: placed, isRead, watched, isCached });

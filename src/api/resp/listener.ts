@@ -49,6 +49,7 @@ import type { MaybeAsync } from "./maybe-async.js";
 import { NamespaceMetaCache } from "./namespace-meta.js";
 import { awaitedKeys, NodeInfo } from "./node-info.js";
 import { type PeerRequest, Peers, type PubSubMessage } from "./peers.js";
+import { ExpiryReports } from "./push/expiry-reports.js";
 import { Notifications, notificationKey } from "./push/notifications.js";
 import { PubSub } from "./push/pubsub.js";
 import { Tracking } from "./push/tracking.js";
@@ -289,7 +290,7 @@ export class RedisListener {
   }
 
   #createServices(): Services {
-    const { node, cache, admin, invalidations, clock, slots } = this.#options;
+    const { node, cache, admin, clock, slots } = this.#options;
     const { advertised, version, imports, plain } = this.#options;
     const { self, calls, bootId } = node;
     const map = () => node.map();
@@ -300,12 +301,9 @@ export class RedisListener {
     const cluster = this.#createClusterView();
     const readiness = new Readiness(node, this.#clients);
     node.onTick((now) => readiness.tick(now));
-    const source = { map, clock, timers: node.options.ports.timers, polls: invalidations.polls };
-    const tracking = new Tracking(slots, (consumer) => new TrackingFeed(source, consumer));
     const pubsub = this.#createPubSub(cluster);
     const databases = new Databases({ node, admin, clock });
-    const notifications = new Notifications({ databases, slots, pubsub });
-    node.options.engine.listen(notifications);
+    const { tracking, notifications } = this.#createNotifiers(pubsub, databases);
     const stats = new CommandStats(this.#rejections);
     const publish = (message: PubSubMessage): void => void pubsub.send([message]);
     const completion = new Completion({ stats, meter: plain.meter, notifications, publish });
@@ -355,6 +353,27 @@ export class RedisListener {
       commands: allCommands,
       clients: this.#clients as ReadonlyMap<number, Client>,
     };
+  }
+
+  #createNotifiers(
+    pubsub: PubSub,
+    databases: Databases,
+  ): { tracking: Tracking; notifications: Notifications } {
+    const { node, invalidations, clock, slots } = this.#options;
+    const { timers } = node.options.ports;
+    const source = { map: () => node.map(), clock, timers, polls: invalidations.polls };
+    const tracking = new Tracking(
+      slots,
+      (consumer) => new TrackingFeed(source, consumer),
+      pubsub.remote,
+    );
+    const expiries = new ExpiryReports({
+      recipients: pubsub.remote.expiryRecipients,
+      send: (to, keys) => this.#peers.reportExpired(to, keys),
+    });
+    const notifications = new Notifications({ databases, slots, pubsub, expiries });
+    node.options.engine.listen(notifications);
+    return { tracking, notifications };
   }
 
   #createClusterView(): ClusterView {
@@ -409,6 +428,9 @@ export class RedisListener {
         );
       case "subscribers":
         pubsub.remote.receive(request);
+        return 0;
+      case "expired":
+        this.#services.tracking.onExpired(request.keys);
         return 0;
       case "script":
         scripts.pin(request.source);

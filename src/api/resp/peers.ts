@@ -24,6 +24,7 @@ import type { Clock } from "../../ports/clock.js";
 import { textOf } from "../../redis/types/args.js";
 import { queryNodes } from "../../service/admin/query-nodes.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
+import type { ExpiredKey } from "./push/expiry-reports.js";
 import { countsUpdate, type RemoteSubscribersOptions } from "./push/remote-subscribers.js";
 
 /** A message for subscribers. */
@@ -63,6 +64,8 @@ const requestShape = union({
   }),
   /** The sender's subscriber counts. Since cluster version 4. */
   subscribers: countsUpdate,
+  /** Keys for the receiver's tracking clients. Since cluster version 6. */
+  expired: struct({ keys: list(struct({ namespace: text(), key: bytes })) }),
 });
 export type PeerRequest = ValueOf<typeof requestShape>;
 const peerRequest = message(requestShape);
@@ -215,6 +218,18 @@ export class Peers {
     const isSingle = only !== undefined && messages.length === 1;
     return this.broadcast(
       isSingle ? { kind: "publish", ...only } : { kind: "publish-all", messages },
+    );
+  }
+
+  /** Sends expired keys to some nodes, which may include this one. */
+  reportExpired(to: readonly NodeId[], keys: readonly ExpiredKey[]): void {
+    const { self, receive, isConnected, clusterVersion } = this.#options;
+    const request = { kind: "expired", keys } as const;
+    if (to.includes(self)) void receive(request);
+    if (clusterVersion() < introducedIn.expiryReports) return;
+    void this.#send(
+      request,
+      to.filter((node) => node !== self && isConnected(node)),
     );
   }
 

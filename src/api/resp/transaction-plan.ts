@@ -93,7 +93,7 @@ class Planner {
   /** Whether an earlier SCRIPT command in the transaction may change the script cache. */
   #areScriptsChanged = false;
   readonly #isBulk: boolean;
-  /** A watched key. A script without keys may write it, and so runs in its slot. */
+  /** A watched key. A script without keys may write it, and so is tried in its slot. */
   readonly #watched: WatchedKey | undefined;
   /** The last stage of steps, and the command that started it. */
   #last: { readonly steps: SlotStep[]; readonly startedBy: QueuedCommand } | undefined;

@@ -6,11 +6,11 @@ import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { keysOf } from "../../redis/commands/command.js";
-import type { StepCall } from "../../redis/steps.js";
+import { type StepCall, tentativeScript } from "../../redis/steps.js";
 import { bytesOf, CommandError, crossSlot } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
 import { type Client, isClientCommand, type QueuedCommand, type WatchedKey } from "./client.js";
-import { isScript } from "./commands/scripting.js";
+import { isScript, type ScriptCall } from "./commands/scripting.js";
 import {
   cachesReads,
   checkStepSize,
@@ -133,13 +133,13 @@ function runStages(
   if (watched.length > 0 && guard.step === undefined && stepsOf(stages).some(writes)) {
     return errorReply(watchCrossSlot);
   }
-  const run = new TransactionRun(client, guard);
+  const run = new TransactionRun(client, guard, stages);
   const restore = (): void => {
     run.publishBefore(queued.length);
     select(client, { database, namespace });
   };
   return andThen(
-    withCleanup(() => run.run(stages), restore),
+    withCleanup(() => run.run(), restore),
     (abortReply) => {
       if (abortReply !== undefined) return abortReply;
       // Every command carries the database that is selected after it.
@@ -207,8 +207,12 @@ class TransactionRun {
   #rejected: Map<string, Map<Slot | undefined, ErrorReply>> | undefined;
   /** Messages published by scripts, held because steps may run out of command order. */
   #messages: { readonly position: number; readonly publish: () => void }[] = [];
+  readonly #stages: readonly Stage[];
+  /** Additional steps for scripts that have left the watched slot. */
+  readonly #displaced: SlotStep[] = [];
 
-  constructor(client: Client, guard: WatchGuard) {
+  constructor(client: Client, guard: WatchGuard, stages: readonly Stage[]) {
+    this.#stages = stages;
     this.#client = client;
     this.#guard = guard;
     this.#watched = guard.watched;
@@ -216,7 +220,8 @@ class TransactionRun {
   }
 
   /** Returns the reply of EXEC if the transaction was aborted as a whole. */
-  run(stages: readonly Stage[]): MaybeAsync<Reply | undefined> {
+  run(): MaybeAsync<Reply | undefined> {
+    const stages = this.#stages;
     const { step: guarded, isFirst } = this.#guard;
     const first = isFirst ? guarded : undefined;
     // If the only step is rejected, so is the whole transaction.
@@ -228,15 +233,18 @@ class TransactionRun {
         return this.#runSingle(stage.single).then((reply) => void stage.replies.push(reply));
       }
       const outcomes = runInRounds(stage.steps, (step) =>
-        step === first ? undefined : this.#runStep(step, step === guarded ? this.#watched : []),
+        step === first
+          ? undefined
+          : step === guarded
+            ? this.#runGuarded(step)
+            : this.#runStep(step, []),
       );
       return andThen(outcomes, (all) =>
         isOneStep ? all[0] : all.find((end) => end === watchFailed),
       );
     };
     if (this.#watched.length === 0) return inSequence(stages.length, runStage);
-    const checked =
-      first === undefined ? this.#checkWatched() : this.#runStep(first, this.#watched);
+    const checked = first === undefined ? this.#checkWatched() : this.#runGuarded(first);
     return andThen(checked, (abortReply) => abortReply ?? inSequence(stages.length, runStage));
   }
 
@@ -265,6 +273,39 @@ class TransactionRun {
     return undefined;
   }
 
+  /** Runs the step that checks the watched keys, and then the scripts that have left it. */
+  #runGuarded(step: SlotStep): MaybeAsync<Reply | undefined> {
+    const displaced = this.#displaced;
+    const runDisplaced = (at: number): MaybeAsync<undefined> =>
+      andThen(this.#runStep(displaced[at] as SlotStep, []), () => undefined);
+    return andThen(this.#runStep(step, this.#watched), (abortReply) => {
+      if (abortReply === undefined) return inSequence(displaced.length, runDisplaced);
+      for (const { pieces } of displaced)
+        for (const { replies } of pieces) replies.push(abortReply);
+      return abortReply;
+    });
+  }
+
+  /** Moves a script to the slot of a key, where it cannot write a watched key. */
+  #displace(step: SlotStep, at: number, key: Uint8Array): void {
+    const { namespace } = step;
+    const slot = this.#client.services.data.options.slots.slotsOf(namespace)(key);
+    const own = this.#stages.findIndex((stage) => "steps" in stage && stage.steps.includes(step));
+    const pending = this.#stages.slice(this.#guard.isFirst ? 0 : own + 1);
+    const barrier = pending.findIndex(isBarrier);
+    // Joining the slot's other commands preserves their order.
+    const target = [
+      ...stepsOf(barrier < 0 ? pending : pending.slice(0, barrier)),
+      ...this.#displaced,
+    ].find((one) => one.namespace === namespace && one.slot === slot);
+    const pieces = step.pieces.splice(at, 1);
+    if (target === undefined) this.#displaced.push({ ...step, slot, key, pieces });
+    else {
+      target.pieces.push(...pieces);
+      target.pieces.sort((one, other) => one.position - other.position);
+    }
+  }
+
   /** Runs a step and stores its replies. If nothing ran, returns the reason. */
   #runStep(step: SlotStep, watched: readonly WatchedKey[]): MaybeAsync<Reply | undefined> {
     const { namespace, pieces } = step;
@@ -275,7 +316,15 @@ class TransactionRun {
         ? this.#runUnits(step, watched)
         : this.#storeReplies(step, pieces, notAtomicError);
     }
-    return andThen(this.#send(step, pieces, watched), (response) => {
+    return andThen(this.#send(step, pieces, watched, watched.length > 0), (response) => {
+      if (!("kind" in response) && response.misplaced !== undefined) {
+        const { at, key } = response.misplaced;
+        if (this.#client.services.data.checkRedirect(this.#client, key) !== undefined) {
+          return this.#storeReplies(step, pieces, errorReply(crossSlot));
+        }
+        this.#displace(step, at, key);
+        return this.#runStep(step, watched);
+      }
       if (isOneUnit) return this.#storeUnit(step, pieces, response);
       const isDivided = isDivisible && "kind" in response && this.#mayDivide(step, response);
       return isDivided ? this.#runUnits(step, watched) : this.#storeReplies(step, pieces, response);
@@ -336,6 +385,7 @@ class TransactionRun {
     step: SlotStep,
     pieces: readonly Piece[],
     watched: readonly WatchedKey[],
+    mayDisplace = false,
   ): MaybeAsync<StepResponse> {
     const earlier = this.#rejectionOf(step.namespace, [step.slot]);
     if (earlier !== undefined) return earlier;
@@ -344,7 +394,7 @@ class TransactionRun {
       this.#messages.push({ position: pieces[at]?.position ?? 0, publish });
     };
     const options = {
-      work: workOf(pieces, step.key),
+      work: workOf(pieces, step.key, mayDisplace),
       isRead,
       isCached: this.#isCached,
       watched,
@@ -414,16 +464,21 @@ function unitsOf(pieces: readonly Piece[]): Piece[][] {
   return units;
 }
 
-function workOf(pieces: readonly Piece[], home: Uint8Array): StepCall["work"] {
+function workOf(
+  pieces: readonly Piece[],
+  home: Uint8Array,
+  mayDisplace: boolean,
+): StepCall["work"] {
+  const isTentative = ({ keys }: ScriptCall): boolean => mayDisplace && keys.length === 0;
   const only = pieces.length === 1 ? pieces[0]?.script : undefined;
-  if (only !== undefined) return { kind: "script", ...only, home };
+  if (only !== undefined && !isTentative(only)) return { kind: "script", ...only, home };
   if (pieces.every(({ script }) => script === undefined))
     return commandsOf(pieces.map(({ args }) => args));
   const sources = new Map<string, Uint8Array>();
   const commands = pieces.map(({ args, script }) => {
     if (script === undefined) return args;
     sources.set(script.sha, script.source);
-    const name = script.isRead ? "evalsha_ro" : "evalsha";
+    const name = script.isRead ? "evalsha_ro" : isTentative(script) ? tentativeScript : "evalsha";
     return [bytesOf(name), bytesOf(script.sha), ...args.slice(2)];
   });
   return {

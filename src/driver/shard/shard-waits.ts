@@ -5,6 +5,7 @@
 import { after, distantPast, type Instant } from "../../base/time.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { RequestIdentity, StepRequest } from "../../model/data-request.js";
+import type { NamespaceId } from "../../model/ids.js";
 import type { ShardStore } from "../../model/shard-store.js";
 import type { StepWait } from "../../model/step.js";
 import { overloaded, primaryChangedError } from "./refusals.js";
@@ -116,9 +117,18 @@ export class ShardWaits {
     if (this.#queues.size === 0) return;
     this.#now = now;
     for (const record of records.flatMap(flattenRecord)) {
-      if (record.kind !== "set" && record.kind !== "delete") continue;
+      if (record.kind === "invalidate-namespace") this.#wakeNamespace(record.namespace);
+      if (record.kind !== "set" && record.kind !== "delete" && record.kind !== "evict") continue;
       const hash = this.#options.store.hashOf(record);
       if (this.#queues.has(hash)) this.#woken.add(hash);
+    }
+  }
+
+  /** The reader of a consumer group must learn that its stream is gone. */
+  #wakeNamespace(namespace: NamespaceId): void {
+    for (const { request, hashes } of this.#all) {
+      if (this.#options.store.resolve(request.namespace)?.id !== namespace) continue;
+      for (const hash of hashes) this.#woken.add(hash);
     }
   }
 

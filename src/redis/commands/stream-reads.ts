@@ -203,6 +203,14 @@ function readPending({ groups, group, options, wall, stream }: Reader, from: Str
   return replies;
 }
 
+/** Returns whether the consumer is new. A blocking read then returns null, and its node repeats it. */
+function registerConsumer({ groups, group, options, wall }: Reader): boolean {
+  const name = options.consumer;
+  if (groups.consumer(group.name, name) !== undefined) return false;
+  groups.putConsumer(group.name, { name, seenAt: wall, activeAt: -1, pending: 0 });
+  return true;
+}
+
 function readAsGroup(items: Items, args: Args): Reply {
   const options = readOptionsOf(args);
   const name = options.group ?? "";
@@ -233,8 +241,8 @@ function readAsGroup(items: Items, args: Args): Reply {
   for (const [at, reader] of readers.entries()) {
     const [key = none, start] = [options.keys[at], starts[at]];
     const entries = start === undefined ? readNew(reader) : readPending(reader, start);
-    if (start === undefined && entries.length === 0) continue;
-    replies.push([key, entries]);
+    if (start !== undefined || entries.length > 0) replies.push([key, entries]);
+    else if (items.hasWaited || !registerConsumer(reader)) continue;
     storeStream(items, key, reader.stream);
   }
   if (replies.length > 0) return { kind: "rows", entries: replies };

@@ -64,6 +64,7 @@ type Lua = {
 type Auxiliary = {
   luaL_checkany(state: LuaState, index: number): void;
   luaL_checklstring(state: LuaState, index: number): Uint8Array;
+  luaL_checkinteger(state: LuaState, index: number): number;
   luaL_checknumber(state: LuaState, index: number): number;
   luaL_tolstring(state: LuaState, index: number): Uint8Array | null;
   luaL_newstate(): LuaState;

@@ -102,8 +102,6 @@ setmetatable(env, {
 })
 
 return function(keys, arguments)
-  -- Each script gets the same random sequence, regardless of earlier scripts.
-  math.randomseed(0)
   setSealed(env, false)
   rawset(env, "KEYS", keys)
   rawset(env, "ARGV", arguments)

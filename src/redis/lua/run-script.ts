@@ -25,6 +25,7 @@ import { jsonFunctions, jsonNull, resetJson } from "./json.js";
 import { mathFunctions } from "./math-library.js";
 import { packFunctions } from "./message-pack.js";
 import { prelude } from "./prelude.js";
+import { type RandomSource, randomFunctions } from "./random.js";
 import { parseShebang } from "./shebang.js";
 import { format } from "./string-format.js";
 import { searchFunctions } from "./string-library.js";
@@ -48,11 +49,18 @@ export type ScriptEnvironment = {
   /** Replies 1 if the script may call a command, 0 if not, or with an error. Throws like `call`. */
   readonly permits: (args: Args) => Reply;
   readonly budget: ScriptBudget;
+  readonly random: RandomSource;
 };
 
 /** The context of the `redis` library while a script runs. */
-type RunContext = ScriptMode & Pick<ScriptEnvironment, "call" | "permits">;
-const idleContext: RunContext = { version: 2, call: () => null, permits: () => 0 };
+type RunContext = ScriptMode &
+  Pick<ScriptEnvironment, "call" | "permits"> & { random: RandomSource };
+const idleContext: RunContext = {
+  version: 2,
+  call: () => null,
+  permits: () => 0,
+  random: { float: () => 0 },
+};
 let run = idleContext;
 
 /** The limits of the compiled script cache: entries, and total source bytes. */
@@ -79,7 +87,7 @@ class Interpreter {
     lua.lua_getglobal(state, utf8("string"));
     setFunctions(state, { ...searchFunctions, format });
     lua.lua_getglobal(state, utf8("math"));
-    setFunctions(state, mathFunctions);
+    setFunctions(state, { ...mathFunctions, ...randomFunctions(() => run) });
     lua.lua_pop(state, 2);
     const source = utf8(prelude);
     lauxlib.luaL_loadbuffer(state, source, source.length, utf8("@prelude"));
@@ -166,7 +174,12 @@ export function runScript(script: Script, environment: ScriptEnvironment): Reply
         return errorReply("ERR the script failed");
       }
     };
-  run = { version: 2, call: guarded(environment.call), permits: guarded(environment.permits) };
+  run = {
+    version: 2,
+    call: guarded(environment.call),
+    permits: guarded(environment.permits),
+    random: environment.random,
+  };
   resetJson();
   try {
     interpreter.compile(script);

@@ -381,6 +381,25 @@ it("invalidates a cached field although the client has read the changed key sinc
   await eventually(() => expect(reader.pushed).toContainEqual(["invalidate", ["fields"]]));
 });
 
+it("reports an expired key to BCAST clients on any node that have not read it", async () => {
+  for (const node of nodesOf("brief")) {
+    using writer = open(node);
+    using client = open(node);
+    await client.pipeline([
+      ["HELLO", 3],
+      ["CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", "brief"],
+    ]);
+    await writer.call("SET", "brief", 1, "PX", 50);
+    const message = ["invalidate", ["brief"]];
+    await eventually(() =>
+      expect(client.pushed.filter((one) => String(one).endsWith("brief"))).toEqual([
+        message,
+        message,
+      ]),
+    );
+  }
+});
+
 it("renames across slots, and keeps the source until the destination is replicated", async () => {
   using client = open(nodes[0] as RedisNode);
   using observer = open(nodes[1] as RedisNode);

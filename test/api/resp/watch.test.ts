@@ -18,6 +18,7 @@ const key = "{a}watched";
 const write = ["SET", key, "new"];
 const other = ["SET", "{a}other", 1];
 const invalidate = ["HOLDFAST.INVALIDATE", "TAG", "t"];
+const setBoth = "redis.call('SET', ARGV[1], 'new') redis.call('SET', ARGV[2], 'new')";
 const keyless = (name: string) => ["EVAL", "return redis.call('SET', ARGV[1], 'new')", 0, name];
 
 it.each<[string, Request[]]>([
@@ -26,6 +27,7 @@ it.each<[string, Request[]]>([
   ["another write after a barrier", [write, ["DBSIZE"], other]],
   ["a script without keys", [keyless(key)]],
   ["a command and a script without keys", [other, keyless(key)]],
+  ["a script without keys on another slot", [write, keyless("{b}")]],
   ["a script on another slot after the write", [write, ["EVAL", "return 1", 1, "{b}"]]],
 ])("commits exactly one of two racing transactions with %s", async (_name, commands) => {
   using first = open();
@@ -43,7 +45,7 @@ it.each<[string, Request[]]>([
   ["a barrier between two writes", [other, ["DBSIZE"], write]],
   ["a stored result after a barrier", [other, ["DBSIZE"], ["SORT", "{a}none", "STORE", key]]],
   ["only a script on another slot", [["EVAL", "return redis.call('SET', KEYS[1], 1)", 1, "{b}"]]],
-  ["a script without keys that leaves the slot", [other, keyless("{b}")]],
+  ["a script without keys that uses two slots", [other, ["EVAL", setBoth, 0, key, "{b}"]]],
   ["more scripts than one operation holds", new Array(300).fill(keyless(key))],
 ])("rejects a transaction with %s, without effect", async (_name, commands) => {
   using client = open();
@@ -69,5 +71,37 @@ it.each<[string, Request[], Request, RegExp]>([
     vi.spyOn(Data.prototype, "step").mockReturnValueOnce(errorReply(error));
     await client.pipeline([["WATCH", key], ...next]);
     expect(String(await client.transaction([command]))).toMatch(reply);
+  },
+);
+
+const incr = (name: string): Request => ["EVAL", "return redis.call('INCR', ARGV[1])", 0, name];
+const declared = ["EVAL", "return redis.call('INCR', KEYS[1])", 1, "{b}"];
+
+it.each<[Request[], unknown[]]>([
+  [[incr("{b}")], [1]],
+  [
+    [["INCR", key], incr("{b}"), incr(key), incr("{c}"), incr("{b}")],
+    [1, 1, 2, 1, 2],
+  ],
+  [
+    [declared, incr("{b}"), declared, incr(key)],
+    [1, 2, 3, 1],
+  ],
+  [
+    [["DBSIZE"], incr("{b}"), incr(key), ["DBSIZE"]],
+    [0, 1, 1, 2],
+  ],
+  [
+    [["EVAL", setBoth, 0, "{b}", key], incr(key)],
+    [expect.stringMatching(/^-CROSSSLOT/), 1],
+  ],
+])(
+  "runs the scripts of %j on other slots once, and only after the check",
+  async (commands, replies) => {
+    using client = open();
+    await client.pipeline([["FLUSHDB"], ["WATCH", key], write]);
+    expect(await client.transaction(commands)).toBeNull();
+    expect(await client.pipeline([["DEL", key], ["DBSIZE"], ["WATCH", key]])).toEqual([1, 0, "OK"]);
+    expect(await client.transaction(commands)).toEqual(replies);
   },
 );

@@ -75,9 +75,9 @@ export const documentedDifferences: Readonly<Record<string, ListedDifference>> =
     steps: [direct("SET n 1000.1", "INCRBYFLOAT n 0.1")],
     holdfast: /"\$1000\.2"/,
   },
-  "a consumer exists once it has received an entry": {
+  "a claim that finds no entry creates no consumer": {
     steps: [
-      direct("XGROUP CREATE s g 0 MKSTREAM", "XREADGROUP GROUP g ann STREAMS s >"),
+      direct("XGROUP CREATE s g 0 MKSTREAM", "XCLAIM s g ann 0 1-1"),
       direct("XGROUP CREATECONSUMER s g ann"),
     ],
     holdfast: /:1/,

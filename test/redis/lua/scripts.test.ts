@@ -16,6 +16,7 @@ const run = (text: string) => {
     permits: () => 0,
     call: () => null,
     budget: new ScriptBudget(frozenEnv().clock),
+    random: frozenEnv().random,
   };
   return runScript({ source, sha: digestOf(source), keys: [], args: [] }, host);
 };
@@ -115,6 +116,7 @@ describe("a script", () => {
         permits: () => 0,
         call: () => null,
         budget: new ScriptBudget(frozenEnv().clock),
+        random: frozenEnv().random,
       };
       const script = { source: text(at), sha: digestOf(text(at)), keys: [], args: [] };
       expect(runScript(script, host)).toBe(at);

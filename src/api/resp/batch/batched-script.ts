@@ -31,7 +31,7 @@ export function runBatchedScript(client: Client, items: Items, request: Args): R
     return isError(reply) ? decline() : reply;
   };
   const budget = new ScriptBudget(clock, "batch");
-  const reply = runScript(script, { budget, call, permits: decline });
+  const reply = runScript(script, { budget, call, permits: decline, random: items.random });
   items.work.charge(budget.instructions / instructionsPerElement);
   return reply;
 }

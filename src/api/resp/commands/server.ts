@@ -5,6 +5,7 @@ import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { literalPrefix } from "../../../model/glob.js";
 import { scanOptions } from "../../../redis/commands/key-scan.js";
+import { MicrosecondClock } from "../../../redis/microsecond-clock.js";
 import { type Args, syntaxError, textOf, upper, wrongArity } from "../../../redis/types/args.js";
 import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { cursorAt } from "../../../service/key-scan.js";
@@ -75,10 +76,7 @@ async function config(client: Client, args: Args): Promise<Reply> {
   }
 }
 
-function time(): Reply {
-  const now = Date.now();
-  return [String(Math.floor(now / 1000)), String((now % 1000) * 1000)];
-}
+const clock = new MicrosecondClock();
 
 export const serverCommands = clientCommands("server", {
   scan: [-2, "Iterates over keys with a cursor.", { serve: scan }],
@@ -187,7 +185,7 @@ export const serverCommands = clientCommands("server", {
       },
     },
   ],
-  time: [1, "Returns the node's current time.", { serve: time }],
+  time: [1, "Returns the node's current time.", { serve: () => clock.read(Date.now()) }],
   role: [
     1,
     "Returns the replication role, which is always master.",

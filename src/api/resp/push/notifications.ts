@@ -8,12 +8,14 @@ import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { OneSlots } from "../../../service/one-slots.js";
 import type { Databases } from "../databases.js";
 import type { PubSubMessage } from "../peers.js";
+import type { ExpiryReports } from "./expiry-reports.js";
 import type { PubSub } from "./pubsub.js";
 
 export type NotificationsOptions = {
   readonly databases: Pick<Databases, "configOf" | "numberOf">;
   readonly slots: Pick<OneSlots, "clientKey">;
   readonly pubsub: Pick<PubSub, "remote" | "send">;
+  readonly expiries: ExpiryReports;
 };
 
 const eventOfCause: Readonly<Record<RemovalCause, Omit<KeyEvent, "key">>> = {
@@ -40,6 +42,10 @@ export class Notifications implements RemovalListener {
   }
 
   isSubscribed(namespace: string): boolean {
+    return this.#options.expiries.isWanted || this.#hasSubscribers(namespace);
+  }
+
+  #hasSubscribers(namespace: string): boolean {
     const { databases, pubsub } = this.#options;
     const isEnabled = databases.configOf(namespace).keyspaceEvents !== "none";
     return isEnabled && pubsub.remote.hasEventSubscribers();
@@ -47,7 +53,10 @@ export class Notifications implements RemovalListener {
 
   onRemoved(namespace: string, stored: Uint8Array, cause: RemovalCause): void {
     const key = this.#options.slots.clientKey(namespace, stored).slice();
-    this.announce(namespace, { key, ...eventOfCause[cause] });
+    if (cause === "expired" && this.#options.databases.numberOf(namespace) !== undefined) {
+      this.#options.expiries.add({ namespace, key });
+    }
+    if (this.#hasSubscribers(namespace)) this.announce(namespace, { key, ...eventOfCause[cause] });
   }
 
   /**

@@ -77,6 +77,9 @@ const tableBytesMax = 32 * 1024 * 1024;
 /** Longer names are not replicated. */
 const nameLengthMax = 64 * 1024;
 
+/** A node asks for expiry reports by announcing this sharded channel, which no pattern matches. */
+const expiryChannel = "\0holdfast:expired";
+
 /** Whether a subscription may receive keyspace notifications. */
 export function mayMatchEvents(kind: ChannelKind, name: string): boolean {
   const prefix = "__key";
@@ -86,6 +89,8 @@ export function mayMatchEvents(kind: ChannelKind, name: string): boolean {
 }
 
 export class RemoteSubscribers {
+  /** The nodes that want reports of expired keys; see expiry-reports.ts. */
+  readonly expiryRecipients = new Set<NodeId>();
   readonly #options: RemoteSubscribersOptions;
   readonly #outgoing = new Map<NodeId, Outgoing>();
   readonly #tables = new Map<NodeId, Table>();
@@ -110,6 +115,24 @@ export class RemoteSubscribers {
       this.#isScheduled = false;
       this.#send();
     });
+  }
+
+  /** Starts or ends the reports of expired keys to this node. */
+  requestExpiries(isWanted: boolean): void {
+    const { self } = this.#options;
+    if (isWanted === this.expiryRecipients.has(self)) return;
+    this.#setExpiryRecipient(self, isWanted);
+    this.changed("shard", expiryChannel);
+  }
+
+  #setExpiryRecipient(node: NodeId, isWanted: boolean): void {
+    if (isWanted) this.expiryRecipients.add(node);
+    else this.expiryRecipients.delete(node);
+  }
+
+  #countsOf(kind: ChannelKind, name: string): Counts {
+    if (kind !== "shard" || name !== expiryChannel) return this.#options.counts(kind, name);
+    return this.expiryRecipients.has(this.#options.self) ? [{ user: "", count: 0 }] : [];
   }
 
   /** Whether any client in the cluster may be subscribed to keyspace notifications. */
@@ -167,6 +190,7 @@ export class RemoteSubscribers {
       if (outgoing?.pair !== pair) {
         const all = (kind: ChannelKind): Set<string> => new Set(names(kind));
         const changed = { channel: all("channel"), pattern: all("pattern"), shard: all("shard") };
+        if (this.expiryRecipients.has(self)) changed.shard.add(expiryChannel);
         outgoing = { pair, changed, isFirst: true, inFlight: undefined };
         this.#outgoing.set(node, outgoing);
       }
@@ -197,7 +221,7 @@ export class RemoteSubscribers {
         changed[of].delete(name);
         if (name.length > nameLengthMax) continue;
         size += nameBytes + name.length;
-        rows.push({ of, name: bytesOf(name), counts: this.#options.counts(of, name) });
+        rows.push({ of, name: bytesOf(name), counts: this.#countsOf(of, name) });
       }
     }
     return rows;
@@ -206,7 +230,9 @@ export class RemoteSubscribers {
   receive({ node, incarnation, isFirst, rows }: CountsUpdate): void {
     const { nodes } = this.#options.map();
     for (const known of this.#tables.keys()) {
-      if (nodes.get(known)?.state === "GONE") this.#tables.delete(known);
+      if (nodes.get(known)?.state !== "GONE") continue;
+      this.#tables.delete(known);
+      this.expiryRecipients.delete(known);
     }
     let table = this.#tables.get(node);
     if (table === undefined || isFirst) {
@@ -223,6 +249,7 @@ export class RemoteSubscribers {
       table[row.of].set(name, row.counts);
       table.bytes += nameBytes + name.length;
     }
+    this.#setExpiryRecipient(node, table.shard.has(expiryChannel));
   }
 
   /** The subscribers of other nodes that a message would reach. */

@@ -7,7 +7,9 @@ import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { TrackedKey } from "../../../redis/types/items.js";
 import type { Reply } from "../../../resp/reply.js";
 import type { OneSlots } from "../../../service/one-slots.js";
+import type { ExpiredKey } from "./expiry-reports.js";
 import type { OwnChanges, ShardRecord } from "./own-changes.js";
+import type { RemoteSubscribers } from "./remote-subscribers.js";
 import type { ShardChanges, TrackingConsumer, TrackingFeed } from "./tracking-feed.js";
 
 export type TrackingMode = "default" | "optin" | "optout" | "bcast";
@@ -64,6 +66,9 @@ export class Tracking {
   readonly #slots: OneSlots;
   readonly #feed: TrackingFeed;
   readonly #trackers = new Set<Tracker>();
+  /** The clients that track prefixes, including those that are starting. */
+  readonly #broadcast = new Set<Tracker>();
+  readonly #remote: RemoteSubscribers;
   readonly #starting = new Set<Tracker>();
   /** The readers of each key, by namespace and key. */
   readonly #readers = new Map<string, Map<Tracker, TrackedRead>>();
@@ -75,7 +80,12 @@ export class Tracking {
   /** Clients that get one full invalidation at the end of this turn. */
   readonly #pendingFlushes = new Set<Tracker>();
 
-  constructor(slots: OneSlots, feed: (consumer: TrackingConsumer) => TrackingFeed) {
+  constructor(
+    slots: OneSlots,
+    feed: (consumer: TrackingConsumer) => TrackingFeed,
+    remote: RemoteSubscribers,
+  ) {
+    this.#remote = remote;
     this.#slots = slots;
     this.#feed = feed({
       onChanges: (changes) => {
@@ -118,6 +128,8 @@ export class Tracking {
   async begin(tracker: Tracker): Promise<void> {
     this.#feed.start();
     this.#starting.add(tracker);
+    if (tracker.mode === "bcast") this.#broadcast.add(tracker);
+    this.#remote.requestExpiries(this.#broadcast.size > 0);
     await this.#feed.catchUp();
     if (!this.#starting.delete(tracker)) return;
     this.#trackers.add(tracker);
@@ -126,6 +138,8 @@ export class Tracking {
 
   end(tracker: Tracker): void {
     if (!this.#starting.delete(tracker) && !this.#trackers.delete(tracker)) return;
+    this.#broadcast.delete(tracker);
+    this.#remote.requestExpiries(this.#broadcast.size > 0);
     for (const [name, readers] of this.#readers) {
       readers.delete(tracker);
       if (readers.size === 0) this.#readers.delete(name);
@@ -166,7 +180,7 @@ export class Tracking {
           const isStale = isOverwritten || (mayBeMissed && this.#changes !== changesBefore);
           this.#recordRead(tracker, name, one, isStale ? undefined : response?.record);
         }
-        // Clients that track prefixes are notified of changes, but not of expiry. A client that is
+        // A report of the key's expiry may be late or lost, so a timer covers it too. A client that is
         // not notified of its own writes may cache the values that it has written.
         const isCached = tracker.mode === "bcast" && (isRead || tracker.isNoLoop);
         if (isCached && one.ttlMs >= 0) this.#record(tracker, name, 0 as Sequence);
@@ -200,6 +214,23 @@ export class Tracking {
         this.#removeReader(tracker, name);
         if (tracker.mode !== "bcast") tracker.invalidate([key]);
       }
+    }
+  }
+
+  /** Notifies the clients that track prefixes, whichever connection has read the keys. */
+  onExpired(keys: readonly ExpiredKey[]): void {
+    // The bytes may be borrowed.
+    const expired = keys.map(({ namespace, key }) => ({
+      namespace,
+      name: textOf(key),
+      key: new Uint8Array(key),
+    }));
+    for (const tracker of this.#broadcast) {
+      if (!this.#trackers.has(tracker)) continue;
+      notifyPrefixes(
+        tracker,
+        expired.filter(({ namespace }) => tracker.tracksNamespace(namespace)),
+      );
     }
   }
 
