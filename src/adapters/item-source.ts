@@ -1,6 +1,7 @@
 // Gives an adapter its namespace client, connecting lazily and retrying after failures. Frameworks
 // create their stores synchronously, and must start even while the cache is unavailable.
 
+import { type CopyClient, copyClient } from "../sdk/copy-client.js";
 import { type Cache, CacheError, type Codec, type NamespaceClient } from "../sdk/index.js";
 
 /**
@@ -23,6 +24,9 @@ type Connection<Value> = { readonly cache: Cache; readonly items: NamespaceClien
 
 /** Milliseconds after a failed connection before the next attempt. */
 const retryMs = 1000;
+
+/** An {@link ItemSource} that cannot change data. */
+export type CopySource<Value> = Omit<ItemSource<Value>, "items">;
 
 /** One namespace of a {@link CacheSource}. */
 export class ItemSource<Value> {
@@ -65,6 +69,11 @@ export class ItemSource<Value> {
     return this.#failure === undefined && this.#connection !== undefined
       ? this.#connection.then(({ items }) => items)
       : Promise.reject(this.#failure);
+  }
+
+  /** Like {@link items}, for requests that the application has not asked for. */
+  copies(): Promise<CopyClient<Value>> {
+    return this.items().then(copyClient);
   }
 
   /** The connected client. @throws as {@link items} does */

@@ -65,7 +65,7 @@ export class KeyvHoldfast extends EventEmitter {
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
     try {
       const names = keys.map((key) => this.#prefixKey(key));
-      return (await this.#run((items) => items.getMany(names))) as (Value | undefined)[];
+      return (await this.#run((items) => items.getMany(names))).map(unlessExpired<Value>);
     } catch (error) {
       this.#report(error);
       return keys.map(() => undefined);
@@ -74,14 +74,15 @@ export class KeyvHoldfast extends EventEmitter {
 
   /**
    * Stores a value. If it can never be stored, for example because it is too large, the old value
-   * is deleted.
-   * @param ttl milliseconds; 0 or less deletes the key. Default: the namespace's `ttl_default`
+   * is removed from the cache.
+   * @param ttl milliseconds; 0 or less invalidates the key. Default: the namespace's `ttl_default`
    */
   async set(key: string, value: unknown, ttl?: number): Promise<boolean> {
     const tags = this.namespace ? [tagOf(this.namespace)] : [];
     // Some libraries pass null.
-    if (typeof ttl === "number" && ttl <= 0) await this.delete(key);
-    else {
+    if (typeof ttl === "number" && ttl <= 0) {
+      await this.#run((items) => items.invalidateKeys([this.#prefixKey(key)]));
+    } else {
       const options = { ttl: ttl ? Math.ceil(ttl) : undefined, tags, orDelete: true };
       await this.#run((items) => items.set(this.#prefixKey(key), value, options));
     }
@@ -145,7 +146,8 @@ export class KeyvHoldfast extends EventEmitter {
       const names = keys.filter((key) => typeof key === "string");
       const values = await items.getMany(names);
       for (const [index, name] of names.entries()) {
-        if (values[index] !== undefined) yield [name, values[index] as Value];
+        const value = unlessExpired<Value>(values[index]);
+        if (value !== undefined) yield [name, value];
       }
     }
   }
@@ -183,6 +185,30 @@ export class KeyvHoldfast extends EventEmitter {
     // Without a listener, the event itself would throw.
     if (this.listenerCount("error") > 0) this.emit("error", error);
   }
+}
+
+/** Keyv checks the expiry a moment after the store has. */
+const expiryMarginMs = 5;
+
+/**
+ * Hides an entry whose own expiry has passed, as happens after an origin has reloaded it. Keyv would
+ * respond by calling `delete`, which cannot be told from the application's and deletes the row.
+ */
+function unlessExpired<Value>(stored: unknown): Value | undefined {
+  const expires = expiryOf(stored);
+  const isExpired = typeof expires === "number" && expires < Date.now() + expiryMarginMs;
+  return isExpired ? undefined : (stored as Value | undefined);
+}
+
+/** Reads Keyv's envelope `{ value, expires }`, without parsing the value. */
+function expiryOf(stored: unknown): unknown {
+  if (typeof stored === "string") {
+    const match =
+      stored.startsWith('{"value":') && /"expires": ?([\d.]+)}$/.exec(stored.slice(-40));
+    return match ? Number(match[1]) : undefined;
+  }
+  if (typeof stored !== "object" || stored === null || !("expires" in stored)) return undefined;
+  return "value" in stored && Object.keys(stored).length === 2 ? stored.expires : undefined;
 }
 
 function prefixOf(namespace: string | undefined): string {

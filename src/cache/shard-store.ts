@@ -50,6 +50,7 @@ import { applyRecord } from "./apply.js";
 import { excessEvictions } from "./budget/budget.js";
 import { usageOf } from "./budget/node-room.js";
 import type { Amount } from "./budget/shared-budget.js";
+import { isClientCopy } from "./copies.js";
 import { digestOf } from "./digest.js";
 import { type Handle, none } from "./eviction/item-access.js";
 import { isRefreshDue, refreshLoadsMax, staleness } from "./expiry/stale.js";
@@ -256,6 +257,12 @@ export class CacheShardStore implements ShardStore {
   isRefreshDue(name: NamespacedKey, now: ShardTime, expiresAt: ShardTime): boolean {
     const loadMs = this.#state.usedNamespace(name.namespace)?.loadMs ?? 0;
     return loadMs > 0 && isRefreshDue(this.hashOf(name), now, expiresAt, loadMs);
+  }
+
+  isClientCopy({ namespace: id, key }: NamespacedKey): boolean {
+    const state = this.#state;
+    const namespace = state.usedNamespace(id);
+    return namespace !== undefined && isClientCopy(state, namespace, state.find(namespace, key));
   }
 
   mayBeRefreshed(id: NamespaceId, now: ShardTime, expiresAt: ShardTime): boolean {

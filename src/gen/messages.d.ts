@@ -13433,7 +13433,13 @@ export namespace cache {
                 HARD = 0,
 
                 /** Marks the items stale. They may still be served as stale during their grace period. */
-                SOFT = 1
+                SOFT = 1,
+
+                /**
+                 * Removes one key whose cached value the client cannot use. Fails with INVALID_ARGUMENT if the
+                 * item is unevictable or unflushed, or during an import. Needs nodes of release 0.6.0.
+                 */
+                DROP_COPY = 2
             }
 
             /** Who must apply the invalidation before the response is sent. */
@@ -14938,7 +14944,7 @@ export namespace cache {
 
             /**
              * Whether every item can be reloaded: the namespace has neither `eviction=none` nor
-             * `write_policy=write_behind`. Clients then delete an item whose new value cannot be stored.
+             * `write_policy=write_behind`. Clients then drop an item whose new value cannot be stored.
              */
             droppable: boolean;
 
@@ -15000,7 +15006,7 @@ export namespace cache {
 
                 /**
                  * Whether every item can be reloaded: the namespace has neither `eviction=none` nor
-                 * `write_policy=write_behind`. Clients then delete an item whose new value cannot be stored.
+                 * `write_policy=write_behind`. Clients then drop an item whose new value cannot be stored.
                  */
                 droppable?: (boolean|null)|undefined;
 

@@ -19744,6 +19744,7 @@ export const cache = $root.cache = (() => {
                 const valuesById = $Object.create(null), values = $Object.create(valuesById);
                 values[valuesById[0] = "HARD"] = 0;
                 values[valuesById[1] = "SOFT"] = 1;
+                values[valuesById[2] = "DROP_COPY"] = 2;
                 return values;
             })();
 

@@ -8,6 +8,7 @@ import { introducedIn } from "../model/feature-versions.js";
 import type { Heartbeat, HeartbeatReply } from "../model/links.js";
 import { selfLink } from "../model/settings.js";
 import { CacheClient } from "../sdk/cache-client.js";
+import { copyClient } from "../sdk/copy-client.js";
 import { type LinkInvalidateOptions, linkFields } from "../sdk/invalidator.js";
 import type { Delivery } from "./link.js";
 import type { TargetSettings } from "./link-options.js";
@@ -98,7 +99,7 @@ export class TargetCluster {
   }
 
   async #send({ namespace, kind, names, soft }: Names): Promise<Delivery> {
-    const items = this.#client.namespace(namespace);
+    const items = copyClient(this.#client.namespace(namespace));
     const gap = kind === "gap";
     const options: LinkInvalidateOptions = {
       soft,

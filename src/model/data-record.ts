@@ -123,7 +123,10 @@ const itemFields = {
   insync: sparseField(flag, false),
   /** The pages with the rest of its value; undefined means that there are none. */
   pages: sparseField(omittable(optional(pageRef), undefined), undefined, 3),
-  /** Set if a load stored it in a namespace that never evicts; see `trusted_outage=auto`. */
+  /**
+   * Set if a load stored it in a namespace that never evicts (see `trusted_outage=auto`). With
+   * write-behind, it is set if a client's load stored it.
+   */
   isLoaded: sparseField(omittable(optional(flag), undefined), undefined, 4),
 };
 export const rareFields = sparse(itemFields);

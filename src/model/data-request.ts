@@ -190,6 +190,8 @@ export const dataRequest = union({
     /** Whether the item may still be served as stale, within its grace. */
     soft: omittable(flag, false),
     local,
+    /** Rejects the request if the item is unevictable or unflushed. */
+    copyOnly: omittable(since(6, optional(flag), undefined), undefined),
   }),
   touch: struct({ ...item, ttl, ...writeFields }),
   increment: struct({
@@ -230,6 +232,8 @@ export const dataRequest = union({
     acceptStale: flag,
     /** Whether the caller has a near cache. */
     near: flag,
+    /** Whether a write-behind write will build on the value, so that a client's copy is a miss. */
+    needsBase: omittable(since(6, optional(flag), undefined), undefined),
   }),
   /** Redeems a load lease. */
   fill: struct({
@@ -247,6 +251,8 @@ export const dataRequest = union({
     isWrite: omittable(since(4, optional(flag), undefined), undefined),
     /** Whether the value was built from other cached values (a nested load). */
     derived: omittable(since(6, optional(flag), undefined), undefined),
+    /** Whether an origin worker has loaded the value, rather than a client. */
+    fromOrigin: omittable(since(6, optional(flag), undefined), undefined),
   }),
   /**
    * Runs a program on the items of one slot, in one turn of the shard's primary (PROTOCOL §16).

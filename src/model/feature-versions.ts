@@ -100,4 +100,6 @@ export const introducedIn = {
   unflushedCounts: 6,
   writeFingerprints: 6,
   expiryReports: 6,
+  /** Primaries decide whether cleanup may remove an item, and mark the copies of clients. */
+  copyRules: 6,
 } as const;

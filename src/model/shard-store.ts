@@ -336,6 +336,8 @@ export type ShardStore = {
    * probability grows as expiry nears and with the load duration (XFetch).
    */
   isRefreshDue(name: NamespacedKey, now: ShardTime, expiresAt: ShardTime): boolean;
+  /** Whether a client's loader stored this item of a write-behind namespace. */
+  isClientCopy(name: NamespacedKey): boolean;
   /** Whether {@link isRefreshDue} could hold at this time, for any key. */
   mayBeRefreshed(namespace: NamespaceId, now: ShardTime, expiresAt: ShardTime): boolean;
 

@@ -70,6 +70,9 @@ export type InvalidateOptions = CallOptions & {
   readonly local?: boolean | undefined;
 };
 
+/** The key of an internal option: the invalidation is cleanup, which must spare an only copy. */
+export const copyOnly: unique symbol = Symbol("copyOnly");
+
 /** The key of the request fields that only link workers set. */
 export const linkFields: unique symbol = Symbol("link");
 
@@ -195,7 +198,7 @@ export class Invalidator {
   ): Promise<Receipt> {
     const { pool, now, settings, backoff, reachability, detours } = this.#parts;
     const wait = waits[options.wait ?? "in-sync"];
-    const mode = options.soft ? Mode.SOFT : Mode.HARD;
+    const mode = copyOnly in options ? Mode.DROP_COPY : options.soft ? Mode.SOFT : Mode.HARD;
     const timeout = wait > waits["in-sync"] ? waitForAllTimeoutMs : tryTimeoutMs;
     // The receiving node may be in another region.
     const region = options.wait === "region" ? this.#parts.router.region : "";

@@ -64,7 +64,7 @@ import type { ClusterMap } from "./map/shard-view.js";
 import type { HotKeys, HotNamespace } from "./near/hot-keys.js";
 import type { NearCache } from "./near/near-cache.js";
 import { type CachedItem, NearReader } from "./near/near-reader.js";
-import { deleteOldValue, isUnstorable } from "./old-value.js";
+import { dropCopy, isUnstorable, withOldValueOutcome } from "./old-value.js";
 import { fallbackTtlOf, freshnessOf, requestedMode } from "./read-freshness.js";
 import type { Receipt } from "./receipt.js";
 import {
@@ -264,8 +264,13 @@ export class NamespaceClient<Value> {
     // A conditional write might not have replaced the item, so do not delete it.
     if (!isUnstorable(error) || hasCondition(options)) throw error;
     const { timeoutMs, signal } = options;
-    const mayDrop = this.rules?.droppable ?? false;
-    throw await deleteOldValue(error, mayDrop, () => this.#delete(key, { timeoutMs, signal }));
+    throw await withOldValueOutcome(error, this.#dropCopy(key, { timeoutMs, signal }));
+  }
+
+  #dropCopy(key: Key, options: InvalidateOptions): Promise<number | undefined> {
+    return dropCopy(this.rules, options, (cleanup) =>
+      this.#runInvalidation({ keys: [keyBytes(key)], tags: [] }, cleanup),
+    );
   }
 
   #set(key: Key, value: Value, options: SetOptions): Promise<SetResult> {
@@ -333,12 +338,11 @@ export class NamespaceClient<Value> {
     return this.#deps.rules ?? this.#deps.router.map.rules.get(this.#name);
   }
 
-  /** Removes an item and invalidates running loads of its key. Returns whether it existed. */
+  /**
+   * Deletes an item and invalidates running loads of its key. With write-through or write-behind,
+   * it also deletes the row; {@link invalidateKeys} does not. Returns whether the item was cached.
+   */
   delete(key: Key, options: CallOptions = noOptions): Promise<boolean> {
-    return this.#delete(key, options);
-  }
-
-  #delete(key: Key, options: CallOptions): Promise<boolean> {
     return this.#run(options, () => {
       const bytes = keyBytes(key);
       const slot = slotOf(bytes);
@@ -517,7 +521,8 @@ export class NamespaceClient<Value> {
       cached: (key) => this.#nearValue(key, noOptions)?.fields,
       readNearby: (key, timeoutMs, loader) => this.#readNearby(key, timeoutMs, loader),
       fallbackTtlMs: () => fallbackTtlOf(this.#defaultPolicy()),
-      mayDrop: () => this.rules?.droppable ?? false,
+      // The value has not changed, so linked clusters keep their copies.
+      dropCopy: (key, options) => this.#dropCopy(key, { local: true, ...options }),
       negativeMs: () => this.rules?.negativeMs,
       beginNearRead: (key) => this.#defaultReader?.begin(key, slotOfKey(key)),
       hot: this.#hot,

@@ -1,7 +1,10 @@
-// Removes an item's old value when the new one can never be stored, for example because it is too
-// large. Otherwise readers would get the outdated value until it expires.
+// Removes a cached value that the client cannot decode or replace, for example because the new one
+// is too large. The application has not asked for that, so it never removes an only copy.
 
 import { CacheError } from "../model/cache-error.js";
+import { copyOnly, type InvalidateOptions } from "./invalidator.js";
+import type { NamespaceRules } from "./map/namespace-rules.js";
+import type { Receipt } from "./receipt.js";
 
 /** Errors that recur on every attempt with the same value. */
 const permanent: ReadonlySet<string> = new Set(["INVALID_ARGUMENT", "ITEM_TOO_LARGE"]);
@@ -11,22 +14,39 @@ export function isUnstorable(error: unknown): error is CacheError {
 }
 
 /**
- * Removes the old value, unless the cache may have the only copy.
- * @param error why the new value cannot be stored
- * @param mayDrop whether the namespace's items can always be reloaded
- * @returns the same error, extended by what happened to the old value
+ * Removes an item if it can be loaded again. Returns the sequence of its removal, or undefined if
+ * it was kept.
+ * @param invalidate invalidates the item's key
  */
-export async function deleteOldValue(
+export async function dropCopy(
+  rules: NamespaceRules | undefined,
+  options: InvalidateOptions,
+  invalidate: (options: InvalidateOptions) => Promise<Receipt>,
+): Promise<number | undefined> {
+  if (!rules?.droppable) return undefined;
+  const cleanup = { [copyOnly]: true, ...options };
+  const receipt = await invalidate(cleanup).catch((error: unknown) => {
+    if (!(error instanceof CacheError) || error.code !== "INVALID_ARGUMENT") throw error;
+    // Nodes before 0.6.0 cannot check the item, so `droppable` has to suffice.
+    return error.message.includes("unknown mode") ? invalidate(options) : undefined;
+  });
+  return receipt?.shards[0]?.sequence;
+}
+
+/**
+ * Extends the reason why a value cannot be stored by what happened to the old value.
+ * @param dropped the result of {@link dropCopy}
+ */
+export async function withOldValueOutcome(
   { code, message, cause, details }: CacheError,
-  mayDrop: boolean,
-  remove: () => Promise<unknown>,
+  dropped: Promise<number | undefined>,
 ): Promise<CacheError> {
-  let outcome = "the old value was kept, since the cache may have the only copy";
-  if (mayDrop) {
-    outcome = await remove().then(
-      () => "the old value was removed",
-      (reason: unknown) => `removing the old value failed: ${reason}`,
-    );
-  }
+  const outcome = await dropped.then(
+    (sequence) =>
+      sequence === undefined
+        ? "the old value was kept, since the cache may have the only copy"
+        : "the old value was removed",
+    (reason: unknown) => `removing the old value failed: ${reason}`,
+  );
   return new CacheError(code, `${message}; ${outcome}`, { cause, details });
 }

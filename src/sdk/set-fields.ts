@@ -33,7 +33,10 @@ export type SetOptions = WriteOptions & {
   readonly graceMs?: number | undefined;
   /** Shortens the TTL by a random amount up to this percentage. Default: `ttl_jitter_pct`. */
   readonly ttlJitterPct?: number | undefined;
-  /** The `loadStamp` of the preceding miss. The write is skipped if an invalidation came since. */
+  /**
+   * The `loadStamp` of the preceding miss. The value is then a copy: it is skipped if an
+   * invalidation came since, and is never written to an origin.
+   */
   readonly loadStamp?: number | undefined;
   /**
    * With `loadStamp`: only tag and namespace invalidations prevent the write. By default, a later
@@ -42,10 +45,10 @@ export type SetOptions = WriteOptions & {
    */
   readonly ignoreDeletes?: boolean | undefined;
   /**
-   * Deletes the old value if the new one can never be stored, for example because it is too large.
-   * The call still rejects. Has no effect in namespaces with `eviction=none` or
-   * `write_policy=write_behind`, where the cache may hold the only copy. Cannot be combined with a
-   * condition. Default: false.
+   * Removes the cached value if the new one can never be stored, for example because it is too
+   * large. The call still rejects. It never deletes a row of an origin, and has no effect where the
+   * cache may hold the only copy: on unevictable items, with write-behind and during an import.
+   * Cannot be combined with a condition. Default: false.
    */
   readonly orDelete?: boolean | undefined;
 };

@@ -16,6 +16,7 @@ import type { ShardMap } from "../model/shard-map.js";
 import { ReadResult } from "../model/shard-store.js";
 import { slotInView } from "../model/slot.js";
 import type { DataNode } from "./data-node.js";
+import { routes } from "./request-routes.js";
 import type { ListenerMeter, MeteredRequests } from "./traffic/request-meter.js";
 
 /**
@@ -50,7 +51,7 @@ export class FastPathRoute {
     this.readMode = readModeOf(record);
     this.allowsReads =
       !config.oneSlot && config.import !== "following" && config.import !== "returning";
-    this.allowsWrites = this.allowsReads && config.writePolicy === "cache";
+    this.allowsWrites = this.allowsReads && routes.set[config.writePolicy] === "cache";
     this.isReadThrough = config.origin === "read_through";
     const isImported = config.import !== "none" && config.import !== "finished";
     this.isBatchable = config.writePolicy === "cache" && config.origin === "none" && !isImported;

@@ -13,7 +13,6 @@ import {
   currentStamp,
   digest,
   type Items,
-  regionLocal,
   slotPrefix,
   storedStamp,
 } from "./tag-guards.js";
@@ -109,12 +108,12 @@ export class BuiltPages {
   async #baseline(items: Items): Promise<Baseline | undefined> {
     const prefix = this.#prefix;
     const key = `${prefix}build:${this.id}`;
-    const options = { ttl: buildTtlMs, ...regionLocal(items), ...callTimeout };
+    const options = { ttl: buildTtlMs, ...callTimeout };
     let record = await items.lookup(key, callTimeout);
     if (record.status === "MISS") {
       if (!this.#stamps.has(clusterOf(record.loadStamp))) {
         const first = { ifAbsent: true, ...options };
-        await items.set(key, await this.#firstStamp(items), first);
+        await items.store(key, await this.#firstStamp(items), first);
       }
       record = await items.lookup(key, { readMode: "linearizable", ...callTimeout });
     }
@@ -123,7 +122,7 @@ export class BuiltPages {
     if (hit && !this.#stamps.has(cluster)) this.#stamps.set(cluster, hit.value);
     // A new instance stores a new stamp if it finds none, without knowing that one was lost.
     if (hit?.value !== this.#stamps.get(cluster) && hit?.value !== lostMarker) {
-      await items.set(key, lostMarker, options);
+      await items.store(key, lostMarker, options);
       return undefined;
     }
     if (typeof hit?.value !== "number") return undefined;

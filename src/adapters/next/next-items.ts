@@ -4,7 +4,7 @@
 
 import { replacesValue, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
 import { anyValue } from "../any-value.js";
-import { type CacheSource, ItemSource, isUnavailable } from "../item-source.js";
+import { type CacheSource, type CopySource, ItemSource, isUnavailable } from "../item-source.js";
 import { RecentStamps } from "./recent-stamps.js";
 import { RevalidationQueue } from "./revalidation-queue.js";
 import {
@@ -100,7 +100,7 @@ const refreshMs = 1000;
 const stampMsMax = 10 * 60_000;
 
 export class NextItems {
-  readonly #source: ItemSource<unknown>;
+  readonly #source: CopySource<unknown>;
   readonly #queue: RevalidationQueue;
   readonly #warned = new Set<string>();
   readonly #stamps = new RecentStamps();
@@ -111,7 +111,7 @@ export class NextItems {
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
     this.#queue = new RevalidationQueue(async (tags, durations) => {
       try {
-        await applyRevalidation(await this.#source.items(), tags, durations);
+        await applyRevalidation(await this.#source.copies(), tags, durations);
       } catch (error) {
         this.#warn("revalidate tags", error);
         throw error;
@@ -134,7 +134,7 @@ export class NextItems {
   /** Ignores errors, since reads and writes report them. */
   async #takeAnyStamp(): Promise<void> {
     try {
-      await this.#takeStamp(await this.#source.items(), slotPrefix(`${nowMs()}`));
+      await this.#takeStamp(await this.#source.copies(), slotPrefix(`${nowMs()}`));
     } catch {
       this.#hasFailed = true;
     }
@@ -215,7 +215,7 @@ export class NextItems {
       const replacing = start === undefined && { [replacesValue]: true };
       const stamped = { tags: itemTags(tags), loadStamp: stamp, ignoreDeletes: true, ...replacing };
       // Without `orDelete`, the old page would be served while each request renders a new one.
-      const entry = items.set(key, stored, {
+      const entry = items.store(key, stored, {
         ttl: ttlMs,
         orDelete: true,
         ...stamped,
@@ -289,7 +289,7 @@ export class NextItems {
     work: (items: Items) => Promise<Result>,
   ): Promise<Result | undefined> {
     try {
-      return await work(await this.#source.items());
+      return await work(await this.#source.copies());
     } catch (error) {
       this.#warn(what, error);
       return undefined;

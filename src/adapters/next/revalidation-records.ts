@@ -10,7 +10,6 @@ import {
   type Items,
   isLinked,
   isValidTag,
-  regionLocal,
   staleTag,
 } from "./tag-guards.js";
 
@@ -68,8 +67,8 @@ export async function applyRevalidation(
     const [last] = kind === "stale" ? await readRecord(items, kind, tag) : [];
     const earlier = last === undefined ? [] : callsToKeep(last, { expire, ageMs: 0 });
     const stored: StoredRecord = { expire, isApplied: true, earlier };
-    if (supersedesRemote) await items.delete(keyOf(kind, tag));
-    await items.set(keyOf(kind, tag), stored, { ttl: recordTtlMs, ...regionLocal(items) });
+    if (supersedesRemote) await items.invalidateKeys([keyOf(kind, tag)]);
+    await items.store(keyOf(kind, tag), stored, { ttl: recordTtlMs });
   };
   await Promise.all(tags.map(write));
   await invalidate(items, kind, tags);
@@ -146,8 +145,8 @@ export async function applyLegacyRecords(
     await items.invalidateTags([(kind === "stale" ? staleTag : expiryTag)(tag)], callTimeout);
     const remaining = expire === undefined ? undefined : Math.max(0, expire - ageMs / 1000);
     const stored: StoredRecord = { expire: remaining, isApplied: true };
-    const options = { ttl: recordTtlMs, ifVersion: version, ...regionLocal(items), ...callTimeout };
-    await items.set(keyOf(kind, tag), stored, options);
+    const options = { ttl: recordTtlMs, ifVersion: version, ...callTimeout };
+    await items.store(keyOf(kind, tag), stored, options);
   });
   await Promise.all(applied);
   return pending.length > 0;

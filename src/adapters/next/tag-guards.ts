@@ -5,15 +5,10 @@
 // evicted guard is simply rewritten.
 
 import { createHash } from "node:crypto";
-import {
-  addClusterMark,
-  clusterOf,
-  stripClusterMark,
-  unconditionalStamp,
-} from "../../sdk/failover/cluster-marks.js";
-import type { NamespaceClient, SetOptions } from "../../sdk/index.js";
+import type { CopyClient } from "../../sdk/copy-client.js";
+import { addClusterMark, clusterOf, stripClusterMark } from "../../sdk/failover/cluster-marks.js";
 
-export type Items = NamespaceClient<unknown>;
+export type Items = CopyClient<unknown>;
 
 /** The start of a render, as a shard sequence number. */
 export type Baseline = {
@@ -54,11 +49,6 @@ export function storedStamp(stamp: number, item: { readonly version: number }): 
 
 export function isLinked(items: Items): boolean {
   return items.rules?.link !== undefined;
-}
-
-/** Options for a region-local record, whose write must not invalidate other regions' records. */
-export function regionLocal(items: Items): SetOptions {
-  return isLinked(items) ? { loadStamp: unconditionalStamp } : {};
 }
 
 export function isValidTag(tag: string): boolean {
@@ -112,7 +102,7 @@ async function writeGuard(items: Items, baseline: Baseline, tags: string[]): Pro
   const { stamp, ttlMs: ttl } = baseline;
   // The cluster tracks deletes in buckets that all keys share: they would soon refuse every stamp.
   const options = { tags, loadStamp: stamp, ignoreDeletes: true, ttl, ...callTimeout };
-  return (await items.set(keyOf(baseline, tags), stripClusterMark(stamp), options)).stored;
+  return (await items.store(keyOf(baseline, tags), stripClusterMark(stamp), options)).stored;
 }
 
 function keyOf({ prefix }: Baseline, tags: readonly string[]): string {

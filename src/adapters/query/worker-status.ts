@@ -15,7 +15,7 @@ import {
   watermarkKey,
 } from "../../sdk/query-board.js";
 import { accessWarner } from "../access-errors.js";
-import { type CacheSource, ItemSource } from "../item-source.js";
+import { type CacheSource, type CopySource, ItemSource } from "../item-source.js";
 
 /** The worker creates the namespace. */
 export const queriesSource = { namespace: queriesNamespace, isCreatedElsewhere: true };
@@ -46,7 +46,7 @@ export class WorkerStatus {
   /** The latest list of tracked tables. Unless {@link isLive}, cached results may be stale. */
   board: QueryBoard | undefined;
   maxStalenessMs = 1000;
-  readonly #source: ItemSource<unknown>;
+  readonly #source: CopySource<unknown>;
   #database = "";
   #liveUntil = 0;
   #lastRead = {
@@ -115,8 +115,8 @@ export class WorkerStatus {
     if (now < (this.#hints.get(key) ?? 0)) return;
     this.#hints.set(key, now + hintRenewalMs);
     this.#source
-      .items()
-      .then((items) => items.set(key, true, { ttl: hintTtlMs }))
+      .copies()
+      .then((items) => items.store(key, true, { ttl: hintTtlMs }))
       .catch(() => undefined);
   }
 
@@ -138,7 +138,7 @@ export class WorkerStatus {
   }
 
   async #get(key: string): Promise<unknown> {
-    return (await this.#source.items()).get(key, fromPrimary);
+    return (await this.#source.copies()).get(key, fromPrimary);
   }
 
   async #read(): Promise<void> {
@@ -154,7 +154,7 @@ export class WorkerStatus {
   }
 
   async #readHeartbeat(database: string): Promise<HeartbeatState> {
-    const items = await this.#source.items();
+    const items = await this.#source.copies();
     const requestedAt = performance.now();
     const options = { ...fromPrimary, timeoutMs: Math.max(1000, this.maxStalenessMs) };
     const lookup = await items.lookup(heartbeatKey(database), options);

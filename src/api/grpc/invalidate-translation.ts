@@ -24,8 +24,10 @@ export function parseInvalidation(
 ): Invalidation {
   const { keys, tags } = message;
   const soft = message.mode === Mode.SOFT;
-  if (!soft && message.mode !== Mode.HARD)
-    throw requestError(`unknown mode ${message.mode}; use HARD or SOFT`);
+  const copyOnly = message.mode === Mode.DROP_COPY || undefined;
+  if (!soft && !copyOnly && message.mode !== Mode.HARD)
+    throw requestError(`unknown mode ${message.mode}; use HARD, SOFT or DROP_COPY`);
+  if (copyOnly && keys.length !== 1) throw requestError("mode DROP_COPY requires exactly one key");
   assertValid(countProblem("keys", keys.length, limits.invalidateTargetsMax));
   if (message.gap && !(message.local && isWholeNamespace(message))) {
     throw requestError("gap requires local and scope NAMESPACE");
@@ -36,6 +38,7 @@ export function parseInvalidation(
     tags: tagsField(tags, limits.invalidateTargetsMax),
     wholeNamespace: isWholeNamespace(message),
     soft,
+    copyOnly,
     wait: parseWait(message.wait),
     region: message.region,
     local: message.gap ? "gap" : message.local,

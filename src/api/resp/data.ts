@@ -46,6 +46,7 @@ import type { Databases } from "./databases.js";
 import { readInChunks } from "./long-reads.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { NamespaceMeta, NamespaceMetaCache } from "./namespace-meta.js";
+import { readsThrough, readThrough } from "./origin-reads.js";
 import { filtersOwnWrites, type Tracker, type Tracking } from "./push/tracking.js";
 import { relayStep } from "./relayed-steps.js";
 
@@ -63,6 +64,8 @@ export type DataClient = Writer & {
   readonly readYourWrites?: ReadYourWrites;
   /** The read mode outside transactions and scripts. Defaults to the namespace's mode. */
   readonly readMode?: ReadMode | undefined;
+  /** Whether its current command is part of a transaction. */
+  readonly isExecuting?: boolean;
   /** Whether the client has enabled replica reads with READONLY. */
   readonly readsReplicas?: boolean;
   /**
@@ -148,7 +151,6 @@ type SentStep = SentRequest & {
 type Routing = Pick<ExecuteOptions, "readYourWrites" | "caller" | "queue" | "isRepeated">;
 
 const noWatches: readonly Watched[] = [];
-const versionNeeded = 2;
 /** The step size limit below cluster version 4, where a step must fit into one peer message. */
 const callBytesMax = limits.messageBytesMax - 128 * 1024;
 
@@ -199,9 +201,34 @@ export class Data {
     const isCached = isRead && isTracked;
     const send = (work: StepCall["work"]): MaybeAsync<StepResponse> =>
       this.step(client, key, { work, isRead, isCached, isForReplicas, turn, repeats });
+    if (meta.config.origin === "read_through" && loadsMisses(client, command)) {
+      return (
+        this.checkRedirect(client, key) ??
+        readThrough({
+          command: command.name,
+          version: client.version,
+          args,
+          keys,
+          step: (commands) =>
+            andThen(send(commandsOf(commands)), (sent) => ("kind" in sent ? [sent] : sent.replies)),
+          load: (one) => this.#load(client, one),
+          // The client would not learn when a value that the cache has not stored expires.
+          onUntracked: isCached ? () => client.tracker?.invalidate(keys) : undefined,
+        })
+      );
+    }
     const isChunked = command.isLong === true && !isRelayed(client, meta);
     if (isChunked && meta.clusterVersion >= introducedIn.pages) return readInChunks(args, send);
     return andThen(send(commandsOf([args])), onlyReply);
+  }
+
+  #load(client: DataClient, key: Uint8Array): MaybeAsync<DataReply | CacheError> {
+    const { namespace, readYourWrites } = client;
+    const request = { kind: "get", namespace, key, readMode: "linearizable" } as const;
+    return andThen(this.execute(request, { readYourWrites }), (reply) => {
+      if ("fence" in reply && reply.kind === "get") client.received?.(reply.value.length);
+      return reply;
+    });
   }
 
   /** Runs a step on the slot of a key. */
@@ -274,8 +301,8 @@ export class Data {
       : this.checkRedirect(client, key, options.isForReplicas);
     if (moved !== undefined) return moved;
     const present = meta.clusterVersion;
-    if (present < versionNeeded) {
-      return errorOf(versionRequiredError("this command", { needed: versionNeeded, present }));
+    if (present < introducedIn.steps) {
+      return errorOf(versionRequiredError("this command", { needed: introducedIn.steps, present }));
     }
     const isTracked = isCached || (!isRead && tracker !== undefined && filtersOwnWrites(tracker));
     const { tag, longScriptMs: longMs, config } = meta;
@@ -433,6 +460,10 @@ export class Data {
     const text = `an item with an argument of ${long.length} bytes exceeds ${max} bytes`;
     throw new CacheError("ITEM_TOO_LARGE", text);
   }
+}
+
+function loadsMisses({ readMode, isExecuting }: DataClient, { name }: ItemCommand): boolean {
+  return readMode === "linearizable" && !isExecuting && readsThrough(name);
 }
 
 function isRelayed({ isImporter }: DataClient, meta: NamespaceMeta): boolean {

@@ -7,6 +7,7 @@ import type { CommandGroup, ItemCommand } from "../../redis/commands/command.js"
 import { mayShareStep } from "../../redis/pipeline-step.js";
 import type { Client } from "./client.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
+import { readsThrough } from "./origin-reads.js";
 import type { SlotCommand } from "./slot-queues.js";
 
 /** Limits on a step's commands and bytes, since the primary serves no other client meanwhile. */
@@ -61,7 +62,7 @@ export function isUnorderedRead(
 
 function isServedElsewhere(command: ItemCommand, client: Client, meta: NamespaceMeta): boolean {
   if (command.writes === true) return false;
-  if (command.operation === "get" && meta.config.origin === "read_through") return true;
+  if (meta.config.origin === "read_through" && readsThrough(command.name)) return true;
   return client.readMode !== "linearizable" || !hasPipelines(meta);
 }
 

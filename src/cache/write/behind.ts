@@ -6,6 +6,7 @@ import type { WriteBehindRequest } from "../../model/data-request.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Evaluation } from "../../model/shard-store.js";
+import { isClientCopy } from "../copies.js";
 import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import { staleness } from "../expiry/stale.js";
@@ -82,6 +83,7 @@ function checkChange(change: WriteBehindRequest["change"]): RequestRefusal | und
 function hasBaseValue({ state, namespace, now }: Decision, { present, live }: Target): boolean {
   if (present === none) return false;
   if (state.isDirty(namespace, present)) return true;
+  if (isClientCopy(state, namespace, present)) return false;
   const isCached = live !== none || staleness(state, namespace, present, now) === "negative";
   // ⚑ base-from-behind-the-fence
   return isCached && state.dirty.isFenced(namespace.id);

@@ -25,6 +25,15 @@ const superseded: MutationOutcome = { ...storedOutcome, status: "CONDITION_NOT_M
  * since a lease is never reinstated.
  */
 export function decideFill(decision: Decision, target: Target, request: FillRequest): Evaluation {
+  const filled = redeemLease(decision, target, request);
+  if (!request.isWrite || filled.kind !== "apply") return filled;
+  // A reader that missed while the origin was being written may have loaded the old row. The
+  // delete outdates its load stamp.
+  const outdate = { kind: "delete", namespace: decision.namespace.id, key: request.key } as const;
+  return { ...filled, records: [outdate, ...filled.records], insync: true };
+}
+
+function redeemLease(decision: Decision, target: Target, request: FillRequest): Evaluation {
   const { state, namespace } = decision;
   const { hash } = target;
   const lease = state.leases.at(hash);

@@ -4,16 +4,20 @@ import type { DataRecord } from "../../model/data-record.js";
 import type { DeleteRequest, InvalidateShardRequest } from "../../model/data-request.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { Evaluation } from "../../model/shard-store.js";
+import { isOnlyCopy } from "../copies.js";
 import { none } from "../eviction/item-access.js";
 import { type Decision, storedOutcome, type Target } from "./decision.js";
 import { checkTags, refuse } from "./request-check.js";
 
 /** Logs a record even for an absent key: fills whose load began earlier must be refused. */
 export function decideDelete(
-  { namespace }: Decision,
-  { live }: Target,
-  { key, soft }: DeleteRequest,
+  { state, namespace }: Decision,
+  { live, present }: Target,
+  { key, soft, copyOnly }: DeleteRequest,
 ): Evaluation {
+  if (copyOnly && isOnlyCopy(state, namespace, present)) {
+    return refuse("INVALID_ARGUMENT", "the item was kept, since it is unevictable or unflushed");
+  }
   return {
     kind: "apply",
     records: [{ kind: soft ? "soften-key" : "delete", namespace: namespace.id, key }],

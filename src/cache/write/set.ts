@@ -9,6 +9,7 @@ import {
   type SetRecord,
 } from "../../model/data-record.js";
 import type {
+  FillRequest,
   IncrementRequest,
   SetCondition,
   SetRequest,
@@ -18,6 +19,7 @@ import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence } from "../../model/ids.js";
 import { earliestStamp } from "../../model/sequence.js";
 import type { Evaluation } from "../../model/shard-store.js";
+import { marksClientCopies } from "../copies.js";
 import { none } from "../eviction/item-access.js";
 import { neverFresh } from "../expiry/expirations.js";
 import type { Namespace } from "../namespace.js";
@@ -38,7 +40,7 @@ import { isSooner } from "./ttl.js";
 export function decideSet(
   decision: Decision,
   target: Target,
-  request: SetRequest,
+  request: SetRequest & Pick<FillRequest, "fromOrigin">,
   isNegative = false,
 ): Evaluation {
   const malformed = checkSet(request);
@@ -67,7 +69,7 @@ export function decideSet(
     tags,
     graceMs: isNegative ? expiry - neverFresh : (request.graceMs ?? namespace.config.ttlGraceMs),
     sourceVersion: sourceVersionOf(decision, target, condition),
-    isLoaded: loadStamp !== undefined && marksLoads(decision) ? true : undefined,
+    isLoaded: loadStamp !== undefined && marksLoad(decision, request.fromOrigin) ? true : undefined,
     insync,
     dedupe: decision.dedupe(outcome),
   });
@@ -93,8 +95,9 @@ export function rejectLateSet(
   return checkSet(request) ?? decision.conditionFailed(target, true, version);
 }
 
-/** The `isLoaded` flag costs memory, and only namespaces that never evict need it. */
-function marksLoads({ namespace, state }: Decision): boolean {
+/** The `isLoaded` flag costs memory, so it is set only where it is needed. */
+function marksLoad({ namespace, state }: Decision, fromOrigin = false): boolean {
+  if (marksClientCopies(state, namespace)) return !fromOrigin;
   return !namespace.evicts && state.rules.clusterVersion >= introducedIn.loadedFlag;
 }
 

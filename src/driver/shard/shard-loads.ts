@@ -252,11 +252,12 @@ export class ShardLoads {
     const id = store.resolve(request.namespace)?.id;
     if (id === undefined) return { kind: "refuse", error: unknownNamespace(request.namespace) };
     const time = replica.shardTime(now);
-    const outcome = this.#lookUp(request, id, time);
+    const found = this.#lookUp(request, id, time);
     // ⚑ fill-waits-for-replicas
     const requiredSequence = read.dependsOn;
     const { expiresAt } = read;
     const name = { namespace: id, key: request.key };
+    const outcome = request.needsBase && store.isClientCopy(name) ? "miss" : found;
     const reply = this.#replyTo(request, outcome, now);
     const wantsLease =
       request.lease !== "none" &&

@@ -8,6 +8,7 @@ import type { Targets } from "../../changes/targets.js";
 import { CacheError } from "../../model/cache-error.js";
 import { slotOfText } from "../../model/slot.js";
 import type { Cache, CacheClient } from "../../sdk/cache-client.js";
+import { copyClient } from "../../sdk/copy-client.js";
 import { queriesNamespace } from "../../sdk/query-board.js";
 
 /** Milliseconds before a failed invalidation is retried. */
@@ -189,8 +190,7 @@ export class Invalidations {
   ): Promise<void> {
     // Each region has its own origin worker, which knows when its replicas have the change.
     const options = { ...callOptions, local: true };
-    const namespace = this.#cache.namespace(name);
-    // Do not use deletes: with write_through, they would delete the rows.
+    const namespace = copyClient(this.#cache.namespace(name));
     if (kind === "keys") await namespace.invalidateKeys(names, options);
     else if (kind === "tags") await namespace.invalidateTags(names, options);
     else await namespace.invalidateAll(options);

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type LogPosition, parseLsn } from "../../changes/log-position.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Database } from "../../postgres/database.js";
-import type { NamespaceClient } from "../../sdk/namespace-client.js";
+import type { CopyClient } from "../../sdk/copy-client.js";
 import {
   boardKey,
   flushWalQuery,
@@ -21,7 +21,7 @@ import {
 export type QueryHeartbeatDeps = {
   readonly database: Pick<Database, "rows">;
   readonly databaseId: string;
-  readonly items: NamespaceClient<unknown>;
+  readonly items: CopyClient<unknown>;
   readonly maxStalenessMs: number;
   /** Undefined while a schema change is being handled. */
   readonly board: () => QueryBoard | undefined;
@@ -82,10 +82,11 @@ export class QueryHeartbeat {
     const key = heartbeatKey(databaseId);
     const heartbeat: Heartbeat = { board: board.id, maxStalenessMs };
     const options = { ttl: `${ttl}ms`, timeoutMs: maxStalenessMs, signal, ...exactTtl };
-    if ((await items.set(key, heartbeat, { ifPresent: true, ...options })).stored) return undefined;
+    if ((await items.store(key, heartbeat, { ifPresent: true, ...options })).stored)
+      return undefined;
     // Writers do not wait while there is no heartbeat. So readers may only rely on a WAL position
     // that was noted after writers could see one again.
-    await items.set(key, { ...heartbeat, board: null }, options);
+    await items.store(key, { ...heartbeat, board: null }, options);
     return "announced";
   }
 
@@ -113,7 +114,7 @@ export class QueryHeartbeat {
     if (board.id === this.#publishedId && performance.now() < this.#renewAt) return;
     const key = boardKey(databaseId);
     const options = { ttl: `${Math.max(boardTtlMs, this.#deps.maxStalenessMs)}ms`, signal };
-    const write = () => items.set(key, board, { ...options, ...exactTtl });
+    const write = () => items.store(key, board, { ...options, ...exactTtl });
     const isNew = board.id !== this.#publishedId;
     this.#publishedId = undefined;
     try {

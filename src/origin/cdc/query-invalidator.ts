@@ -8,7 +8,7 @@ import { Targets } from "../../changes/targets.js";
 import { type Database, describeDbError } from "../../postgres/database.js";
 import type { CacheClient } from "../../sdk/cache-client.js";
 import { json } from "../../sdk/codec.js";
-import type { NamespaceClient } from "../../sdk/namespace-client.js";
+import { type CopyClient, copyClient } from "../../sdk/copy-client.js";
 import {
   type QueryBoard as Board,
   databaseIdQuery,
@@ -49,7 +49,7 @@ export class QueryInvalidator implements Disposable {
   readonly board: QueryBoard;
   readonly #deps: QueryInvalidatorDeps;
   readonly #databaseId: string;
-  readonly #items: NamespaceClient<unknown>;
+  readonly #items: CopyClient<unknown>;
   readonly #unreadTables: UnreadTables;
   readonly #near: NearConfirmation;
   readonly #watermark: QueryWatermark;
@@ -75,7 +75,7 @@ export class QueryInvalidator implements Disposable {
     const { signal } = this.#abort;
     this.#deps = deps;
     this.#databaseId = id;
-    this.#items = client.namespace(queriesNamespace, { codec: json<unknown>() });
+    this.#items = copyClient(client.namespace(queriesNamespace, { codec: json<unknown>() }));
     // A heartbeat's TTL starts when it arrives, which may take another `max_staleness`.
     this.#unreadTables = new UnreadTables(Math.max(boardTtlMs, 2 * settings.maxStalenessMs));
     this.board = new QueryBoard({ ...deps, databaseId: id, unread: this.#unreadTables });
@@ -254,7 +254,7 @@ export class QueryInvalidator implements Disposable {
     this.#published = this.#confirmed;
     this.#publishedAt = performance.now();
     const [key, value] = [positionKey(this.#databaseId), formatLsn(this.#confirmed)];
-    await this.#items.set(key, value, { ttl: "1d", signal }).catch(() => undefined);
+    await this.#items.store(key, value, { ttl: "1d", signal }).catch(() => undefined);
     this.#isPublishing = false;
     void this.#publishPosition();
   }

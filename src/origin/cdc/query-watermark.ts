@@ -3,11 +3,11 @@
 
 import { formatLsn, type LogPosition } from "../../changes/log-position.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { NamespaceClient } from "../../sdk/namespace-client.js";
+import type { CopyClient } from "../../sdk/copy-client.js";
 import type { Watermark } from "../../sdk/query-board.js";
 
 export type QueryWatermarkDeps = {
-  readonly items: Pick<NamespaceClient<unknown>, "set">;
+  readonly items: Pick<CopyClient<unknown>, "store">;
   readonly key: string;
   readonly epoch: string;
   /** Without readers on standbys, the item stays blank, which saves each write a round trip. */
@@ -64,7 +64,7 @@ export class QueryWatermark {
   /** Returns the item's version. */
   async #writeBlank(): Promise<number> {
     const { items, key, signal } = this.#deps;
-    return (await items.set(key, {}, { signal, ...writeOptions })).version;
+    return (await items.store(key, {}, { signal, ...writeOptions })).version;
   }
 
   /** Positions are written conditionally, because a write that timed out may still arrive. */
@@ -74,7 +74,7 @@ export class QueryWatermark {
     this.#version = undefined;
     const ifVersion = lastVersion ?? (await this.#writeBlank());
     const watermark: Watermark = { epoch, position: formatLsn(position) };
-    const { stored, version } = await items.set(key, watermark, { ifVersion, ...options });
+    const { stored, version } = await items.store(key, watermark, { ifVersion, ...options });
     if (stored) this.#version = version;
     return stored || (lastVersion !== undefined && this.#store(position));
   }

@@ -218,7 +218,7 @@ function getex(items: Items, args: Args): Reply {
 }
 
 /** The part from `start` to `end`, inclusive; negative indexes count from the end. */
-function rangeOf(value: Uint8Array, start: number, end: number): Uint8Array {
+export function rangeOf(value: Uint8Array, start: number, end: number): Uint8Array {
   if (start < 0 && end < 0 && start > end) return none;
   const fromStart = (at: number) => (at < 0 ? Math.max(0, value.length + at) : at);
   return value.subarray(fromStart(start), fromStart(end) + 1);

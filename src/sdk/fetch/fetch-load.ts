@@ -30,6 +30,11 @@ const [hit, stale, negative, loading] = [1, 2, 4, 5];
 /** The fields of a `FillRequest` that end a lease without a value. */
 const failed: ProtoField[] = [[6, true]];
 const releaseFields: ProtoField[] = [...failed, [17, true]];
+/** The fields of an `InvalidateRequest` for the mode DROP_COPY, in this cluster only. */
+const dropCopyFields: ProtoField[] = [
+  [4, 2],
+  [8, true],
+];
 const defaultHardMs = 10_000;
 const hardMsMax = 60_000;
 /** Milliseconds between checks of another caller's load. */
@@ -109,8 +114,7 @@ export class FetchLoad<Value> {
       if (lease === undefined) {
         if (cached !== undefined || status === negative) return cached;
         // A fresh value gets no lease, so one that cannot be decoded has to be removed first.
-        if (status === hit && waitMs === 0 && (await this.#send("Delete").catch(() => false)))
-          continue;
+        if (status === hit && waitMs === 0 && (await this.#dropCopy())) continue;
       }
       let { load } = group;
       while (lease === undefined && isRunning(load, until)) {
@@ -250,8 +254,14 @@ export class FetchLoad<Value> {
     }
   }
 
+  /** Returns false if the item was kept, since it may be the only copy, or the request failed. */
+  #dropCopy(): Promise<boolean> {
+    return this.#send("Invalidate", dropCopyFields).then(Boolean, () => false);
+  }
+
+  /** A load maintains a copy, so it has no access to the methods that change data. */
   #send(
-    method: string,
+    method: "Get" | "Fill" | "Invalidate",
     fields: readonly ProtoField[] = [],
     options?: Parameters<FetchCalls["call"]>[2],
   ): Promise<ProtoMessage> {

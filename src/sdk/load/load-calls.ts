@@ -19,7 +19,7 @@ import type { Codec } from "../codec.js";
 import { copyKey, type Key, keyBytes, type Ttl, ttlFields, ttlOf } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
 import type { NearStoreCallback } from "../near/near-reader.js";
-import { deleteOldValue, isUnstorable } from "../old-value.js";
+import { isUnstorable, withOldValueOutcome } from "../old-value.js";
 import type { Fallback } from "./fallback.js";
 import { type Claim, type ClaimHandlers, LoadOperation } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
@@ -68,7 +68,7 @@ export function loadQueryOf<Value>(key: Key, settings: LoadSettings<Value>): Loa
   return { key: copyKey(key), hash: hashOf(key, item.slot), settings, item };
 }
 
-/** The dependencies of a namespace's loads. */
+/** The dependencies of a namespace's loads. They store and drop copies, but cannot change data. */
 export type LoadHost<Value> = {
   readonly name: string;
   readonly encodedName: Encoded;
@@ -93,8 +93,8 @@ export type LoadHost<Value> = {
   ) => Promise<Claim<Value>> | undefined;
   /** For how many milliseconds a value that was loaded without the cache may be used. */
   readonly fallbackTtlMs: () => number;
-  /** Whether the namespace's items can always be reloaded from their origin. */
-  readonly mayDrop: () => boolean;
+  /** Returns the sequence of the item's removal; undefined if it was kept as the only copy. */
+  readonly dropCopy: (key: Key, options: CallOptions) => Promise<number | undefined>;
   /** The negative caching TTL in milliseconds; undefined if no node has reported it. */
   readonly negativeMs: () => number | undefined;
   /** Starts a read whose result may be stored in the near cache. */
@@ -209,13 +209,16 @@ export class LoadCalls<Value> {
     return { status: "MISS", value: undefined, token: undefined, loadStamp: 0, denial };
   }
 
-  /** Removes an undecodable value, since a fresh value gets no lease, and returns a miss. */
+  /**
+   * Removes an undecodable value, since a fresh value gets no lease, and returns a miss. If the
+   * item is kept, the miss has no load stamp, and the loaded value is not stored.
+   */
   async #removeUnreadable(
     key: Key,
     claim: Claim<Value>,
     options: CallOptions,
   ): Promise<Claim<Value>> {
-    return { ...claim, status: "MISS", loadStamp: await this.#remove(key, options) };
+    return { ...claim, status: "MISS", loadStamp: (await this.#host.dropCopy(key, options)) ?? 0 };
   }
 
   /**
@@ -257,8 +260,8 @@ export class LoadCalls<Value> {
       if (denial !== undefined) throw denial;
       if (token === undefined) {
         // Without a lease, the load stamp keeps the value out if an invalidation came later, and
-        // `ifAbsent` keeps it from replacing a later write.
-        if (value === undefined) return false;
+        // `ifAbsent` keeps it from replacing a later write. A set without a stamp would change data.
+        if (value === undefined || loadStamp === 0) return false;
         const stamped = { loadStamp, ifAbsent: true } as const;
         const ttl = ttlMs < 0 ? "none" : ttlMs || undefined;
         const options = { ttl, tags, ttlJitterPct, graceMs, ...stamped };
@@ -272,9 +275,8 @@ export class LoadCalls<Value> {
     } catch (reason) {
       const { name: namespace } = this.#host;
       const hasOldValue = status !== "MISS" && isUnstorable(reason);
-      const remove = () => this.#remove(key, {});
       const error = hasOldValue
-        ? await deleteOldValue(reason, this.#host.mayDrop(), remove)
+        ? await withOldValueOutcome(reason, this.#host.dropCopy(key, {}))
         : reason;
       const hasListeners = parts.events.emit("loadTrouble", {
         namespace,
@@ -350,18 +352,6 @@ export class LoadCalls<Value> {
     return false;
   }
 
-  /** Removes an item. Returns the sequence of its removal. */
-  #remove(key: Key, options: CallOptions): Promise<number> {
-    const bytes = keyBytes(key);
-    const request = { namespace: this.#host.name, key: bytes };
-    const operation = new RareOperation("delete", slotOf(bytes), request, ({ fence }) => {
-      const sequence = fence?.sequence ?? 0;
-      this.#host.onWrite(key, sequence);
-      return sequence;
-    });
-    return this.#run(operation, options);
-  }
-
   #reportUnreadable(cause: unknown): void {
     const { name: namespace, parts } = this.#host;
     const text = `the codec cannot decode the cached value: ${String(cause)}`;
@@ -387,7 +377,10 @@ export class LoadCalls<Value> {
     return isStored;
   }
 
-  #run<Result>(operation: Operation<Result>, options: CallOptions): Promise<Result> {
+  #run<Result>(
+    operation: Operation<Result> & { readonly kind: "get" | "fill" },
+    options: CallOptions,
+  ): Promise<Result> {
     const { parts } = this.#host;
     const request = new Promise<Result>((resolve, reject) => {
       new OperationRun(parts, operation, options, resolve, reject).begin();

@@ -18,6 +18,7 @@ import type { ClientCache } from "../client-cache.js";
 import type { InvalidationService } from "../invalidation/invalidation.js";
 import { cursorEnd, type KeyScan, type KeyScanRequest, type ScannedKeys } from "../key-scan.js";
 import type { ExecuteOptions } from "../request-context.js";
+import { type Intent, intentOf, type Route, routes } from "../request-routes.js";
 import { shardOf } from "../request-shard.js";
 import type { ImportGate, RelayedReply } from "./import-gate.js";
 
@@ -33,7 +34,6 @@ export type ImportedDeps = {
   readonly map: () => ShardMap;
 };
 
-const relayedKinds = new Set(["get", "load", "fill", "set", "delete", "touch", "increment"]);
 /** The longest that a step blocks at a time after the cutover, since a rollback waits for it. */
 const blockMsMax = 500;
 /** The polling interval while waiting for another caller's load. */
@@ -53,7 +53,7 @@ export class ImportedCache implements ClientCache {
     const { namespace } = request;
     if (gate.phaseOf(namespace) === undefined) {
       this.#cache.execute(request, options, respond);
-    } else if (gate.relays(namespace) && relayedKinds.has(request.kind)) {
+    } else if (routeOf(gate, namespace, intentOf(request)) === "source") {
       this.#relay(request, options, respond);
     } else if (
       gate.relays(namespace) &&
@@ -113,6 +113,10 @@ export class ImportedCache implements ClientCache {
   }
 }
 
+function routeOf(gate: ImportGate, namespace: string, intent: Intent): Route {
+  return routes[intent][gate.relays(namespace) ? "importing" : "mirrored"];
+}
+
 /** Invalidations of keys and of whole namespaces reach the source server, too. */
 export function importedInvalidations(service: Invalidations, gate: ImportGate): Invalidations {
   const invalidate: Invalidations["invalidate"] = (invalidation, respond) => {
@@ -120,7 +124,12 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
     // A link's gap must not flush the source server, which has unevictable items too.
     const isLocalOnly = gate.phaseOf(namespace) === undefined || invalidation.local === "gap";
     if (isLocalOnly) return service.invalidate(invalidation, respond);
-    const isRelayed = gate.relays(namespace);
+    const route = routeOf(gate, namespace, invalidation.copyOnly ? "drop-copy" : "invalidate");
+    if (route === "reject") {
+      const text = "the item was kept, since the source server of an import may have the only copy";
+      return respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
+    }
+    const isRelayed = route === "source";
     const endWrite = gate.beginWrite(namespace);
     service.invalidate(invalidation, (result) => {
       endWrite();

@@ -2,6 +2,7 @@
 // the result for each shard (PROTOCOL §9).
 
 import { after, type Instant } from "../../base/time.js";
+import { isIrreplaceable } from "../../control/commands/policy.js";
 import { countProblem, type Problem, tagsProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { InvalidateShardRequest } from "../../model/data-request.js";
@@ -30,6 +31,8 @@ export type Invalidation = WaitOptions & {
   readonly wholeNamespace: boolean;
   /** Whether the items may still be served as stale, within their grace period. */
   readonly soft: boolean;
+  /** For one key: rejects the request unless the item can be loaded again. */
+  readonly copyOnly?: true | undefined;
   /**
    * The replicas that the call waits for: the primaries, all in-sync replicas, all replicas in the
    * caller's region, or all replicas and near caches.
@@ -128,7 +131,7 @@ export class InvalidationService {
   }
 
   #begin(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
-    const problem = problemOf(invalidation);
+    const problem = problemOf(invalidation) ?? this.#cleanupProblem(invalidation);
     if (problem !== undefined) {
       respond({ ok: false, error: new CacheError(problem.code, problem.message) });
     } else if (invalidation.tags.length === 0 || this.#isStopped) this.#run(invalidation, respond);
@@ -136,6 +139,16 @@ export class InvalidationService {
       const rounds = waitsBeyondInSync(invalidation) ? this.#slowRounds : this.#rounds;
       rounds.add(groupOf(invalidation), invalidation, respond);
     }
+  }
+
+  /** Earlier primaries do not check the item, so the namespace's settings have to decide. */
+  #cleanupProblem({ namespace, copyOnly }: Invalidation): Problem | undefined {
+    const { clusterVersion, namespaces } = this.#node.state;
+    if (!copyOnly || clusterVersion >= introducedIn.copyRules) return undefined;
+    const config = namespaces.get(namespace)?.config;
+    if (config !== undefined && !isIrreplaceable(config)) return undefined;
+    const message = "the item was kept, since it may be unevictable or unflushed";
+    return { code: "INVALID_ARGUMENT", message };
   }
 
   #run(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
@@ -167,13 +180,13 @@ export class InvalidationService {
   }
 
   #deleteKeys(invalidation: Invalidation, done: (parts: readonly ReceiptPart[]) => void): void {
-    const { namespace, keys, soft } = invalidation;
+    const { namespace, keys, soft, copyOnly } = invalidation;
     const options = { mayForward: true, epoch: 0, ...waitOptionsOf(invalidation) };
     const scope = this.#scope(invalidation);
     const parts: ReceiptPart[] = [];
     for (const clientKey of keys) {
       const key = this.#slots.storedKey(namespace, clientKey);
-      const request = { kind: "delete", namespace, key, soft, ...scope } as const;
+      const request = { kind: "delete", namespace, key, soft, copyOnly, ...scope } as const;
       this.#cache.execute(request, options, (executed) => {
         parts.push(partOf(this.#node.map(), slotsOfKey(key), executed));
         if (parts.length === keys.length) done(parts);

@@ -60,6 +60,7 @@ export function fillRequest(
     graceMs: fields.graceMs,
     writeConcern: fields.writeConcern,
     identity: undefined,
+    fromOrigin: true,
   };
 }
 

@@ -7,6 +7,7 @@ import type { DataRequest } from "../../model/data-request.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { ClientCache } from "../client-cache.js";
 import type { ExecuteOptions } from "../request-context.js";
+import { intentOf, routes } from "../request-routes.js";
 import { type OriginDeps, ReadThrough } from "./read-through.js";
 import { WriteBehind } from "./write-behind.js";
 import { WriteThrough } from "./write-through.js";
@@ -47,19 +48,19 @@ export class OriginCache implements ClientCache {
       return;
     }
     const { kind } = request;
-    if (kind === "get" && config.origin === "read_through" && isLinearizable(request.readMode)) {
+    const { origin, writePolicy } = config;
+    const route = routes[intentOf(request)][writePolicy];
+    if (route === "load" && kind === "get" && origin === "read_through") {
       this.#readThrough.read(request, options, respond);
-    } else if (config.writePolicy === "cache") {
-      this.#cache.execute(request, options, respond);
-    } else if (kind === "set" || kind === "delete") {
-      const writer = config.writePolicy === "write_behind" ? this.#writeBehind : this.#writeThrough;
+    } else if (route === "origin" && (kind === "set" || kind === "delete")) {
+      const writer = writePolicy === "write_behind" ? this.#writeBehind : this.#writeThrough;
       writer.write(request, options, respond);
-    } else if (kind === "increment" && config.writePolicy === "write_behind") {
+    } else if (route === "origin" && kind === "increment") {
       this.#writeBehind.write(request, options, respond);
-    } else if (kind === "increment" || (kind === "step" && !request.isRead)) {
-      const text = `namespace ${request.namespace} has write_policy ${config.writePolicy}`;
-      const supported = { write_through: "sets", write_behind: "sets, increments" };
-      const rule = `which supports ${supported[config.writePolicy]} and deletes only`;
+    } else if (route === "reject") {
+      const text = `namespace ${request.namespace} has write_policy ${writePolicy}`;
+      const supported = writePolicy === "write_behind" ? "sets, increments" : "sets";
+      const rule = `which supports ${supported} and deletes only`;
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", `${text}, ${rule}`) });
     } else this.#cache.execute(request, options, respond);
   }
@@ -76,8 +77,4 @@ export class OriginCache implements ClientCache {
     }
     return this.#origins.size === 0 ? undefined : this.#origins.get(namespace);
   }
-}
-
-function isLinearizable(mode: string | undefined): boolean {
-  return mode === undefined || mode === "linearizable";
 }

@@ -4,7 +4,7 @@
 import { after } from "../../base/time.js";
 import type { Respond, ShardResult } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { GetReply, GetRequest } from "../../model/data-request.js";
+import type { GetReply, GetRequest, LoadRequest } from "../../model/data-request.js";
 import type { Clock } from "../../ports/clock.js";
 import type { CacheService } from "../cache-service.js";
 import { releaseLease } from "../release-lease.js";
@@ -17,6 +17,8 @@ export type OriginDeps = {
   readonly workers: Pick<OriginWorkers, "submit" | "whenWritable">;
   readonly clock: Clock;
 };
+
+type OriginRead = GetRequest & Pick<LoadRequest, "needsBase">;
 
 /** The part of the caller's timeout reserved for storing the item and responding. */
 const responseReserveMs = 50;
@@ -31,10 +33,11 @@ export class ReadThrough {
   }
 
   /** Responds with the item, loading it if necessary. */
-  read(request: GetRequest, options: ExecuteOptions, respond: Respond): void {
+  read(request: OriginRead, options: ExecuteOptions, respond: Respond): void {
     const { cache, clock } = this.#deps;
     const leaseMs = options.deadline - clock.now() - responseReserveMs;
-    const query = { ...leaseRequest(request, leaseMs), near: request.near ?? false };
+    const { near = false, needsBase } = request;
+    const query = { needsBase, ...leaseRequest(request, leaseMs), near };
     cache.execute(query, options, (executed) => {
       if (!executed.ok || executed.reply.kind !== "get") {
         respond(executed);
@@ -56,7 +59,7 @@ export class ReadThrough {
   }
 
   #load(
-    request: GetRequest,
+    request: OriginRead,
     options: ExecuteOptions,
     { reply, lease }: { readonly reply: GetReply; readonly lease: number | undefined },
     respond: Respond = () => undefined,

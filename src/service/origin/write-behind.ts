@@ -38,11 +38,6 @@ export class WriteBehind {
 
   /** Responds once two in-sync replicas have the change. */
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
-    // Storing a loaded value does not change the origin.
-    if (request.kind === "set" && request.loadStamp !== undefined) {
-      this.#deps.cache.execute(request, options, respond);
-      return;
-    }
     const behind = writeBehindRequest(request);
     if (behind instanceof CacheError) respond({ ok: false, error: behind });
     else this.#attempt({ request: behind, options, respond }, true);
@@ -66,7 +61,7 @@ export class WriteBehind {
         return;
       }
       const retry = { request, options: { ...options, epoch: 0 }, respond };
-      this.#reads.read(readRequestFor(request), retry.options, (read) => {
+      this.#reads.read({ needsBase: true, ...readRequestFor(request) }, retry.options, (read) => {
         if (!read.ok) respond(read);
         else if (isFirst) this.#attempt(retry, false);
         else if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(retry);

@@ -60,7 +60,7 @@ it("never shows a lower watermark, even after evictions and late writes", async 
   };
   const { signal } = new AbortController();
   const watermark = new QueryWatermark({
-    items: { set },
+    items: { store: set },
     key: "k",
     epoch: "e",
     isNeeded: () => random.chance(0.8),
@@ -173,7 +173,7 @@ it("publishes no heartbeat while it is behind, and then one for writers first", 
   const invalidated = vi.fn(() => 4n);
   void new QueryHeartbeat({
     ...{ databaseId: "db", maxStalenessMs: 60_000, signal: abort.signal, invalidated },
-    ...{ database: { rows: async () => [{ at: "0/5" }] }, items: { set } },
+    ...{ database: { rows: async () => [{ at: "0/5" }] }, items: { store: set } },
     ...{ board: () => ({ id: "board" }), onError: () => undefined },
   } as unknown as QueryHeartbeatDeps).run();
   await eventually(() => expect(invalidated.mock.calls.length).toBeGreaterThan(5));

@@ -1,0 +1,35 @@
+// The view of a namespace for code that maintains copies, such as adapters and workers. With
+// write-through or write-behind, `set` and `delete` change the database, so this view has neither.
+
+import type { SetResult } from "./call/operation.js";
+import { unconditionalStamp } from "./failover/cluster-marks.js";
+import type { Key } from "./item-fields.js";
+import type { NamespaceRules } from "./map/namespace-rules.js";
+import type { NamespaceClient } from "./namespace-client.js";
+import type { SetOptions } from "./set-fields.js";
+
+type Reads = "get" | "getMany" | "lookup" | "getOrLoad";
+type Invalidations = "invalidateKeys" | "invalidateTags" | "invalidateAll";
+
+export type CopyClient<Value> = Pick<NamespaceClient<Value>, Reads | Invalidations> & {
+  readonly rules: NamespaceRules | undefined;
+  /** Caches a value. It reaches neither an origin nor a linked cluster. */
+  store(key: Key, value: Value, options: SetOptions): Promise<SetResult>;
+};
+
+export function copyClient<Value>(items: NamespaceClient<Value>): CopyClient<Value> {
+  return {
+    get rules() {
+      return items.rules;
+    },
+    get: (key, options) => items.get(key, options),
+    getMany: (keys, options) => items.getMany(keys, options),
+    lookup: (key, options) => items.lookup(key, options),
+    getOrLoad: (key, loader, options) => items.getOrLoad(key, loader, options),
+    invalidateKeys: (keys, options) => items.invalidateKeys(keys, options),
+    invalidateTags: (tags, options) => items.invalidateTags(tags, options),
+    invalidateAll: (options) => items.invalidateAll(options),
+    store: (key, value, options) =>
+      items.set(key, value, { ...options, loadStamp: options.loadStamp || unconditionalStamp }),
+  };
+}
