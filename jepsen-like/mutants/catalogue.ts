@@ -15,6 +15,7 @@ import { memoryMutants } from "./catalogue-memory.js";
 import { mergeMutants } from "./catalogue-merges.js";
 import { moveMutants } from "./catalogue-moves.js";
 import { nearMutants } from "./catalogue-near.js";
+import { nestedLoadMutants } from "./catalogue-nested-loads.js";
 import { originMutants } from "./catalogue-origins.js";
 import { overloadMutants } from "./catalogue-overload.js";
 import { raftMutants } from "./catalogue-raft.js";
@@ -53,6 +54,7 @@ export const catalogue: readonly Mutant[] = [
   ...tagMutants,
   ...hotKeyMutants,
   ...loadMutants,
+  ...nestedLoadMutants,
   ...originMutants,
   ...linkMutants,
   ...regionFailoverMutants,

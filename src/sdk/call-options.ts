@@ -93,3 +93,9 @@ function listenTo(signal: AbortSignal): AbortListeners {
 function invalid(text: string): CacheError {
   return new CacheError("INVALID_ARGUMENT", text);
 }
+
+/**
+ * The key of an internal read option: the result is no part of the value that an enclosing loader
+ * builds. It is registered, since an adapter and its client may come from different bundles.
+ */
+export const notAnInput: unique symbol = Symbol.for("holdfast.notAnInput");

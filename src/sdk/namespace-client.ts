@@ -56,6 +56,8 @@ import {
   type ManyLoader,
 } from "./load/load-options.js";
 import { Loads } from "./load/loads.js";
+import { readForLoader } from "./load/nested-read.js";
+import { currentLoader, type RunningLoader } from "./load/running-loads.js";
 import { cachedLookup, type Lookup, replyToLookup, replyToValue } from "./lookup.js";
 import type { NamespaceRules } from "./map/namespace-rules.js";
 import type { ReadPolicy } from "./map/read-policy.js";
@@ -67,6 +69,7 @@ import { type CachedItem, NearReader } from "./near/near-reader.js";
 import { dropCopy, isUnstorable, withOldValueOutcome } from "./old-value.js";
 import { fallbackTtlOf, freshnessOf, requestedMode } from "./read-freshness.js";
 import type { Receipt } from "./receipt.js";
+import { resetOnLoss, trackInSession } from "./session-reads.js";
 import {
   encodeExtraFields,
   hasCondition,
@@ -187,6 +190,12 @@ export class NamespaceClient<Value> {
 
   /** Private, so that instrumented subclasses do not count internal reads as separate calls. */
   #get(key: Key, options: GetOptions): Promise<Value | undefined> {
+    const loader = currentLoader();
+    if (loader !== undefined) return this.#readInLoader(loader, key, options, this.#value);
+    return this.#value(key, options);
+  }
+
+  #value(key: Key, options: GetOptions): Promise<Value | undefined> {
     const cached = this.#nearValue(key, options);
     if (cached !== undefined) return cached.promise as Promise<Value>;
     return new Promise((resolve, reject) => {
@@ -197,10 +206,28 @@ export class NamespaceClient<Value> {
   /** Like {@link get}, but also returns the item's version, age and remaining TTL. */
   lookup(key: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
     if (options !== noOptions) warnUnknownOptions("get", options, getOptionNames);
+    const loader = currentLoader();
+    if (loader !== undefined) return this.#readInLoader(loader, key, options, this.#lookup);
+    return this.#lookup(key, options);
+  }
+
+  #lookup(key: Key, options: GetOptions): Promise<Lookup<Value>> {
     const cached = this.#nearValue(key, options);
     if (cached !== undefined) return Promise.resolve(cachedLookup(cached.fields, this.#deps.now()));
     return new Promise((resolve, reject) => {
       this.#read(key, options, replyToLookup<Value>, resolve, reject);
+    });
+  }
+
+  #readInLoader<Result>(
+    loader: RunningLoader,
+    key: Key,
+    options: GetOptions,
+    read: (key: Key, options: GetOptions) => Promise<Result>,
+  ): Promise<Result> {
+    return readForLoader(loader, this.#deps, { key, options, read: read.bind(this) }, () => {
+      const mode = this.#modeOf(options);
+      return mode !== "linearizable" || this.#nearValue(key, options) !== undefined;
     });
   }
 
@@ -216,7 +243,8 @@ export class NamespaceClient<Value> {
    *
    * Prevents cache stampedes: of all concurrent callers in all processes, one loads the value and
    * the others receive its result. The value is not stored if the key was written or invalidated
-   * after the load began.
+   * after the load began. If it has tags, the loader's own reads of the cache return fresh values
+   * where possible; otherwise the result is returned but not stored.
    *
    * A loader error rejects the call unless a stale value is available. If the cache is unavailable,
    * this process calls the loader directly, unless `strict` is set.
@@ -227,7 +255,7 @@ export class NamespaceClient<Value> {
     options: LoadOptions<Value> = noOptions,
   ): Promise<Value | undefined> {
     if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadOptionNames);
-    const cached = this.#nearValue(key, noOptions);
+    const cached = currentLoader() ? undefined : this.#nearValue(key, noOptions);
     if (cached !== undefined) return cached.promise as Promise<Value>;
     return this.#getLoads().getOrLoad(key, loader, options);
   }
@@ -544,10 +572,8 @@ export class NamespaceClient<Value> {
     checkCallOptions(options);
     const item = itemBytes(key);
     const { slot } = item;
-    const explicit = requestedMode(options);
-    const mode =
-      explicit ?? (this.#seen ? "session" : (this.#defaultPolicy()?.mode ?? "linearizable"));
-    const plan = mode === "linearizable" ? undefined : this.#readPlan(mode, explicit, options);
+    const mode = this.#modeOf(options);
+    const plan = mode === "linearizable" ? undefined : this.#readPlan(mode, options);
     // Sessions read from the cluster.
     const hotKey = plan && this.#seen === undefined ? this.#hot?.find(key) : undefined;
     const nearReader = this.#defaultReader ?? (hotKey?.isKept ? this.#notifiedReader() : undefined);
@@ -590,18 +616,22 @@ export class NamespaceClient<Value> {
   }
 
   /** @throws {CacheError} INVALID_ARGUMENT for the `session` read mode outside a session */
-  #readPlan(mode: ReadMode, explicit: ReadMode | undefined, options: ReadOptions): ReplicaRead {
+  #modeOf(options: GetOptions): ReadMode {
+    const explicit = requestedMode(options);
+    if (this.#seen !== undefined) return explicit ?? "session";
+    if (explicit !== "session") return explicit ?? this.#defaultPolicy()?.mode ?? "linearizable";
+    throw new CacheError("INVALID_ARGUMENT", "readMode session requires client.session()");
+  }
+
+  #readPlan(mode: ReadMode, options: ReadOptions): ReplicaRead {
     if (options[loaderOption] !== undefined) {
       const { fallback, now } = this.#deps;
       return {
         onLoadRate: (node, rate) => fallback.limiterOf(this.#name).setRate(node, rate, now()),
       };
     }
-    if (mode !== "session") return {};
-    if (this.#seen !== undefined) return { seen: this.#seen };
-    // The namespace's default mode is session, so the whole client acts as one session.
-    if (explicit === undefined) return {};
-    throw new CacheError("INVALID_ARGUMENT", "readMode session requires client.session()");
+    // If session is only the namespace's default mode, the whole client acts as one session.
+    return mode === "session" && this.#seen !== undefined ? { seen: this.#seen } : {};
   }
 
   #readFields(
@@ -644,30 +674,6 @@ export class NamespaceClient<Value> {
     const { clientId, requestSeq } = this.#deps.identities.next();
     return { namespace: this.#name, key, ...ttlFields(ttlMs), writeConcern, clientId, requestSeq };
   }
-}
-
-/**
- * Records a read's sequence in the session. In session mode, a miss is already recorded by its
- * token; in other modes, it may reflect everything up to its load stamp.
- */
-function trackInSession<Value, Result>(
-  seen: SeenSlots,
-  slot: Slot,
-  mode: ReadMode,
-  result: ReadReply<Value, Result>,
-): ReadReply<Value, Result> {
-  return (reply, value, node) => {
-    seen.note(slot, reply.version || (mode === "session" ? 0 : reply.loadStamp));
-    return result(reply, value, node);
-  };
-}
-
-/** Reports a lost write once. After that, the session continues from the current state. */
-function resetOnLoss(seen: SeenSlots, slot: Slot, reject: (error: CacheError) => void) {
-  return (error: CacheError): void => {
-    if (error.code === "WRITE_LOST") seen.forget(slot);
-    reject(error);
-  };
 }
 
 function toCacheError(reason: unknown): CacheError {

@@ -2,6 +2,7 @@
 // and the WAL position up to which it has invalidated.
 
 import { setTimeout as delay } from "node:timers/promises";
+import { notAnInput } from "../../sdk/call-options.js";
 import { type Cache, type CacheClient, CacheError, json } from "../../sdk/index.js";
 import {
   boardKey,
@@ -21,7 +22,7 @@ import { type CacheSource, type CopySource, ItemSource } from "../item-source.js
 export const queriesSource = { namespace: queriesNamespace, isCreatedElsewhere: true };
 
 /** A near cache or a partitioned replica could return an outdated status. */
-const fromPrimary = { readMode: "linearizable", timeoutMs: 1000 } as const;
+const fromPrimary = { readMode: "linearizable", timeoutMs: 1000, [notAnInput]: true } as const;
 const hintTtlMs = 30_000;
 const hintRenewalMs = 5000;
 /** Notifications may be missing: a stream can break, and a namespace can turn them off. */

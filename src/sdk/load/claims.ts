@@ -8,9 +8,10 @@ import { CacheError } from "../../model/cache-error.js";
 import { isAccessError } from "../access-errors.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
 import type { LoadCalls, LoadHost, LoadQuery } from "./load-calls.js";
-import type { Claim } from "./load-operations.js";
+import { type Claim, nearClaim } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
-import { checkNoDeadlock, isInLoader, loadIdOf } from "./running-loads.js";
+import { within } from "./run-loader.js";
+import { checkNoDeadlock } from "./running-loads.js";
 import { mapKeyOf, type SharedByKey } from "./shared-by-key.js";
 
 const { Loader } = cache.v1.GetRequest;
@@ -105,14 +106,60 @@ export class Claims<Value> {
 
   /** Like {@link request}, but it may reject with any cache error. */
   #send(request: LoadQuery<Value>, waitMs: number): Promise<Claim<Value> | undefined> {
+    if (waitMs > 0) return this.#requestFromPrimary(request, waitMs);
+    // ⚑ nested-load-reads-primary
+    if (request.settings.freshMs > 0) return this.#preferPrimary(request);
+    const reading = this.#readNearby(request);
+    if (reading === undefined) return this.#requestFromPrimary(request, 0);
+    return this.#awaitReplicaRead(request, reading);
+  }
+
+  #readNearby(request: LoadQuery<Value>): Promise<Claim<Value>> | undefined {
     const { readNearby, parts } = this.#host;
     const timeoutMs = Math.min(parts.settings.timeoutMs, request.settings.hardMs);
     // A caller that waits for the refresh of a stale value needs the primary anyway.
     const loader = request.settings.softMs === 0 ? Loader.TAKES_STALE : Loader.NEEDS_FRESH;
-    const mayUseReplica = waitMs === 0 && !parts.reachability.isDown;
-    const reading = mayUseReplica ? readNearby(request.key, timeoutMs, loader) : undefined;
-    if (reading === undefined) return this.#requestFromPrimary(request, waitMs);
-    return this.#awaitReplicaRead(request, reading);
+    return parts.reachability.isDown ? undefined : readNearby(request.key, timeoutMs, loader);
+  }
+
+  /** For nested loads: uses the near cache or a replica only if the primary fails or is slow. */
+  async #preferPrimary(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
+    const { key, settings } = request;
+    const cached = this.#host.cached(key);
+    const primary = this.#requestFromPrimary(request, 0);
+    const claim = await within(settings.freshMs, primary).catch(() => undefined);
+    if (claim !== undefined) return claim;
+    const local = cached
+      ? nearClaim<Value>(cached)
+      : await this.#readNearby(request)?.catch(() => undefined);
+    if (local === undefined || local.status === "MISS") return primary;
+    this.#abandon(request, primary);
+    return local;
+  }
+
+  /**
+   * For nested loads: waits for another caller's refresh of a stale value, or for its lease.
+   * Returns undefined if the caller has to use the stale value.
+   */
+  async awaitRefresh(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
+    const { key, settings, outer } = request;
+    const calls = this.#calls;
+    // While the origin is down, waiting would delay every call.
+    if (calls.isFailing(key) || outer?.isAwaitedBy(calls.idOf(key))) return undefined;
+    const pending = calls.claim(request, settings.freshMs, false);
+    const claim = await within(settings.freshMs, pending).catch(() => undefined);
+    if (claim !== undefined && claim.status !== "LOADING") return claim;
+    this.#abandon(request, pending);
+    calls.recordFailure(key);
+    return undefined;
+  }
+
+  /** Releases the lease, if any, of a response that is no longer awaited. */
+  #abandon({ key }: LoadQuery<Value>, pending: Promise<Claim<Value> | undefined>): void {
+    pending.then(
+      (late) => late && this.#calls.release(key, late),
+      () => undefined,
+    );
   }
 
   /** Uses the response of a nearby replica. Only a miss continues to the primary, for the lease. */
@@ -189,13 +236,13 @@ export class Claims<Value> {
     first: Claim<Value> | undefined,
     startedAt: number,
   ): Promise<Claim<Value> | undefined> {
-    const { key, settings } = request;
+    const { key, settings, outer } = request;
     const deadline = startedAt + settings.hardMs;
     let claim = first;
     let isOriginLimited =
       this.#host.parts.fallback.limiterOf(this.#host.name).perSecond !== undefined;
     for (let retries = 1; claim?.status === "LOADING"; ) {
-      if (isInLoader()) checkNoDeadlock(loadIdOf(this.#host.parts.router, this.#host.name, key));
+      if (outer !== undefined) checkNoDeadlock(this.#calls.idOf(key), outer);
       isOriginLimited ||= claim.originBusy === true;
       const requestedAt = performance.now();
       const waitMs = Math.ceil(deadline - requestedAt);

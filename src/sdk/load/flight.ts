@@ -12,6 +12,8 @@ export class Flight<Result> {
   copy: (() => Result) | undefined;
   /** Whether the result now depends on a running loader. */
   isLoading = false;
+  /** Whether the result is, or was built from, a value that is not known to be fresh. */
+  mayBeStale = false;
   #callers = 0;
   #validThrough = 0;
 

@@ -23,8 +23,8 @@ import { isUnstorable, withOldValueOutcome } from "../old-value.js";
 import type { Fallback } from "./fallback.js";
 import { type Claim, type ClaimHandlers, LoadOperation } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
-import type { LoaderResult } from "./run-loader.js";
-import { loadIdOf } from "./running-loads.js";
+import { type LoaderResult, within } from "./run-loader.js";
+import { loadIdOf, type RunningLoader } from "./running-loads.js";
 import { hashOf, type KeyRequest } from "./shared-by-key.js";
 
 const lease = cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
@@ -60,12 +60,20 @@ export type StampedSetOptions = {
 };
 
 /** A caller's request for a key, with its precomputed encoding. */
-export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & { readonly item: ItemBytes };
+export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & {
+  readonly item: ItemBytes;
+  /** The loader that makes the request, if it is nested. */
+  readonly outer: RunningLoader | undefined;
+};
 
 /** @throws {CacheError} when the key is invalid */
-export function loadQueryOf<Value>(key: Key, settings: LoadSettings<Value>): LoadQuery<Value> {
+export function loadQueryOf<Value>(
+  key: Key,
+  settings: LoadSettings<Value>,
+  outer?: RunningLoader,
+): LoadQuery<Value> {
   const item = itemBytes(key);
-  return { key: copyKey(key), hash: hashOf(key, item.slot), settings, item };
+  return { key: copyKey(key), hash: hashOf(key, item.slot), settings, item, outer };
 }
 
 /** The dependencies of a namespace's loads. They store and drop copies, but cannot change data. */
@@ -137,15 +145,16 @@ export class LoadCalls<Value> {
   /**
    * Requests a value or its load lease. A value that cannot be decoded counts as a miss.
    * @param waitMs how long to wait for another caller's load
+   * @param acceptStale whether a stale value ends the wait
    */
-  claim(query: LoadQuery<Value>, waitMs: number): Promise<Claim<Value>> {
+  claim(query: LoadQuery<Value>, waitMs: number, acceptStale = true): Promise<Claim<Value>> {
     const { key, item, settings } = query;
     const { encodedName: namespace, parts } = this.#host;
     const denied = this.#denied;
     if (denied !== undefined && parts.now() < denied.until)
       return this.#readWithoutLease(query, denied.error);
     const keep = this.#host.beginNearRead(key);
-    const load = { lease, leaseMs: settings.hardMs, waitMs, acceptStale: true };
+    const load = { lease, leaseMs: settings.hardMs, waitMs, acceptStale };
     const request = { namespace, item, key, readMode: 0, near: keep !== undefined, load };
     const operation = new LoadOperation(this.#handlers, request, keep);
     const options = this.#optionsFor(settings);
@@ -231,16 +240,22 @@ export class LoadCalls<Value> {
     loaded: LoaderResult<Value>,
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
-    if (failingKeys.size > 0)
-      failingKeys.delete(loadIdOf(this.#host.parts.router, this.#host.name, key));
-    // Aborting a promise-based timer would build two errors for every fill.
-    let timer: NodeJS.Timeout | undefined;
-    const timeout = new Promise<boolean>((resolve) => {
-      timer = setTimeout(resolve, fillTimeoutMs, false);
-    });
-    const stored = await Promise.race([this.#store(key, claim, loaded, settings), timeout]);
-    clearTimeout(timer);
-    return stored;
+    // ⚑ stale-input-is-not-stored
+    if (loaded.inputs === "stale" && loaded.tags.length > 0) {
+      this.#discard(key, claim);
+      return false;
+    }
+    this.clearFailure(key);
+    return (await within(fillTimeoutMs, this.#store(key, claim, loaded, settings))) === true;
+  }
+
+  /** Ends a load whose value was built from a stale one. The key backs off as after a failure. */
+  #discard(key: Key, claim: Claim<Value>): void {
+    const { parts, name: namespace } = this.#host;
+    this.onLoadFailed(key, claim, true);
+    const text = "the loader used a cached value that may be stale, so its result was not stored";
+    const error = new CacheError("CONFLICT", text);
+    parts.events.emit("loadTrouble", { namespace, what: "not-stored", error });
   }
 
   async #store(
@@ -251,6 +266,7 @@ export class LoadCalls<Value> {
   ): Promise<boolean> {
     const { parts, set, negativeMs } = this.#host;
     const { tags, negativeTtl } = loaded;
+    const derived = loaded.inputs !== "none" && tags.length > 0;
     const skipsNull = loaded.value?.original === null && negativeMs() === 0;
     const value = skipsNull ? undefined : loaded.value;
     const { ttlJitterPct, writeConcern } = settings;
@@ -258,6 +274,9 @@ export class LoadCalls<Value> {
     const grace = graceMs === undefined ? {} : { graceMs };
     try {
       if (denial !== undefined) throw denial;
+      // Only a lease tells the primary when the load began.
+      // ⚑ derived-needs-lease
+      if (token === undefined && derived) return false;
       if (token === undefined) {
         // Without a lease, the load stamp keeps the value out if an invalidation came later, and
         // `ifAbsent` keeps it from replacing a later write. A set without a stamp would change data.
@@ -271,7 +290,8 @@ export class LoadCalls<Value> {
       const jitter = ttlJitterPct === undefined ? {} : { ttlJitterPct };
       const cached = { tags: [...tags], ...ttl, ...grace, ...jitter, writeConcern };
       const outcome = value === undefined ? { notFound: true } : { value: value.bytes };
-      return await this.#fill(keyBytes(key), { token, ...outcome, ...cached });
+      const fields = { token, ...outcome, ...cached };
+      return await this.#fill(keyBytes(key), derived ? { derived, ...fields } : fields);
     } catch (reason) {
       const { name: namespace } = this.#host;
       const hasOldValue = status !== "MISS" && isUnstorable(reason);
@@ -325,12 +345,13 @@ export class LoadCalls<Value> {
    * Handles a failed load. After one failure, the next caller loads again. After two in a row, the
    * key backs off if a stale value is available: a short unused lease makes all callers in all
    * processes get the stale value, which spares an origin that is already failing.
+   * @param unused whether the failure is not that of this namespace's origin
    */
-  onLoadFailed(key: Key, claim: Claim<Value>): void {
+  onLoadFailed(key: Key, claim: Claim<Value>, unused = false): void {
     if (claim.token === undefined) return;
-    this.#releaseLease(keyBytes(key), claim.token, false);
+    this.#releaseLease(keyBytes(key), claim.token, unused);
     if (claim.status === "MISS") return;
-    if (!this.#hasFailedAgain(key)) return;
+    if (!this.recordFailure(key)) return;
     const leaseMs = Math.ceil(backoffMs * (0.5 + Math.random() / 2));
     const load = { lease, leaseMs, waitMs: 0, acceptStale: true };
     const { encodedName: namespace } = this.#host;
@@ -344,12 +365,25 @@ export class LoadCalls<Value> {
   }
 
   /** Records a failure. Returns whether the previous load of the key failed as well. */
-  #hasFailedAgain(key: Key): boolean {
-    const name = loadIdOf(this.#host.parts.router, this.#host.name, key);
+  recordFailure(key: Key): boolean {
+    const name = this.idOf(key);
     if (failingKeys.has(name)) return true;
     if (failingKeys.size >= failingMax) failingKeys.clear();
     failingKeys.add(name);
     return false;
+  }
+
+  /** Whether the last refresh of the key that this process ran or awaited gave it no value. */
+  isFailing(key: Key): boolean {
+    return failingKeys.has(this.idOf(key));
+  }
+
+  clearFailure(key: Key): void {
+    if (failingKeys.size > 0) failingKeys.delete(this.idOf(key));
+  }
+
+  idOf(key: Key): string {
+    return loadIdOf(this.#host.parts.router, this.#host.name, key);
   }
 
   #reportUnreadable(cause: unknown): void {

@@ -37,6 +37,8 @@ export type Claim<Value> = {
    * it.
    */
   readonly needsLease?: boolean;
+  /** Whether a near cache or replica responded, which may lack an acknowledged invalidation. */
+  readonly mayLag?: boolean;
 };
 
 const fastReply = new ReplyFrame();
@@ -52,9 +54,16 @@ const statuses: Readonly<Record<number, Claim<unknown>["status"]>> = {
 /** The response of a nearby replica as a claim. It never has a lease. */
 export function nearbyClaim<Value>(reply: ReplyFrame, value: Value | undefined): Claim<Value> {
   const status = statuses[reply.status] ?? "MISS";
-  if (status !== "STALE") return { ...hit, status, value };
+  if (status !== "STALE") return { ...laggingHit, status, value };
   // A nonzero TTL indicates a partitioned region, which cannot refresh the value.
-  return reply.ttlMs === 0 ? { ...hit, status, value, needsLease: true } : { ...hit, value };
+  return reply.ttlMs === 0
+    ? { ...laggingHit, status, value, needsLease: true }
+    : { ...laggingHit, value };
+}
+
+/** A value of the near cache as a claim. */
+export function nearClaim<Value>(cached: { readonly value: unknown }): Claim<Value> {
+  return { ...laggingHit, value: cached.value as Value };
 }
 
 /** Callbacks for claim responses. One object serves all claims of a namespace. */
@@ -170,6 +179,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
 
 /** A hit without a lease. */
 const hit = { status: "HIT", value: undefined, token: undefined, loadStamp: 0 } as const;
+const laggingHit = { mayLag: true, ...hit } as const;
 
 /** The status of a claim with an unreadable value. A stale one is being loaded elsewhere. */
 function unreadableStatus(

@@ -109,6 +109,10 @@ export type LoadSettings<Value> = {
   /** The tags that do not depend on the value. */
   readonly tags: readonly string[];
   readonly tagsOf: (value: Value) => readonly string[];
+  /** Whether the options give tags, or a function for them. */
+  readonly hasTags: boolean;
+  /** For a nested load: how long it may wait for a fresh value from the primary; otherwise 0. */
+  readonly freshMs: number;
   readonly graceMs: number | undefined;
   readonly softMs: number;
   readonly hardMs: number;
@@ -135,6 +139,8 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
     ttlMs: ttlOf(options.ttl),
     tags: fixed,
     tagsOf: typeof tags === "function" ? tags : () => fixed,
+    hasTags: typeof tags === "function" || fixed.length > 0,
+    freshMs: 0,
     graceMs: grace === undefined ? undefined : clampedDuration("grace", grace, 0),
     softMs: durationOf("softTimeout", softTimeout ?? 0, 0, max),
     hardMs: durationOf("hardTimeout", hardTimeout ?? loadLeaseMs, 1, max),

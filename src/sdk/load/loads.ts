@@ -7,6 +7,7 @@ import { assertValid } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import { whenAborted } from "../call-options.js";
 import { checkedArray, copyKey, type Key, slotOfKey } from "../item-fields.js";
+import type { Router } from "../map/router.js";
 import { nextTick } from "../next-tick.js";
 import { isMutable } from "../stored-form.js";
 import { busyError, Claims } from "./claims.js";
@@ -15,7 +16,7 @@ import type { Fallback } from "./fallback.js";
 import { FallbackValues } from "./fallback-values.js";
 import { Flight } from "./flight.js";
 import { LoadCalls, type LoadHost, type LoadQuery, loadQueryOf } from "./load-calls.js";
-import type { Claim } from "./load-operations.js";
+import { type Claim, nearClaim } from "./load-operations.js";
 import {
   type Loader,
   type LoadOptions,
@@ -24,7 +25,7 @@ import {
   type ManyLoader,
 } from "./load-options.js";
 import { type LoaderResult, runLoader, tagsOf, toStoredForm, withTimeout } from "./run-loader.js";
-import { checkNoDeadlock, isInLoader, loadIdOf, runAsLoader, trackWait } from "./running-loads.js";
+import { checkNoDeadlock, currentLoader, RunningLoader } from "./running-loads.js";
 import { mapKeyOf, SharedByKey } from "./shared-by-key.js";
 
 /** A key that this caller has to load. */
@@ -38,6 +39,11 @@ type ClaimedKey<Value> = {
   readonly startedAt: number;
 };
 
+type ClaimedFlight<Value> = {
+  readonly claim: Claim<Value>;
+  readonly flight: Flight<Value | undefined>;
+};
+
 /** The claim for a key while the cache is unavailable. */
 const unavailableClaim: Claim<never> = {
   status: "MISS",
@@ -45,6 +51,12 @@ const unavailableClaim: Claim<never> = {
   token: undefined,
   loadStamp: 0,
 };
+
+/**
+ * For each client, the namespaces in which a loader has called `setTags` only after it read the
+ * cache. Options do not reveal such tags, so all later loads there are assumed to have some.
+ */
+const lateTagNamespaces = new WeakMap<Router, Set<string>>();
 
 /** The loads of one namespace client. */
 export class Loads<Value> {
@@ -78,8 +90,9 @@ export class Loads<Value> {
       const request = loadQueryOf(given, settings);
       const { signal } = options;
       signal?.throwIfAborted();
-      const response = isInLoader()
-        ? this.#withinLoader(request, loader, signal)
+      const outer = currentLoader();
+      const response = outer
+        ? this.#withinLoader(outer, request, loader, signal)
         : this.#coalesce(request, loader, signal);
       return abortable(response, signal);
     } catch (error) {
@@ -88,11 +101,28 @@ export class Loads<Value> {
   }
 
   #withinLoader(
+    outer: RunningLoader,
     request: LoadQuery<Value>,
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
-    return trackWait(this.#loadIdsOf([request.key]), () => this.#coalesce(request, loader, signal));
+    const name = this.#calls.idOf(request.key);
+    const nested = this.#nestedSettings(outer, request.settings);
+    const settings = outer.isAwaitedBy(name) ? request.settings : nested;
+    const needsFresh = settings.freshMs > 0;
+    const cached = needsFresh ? undefined : this.#host.cached(request.key);
+    if (cached !== undefined) {
+      outer.recordStaleInput();
+      return Promise.resolve(cached.value as Value);
+    }
+    const query = { ...request, settings, outer };
+    return outer.track({ names: [name], needsFresh }, () => this.#coalesce(query, loader, signal));
+  }
+
+  /** Records that a loader reads the cache, and returns the settings for that read. */
+  #nestedSettings(outer: RunningLoader, settings: LoadSettings<Value>): LoadSettings<Value> {
+    const freshMs = outer.beginRead();
+    return freshMs === 0 || this.#fallback.isOpen ? settings : { ...settings, freshMs };
   }
 
   /** Joins another caller's flight or starts one. */
@@ -113,12 +143,20 @@ export class Loads<Value> {
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
-    if (flight.isLoading && isInLoader())
-      for (const name of this.#loadIdsOf([request.key])) checkNoDeadlock(name);
+    const { outer } = request;
+    if (flight.isLoading && outer) checkNoDeadlock(this.#calls.idOf(request.key), outer);
     const ticket = flight.join();
-    return flight.result.then((value) => {
-      if (flight.isValidFor(ticket) || signal?.aborted) return flight.copy ? flight.copy() : value;
-      return this.#coalesce(request, loader, signal);
+    const onResult = (value: Value | undefined) => {
+      if (!flight.isValidFor(ticket) && !signal?.aborted)
+        return this.#coalesce(request, loader, signal);
+      // ⚑ staleness-reaches-joiners
+      if (flight.mayBeStale) outer?.recordStaleInput();
+      return flight.copy ? flight.copy() : value;
+    };
+    if (outer === undefined) return flight.result.then(onResult);
+    return flight.result.then(onResult, (error: unknown) => {
+      if (flight.mayBeStale) outer.recordStaleInput();
+      throw error;
     });
   }
 
@@ -126,10 +164,13 @@ export class Loads<Value> {
     const flight = new Flight<Value | undefined>();
     const failed = (error: unknown): never => {
       this.#flights.delete(query, flight);
+      // The outer loader may catch an error that a stale value has caused.
+      if (flight.mayBeStale) query.outer?.recordStaleInput();
       throw error;
     };
     const onClaim = (claim: Claim<Value> | undefined) => {
       if (claim?.status === "HIT" && claim.token === undefined) {
+        flight.mayBeStale = claim.mayLag === true;
         return this.#endFlight(query, flight, claim.value);
       }
       const startedAt = flight.sentAt ?? performance.now();
@@ -151,6 +192,8 @@ export class Loads<Value> {
     value: Value | undefined,
   ): Value | undefined {
     this.#flights.delete(request, flight);
+    if (flight.mayBeStale) request.outer?.recordStaleInput();
+    else if (request.settings.freshMs > 0) this.#calls.clearFailure(request.key);
     if (flight.callers > 1 && isMutable(value)) {
       const form = toStoredForm(this.#host.codec, value);
       flight.copy = () => form?.copy();
@@ -191,8 +234,11 @@ export class Loads<Value> {
         context,
       );
     };
-    const load = () => this.#getOrLoadDistinct(distinct, withOriginals, options, settings);
-    const loading = isInLoader() ? trackWait(this.#loadIdsOf(distinct), load) : load();
+    const outer = distinct.length > 0 ? currentLoader() : undefined;
+    const effective = outer ? this.#nestedSettings(outer, settings) : settings;
+    const load = () => this.#getOrLoadDistinct(distinct, withOriginals, options, effective);
+    const needsFresh = effective.freshMs > 0;
+    const loading = outer?.track({ names: this.#loadIdsOf(distinct), needsFresh }, load) ?? load();
     const results = await abortable(loading, options.signal);
     const values = new Map([...keysByName.keys()].map((name, at) => [name, results[at]]));
     const returned = new Set<string>();
@@ -212,6 +258,7 @@ export class Loads<Value> {
     options: LoadOptions<Value>,
     settings: LoadSettings<Value>,
   ): Promise<readonly (Value | undefined)[]> {
+    const outer = currentLoader();
     const claims = await this.#claimAll(keys, settings, options.signal);
     const results = claims.map(({ value }) => value);
     const toLoad: KeyToLoad<Value>[] = [];
@@ -221,8 +268,11 @@ export class Loads<Value> {
     const deferred: number[] = [];
     for (const [at, key] of keys.entries()) {
       const claim = claims[at] ?? unavailableClaim;
+      const awaitsRefresh = shouldAwaitRefresh(claim, settings);
+      const staysStale = claim.status === "STALE" && claim.token === undefined && !awaitsRefresh;
+      if (staysStale || claim.mayLag || claim === unavailableClaim) outer?.recordStaleInput();
       if (held && claim.originBusy) deferred.push(at);
-      else if (claim.status === "LOADING") {
+      else if (claim.status === "LOADING" || awaitsRefresh) {
         const singleLoader: Loader<Value> = async (context) => {
           return checkLoaderResults([key], await loader([key], context))[0];
         };
@@ -236,19 +286,21 @@ export class Loads<Value> {
     }
     const stale = keys.filter((_, at) => claims[at]?.needsLease);
     if (stale.length > 0) void this.#freshOrStale(0, this.#refreshMany(stale, loader, settings), 0);
-    const load = () => this.#loadMany(toLoad, loader, settings);
+    const load = () => this.#loadMany(toLoad, loader, settings, outer);
     const isWithoutCache =
       toLoad.length > 0 && toLoad.every(({ claim }) => claim === unavailableClaim);
     const loading = isWithoutCache ? this.#loadWithoutCache(load, settings) : load();
     const fresh = loading.then((values) => {
       for (const [index, { at }] of toLoad.entries()) results[at] = values[index];
+      return true;
     });
     const isMissing = toLoad.some(({ claim }) => claim.status === "MISS");
     const isStale = toLoad.some(({ claim }) => claim.status === "STALE");
-    const softMs = isStale ? settings.softMs : 0;
+    const softMs = isStale ? Math.max(settings.softMs, settings.freshMs) : 0;
     // If one key has to be waited for anyway, the others get their new values too.
-    const loaded = isMissing ? fresh : this.#freshOrStale(undefined, fresh, softMs);
-    await Promise.all([loaded, ...waits]);
+    const loaded = isMissing ? fresh : this.#freshOrStale(false, fresh, softMs);
+    const [isLoaded] = await Promise.all([loaded, ...waits]);
+    if (isStale && !isLoaded) outer?.recordStaleInput();
     if (deferred.length === 0) return results;
     const rest = deferred.map((at) => keys[at] as Name);
     const next = await this.#getOrLoadDistinct(rest, loader, options, settings);
@@ -298,9 +350,8 @@ export class Loads<Value> {
   }
 
   async #cachedOrClaimed(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value>> {
-    const cached = this.#host.cached(key);
-    if (cached !== undefined)
-      return { ...unavailableClaim, status: "HIT", value: cached.value as Value };
+    const cached = settings.freshMs > 0 ? undefined : this.#host.cached(key);
+    if (cached !== undefined) return nearClaim(cached);
     return (await this.#claims.request(loadQueryOf(key, settings))) ?? unavailableClaim;
   }
 
@@ -312,6 +363,8 @@ export class Loads<Value> {
   ): Promise<Value | undefined> {
     const { key, settings } = query;
     const claim = await this.#claims.settle(query, first, startedAt);
+    // ⚑ fallback-is-stale-input
+    flight.mayBeStale = claim === undefined || claim.mayLag === true;
     if (claim === undefined) {
       const { codec, parts } = this.#host;
       const { now } = parts;
@@ -333,7 +386,8 @@ export class Loads<Value> {
       const load = (): Promise<LoaderResult<Value>> => {
         flight.markValidFor(flight.callers);
         flight.isLoading = true;
-        return this.#runAsLoader([key], () => runLoader(loader, { codec, settings }));
+        const running = this.#newLoader([key], settings, [unavailableClaim]);
+        return running.run(() => runLoader(loader, { codec, settings, running }));
       };
       const { value } = await this.#fallback.run(load, settings.hardMs);
       if (until > now()) this.#fallbackValues.store(name, { value, until, successes });
@@ -341,12 +395,38 @@ export class Loads<Value> {
       if (this.#fallback.isOpen) flight.markValidFor(flight.callers);
       return value?.asCacheHit();
     }
+    if (!shouldAwaitRefresh(claim, settings))
+      return this.#useClaim(query, loader, { claim, flight }, settings.freshMs);
+    const until = performance.now() + settings.freshMs;
+    const next = (await this.#claims.awaitRefresh(query)) ?? claim;
+    return this.#useClaim(query, loader, { claim: next, flight }, until - performance.now());
+  }
+
+  /** @param freshMs how much longer a nested load may wait for the refresh of a stale value */
+  #useClaim(
+    query: LoadQuery<Value>,
+    loader: Loader<Value>,
+    claimed: ClaimedFlight<Value>,
+    freshMs: number,
+  ): Promise<Value | undefined> | Value | undefined {
+    const { key, settings } = query;
+    const { claim, flight } = claimed;
     const { status, value, token } = claim;
-    if (status === "MISS") return this.#loadAndFill(key, loader, settings, { claim, flight });
-    if (claim.needsLease) return this.#freshOrStale(value, this.#refresh(query, loader), 0);
-    if (token === undefined) return value;
-    const fresh = this.#loadAndFill(key, loader, settings, { claim, flight });
-    return this.#freshOrStale(value, fresh, status === "STALE" ? settings.softMs : 0);
+    if (status === "MISS") return this.#loadAndFill(key, loader, settings, claimed);
+    if (token === undefined) {
+      flight.mayBeStale ||= status === "STALE";
+      return claim.needsLease ? this.#freshOrStale(value, this.#refresh(query, loader), 0) : value;
+    }
+    const fresh = this.#loadAndFill(key, loader, settings, claimed);
+    if (status !== "STALE") return this.#freshOrStale(value, fresh, 0);
+    const stale = { value };
+    const refreshed = fresh.then((loaded) => ({ value: loaded }));
+    // ⚑ nested-load-awaits-refresh
+    const waitMs = Math.max(settings.softMs, freshMs);
+    return this.#freshOrStale(stale, refreshed, waitMs).then((result) => {
+      flight.mayBeStale ||= result === stale;
+      return result.value;
+    });
   }
 
   /** Refreshes a value that a replica has served stale, unless another caller does. */
@@ -374,7 +454,7 @@ export class Loads<Value> {
     key: Key,
     loader: Loader<Value>,
     settings: LoadSettings<Value>,
-    { claim, flight }: { readonly claim: Claim<Value>; readonly flight: Flight<Value | undefined> },
+    { claim, flight }: ClaimedFlight<Value>,
   ): Promise<Value | undefined> {
     let loaded: LoaderResult<Value>;
     // Callers that joined while a stale value was in flight may know of a later change.
@@ -382,18 +462,24 @@ export class Loads<Value> {
       flight.markValidFor(flight.callers);
       flight.isLoading = true;
     }
+    const hardMs = Math.min(settings.hardMs, claim.leaseMs ?? settings.hardMs);
+    const limited = { ...settings, hardMs };
+    const running = this.#newLoader([key], limited, [claim]);
     try {
-      const hardMs = Math.min(settings.hardMs, claim.leaseMs ?? settings.hardMs);
-      const parts = {
-        codec: this.#host.codec,
-        settings: { ...settings, hardMs },
-        stale: claim.value,
-      };
-      loaded = await this.#runAsLoader([key], () => runLoader(loader, parts));
+      const parts = { codec: this.#host.codec, settings: limited, running, stale: claim.value };
+      loaded = await running.run(() => runLoader(loader, parts));
     } catch (error) {
       if (isDeclined(error)) this.#calls.release(key, claim);
       else this.#calls.onLoadFailed(key, claim);
       throw error;
+    } finally {
+      // ⚑ staleness-spreads-outward
+      flight.mayBeStale ||= running.inputs === "stale";
+    }
+    if (running.hasLateTags) {
+      const { parts, name } = this.#host;
+      const names = lateTagNamespaces.get(parts.router) ?? new Set();
+      lateTagNamespaces.set(parts.router, names.add(name));
     }
     const { callers } = flight;
     // The value was stored, so no newer change came in between. It is valid for all callers so far.
@@ -406,23 +492,29 @@ export class Loads<Value> {
     toLoad: readonly KeyToLoad<Value>[],
     loader: ManyLoader<Name, Value>,
     settings: LoadSettings<Value>,
+    outer?: RunningLoader,
   ): Promise<readonly (Value | undefined)[]> {
     if (toLoad.length === 0) return [];
     let loaded: LoaderResult<Value>[];
+    const keys = toLoad.map(({ key }) => key as Name);
+    const claims = toLoad.map(({ claim }) => claim);
+    const running = this.#newLoader(keys, settings, claims);
     try {
-      const keys = toLoad.map(({ key }) => key as Name);
-      const loaderResult = await this.#runAsLoader(keys, () =>
+      const loaderResult = await running.run(() =>
         withTimeout(settings.hardMs, (signal) => loader(keys, { signal })),
       );
       const values = checkLoaderResults(keys, loaderResult);
       loaded = toLoad.map((_, index) => {
         const value = values[index];
         const tags = tagsOf(value, settings);
-        return { value: toStoredForm(this.#host.codec, value), tags, negativeTtl: undefined };
+        const stored = toStoredForm(this.#host.codec, value);
+        return { value: stored, tags, negativeTtl: undefined, inputs: running.inputs };
       });
     } catch (error) {
       for (const { key, claim } of toLoad) this.#calls.onLoadFailed(key, claim);
       throw error;
+    } finally {
+      if (running.inputs === "stale") outer?.recordStaleInput();
     }
     const filled = loaded.map((one, index) => {
       const { key, claim } = toLoad[index] ?? { key: "", claim: unavailableClaim };
@@ -432,13 +524,23 @@ export class Loads<Value> {
     return loaded.map(({ value }) => value?.asCacheHit());
   }
 
-  #runAsLoader<Result>(keys: readonly Key[], load: () => Promise<Result>): Promise<Result> {
-    return runAsLoader(this.#loadIdsOf(keys), load);
+  #newLoader(
+    keys: readonly Key[],
+    { hardMs, hasTags, freshMs }: LoadSettings<Value>,
+    claims: readonly Claim<Value>[],
+  ): RunningLoader {
+    const { name, parts } = this.#host;
+    const isTagged = hasTags || freshMs > 0 || lateTagNamespaces.get(parts.router)?.has(name);
+    return new RunningLoader(this.#loadIdsOf(keys), {
+      hardMs,
+      // Without the cache, nothing is stored.
+      mayHaveTags: isTagged === true && claims.some((claim) => claim !== unavailableClaim),
+      isRefresh: claims.every(({ status }) => status !== "MISS"),
+    });
   }
 
   #loadIdsOf(keys: readonly Key[]): readonly string[] {
-    const { name, parts } = this.#host;
-    return keys.map((key) => loadIdOf(parts.router, name, key));
+    return keys.map((key) => this.#calls.idOf(key));
   }
 
   /** The new value if it arrives within `softMs` and does not fail; otherwise the stale one. */
@@ -460,6 +562,15 @@ export class Loads<Value> {
     controller.abort();
     return value;
   }
+}
+
+/** Whether a nested load has got a stale value from the primary, which another caller refreshes. */
+function shouldAwaitRefresh(
+  { status, token, mayLag }: Claim<unknown>,
+  { freshMs }: { readonly freshMs: number },
+): boolean {
+  // ⚑ nested-load-awaits-others
+  return freshMs > 0 && status === "STALE" && token === undefined && !mayLag;
 }
 
 function rethrow(error: unknown): never {

@@ -5,6 +5,7 @@ import type { Codec } from "../codec.js";
 import { type Ttl, tagList, ttlOf } from "../item-fields.js";
 import { StoredForm } from "../stored-form.js";
 import type { Loader, LoadSettings } from "./load-options.js";
+import type { Inputs, RunningLoader } from "./running-loads.js";
 
 /** The result of a loader. */
 export type LoaderResult<Value> = {
@@ -13,12 +14,14 @@ export type LoaderResult<Value> = {
   readonly tags: readonly string[];
   /** The TTL of a negative entry. */
   readonly negativeTtl: Ttl | undefined;
+  readonly inputs: Inputs;
 };
 
 /** The dependencies of a load, other than its loader. */
 export type LoadParts<Value> = {
   readonly codec: Codec<Value>;
   readonly settings: LoadSettings<Value>;
+  readonly running: RunningLoader;
   /** The expired value, if there is one within its grace period. */
   readonly stale?: Value | undefined;
 };
@@ -29,7 +32,7 @@ export type LoadParts<Value> = {
  */
 export async function runLoader<Value>(
   loader: Loader<Value>,
-  { codec, settings, stale: staleValue }: LoadParts<Value>,
+  { codec, settings, running, stale: staleValue }: LoadParts<Value>,
 ): Promise<LoaderResult<Value>> {
   // The caller may already have received the stale value, and may modify it.
   const stale = staleValue === undefined ? undefined : new StoredForm(codec, staleValue).copy();
@@ -42,6 +45,7 @@ export async function runLoader<Value>(
       setTags: (more) => {
         added = [...added, ...tagList(more)];
         tagList([...settings.tags, ...added]);
+        if (added.length > 0) running.recordTags();
       },
       notFound: (options) => {
         ttlOf(options?.ttl);
@@ -51,7 +55,7 @@ export async function runLoader<Value>(
     }),
   );
   const tags = tagList([...tagsOf(value, settings), ...added]);
-  return { value: toStoredForm(codec, value), tags, negativeTtl };
+  return { value: toStoredForm(codec, value), tags, negativeTtl, inputs: running.inputs };
 }
 
 export function toStoredForm<Value>(
@@ -73,6 +77,23 @@ export function tagsOf<Value>(
   } catch {
     // Few tag functions handle the null that a database returns for a missing row.
     return settings.tags;
+  }
+}
+
+/** The promise's result, or undefined if it takes longer than `ms` milliseconds. */
+export async function within<Result>(
+  ms: number,
+  promise: Promise<Result>,
+): Promise<Result | undefined> {
+  // Aborting a promise-based timer would build two errors for every call.
+  let timer: NodeJS.Timeout | undefined;
+  const timeout = new Promise<undefined>((resolve) => {
+    timer = setTimeout(resolve, ms, undefined);
+  });
+  try {
+    return await Promise.race([promise, timeout]);
+  } finally {
+    clearTimeout(timer);
   }
 }
 

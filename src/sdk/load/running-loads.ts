@@ -1,16 +1,30 @@
-// Deadlock detection for loaders. A loader that requests its own key, directly or through other
-// loaders, would wait for itself, so it gets an error instead.
+// Tracks the loaders that are running, and what they read from the cache (PROTOCOL §C4). A tagged
+// value that was built from a stale one must not be stored. A loader that requests its own key,
+// directly or through other loaders, would wait for itself, so it gets an error instead.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CacheError } from "../../model/cache-error.js";
 import { type Key, keyBytes } from "../item-fields.js";
 import type { Router } from "../map/router.js";
 
-/** A running loader: the keys that it loads, and those that each of its calls waits for. */
-type RunningLoader = { readonly loads: readonly string[]; readonly awaits: Set<readonly string[]> };
+/** What a loader has read from the cache. `stale` includes everything not known to be fresh. */
+export type Inputs = "none" | "fresh" | "stale";
+
+/** A call's keys. If it `needsFresh`, it waits for a refresh only briefly, so cannot deadlock. */
+type Wait = { readonly names: readonly string[]; readonly needsFresh: boolean };
+
+type LoaderTerms = {
+  readonly hardMs: number;
+  readonly mayHaveTags: boolean;
+  /** Whether callers get an older value while the loader runs. */
+  readonly isRefresh: boolean;
+};
+
+/** The longest wait for a fresh input while callers have no value and queue behind the load. */
+const missWaitMsMax = 1024;
 
 /** The enclosing loader of the current async context. */
-const currentLoader = new AsyncLocalStorage<RunningLoader>();
+const context = new AsyncLocalStorage<RunningLoader>();
 const running = new Map<string, Set<RunningLoader>>();
 const provisionalIds = new WeakMap<Router, string>();
 let clients = 0;
@@ -25,67 +39,118 @@ export function loadIdOf(router: Router, namespace: string, key: Key): string {
   return `${cluster} ${namespace} ${Buffer.from(keyBytes(key)).toString("latin1")}`;
 }
 
-/** Runs a loader of these keys, so that its own calls to the cache can be recognized. */
-export async function runAsLoader<Result>(
-  loads: readonly string[],
-  load: () => Promise<Result>,
-): Promise<Result> {
-  const entry: RunningLoader = { loads, awaits: new Set() };
-  for (const name of loads) {
-    const others = running.get(name);
-    if (others === undefined) running.set(name, new Set([entry]));
-    else others.add(entry);
+export class RunningLoader {
+  readonly awaits = new Set<Wait>();
+  readonly isRefresh: boolean;
+  /** Whether the loader set its first tag only after it had read the cache. */
+  hasLateTags = false;
+  inputs: Inputs = "none";
+  isRunning = true;
+  #mayHaveTags: boolean;
+  readonly #loads: readonly string[];
+  readonly #deadline: number;
+  readonly #waitMsMax: number;
+
+  constructor(loads: readonly string[], { hardMs, mayHaveTags, isRefresh }: LoaderTerms) {
+    this.#loads = loads;
+    this.isRefresh = isRefresh;
+    this.#mayHaveTags = mayHaveTags;
+    this.#deadline = performance.now() + hardMs;
+    this.#waitMsMax = isRefresh ? hardMs : missWaitMsMax;
+    // The enclosing loader cannot go on without a missing value, so its deadline applies too.
+    const outer = isRefresh ? undefined : currentLoader();
+    if (outer !== undefined) this.#deadline = Math.min(this.#deadline, outer.#deadline);
   }
-  try {
-    return await currentLoader.run(entry, load);
-  } finally {
-    for (const name of loads) {
+
+  /** Runs the loader, so that its own calls to the cache can be recognized. */
+  async run<Result>(load: () => Promise<Result>): Promise<Result> {
+    for (const name of this.#loads) {
       const others = running.get(name);
-      others?.delete(entry);
-      if (others?.size === 0) running.delete(name);
+      if (others === undefined) running.set(name, new Set([this]));
+      else others.add(this);
     }
-    // While async context is tracked, every promise of the process is slower.
-    if (running.size === 0) currentLoader.disable();
+    try {
+      return await context.run(this, load);
+    } finally {
+      this.isRunning = false;
+      for (const name of this.#loads) {
+        const others = running.get(name);
+        others?.delete(this);
+        if (others?.size === 0) running.delete(name);
+      }
+      // While async context is tracked, every promise of the process is slower.
+      if (running.size === 0) context.disable();
+    }
+  }
+
+  /**
+   * Records a read of the cache. Returns how many milliseconds it may spend on getting a fresh
+   * value from the primary, or 0 if it should behave like any other read.
+   */
+  beginRead(): number {
+    // ⚑ read-makes-derived
+    if (this.inputs === "none") this.inputs = "fresh";
+    if (!this.#mayHaveTags || this.inputs === "stale") return 0;
+    // The loader needs time to finish with a stale value.
+    const waitMs = Math.min(this.#waitMsMax, (this.#deadline - performance.now()) / 3);
+    // Rounded, because only callers with equal timeouts share a request.
+    return waitMs < 1 ? 0 : 2 ** Math.floor(Math.log2(waitMs));
+  }
+
+  recordTags(): void {
+    this.hasLateTags ||= !this.#mayHaveTags && this.inputs !== "none";
+    this.#mayHaveTags = true;
+  }
+
+  /** Records that a read's result may be older than an acknowledged invalidation. */
+  recordStaleInput(): void {
+    if (this.isRunning) this.inputs = "stale";
+  }
+
+  /** Records that this loader waits for some keys until `start`'s promise settles. */
+  async track<Result>(wait: Wait, start: () => Promise<Result>): Promise<Result> {
+    this.awaits.add(wait);
+    try {
+      return await start();
+    } finally {
+      this.awaits.delete(wait);
+    }
+  }
+
+  /** Whether a running load of the key waits for this loader, even if only briefly. */
+  isAwaitedBy(name: string): boolean {
+    return waitsFor({ names: [name], needsFresh: false }, this, true, new Set());
   }
 }
 
-/** Whether the current async context is inside a loader. */
-export function isInLoader(): boolean {
-  return running.size > 0 && currentLoader.getStore() !== undefined;
-}
-
-/** Records that the surrounding loader waits for these keys until `wait` ends. */
-export async function trackWait<Result>(
-  names: readonly string[],
-  wait: () => Promise<Result>,
-): Promise<Result> {
-  const loader = currentLoader.getStore();
-  loader?.awaits.add(names);
-  try {
-    return await wait();
-  } finally {
-    loader?.awaits.delete(names);
-  }
+/** The loader of the current async context. Work that outlives a loader is not part of it. */
+export function currentLoader(): RunningLoader | undefined {
+  const loader = running.size > 0 ? context.getStore() : undefined;
+  return loader?.isRunning ? loader : undefined;
 }
 
 /**
- * Call this before waiting for a running load of a key.
- * @throws {CacheError} INVALID_ARGUMENT when that load waits for the surrounding loader
+ * Call this before a loader waits for a running load of a key.
+ * @throws {CacheError} INVALID_ARGUMENT when that load waits for the loader
  */
-export function checkNoDeadlock(name: string): void {
-  const loader = currentLoader.getStore();
-  if (loader === undefined || !waitsFor(name, loader, new Set())) return;
+export function checkNoDeadlock(name: string, loader: RunningLoader): void {
+  if (!waitsFor({ names: [name], needsFresh: false }, loader, false, new Set())) return;
   const text = "deadlock: a loader requested the key that it is loading, and would wait for itself";
   throw new CacheError("INVALID_ARGUMENT", `${text}; read from the origin instead`);
 }
 
-function waitsFor(name: string, loader: RunningLoader, seen: Set<RunningLoader>): boolean {
-  for (const entry of running.get(name) ?? []) {
+function waitsFor(
+  { names, needsFresh }: Wait,
+  loader: RunningLoader,
+  countsBriefWaits: boolean,
+  seen: Set<RunningLoader>,
+): boolean {
+  for (const entry of names.flatMap((name) => [...(running.get(name) ?? [])])) {
+    if (seen.has(entry) || (needsFresh && entry.isRefresh && !countsBriefWaits)) continue;
     if (entry === loader) return true;
-    if (seen.has(entry)) continue;
     seen.add(entry);
-    for (const names of entry.awaits) {
-      if (names.some((next) => waitsFor(next, loader, seen))) return true;
+    for (const wait of entry.awaits) {
+      if (waitsFor(wait, loader, countsBriefWaits, seen)) return true;
     }
   }
   return false;

@@ -7,7 +7,7 @@ import type { Key } from "../item-fields.js";
 import type { LoadSettings } from "./load-options.js";
 
 /** The settings that callers must have in common to share a request. */
-export type Timeouts = Pick<LoadSettings<never>, "softMs" | "hardMs" | "strict">;
+export type Timeouts = Pick<LoadSettings<never>, "softMs" | "hardMs" | "freshMs" | "strict">;
 
 /** A hash table entry: the value that a key's callers share, and the next entry of its bucket. */
 type Entry<Shared> = KeyRequest & {
@@ -103,7 +103,12 @@ function keysEqual(one: Key, other: Key): boolean {
 
 function haveSameTimeouts(one: Timeouts, other: Timeouts): boolean {
   if (one === other) return true;
-  return one.softMs === other.softMs && one.hardMs === other.hardMs && one.strict === other.strict;
+  return (
+    one.freshMs === other.freshMs &&
+    one.softMs === other.softMs &&
+    one.hardMs === other.hardMs &&
+    one.strict === other.strict
+  );
 }
 
 /** A map key that never collides between string keys and binary keys. */

@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { type ClientEvents, connect, type NamespaceClient, text } from "../../../src/sdk/index.js";
-import { isInLoader } from "../../../src/sdk/load/running-loads.js";
+import { currentLoader } from "../../../src/sdk/load/running-loads.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually } from "../../eventually.js";
 import { startOneNode } from "../../server/one-node.js";
@@ -19,7 +19,7 @@ function fake(): { cache: FakeCache; items: Items } {
 }
 
 afterEach(() => {
-  expect(isInLoader()).toBe(false);
+  expect(currentLoader()).toBeUndefined();
 });
 
 describe("a loader that requests its own key gets an error", () => {

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { type Key, slotOfKey } from "../../../src/sdk/item-fields.js";
 import { hashOf, SharedByKey } from "../../../src/sdk/load/shared-by-key.js";
 
-const defaults = { softMs: 0, hardMs: 1000, strict: false };
+const defaults = { softMs: 0, hardMs: 1000, freshMs: 0, strict: false };
 const request = (key: Key, settings = defaults) => ({
   key,
   hash: hashOf(key, slotOfKey(key)),
