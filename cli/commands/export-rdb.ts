@@ -5,7 +5,7 @@ import type { ExportReport, RdbExport } from "../../src/exporter/rdb-export.js";
 import { slotCount } from "../../src/model/slot.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
-import { sizeText, table } from "../output/table.js";
+import { countText, sizeText, table } from "../output/table.js";
 import { argument, type Call, choiceOption, type RegisterVerb } from "../verb.js";
 
 type Options = {
@@ -73,13 +73,14 @@ function reportText(file: string, { namespaces, bytes, warnings }: ExportReport)
   const rows = namespaces
     .toSorted((a, b) => a.database - b.database)
     .map(({ database, name, keys }) => [database, name, keys]);
-  const omissions = namespaces.flatMap(({ name, locks, damaged }) => [
+  const notices = namespaces.flatMap(({ name, locks, damaged, unflushed }) => [
+    ...(unflushed > 0 ? [`${name}: includes ${countText(unflushed, "unflushed change")}`] : []),
     ...(locks > 0 ? [`${name}: left out ${locks} locks and rate limits`] : []),
     ...(damaged > 0 ? [`${name}: left out ${damaged} damaged collections`] : []),
   ]);
   return [
     table([{ head: "DB" }, { head: "NAMESPACE" }, { head: "KEYS", align: "right" }], rows),
-    ...omissions,
+    ...notices,
     ...warnings.map((warning) => `warning: ${warning}`),
     `wrote ${file} (${sizeText(bytes)})`,
   ].join("\n");

@@ -22,12 +22,15 @@ import {
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
 import type { ProgressBar } from "../output/progress.js";
-import { table } from "../output/table.js";
+import { countText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
 
 type FromOptions = Pick<ImportOptions, "databases" | "ca" | "cert" | "key"> & {
   readonly follow?: boolean;
   readonly replace?: boolean;
+  readonly keepExisting?: boolean;
+  readonly includeOrigins?: boolean;
+  readonly includeStale?: boolean;
   readonly allowIncomplete?: boolean;
 };
 type ForceOption = { readonly force?: boolean };
@@ -35,6 +38,7 @@ type ForceOption = { readonly force?: boolean };
 const inNamespace = { namespace: true };
 /** How often progress output repeats a state in which only the numbers have changed. */
 const repeatMs = 10_000;
+const examplesMax = 5;
 
 export function addImport(program: Command, register: RegisterVerb): void {
   const group = program
@@ -47,6 +51,9 @@ export function addImport(program: Command, register: RegisterVerb): void {
     .option("--follow", "live migration: keep both sides in sync until `import finish`")
     .option("--databases <numbers>", "e.g. 0,2 (default: from the URL, or all)", databaseList)
     .option("--replace", "overwrite keys that already exist in the cluster")
+    .option("--keep-existing", "keep existing keys even where they conflict with an imported queue")
+    .option("--include-stale", "restore cached copies even if they are older than trusted_outage")
+    .option("--include-origins", "restore namespaces with an origin; this may change the database")
     .option("--allow-incomplete", "accept an AOF base file, and keys evicted during the import")
     .option("--ca <file>", "CA certificate for verifying the source server")
     .option("--cert <file>", "client certificate for the source server (mTLS)")
@@ -91,13 +98,21 @@ function databaseList(text: string): readonly number[] {
 }
 
 async function run(context: Context, source: string, flags: FromOptions): Promise<ExitCode> {
-  const { follow = false, replace: replaces = false, ...rest } = flags;
+  const { follow = false, replace = false, keepExisting = false, ...rest } = flags;
   const isServer = source.includes("://");
   if (follow && !isServer) throw new UsageError("--follow requires a redis:// URL, not a file");
   if (!isServer && redactUrl(source) !== source && !existsSync(source)) {
     throw new UsageError(`"${source}" is neither a file nor a URL such as redis://host:6379`);
   }
-  if (follow && replaces) throw new UsageError("--replace cannot be combined with --follow");
+  if (keepExisting && (follow || replace)) {
+    throw new UsageError(
+      `--keep-existing cannot be combined with --${follow ? "follow" : "replace"}`,
+    );
+  }
+  if (isServer && (flags.includeOrigins || flags.includeStale)) {
+    throw new UsageError("--include-origins and --include-stale require a file, not a server");
+  }
+  if (follow && replace) throw new UsageError("--replace cannot be combined with --follow");
   if (follow && flags.allowIncomplete) {
     throw new UsageError("--allow-incomplete cannot be combined with --follow");
   }
@@ -116,8 +131,17 @@ async function run(context: Context, source: string, flags: FromOptions): Promis
     progress = context.progress({ what: "importing", total, backgroundWork });
     return (done: number) => progress?.update(Math.min(done, total));
   };
-  const parts = { ...cluster, replaces, onBegin };
-  const work = isServer ? importServer(options, parts) : importFile(source, options, parts);
+  const existing = replace ? "replace" : keepExisting ? "keep" : "check";
+  const onWarning = (text: string): void => {
+    // Warnings come only before the first key and after the last.
+    progress?.[Symbol.dispose]();
+    context.note(`warning: ${text}`);
+  };
+  const parts = { ...cluster, existing, onBegin, onWarning } as const;
+  const { namespaces } = context.options;
+  const work = isServer
+    ? importServer(options, parts)
+    : importFile(source, { ...options, namespaces }, parts);
   const reports = await work.finally(() => progress?.[Symbol.dispose]());
   context.emit(reports, () => reportText(reports));
   const targets = reports.map(({ namespace }) => namespace);
@@ -153,7 +177,31 @@ function reportText(reports: readonly DatabaseReport[]): string {
     ...(evicted > 0 ? [`${namespace}: evicted ${evicted} items; increase its max_bytes`] : []),
     ...(missing > 0 ? [`${namespace}: ${missing} source keys are not in the cluster`] : []),
   ]);
-  return [table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows), ...notices].join("\n");
+  return [
+    table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows),
+    ...notices,
+    ...reports.flatMap((report) => [...restoreNotices(report)]),
+  ].join("\n");
+}
+
+function* restoreNotices({ namespace, omitted, unflushed }: DatabaseReport): Iterable<string> {
+  if (omitted.origin > 0) {
+    yield `${namespace}: omitted ${countText(omitted.origin, "key")}, since it has an origin; ` +
+      "--include-origins restores them, which may change the database";
+  }
+  if (omitted.stale > 0) {
+    yield `${namespace}: omitted ${countText(omitted.stale, "key")} older than trusted_outage; ` +
+      "--include-stale restores them";
+  }
+  for (const [noun, keys] of [
+    ["set", unflushed.sets],
+    ["delete", unflushed.deletes],
+  ] as const) {
+    if (keys.length === 0) continue;
+    const more = keys.length > examplesMax ? ", … (--json lists all)" : "";
+    yield `${namespace}: the origin may lack ${countText(keys.length, `unflushed ${noun}`)}: ` +
+      `${keys.slice(0, examplesMax).join(", ")}${more}`;
+  }
 }
 
 /** Reports progress on stderr, until the import is finished or the user interrupts the command. */

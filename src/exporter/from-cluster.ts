@@ -77,6 +77,7 @@ async function readShard(
     const { frames, lastSlot, progress, wall } = reply;
     const last = reply.last as Sequence;
     session = reply.session;
+    target.isLimitedByRoles ||= reply.limitedByRoles && target.options.namespaces === undefined;
     for (const { kind, body } of frames) {
       // Avoid Buffer, whose `slice` does not copy.
       applyFrame(store, { kind: kind ?? 0, body: new Uint8Array(body ?? []), last }, true);

@@ -13,7 +13,13 @@ import type { SlotRange } from "../model/shard-map.js";
 import { type ResolvedNamespace, type ShardStore, scanEnd } from "../model/shard-store.js";
 import { slotOf } from "../model/slot.js";
 import type { StepItems, StepProgram } from "../model/step.js";
-import { auxFields, type ExportedNamespace, opcodes } from "../redis/rdb/rdb-layout.js";
+import {
+  auxFields,
+  type ExportedNamespace,
+  type ExportSummary,
+  type ItemState,
+  opcodes,
+} from "../redis/rdb/rdb-layout.js";
 import { RdbOutput } from "../redis/rdb/rdb-output.js";
 import type { Vendor } from "../redis/rdb/rdb-values.js";
 import { type ValueWriter, valueWriterOf } from "../redis/rdb/value-writers.js";
@@ -48,9 +54,11 @@ type NamespaceReport = {
   /** Items that were left out: locks and rate limits, and incomplete collections. */
   locks: number;
   damaged: number;
+  /** Write-behind sets and deletes that have not reached the origin. */
+  unflushed: number;
 };
 
-export type ExportReport = {
+export type ExportReport = ExportSummary & {
   readonly bytes: number;
   /** The first nine bytes of the file. */
   readonly format: string;
@@ -58,7 +66,11 @@ export type ExportReport = {
   readonly warnings: readonly string[];
 };
 
-type Target = { readonly report: NamespaceReport; readonly isOneSlot: boolean };
+type Target = {
+  readonly report: NamespaceReport;
+  readonly isOneSlot: boolean;
+  readonly hasOrigin: boolean;
+};
 type KeySource = Target & { readonly image: ShardImage; readonly namespace: ResolvedNamespace };
 
 const keyQuery = { prefix: emptyBytes, pattern: emptyBytes, looks: 4096, headBytes: 0 };
@@ -71,6 +83,9 @@ export class RdbExport implements Disposable {
   readonly options: ExportOptions;
   readonly warnings = new Set<string>();
   keys = 0;
+  /** See {@link ExportSummary}. */
+  isLimitedByRoles = false;
+  #dataTime: number | undefined;
   readonly #file: ExportFile;
   readonly #targets = new Map<string, Target>();
   readonly #itemOptions = { random: new Random(1) };
@@ -96,8 +111,9 @@ export class RdbExport implements Disposable {
       if (this.options.namespaces?.includes(name) === false) continue;
       while (taken.has(free)) free++;
       const database = name === defaultNamespaceName ? 0 : config.redisDb || free++;
-      const report = { name, database, keys: 0, locks: 0, damaged: 0 };
-      this.#targets.set(name, { report, isOneSlot: config.oneSlot });
+      const report = { name, database, keys: 0, locks: 0, damaged: 0, unflushed: 0 };
+      const hasOrigin = config.origin !== "none" || config.writePolicy !== "cache";
+      this.#targets.set(name, { report, isOneSlot: config.oneSlot, hasOrigin });
       const settings = configTexts({ ...config, import: "none" });
       const metadata: ExportedNamespace = { name, database, settings };
       writeField(this.#file.output, auxFields.namespace, metadata);
@@ -115,10 +131,12 @@ export class RdbExport implements Disposable {
   }
 
   async add(image: ShardImage): Promise<void> {
+    this.#dataTime = Math.min(this.#dataTime ?? image.wall, image.wall);
     for (const namespace of image.store.namespaces()) {
       const target = this.#targets.get(namespace.name);
       if (target === undefined) continue;
       const source = { image, namespace, ...target };
+      this.#addUnflushedDeletes(source);
       for (const keys of scanKeys(image, namespace)) {
         if (keys.length > 0)
           this.#file.output.byte(opcodes.database).length(target.report.database);
@@ -134,7 +152,7 @@ export class RdbExport implements Disposable {
     const namespaces = Array.from(this.#targets.values(), ({ report }) => report);
     const highest = Math.max(
       0,
-      ...namespaces.map(({ keys, database }) => (keys > 0 ? database : 0)),
+      ...namespaces.map(({ keys, unflushed, database }) => (keys + unflushed > 0 ? database : 0)),
     );
     if (highest >= defaultDatabases) {
       this.warnings.add(`Redis and Valkey need \`databases ${highest + 1}\` to load this file`);
@@ -146,11 +164,38 @@ export class RdbExport implements Disposable {
       );
     }
     const format = formats[this.#hasFieldExpiry ? dialect : "common"];
-    return { bytes: this.#file.finish(format), format, namespaces, warnings: [...this.warnings] };
+    const { isLimitedByRoles } = this;
+    if (isLimitedByRoles) {
+      this.warnings.add(
+        "this export has only the namespaces that your roles cover; " +
+          "a full backup needs the role reader on *",
+      );
+    }
+    const summary: ExportSummary = { dataTime: Math.floor(this.#dataTime ?? 0), isLimitedByRoles };
+    writeField(this.#file.output, auxFields.summary, summary);
+    return {
+      bytes: this.#file.finish(format),
+      format,
+      ...summary,
+      namespaces,
+      warnings: [...this.warnings],
+    };
   }
 
   [Symbol.dispose](): void {
     this.#file[Symbol.dispose]();
+  }
+
+  /** A delete has no key in the file, so it needs a field of its own. */
+  #addUnflushedDeletes({ image: { store, slots }, namespace, report }: KeySource): void {
+    const { output } = this.#file;
+    for (const { key, isGone } of store.dirtyItems(namespace.id)) {
+      if (slotOf(key) < slots.lo) continue;
+      report.unflushed++;
+      if (!isGone) continue;
+      output.byte(opcodes.database).length(report.database);
+      writeField(output, auxFields.unflushedDelete, Buffer.from(key).toString("base64"));
+    }
   }
 
   #addKey(source: KeySource, key: Uint8Array): void {
@@ -173,7 +218,8 @@ export class RdbExport implements Disposable {
     });
   }
 
-  #write(output: RdbOutput, { image, namespace, isOneSlot }: KeySource, view: StepItems): void {
+  #write(output: RdbOutput, source: KeySource, view: StepItems): void {
+    const { image, namespace, isOneSlot } = source;
     const { key } = view;
     const { value = emptyBytes, bytes = 0 } = view.get(key) ?? {};
     const items = (): Items => new Items(view, image.wall, this.#itemOptions);
@@ -184,6 +230,8 @@ export class RdbExport implements Disposable {
         ? { type: 0, write: () => output.string(value) }
         : valueWriterOf(kind, { key, items, batchSize }, this.options.dialect);
     this.#hasFieldExpiry ||= writer.isVendorSpecific === true;
+    const state = stateOf(source, key);
+    if (state !== undefined) writeField(output, auxFields.state, state);
     const tags = image.store.tagsOf({ namespace: namespace.id, key });
     if (tags.length > 0) writeField(output, auxFields.tags, tags);
     const ttlMs = items().ttlOf(key) ?? Number.POSITIVE_INFINITY;
@@ -192,6 +240,15 @@ export class RdbExport implements Disposable {
     const name = unaliasEmptyKey(hasPrefix(key, tag) ? key.subarray(tag.length) : key);
     writer.write(output.byte(writer.type).string(name));
   }
+}
+
+function stateOf(
+  { image: { store }, namespace, hasOrigin }: KeySource,
+  key: Uint8Array,
+): ItemState | undefined {
+  const name = { namespace: namespace.id, key };
+  if (store.dirtyItem(name) !== undefined) return "unflushed";
+  return hasOrigin || store.copyOf(name)?.isLoaded ? "loaded" : undefined;
 }
 
 /** Whether all keys have the hidden prefix of `one_slot`; undefined if there are none. */

@@ -9254,6 +9254,9 @@ export namespace cache {
             /** ExportShardResponse wall. */
             wall: number;
 
+            /** Whether the caller's roles do not cover every possible namespace. */
+            limitedByRoles: boolean;
+
             /**
              * Creates a new ExportShardResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -9309,6 +9312,9 @@ export namespace cache {
 
                 /** ExportShardResponse wall */
                 wall?: (number|null)|undefined;
+
+                /** Whether the caller's roles do not cover every possible namespace. */
+                limitedByRoles?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

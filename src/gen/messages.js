@@ -13976,6 +13976,7 @@ export const cache = $root.cache = (() => {
             ExportShardResponse.prototype.last = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ExportShardResponse.prototype.time = 0;
             ExportShardResponse.prototype.wall = 0;
+            ExportShardResponse.prototype.limitedByRoles = false;
 
             ExportShardResponse.create = function(properties) {
                 return new ExportShardResponse(properties);
@@ -14005,6 +14006,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(57).double(message.time);
                 if (message.wall != null && $Object.hasOwnProperty.call(message, "wall") && !$Object.is(message.wall, 0))
                     writer.uint32(65).double(message.wall);
+                if (message.limitedByRoles != null && $Object.hasOwnProperty.call(message, "limitedByRoles") && message.limitedByRoles !== false)
+                    writer.uint32(72).bool(message.limitedByRoles);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -14107,6 +14110,15 @@ export const cache = $root.cache = (() => {
                                 message.wall = value;
                             else
                                 delete message.wall;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.limitedByRoles = value;
+                            else
+                                delete message.limitedByRoles;
                             continue;
                         }
                     }

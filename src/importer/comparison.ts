@@ -1,5 +1,5 @@
-// Verifies an import by comparing sampled keys on both sides. A difference that no pending copy
-// explains indicates a bug, or a client that writes to the wrong side.
+// Compares the contents of keys. A live migration samples both sides: a difference that no pending
+// copy explains indicates a bug, or a client that writes to the wrong side.
 
 import { createHash } from "node:crypto";
 import type { KeyCommand } from "../redis/rdb/key-content.js";
@@ -14,6 +14,12 @@ const elementsMax = 1000;
 const expiryToleranceMs = 60_000;
 /** The number of arguments per element, for commands whose element order is irrelevant. */
 const unorderedArity: Readonly<Record<string, number>> = { HSET: 2, ZADD: 2, SADD: 1 };
+/** The number of leading arguments that identify a stream's last ID, a group or a pending entry. */
+const streamStateArity: Readonly<Record<string, number>> = {
+  XSETID: 1,
+  "XGROUP CREATE": 2,
+  XCLAIM: 4,
+};
 
 /** Compares one key. Returns undefined if it is too large or missing on either side. */
 export async function compareKey(
@@ -32,17 +38,51 @@ export async function compareKey(
 async function summaryOf(server: RedisServer, key: Uint8Array) {
   const content = await readKey(server, key, { isTracked: true });
   if (content === undefined || content.length > elementsMax) return undefined;
-  const [ordered, others] = [[] as string[], new Set<string>()];
+  // Change tracking does not report consumer groups, so they may differ until the cutover.
+  const digest = new ContentDigest({ withGroups: false });
   for await (const part of content.parts) {
-    if (isPlaceholder(part)) continue;
-    for (const element of elementsOf(part)) {
-      if (Object.hasOwn(unorderedArity, part[0])) others.add(element);
-      else ordered.push(element);
-    }
-    if (ordered.length + others.size > elementsMax) return undefined;
+    digest.add(part);
+    if (digest.size > elementsMax) return undefined;
   }
-  const hash = createHash("sha1").update(JSON.stringify([ordered, [...others].sort()]));
-  return { digest: hash.digest("hex"), expiresAt: content.expiresAt ?? Number.POSITIVE_INFINITY };
+  return { digest: digest.finish(), expiresAt: content.expiresAt ?? Number.POSITIVE_INFINITY };
+}
+
+/** A hash of a key's type and elements, however they are split into parts. It ignores TTLs. */
+export class ContentDigest {
+  readonly #withGroups: boolean;
+  readonly #hash = createHash("sha256");
+  #orderedCount = 0;
+  /** A set, because a scan may return an element twice. */
+  readonly #unordered = new Set<string>();
+
+  /** @param options.withGroups whether a stream's last ID, groups and pending entries count */
+  constructor(options: { readonly withGroups: boolean }) {
+    this.#withGroups = options.withGroups;
+  }
+
+  /** The number of elements so far. */
+  get size(): number {
+    return this.#orderedCount + this.#unordered.size;
+  }
+
+  add(part: KeyCommand): void {
+    const [name] = part;
+    const isStreamState = Object.hasOwn(streamStateArity, name);
+    if (isPlaceholder(part) || (isStreamState && !this.#withGroups)) return;
+    for (const element of elementsOf(part)) {
+      if (isStreamState || Object.hasOwn(unorderedArity, name)) {
+        this.#unordered.add(createHash("sha256").update(element).digest("binary"));
+      } else {
+        this.#hash.update(element);
+        this.#orderedCount++;
+      }
+    }
+  }
+
+  finish(): string {
+    for (const element of [...this.#unordered].sort()) this.#hash.update(element);
+    return this.#hash.digest("hex");
+  }
 }
 
 /** Omits fields that depend on the time of the request. */
@@ -50,6 +90,9 @@ function elementsOf([name, ...args]: KeyCommand): string[] {
   const text = (arg: Arg) => (arg instanceof Uint8Array ? textOf(bytesOf(arg)) : String(arg));
   const texts = args.map(text);
   if (name === "SET" || name === "XADD") return [JSON.stringify([name, texts])];
+  if (Object.hasOwn(streamStateArity, name)) {
+    return [JSON.stringify([name, texts.slice(0, streamStateArity[name])])];
+  }
   const size = name === "RPUSH" ? 1 : unorderedArity[name];
   if (size === undefined) return [];
   return Array.from({ length: texts.length / size }, (_, at) => {

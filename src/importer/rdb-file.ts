@@ -3,7 +3,13 @@
 import { CacheError } from "../model/cache-error.js";
 import { type KeyCommand, type KeyContent, NotCopyable } from "../redis/rdb/key-content.js";
 import { DamagedFile, RdbInput, type RdbSource } from "../redis/rdb/rdb-input.js";
-import { auxFields, type ExportedNamespace, opcodes } from "../redis/rdb/rdb-layout.js";
+import {
+  auxFields,
+  type ExportedNamespace,
+  type ExportSummary,
+  type ItemState,
+  opcodes,
+} from "../redis/rdb/rdb-layout.js";
 import { skipModuleData, type Vendor, valueReaderOf } from "../redis/rdb/rdb-values.js";
 import { displayKey, messageOf } from "./connection.js";
 import { fileSource } from "./rdb-source.js";
@@ -12,8 +18,14 @@ import { fileSource } from "./rdb-source.js";
 export type RdbKey = KeyContent & {
   readonly database: number;
   readonly key: Uint8Array;
+  readonly state?: ItemState | undefined;
   readonly parts: Iterable<KeyCommand>;
 };
+
+/** What an auxiliary field says about the next key. */
+type KeyProperties = Pick<RdbKey, "tags" | "state">;
+/** Receives the auxiliary fields about the file. */
+type FieldListener = (name: string, value: string, database: number) => void;
 
 const checksumSince = 5;
 const workaround = "load it into the server that wrote it, then import from that server";
@@ -42,6 +54,9 @@ export class RdbFile implements Disposable {
   readonly counts = new Map<number, number>();
   /** The namespace of each database, if Holdfast exported the file. */
   readonly namespaces = new Map<number, ExportedNamespace>();
+  /** The keys of unflushed write-behind changes in each database, for display. */
+  readonly unflushed = new Map<number, Record<"sets" | "deletes", string[]>>();
+  summary: ExportSummary | undefined;
   readonly #source: RdbSource & Disposable;
 
   private constructor(source: RdbSource & Disposable) {
@@ -58,12 +73,7 @@ export class RdbFile implements Disposable {
     try {
       file = new RdbFile(await fileSource(path));
       input = new RdbInput(file.#source, Date.now);
-      const keys = readKeys(input, options, file.namespaces);
-      let next = keys.next();
-      for (; next.done !== true; next = keys.next()) {
-        file.counts.set(next.value.database, 1 + (file.counts.get(next.value.database) ?? 0));
-      }
-      if (next.value >= checksumSince) requireChecksum(input, options);
+      file.#survey(input, options);
       return file;
     } catch (error) {
       const suffix = (input?.offset ?? 0) > headerBytes ? ` at byte ${input?.offset}` : "";
@@ -74,11 +84,41 @@ export class RdbFile implements Disposable {
 
   keys(): Iterable<RdbKey> {
     // `open` has checked the file.
-    return readKeys(new RdbInput(this.#source, Date.now), { allowIncomplete: true }, new Map());
+    return readKeys(new RdbInput(this.#source, Date.now), () => undefined);
   }
 
   [Symbol.dispose](): void {
     this.#source[Symbol.dispose]();
+  }
+
+  #survey(input: RdbInput, options: RdbOptions): void {
+    const keys = readKeys(input, (name, value, database) => {
+      checkProperty(name, value, options);
+      this.#readField(name, value, database);
+    });
+    let next = keys.next();
+    for (; next.done !== true; next = keys.next()) {
+      const { database, key, state } = next.value;
+      this.counts.set(database, 1 + (this.counts.get(database) ?? 0));
+      if (state === "unflushed") this.#addUnflushed(database, "sets", key);
+    }
+    if (next.value >= checksumSince) requireChecksum(input, options);
+  }
+
+  #readField(name: string, value: string, database: number): void {
+    if (name === auxFields.namespace) {
+      const namespace = parseField(name, value, isNamespace);
+      this.namespaces.set(namespace.database, namespace);
+    } else if (name === auxFields.unflushedDelete) {
+      const key = Buffer.from(parseField(name, value, isString), "base64");
+      this.#addUnflushed(database, "deletes", key);
+    } else if (name === auxFields.summary) this.summary = parseField(name, value, isSummary);
+  }
+
+  #addUnflushed(database: number, kind: "sets" | "deletes", key: Uint8Array): void {
+    const keys = this.unflushed.get(database) ?? { sets: [], deletes: [] };
+    keys[kind].push(displayKey(key));
+    this.unflushed.set(database, keys);
   }
 }
 
@@ -96,21 +136,18 @@ function readHeader(input: RdbInput): { readonly vendor: Vendor; readonly versio
 }
 
 /** Returns the version of the format. */
-function* readKeys(
-  input: RdbInput,
-  options: RdbOptions,
-  namespaces: Map<number, ExportedNamespace>,
-): Generator<RdbKey, number> {
+function* readKeys(input: RdbInput, onField: FieldListener): Generator<RdbKey, number> {
   const { vendor, version } = readHeader(input);
   let database = 0;
-  let tags: readonly string[] | undefined;
+  let properties: KeyProperties = {};
   let expiresAt: number | undefined;
   for (let type = input.byte(); type !== opcodes.end; type = input.byte()) {
     if (type === opcodes.database) database = input.length();
     else if (type === opcodes.expiresMs) expiresAt = input.time();
     else if (type === opcodes.expiresSeconds) expiresAt = 1000 * input.bytes(4).readUInt32LE();
-    else if (type === opcodes.auxiliary) tags = readProperty(input, options, namespaces);
-    else if (skipByOpcode[type] !== undefined) skipByOpcode[type]?.(input);
+    else if (type === opcodes.auxiliary) {
+      properties = { ...properties, ...readField(input, database, onField) };
+    } else if (skipByOpcode[type] !== undefined) skipByOpcode[type]?.(input);
     else {
       const reader = valueReaderOf(type, vendor);
       if (reader === undefined) throw unknownType(input, type, `${vendor} RDB version ${version}`);
@@ -118,10 +155,10 @@ function* readKeys(
       const parts = reader(input)[Symbol.iterator]();
       // Omit `return`, so that a consumer that stops early does not close the reader.
       const iterable = { [Symbol.iterator]: () => ({ next: () => parts.next() }) };
-      yield { database, key, expiresAt, tags, parts: iterable };
+      yield { database, key, expiresAt, parts: iterable, ...properties };
       skipRest(parts);
       expiresAt = undefined;
-      tags = undefined;
+      properties = {};
     }
   }
   return version;
@@ -133,28 +170,41 @@ function unknownType(input: RdbInput, type: number, format: string): DamagedFile
   return new DamagedFile(`${subject}${what}. If the file is not corrupt, ${workaround}`);
 }
 
-/** Returns the next key's tags if the field contains them. */
-function readProperty(
-  input: RdbInput,
-  options: RdbOptions,
-  namespaces: Map<number, ExportedNamespace>,
-): readonly string[] | undefined {
-  const [field, value] = [String(input.string()), String(input.string())];
-  checkProperty(field, value, options);
-  if (field !== auxFields.tags && field !== auxFields.namespace) return undefined;
-  const malformed = (): DamagedFile => new DamagedFile(`malformed field ${field}`);
-  const areStrings = (all: readonly unknown[]): boolean =>
-    all.every((one) => typeof one === "string");
-  const parsed: unknown = JSON.parse(value);
-  if (field === auxFields.tags) {
-    if (Array.isArray(parsed) && areStrings(parsed)) return parsed;
-    throw malformed();
-  }
-  const { name, database, settings } = Object(parsed) as ExportedNamespace;
-  if (!Number.isInteger(database) || !settings || !areStrings([name, ...Object.values(settings)]))
-    throw malformed();
-  namespaces.set(database, { name, database, settings });
-  return undefined;
+function readField(input: RdbInput, database: number, onField: FieldListener): KeyProperties {
+  const [name, value] = [String(input.string()), String(input.string())];
+  if (name === auxFields.tags) return { tags: parseField(name, value, isStringList) };
+  if (name === auxFields.state) return { state: parseField(name, value, isItemState) };
+  onField(name, value, database);
+  return {};
+}
+
+function parseField<T>(name: string, json: string, isValid: (value: unknown) => value is T): T {
+  const value: unknown = JSON.parse(json);
+  if (isValid(value)) return value;
+  throw new DamagedFile(`malformed field ${name}`);
+}
+
+function isString(value: unknown): value is string {
+  return typeof value === "string";
+}
+
+function isStringList(value: unknown): value is string[] {
+  return Array.isArray(value) && value.every(isString);
+}
+
+function isItemState(value: unknown): value is ItemState {
+  return value === "loaded" || value === "unflushed";
+}
+
+function isNamespace(value: unknown): value is ExportedNamespace {
+  const { name, database, settings } = Object(value) as Partial<ExportedNamespace>;
+  if (!Number.isInteger(database) || !settings) return false;
+  return isStringList([name, ...Object.values(settings)]);
+}
+
+function isSummary(value: unknown): value is ExportSummary {
+  const { dataTime, isLimitedByRoles } = Object(value) as Partial<ExportSummary>;
+  return Number.isFinite(dataTime) && typeof isLimitedByRoles === "boolean";
 }
 
 /** Rejects the base of an append-only file, which lacks all later changes and deletions. */

@@ -98,6 +98,25 @@ describe("cachectl", () => {
     expect((await run("--profile admin history")).out).toMatch(/user-revoke.* admin +all tokens/);
   });
 
+  it("says when roles limit an export or a benchmark", async () => {
+    await run("--profile admin user create kim writer default");
+    const connectFlags = `--endpoints ${secure.node.address} --ca ${secure.authority.ca}`;
+    const token = (await run("--profile admin user token kim")).out;
+    await run(`profile add kim ${connectFlags} --token-file -`, token);
+    const file = join(home, "items.rdb");
+    expect((await run(`--profile kim export rdb ${file}`)).out).toContain("your roles cover");
+    expect((await run(`--profile admin import ${file}`)).err).toContain("roles covered");
+    for (const complete of ["--profile admin", "--profile kim -n default"]) {
+      const { out } = await run(`${complete} export rdb ${file} --json`);
+      expect(JSON.parse(out)).toMatchObject({ isLimitedByRoles: false, warnings: [] });
+    }
+    const bench = () => run("--profile kim bench --seconds 0.01 --keys 1 --concurrency 1");
+    expect(await bench()).toMatchObject({ code: 0, err: expect.stringContaining("not operate") });
+    await run("--profile admin user grant kim operator *");
+    expect(await bench()).toMatchObject({ code: 0, err: expect.stringContaining("not write") });
+    expect((await run("--profile admin namespace list")).out).not.toContain("bench");
+  });
+
   it("refuses a user's certificates after a revocation, but not the next one", async () => {
     const { authority, node } = secure;
     await run("--profile admin user create eve reader default");

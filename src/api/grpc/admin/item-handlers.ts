@@ -15,18 +15,19 @@ export function itemHandlers(
   { inspector, exports }: { readonly inspector: ItemInspector; readonly exports: ShardExports },
 ): UntypedServiceImplementation {
   return {
-    exportShard: unary<cache.v1.ExportShardRequest, ExportPart>(
-      context,
-      (request, _deadline, reply, caller) => {
-        if (request.namespaces.length === 0)
-          throw new CacheError("INVALID_ARGUMENT", "namespaces must not be empty");
-        for (const name of request.namespaces) {
-          const refusal = context.guard.checkAccess(caller, "read", namespaceName(name));
-          if (refusal !== undefined) throw refusal;
-        }
-        reply.ok(exports.next(request));
-      },
-    ),
+    exportShard: unary<
+      cache.v1.ExportShardRequest,
+      ExportPart & { readonly limitedByRoles: boolean }
+    >(context, (request, _deadline, reply, caller) => {
+      if (request.namespaces.length === 0)
+        throw new CacheError("INVALID_ARGUMENT", "namespaces must not be empty");
+      for (const name of request.namespaces) {
+        const refusal = context.guard.checkAccess(caller, "read", namespaceName(name));
+        if (refusal !== undefined) throw refusal;
+      }
+      const limitedByRoles = context.guard.view(caller, "see") !== undefined;
+      reply.ok({ limitedByRoles, ...exports.next(request) });
+    }),
     describeItem: unary<cache.v1.DescribeItemRequest, object>(
       context,
       (request, deadline, reply, caller) => {
