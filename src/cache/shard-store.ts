@@ -502,8 +502,8 @@ export class CacheShardStore implements ShardStore {
     return this.#state.skips;
   }
 
-  exportTables(only?: NamespaceSelector): Uint8Array {
-    return encodeTables(this.#state, only);
+  exportTables(only?: NamespaceSelector, versionMax?: number): Uint8Array {
+    return encodeTables(this.#state, only, versionMax);
   }
 
   rollBackAfter(sequence: Sequence): void {

@@ -86,7 +86,11 @@ function formatOf({ limits }: ShardState) {
 }
 
 /** @param only restricts the output to these namespaces */
-export function encodeTables(state: ShardState, only?: NamespaceSelector): Uint8Array {
+export function encodeTables(
+  state: ShardState,
+  only?: NamespaceSelector,
+  versionMax = supportedVersions.newest,
+): Uint8Array {
   // The first release expects the oldest tags first.
   const numbers = state.tags.byNamespace(state.floors.areNeeded);
   const ids = only === "durable" ? state.durable : only;
@@ -107,7 +111,7 @@ export function encodeTables(state: ShardState, only?: NamespaceSelector): Uint8
     namespaces,
     durable: state.durable,
   };
-  return formatOf(state).encode(tables, state.rules.clusterVersion);
+  return formatOf(state).encode(tables, Math.min(state.rules.clusterVersion, versionMax));
 }
 
 /** Exports omit deduplication state, since stored replies may contain any namespace's data. */

@@ -93,6 +93,7 @@ export const introducedIn = {
   resultTransfers: 5,
   /** A script without keys runs in the slot of its step. */
   scriptSlots: 5,
+  shardExports: 5,
   /** Earlier primaries would accept loads that their predecessor has invalidated. */
   tagSkips: 5,
 

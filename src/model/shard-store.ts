@@ -433,8 +433,9 @@ export type ShardStore = {
   /**
    * All state that belongs to no single key: configs, generations, tag, key and namespace stamps,
    * floors, dedupe rows, load leases. The format is private to this engine.
+   * @param versionMax the newest format that the reader supports, if it is not a node
    */
-  exportTables(only?: NamespaceSelector): Uint8Array;
+  exportTables(only?: NamespaceSelector, versionMax?: ClusterVersion): Uint8Array;
   /**
    * Undoes the effect of the records after `sequence` on state that belongs to no single key,
    * except what another replica's tables replace. Then apply the common records and import those

@@ -3,9 +3,14 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { Reader } from "../../src/base/binary.js";
 import { Random } from "../../src/base/random.js";
+import { frameKinds } from "../../src/driver/journal/segment-format.js";
+import { cacheServiceDefinition } from "../../src/gen/services.js";
 import { supportedVersions } from "../../src/model/cluster-version.js";
 import { namespaceSlotOf } from "../../src/model/one-slot.js";
+import { slotOf } from "../../src/model/slot.js";
+import { decodeStreamRecord } from "../../src/replication/stream-record.js";
 import { connect } from "../../src/sdk/index.js";
 import { ShardExports } from "../../src/service/admin/shard-exports.js";
 import { cachectl } from "../cli/run-cachectl.js";
@@ -153,6 +158,33 @@ it("exports only the requested namespaces", async () => {
   };
   expect(bytesOf("private")).toContain("confidential");
   expect(bytesOf("default")).not.toMatch(/confidential|private/);
+});
+
+it.each([5, supportedVersions.newest])("sends the formats of version %d", async (version) => {
+  // The scan must take several parts, so that it is interleaved with records.
+  for (let at = 0; at < 6; at++) await node.client().set(`{k}${at}`, "x".repeat(500_000));
+  const key = Buffer.from("k");
+  const exports = new ShardExports(node.running.node);
+  const request = { slot: slotOf(key), clusterVersion: version, namespaces: ["default"] };
+  const { session, frames } = exports.next({ ...request, session: "", part: 0 });
+  const firstTablesFormat = 4;
+  expect(frames[0]?.body[0]).toBe(firstTablesFormat + version - 1);
+  await using cache = await connect({ endpoints: [node.endpoint] });
+  const grpc = cache.dial(node.endpoint);
+  const { path, requestSerialize, responseDeserialize } = cacheServiceDefinition.set;
+  const set = { namespace: "default", key, clientId: `client-${version}`, requestSeq: 1 };
+  await new Promise((done) =>
+    grpc.makeUnaryRequest(path, requestSerialize, responseDeserialize, set, done),
+  );
+  grpc.close();
+  const next = exports.next({ ...request, session, part: 1 }).frames;
+  const { body } = next.find(({ kind }) => kind === frameKinds.records) ?? expect.unreachable();
+  const fingerprints: unknown[] = [];
+  for (const reader = new Reader(body); reader.offset < body.length; ) {
+    const { record } = decodeStreamRecord(reader);
+    if (record.kind === "set") fingerprints.push(record.dedupe?.outcome.fingerprint);
+  }
+  expect(fingerprints).toEqual([version === 5 ? undefined : expect.any(Number)]);
 });
 
 it.each([

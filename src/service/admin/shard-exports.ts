@@ -11,6 +11,9 @@ import { affects } from "../../driver/journal/shard-journal.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { CacheError } from "../../model/cache-error.js";
+import type { ClusterVersion } from "../../model/cluster-version.js";
+import type { DataRecord } from "../../model/data-record.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { itemRun } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
@@ -42,6 +45,8 @@ export type ExportPart = Position & {
 type Session = {
   readonly id: string;
   readonly names: string;
+  /** The newest format that the caller reads. */
+  readonly version: ClusterVersion;
   readonly ids: readonly NamespaceId[];
   readonly shard: Shard;
   readonly driver: ShardDriver;
@@ -83,7 +88,10 @@ export class ShardExports {
     session.expiresAt = after(now, idleMs);
     const frames: ExportFrame[] = [];
     if (session.part++ === 0)
-      frames.push({ kind: frameKinds.tables, body: driver.store.exportTables(ids) });
+      frames.push({
+        kind: frameKinds.tables,
+        body: driver.store.exportTables(ids, session.version),
+      });
     const { replica } = driver;
     const position = session.end ?? {
       last: replica.last(),
@@ -100,7 +108,7 @@ export class ShardExports {
 
   #open({ namespaces, slot, clusterVersion }: ExportRequest): Session {
     const { state, options } = this.#node;
-    if (clusterVersion < state.clusterVersion) {
+    if (clusterVersion < introducedIn.shardExports) {
       throw new CacheError(
         "INVALID_ARGUMENT",
         "this cachectl is older than the cluster; update it",
@@ -118,6 +126,7 @@ export class ShardExports {
     const session: Session = {
       id: options.ports.identity.unique(),
       names: namespaces.join(),
+      version: clusterVersion,
       ids,
       shard,
       driver,
@@ -166,13 +175,29 @@ export class ShardExports {
       if (other.records.length > slowest.records.length) slowest = other;
     }
     if (bytes > bufferedBytesMax) this.#close(slowest);
-    if (this.#sessions.has(session.id)) encodeStreamRecord(session.records, entry);
+    if (!this.#sessions.has(session.id)) return;
+    const { sequence, time, record } = entry;
+    const readable = session.version > introducedIn.shardExports ? record : inVersion5(record);
+    encodeStreamRecord(
+      session.records,
+      readable === record ? entry : { sequence, time, record: readable },
+    );
   }
 
   #close({ id, stopObserving }: Session): void {
     stopObserving();
     this.#sessions.delete(id);
   }
+}
+
+/**
+ * Backup jobs with the `cachectl` of release 0.5.0 must keep working, so they get records without
+ * the later fields. None of these affects an item's value.
+ */
+function inVersion5(record: DataRecord): DataRecord {
+  if (!("dedupe" in record) || record.dedupe?.outcome.fingerprint === undefined) return record;
+  const outcome = { ...record.dedupe.outcome, fingerprint: undefined };
+  return { ...record, dedupe: { ...record.dedupe, outcome } };
 }
 
 /** The buffered records, then the next chunks, which already show their effects. */

@@ -1,10 +1,15 @@
 // `npm run check:upgrade`: a cluster of each release is upgraded to this checkout, rolled back
 // before its cluster version is raised, and upgraded again, while clients of both versions use it.
 // Exits with 0 only when no client saw an error that it did not recover from, and nothing was lost.
-import { parseArgs } from "node:util";
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs, promisify } from "node:util";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import * as sdk from "../../../src/sdk/index.js";
 import { repoRoot } from "../../house/scratch.js";
+import { exportsSince } from "../durable-items.js";
 import { acceptingRelease } from "../invalid-items.js";
 import { type Release, releases } from "../releases.js";
 import { writeInvalidItem } from "./invalid-write.js";
@@ -83,9 +88,22 @@ async function run(release: Release, report: Report): Promise<void> {
     });
     await rollBack({ cluster, loads, old, step });
     await upgrade({ cluster, loads, old, step });
+    if (release.clusterVersion >= exportsSince) {
+      await step("the released cachectl exports the items", () => exportWith(old, cluster));
+    }
     await step("everything is there", () => Promise.all(loads.map((load) => load.stop())));
   } finally {
     for (const load of loads) report.collect(load);
+  }
+}
+
+async function exportWith(build: string, { endpoints }: MixedCluster): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-upgrade-export-"));
+  const args = ["export", "rdb", join(folder, "items.rdb"), "--endpoints", endpoints.join()];
+  try {
+    await promisify(execFile)(process.execPath, [join(build, "dist/cli/cachectl.js"), ...args]);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
   }
 }
 
