@@ -323,8 +323,9 @@ function applyClean(state: ShardState, record: CleanRecord, sequence: Sequence):
     const item = row === undefined ? none : findItem(state, id, key);
     if (row === undefined || item === none) continue;
     const namespace = state.ownerOf(item);
+    const isIncomplete = row.isGone || row.pending?.needsReload === true;
     // ⚑ killed-while-dirty
-    if (isDropped || row.isGone || row.isKilled || namespace.invalidatedBy(item) !== 0) {
+    if (isDropped || isIncomplete || row.isKilled || namespace.invalidatedBy(item) !== 0) {
       cancelLoads(state, { namespace: id, key }, sequence);
       state.remove(item, false);
     } else if (row.expiresAt !== 0) state.touch(namespace, item, row.expiresAt);

@@ -3,8 +3,20 @@
 // survives replication, restarts and splits.
 
 import { byteText } from "../base/bytes.js";
-import { bytes, counter, double, flag, list, struct, type ValueOf } from "../base/shape.js";
+import {
+  bytes,
+  counter,
+  double,
+  flag,
+  list,
+  omittable,
+  optional,
+  since,
+  struct,
+  type ValueOf,
+} from "../base/shape.js";
 import type { NamespaceId, Sequence, ShardTime } from "../model/ids.js";
+import { pendingAfter, pendingChanges } from "../model/pending-changes.js";
 import type { SlotRange } from "../model/shard-map.js";
 import { slotOf } from "../model/slot.js";
 
@@ -21,6 +33,7 @@ const dirtyRow = struct({
   since: double<ShardTime>(),
   /** The item's footprint. */
   bytes: counter(),
+  pending: omittable(since(6, optional(pendingChanges), undefined), undefined),
 });
 type DirtyRow = ValueOf<typeof dirtyRow>;
 
@@ -113,9 +126,12 @@ export class DirtyItems {
     return row !== undefined;
   }
 
-  /** Removes and returns the row if the item was last written at this version. */
+  /** Forgets the changes up to this version. Removes and returns the row if no others are left. */
   clean(id: NamespaceId, key: Uint8Array, version: Sequence): DirtyRow | undefined {
     const row = this.get(id, key);
+    if (row?.pending !== undefined && row.version !== version) {
+      this.record(id, { ...row, pending: pendingAfter(row.pending, version) });
+    }
     // ⚑ clean-what-was-flushed
     if (row === undefined || row.version !== version) return undefined;
     const rows = this.#namespaces.get(id);

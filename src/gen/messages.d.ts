@@ -14963,6 +14963,9 @@ export namespace cache {
             /** The upper limit of all TTLs; 0 = none. */
             ttlMaxMs: number;
 
+            /** Unset = the namespace neither reads from nor writes to an origin. */
+            origin?: (cache.v1.OriginSummary|null)|undefined;
+
             /**
              * Creates a new NamespaceSummary instance using the specified properties.
              * @param [properties] Properties to set
@@ -15025,12 +15028,98 @@ export namespace cache {
                 /** The upper limit of all TTLs; 0 = none. */
                 ttlMaxMs?: (number|null)|undefined;
 
+                /** Unset = the namespace neither reads from nor writes to an origin. */
+                origin?: (cache.v1.OriginSummary.$Properties|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a NamespaceSummary. */
             type $Shape = cache.v1.NamespaceSummary.$Properties;
+        }
+
+        /**
+         * Properties of an OriginSummary.
+         * @deprecated Use cache.v1.OriginSummary.$Properties instead.
+         */
+        interface IOriginSummary extends cache.v1.OriginSummary.$Properties {
+        }
+
+        /** Represents an OriginSummary. */
+        class OriginSummary {
+
+            /**
+             * Constructs a new OriginSummary.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.OriginSummary.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** OriginSummary readThrough. */
+            readThrough: boolean;
+
+            /** cache, write_through or write_behind. */
+            writePolicy: string;
+
+            /** The range of the default TTL of a loaded item, which has jitter; 0 = no expiry. */
+            loadTtlMinMs: number;
+
+            /** OriginSummary loadTtlMaxMs. */
+            loadTtlMaxMs: number;
+
+            /**
+             * Creates a new OriginSummary instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns OriginSummary instance
+             */
+            static create(properties: cache.v1.OriginSummary.$Shape): cache.v1.OriginSummary & cache.v1.OriginSummary.$Shape;
+            static create(properties?: cache.v1.OriginSummary.$Properties): cache.v1.OriginSummary;
+
+            /**
+             * Encodes the specified OriginSummary message. Does not implicitly {@link cache.v1.OriginSummary.verify|verify} messages.
+             * @param message OriginSummary message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.OriginSummary.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes an OriginSummary message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.OriginSummary & cache.v1.OriginSummary.$Shape} OriginSummary
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.OriginSummary & cache.v1.OriginSummary.$Shape;
+        }
+
+        namespace OriginSummary {
+
+            /** Properties of an OriginSummary. */
+            interface $Properties {
+
+                /** OriginSummary readThrough */
+                readThrough?: (boolean|null)|undefined;
+
+                /** cache, write_through or write_behind. */
+                writePolicy?: (string|null)|undefined;
+
+                /** The range of the default TTL of a loaded item, which has jitter; 0 = no expiry. */
+                loadTtlMinMs?: (number|null)|undefined;
+
+                /** OriginSummary loadTtlMaxMs */
+                loadTtlMaxMs?: (number|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of an OriginSummary. */
+            type $Shape = cache.v1.OriginSummary.$Properties;
         }
 
         /**
@@ -16286,6 +16375,12 @@ export namespace cache {
             relaysFor: { [k: string]: number };
 
             /**
+             * How the items of each namespace in `flushes_for` map to rows. An entry also declares support
+             * for conditional writes. ListWorkers omits this field.
+             */
+            mappings: { [k: string]: cache.v1.TableMapping };
+
+            /**
              * Creates a new OriginWorker instance using the specified properties.
              * @param [properties] Properties to set
              * @returns OriginWorker instance
@@ -16365,12 +16460,95 @@ export namespace cache {
                  */
                 relaysFor?: ({ [k: string]: number }|null)|undefined;
 
+                /**
+                 * How the items of each namespace in `flushes_for` map to rows. An entry also declares support
+                 * for conditional writes. ListWorkers omits this field.
+                 */
+                mappings?: ({ [k: string]: cache.v1.TableMapping.$Properties }|null)|undefined;
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of an OriginWorker. */
             type $Shape = cache.v1.OriginWorker.$Properties;
+        }
+
+        /**
+         * Properties of a TableMapping.
+         * @deprecated Use cache.v1.TableMapping.$Properties instead.
+         */
+        interface ITableMapping extends cache.v1.TableMapping.$Properties {
+        }
+
+        /** Represents a TableMapping. */
+        class TableMapping {
+
+            /**
+             * Constructs a new TableMapping.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.TableMapping.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /**
+             * Whether an item is a JSON object of columns, so that nodes merge consecutive write-behind sets.
+             * Otherwise each set replaces the previous one.
+             */
+            isRow: boolean;
+
+            /** The row's columns without those of the key; empty = not known yet. */
+            columns: string[];
+
+            /**
+             * Creates a new TableMapping instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns TableMapping instance
+             */
+            static create(properties: cache.v1.TableMapping.$Shape): cache.v1.TableMapping & cache.v1.TableMapping.$Shape;
+            static create(properties?: cache.v1.TableMapping.$Properties): cache.v1.TableMapping;
+
+            /**
+             * Encodes the specified TableMapping message. Does not implicitly {@link cache.v1.TableMapping.verify|verify} messages.
+             * @param message TableMapping message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.TableMapping.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a TableMapping message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.TableMapping & cache.v1.TableMapping.$Shape} TableMapping
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.TableMapping & cache.v1.TableMapping.$Shape;
+        }
+
+        namespace TableMapping {
+
+            /** Properties of a TableMapping. */
+            interface $Properties {
+
+                /**
+                 * Whether an item is a JSON object of columns, so that nodes merge consecutive write-behind sets.
+                 * Otherwise each set replaces the previous one.
+                 */
+                isRow?: (boolean|null)|undefined;
+
+                /** The row's columns without those of the key; empty = not known yet. */
+                columns?: (string[]|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a TableMapping. */
+            type $Shape = cache.v1.TableMapping.$Properties;
         }
 
         /**
@@ -16944,6 +17122,18 @@ export namespace cache {
             /** Deletes the row. */
             delete?: (boolean|null)|undefined;
 
+            /**
+             * In a flush: the columns of `value` that come from earlier sets. Those that the table lacks are
+             * ignored, since no later set could correct them.
+             */
+            carried: string[];
+
+            /** Outside a flush: writes only if the item exists, and only if it has this value. */
+            ifPresent: boolean;
+
+            /** WriteTask ifValue. */
+            ifValue?: (Uint8Array|null)|undefined;
+
             /** WriteTask change. */
             change?: ("value"|"delete")|undefined;
 
@@ -16988,6 +17178,18 @@ export namespace cache {
                 /** Deletes the row. */
                 "delete"?: (boolean|null);
 
+                /**
+                 * In a flush: the columns of `value` that come from earlier sets. Those that the table lacks are
+                 * ignored, since no later set could correct them.
+                 */
+                carried?: (string[]|null)|undefined;
+
+                /** Outside a flush: writes only if the item exists, and only if it has this value. */
+                ifPresent?: (boolean|null)|undefined;
+
+                /** WriteTask ifValue */
+                ifValue?: (Uint8Array|null)|undefined;
+
                 /** WriteTask change */
                 change?: ("value"|"delete")|undefined;
 
@@ -17000,6 +17202,9 @@ export namespace cache {
               key?: Uint8Array|null|undefined;
               value?: Uint8Array|null|undefined;
               "delete"?: boolean|null;
+              carried?: string[]|null|undefined;
+              ifPresent?: boolean|null|undefined;
+              ifValue?: Uint8Array|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
               ({ change?: undefined; value?: null; "delete"?: null }|{ change?: "value"; value: Uint8Array; "delete"?: null }|{ change?: "delete"; value?: null; "delete": boolean })
@@ -17043,8 +17248,11 @@ export namespace cache {
             /** TaskResult flushed. */
             flushed?: (cache.v1.FlushResult|null)|undefined;
 
+            /** A conditional write changed nothing. */
+            conditionNotMet?: (boolean|null)|undefined;
+
             /** TaskResult result. */
-            result?: ("item"|"notFound"|"failure"|"inspection"|"flushed")|undefined;
+            result?: ("item"|"notFound"|"failure"|"inspection"|"flushed"|"conditionNotMet")|undefined;
 
             /**
              * Creates a new TaskResult instance using the specified properties.
@@ -17096,8 +17304,11 @@ export namespace cache {
                 /** TaskResult flushed */
                 flushed?: (cache.v1.FlushResult.$Properties|null)|undefined;
 
+                /** A conditional write changed nothing. */
+                conditionNotMet?: (boolean|null)|undefined;
+
                 /** TaskResult result */
-                result?: ("item"|"notFound"|"failure"|"inspection"|"flushed")|undefined;
+                result?: ("item"|"notFound"|"failure"|"inspection"|"flushed"|"conditionNotMet")|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -17111,9 +17322,10 @@ export namespace cache {
               failure?: cache.v1.TaskFailure.$Shape|null|undefined;
               inspection?: cache.v1.Inspection.$Shape|null|undefined;
               flushed?: cache.v1.FlushResult.$Shape|null|undefined;
+              conditionNotMet?: boolean|null|undefined;
               $unknowns?: Uint8Array[];
             } & (
-              ({ result?: undefined; item?: null; notFound?: null; failure?: null; inspection?: null; flushed?: null }|{ result?: "item"; item: cache.v1.OriginItem.$Shape; notFound?: null; failure?: null; inspection?: null; flushed?: null }|{ result?: "notFound"; item?: null; notFound: boolean; failure?: null; inspection?: null; flushed?: null }|{ result?: "failure"; item?: null; notFound?: null; failure: cache.v1.TaskFailure.$Shape; inspection?: null; flushed?: null }|{ result?: "inspection"; item?: null; notFound?: null; failure?: null; inspection: cache.v1.Inspection.$Shape; flushed?: null }|{ result?: "flushed"; item?: null; notFound?: null; failure?: null; inspection?: null; flushed: cache.v1.FlushResult.$Shape })
+              ({ result?: undefined; item?: null; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null }|{ result?: "item"; item: cache.v1.OriginItem.$Shape; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null }|{ result?: "notFound"; item?: null; notFound: boolean; failure?: null; inspection?: null; flushed?: null; conditionNotMet?: null }|{ result?: "failure"; item?: null; notFound?: null; failure: cache.v1.TaskFailure.$Shape; inspection?: null; flushed?: null; conditionNotMet?: null }|{ result?: "inspection"; item?: null; notFound?: null; failure?: null; inspection: cache.v1.Inspection.$Shape; flushed?: null; conditionNotMet?: null }|{ result?: "flushed"; item?: null; notFound?: null; failure?: null; inspection?: null; flushed: cache.v1.FlushResult.$Shape; conditionNotMet?: null }|{ result?: "conditionNotMet"; item?: null; notFound?: null; failure?: null; inspection?: null; flushed?: null; conditionNotMet: boolean })
             );
         }
 

@@ -21949,6 +21949,7 @@ export const cache = $root.cache = (() => {
             NamespaceSummary.prototype.ttlNegativeMs = null;
             NamespaceSummary.prototype.link = "";
             NamespaceSummary.prototype.ttlMaxMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            NamespaceSummary.prototype.origin = null;
 
             let $oneOfFields;
 
@@ -21987,6 +21988,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(66).string(message.link);
                 if (message.ttlMaxMs != null && $Object.hasOwnProperty.call(message, "ttlMaxMs") && (typeof message.ttlMaxMs === "object" ? message.ttlMaxMs.low || message.ttlMaxMs.high : message.ttlMaxMs !== 0))
                     writer.uint32(72).uint64(message.ttlMaxMs);
+                if (message.origin != null && $Object.hasOwnProperty.call(message, "origin"))
+                    $root.cache.v1.OriginSummary.encode(message.origin, writer.uint32(82).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22099,6 +22102,12 @@ export const cache = $root.cache = (() => {
                                 delete message.ttlMaxMs;
                             continue;
                         }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            message.origin = $root.cache.v1.OriginSummary.decode(reader, reader.size(), $undefined, _depth + 1, message.origin);
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -22117,6 +22126,128 @@ export const cache = $root.cache = (() => {
             };
 
             return NamespaceSummary;
+        })();
+
+        v1.OriginSummary = (function() {
+
+            const OriginSummary = function (properties) {
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            OriginSummary.prototype.readThrough = false;
+            OriginSummary.prototype.writePolicy = "";
+            OriginSummary.prototype.loadTtlMinMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            OriginSummary.prototype.loadTtlMaxMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+            OriginSummary.create = function(properties) {
+                return new OriginSummary(properties);
+            };
+
+            OriginSummary.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.readThrough != null && $Object.hasOwnProperty.call(message, "readThrough") && message.readThrough !== false)
+                    writer.uint32(8).bool(message.readThrough);
+                if (message.writePolicy != null && $Object.hasOwnProperty.call(message, "writePolicy") && message.writePolicy !== "")
+                    writer.uint32(18).string(message.writePolicy);
+                if (message.loadTtlMinMs != null && $Object.hasOwnProperty.call(message, "loadTtlMinMs") && (typeof message.loadTtlMinMs === "object" ? message.loadTtlMinMs.low || message.loadTtlMinMs.high : message.loadTtlMinMs !== 0))
+                    writer.uint32(24).uint64(message.loadTtlMinMs);
+                if (message.loadTtlMaxMs != null && $Object.hasOwnProperty.call(message, "loadTtlMaxMs") && (typeof message.loadTtlMaxMs === "object" ? message.loadTtlMaxMs.low || message.loadTtlMaxMs.high : message.loadTtlMaxMs !== 0))
+                    writer.uint32(32).uint64(message.loadTtlMaxMs);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            OriginSummary.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.OriginSummary();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.readThrough = value;
+                            else
+                                delete message.readThrough;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.writePolicy = value;
+                            else
+                                delete message.writePolicy;
+                            continue;
+                        }
+                    case 3: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.loadTtlMinMs = value;
+                            else
+                                delete message.loadTtlMinMs;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.loadTtlMaxMs = value;
+                            else
+                                delete message.loadTtlMaxMs;
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return OriginSummary;
         })();
 
         v1.GetTopologyRequest = (function() {
@@ -23754,6 +23885,7 @@ export const cache = $root.cache = (() => {
                 this.writesFor = [];
                 this.flushesFor = [];
                 this.relaysFor = {};
+                this.mappings = {};
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -23775,6 +23907,7 @@ export const cache = $root.cache = (() => {
             OriginWorker.prototype.writesFor = $util.emptyArray;
             OriginWorker.prototype.flushesFor = $util.emptyArray;
             OriginWorker.prototype.relaysFor = $util.emptyObject;
+            OriginWorker.prototype.mappings = $util.emptyObject;
 
             OriginWorker.create = function(properties) {
                 return new OriginWorker(properties);
@@ -23821,6 +23954,11 @@ export const cache = $root.cache = (() => {
                 if (message.relaysFor != null && $Object.hasOwnProperty.call(message, "relaysFor"))
                     for (let keys = $Object.keys(message.relaysFor), i = 0; i < keys.length; ++i)
                         writer.uint32(122).fork().uint32(10).string(keys[i]).uint32(16).uint64(message.relaysFor[keys[i]]).ldelim();
+                if (message.mappings != null && $Object.hasOwnProperty.call(message, "mappings"))
+                    for (let keys = $Object.keys(message.mappings), i = 0; i < keys.length; ++i) {
+                        writer.uint32(130).fork().uint32(10).string(keys[i]);
+                        $root.cache.v1.TableMapping.encode(message.mappings[keys[i]], writer.uint32(18).fork(), _depth + 1).ldelim().ldelim();
+                    }
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -24013,6 +24151,42 @@ export const cache = $root.cache = (() => {
                             message.relaysFor[key] = value;
                             continue;
                         }
+                    case 16: {
+                            if (wireType !== 2)
+                                break;
+                            if (message.mappings === $util.emptyObject)
+                                message.mappings = {};
+                            let end2 = reader.size() + reader.pos;
+                            if (end2 > reader.len)
+                                throw $RangeError("index out of range");
+                            reader.len = end2;
+                            key = "";
+                            value = null;
+                            while (reader.pos < end2) {
+                                let tag2 = reader.tag();
+                                wireType = tag2 & 7;
+                                switch (tag2 >>>= 3) {
+                                case 1:
+                                    if (wireType !== 2)
+                                        break;
+                                    key = reader.stringVerify();
+                                    continue;
+                                case 2:
+                                    if (wireType !== 2)
+                                        break;
+                                    value = $root.cache.v1.TableMapping.decode(reader, reader.size(), $undefined, _depth + 1, value);
+                                    continue;
+                                }
+                                reader.skipType(wireType, _depth, tag2);
+                            }
+                            if (reader.pos !== end2)
+                                throw $RangeError("index out of range");
+                            reader.len = end;
+                            if (key === "__proto__")
+                                $util.makeProp(message.mappings, key);
+                            message.mappings[key] = value || new $root.cache.v1.TableMapping();
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -24031,6 +24205,105 @@ export const cache = $root.cache = (() => {
             };
 
             return OriginWorker;
+        })();
+
+        v1.TableMapping = (function() {
+
+            const TableMapping = function (properties) {
+                this.columns = [];
+                if (properties)
+                    for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                        if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                            this[keys[i]] = properties[keys[i]];
+            };
+
+            TableMapping.prototype.isRow = false;
+            TableMapping.prototype.columns = $util.emptyArray;
+
+            TableMapping.create = function(properties) {
+                return new TableMapping(properties);
+            };
+
+            TableMapping.encode = function (message, writer, _depth) {
+                if (!writer)
+                    writer = $Writer.create();
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $util.recursionLimit)
+                    throw $Error("max depth exceeded");
+                if (message.isRow != null && $Object.hasOwnProperty.call(message, "isRow") && message.isRow !== false)
+                    writer.uint32(8).bool(message.isRow);
+                if (message.columns != null && message.columns.length)
+                    for (let i = 0; i < message.columns.length; ++i)
+                        writer.uint32(18).string(message.columns[i]);
+                if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                    for (let i = 0; i < message.$unknowns.length; ++i)
+                        writer.raw(message.$unknowns[i]);
+                return writer;
+            };
+
+            TableMapping.decode = function (reader, length, _end, _depth, _target) {
+                if (!(reader instanceof $Reader))
+                    reader = $Reader.create(reader);
+                if (_depth === $undefined)
+                    _depth = 0;
+                if (_depth > $Reader.recursionLimit)
+                    throw $Error("max depth exceeded");
+                let end, message, value;
+                if (length === $undefined)
+                    end = reader.len;
+                else {
+                    end = reader.pos + length;
+                    if (end > reader.len)
+                        throw $RangeError("index out of range");
+                    length = reader.len;
+                    reader.len = end;
+                }
+                message = _target || new $root.cache.v1.TableMapping();
+                while (reader.pos < end) {
+                    let start = reader.pos;
+                    let tag = reader.tag();
+                    if (tag === _end) {
+                        _end = $undefined;
+                        break;
+                    }
+                    let wireType = tag & 7;
+                    switch (tag >>>= 3) {
+                    case 1: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.isRow = value;
+                            else
+                                delete message.isRow;
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.columns && message.columns.length))
+                                message.columns = [];
+                            message.columns.push(reader.stringVerify());
+                            continue;
+                        }
+                    }
+                    reader.skipType(wireType, _depth, tag);
+                    if (!reader.discardUnknown) {
+                        $util.makeProp(message, "$unknowns", false);
+                        (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                    }
+                }
+                if (length !== $undefined) {
+                    if (reader.pos !== end)
+                        throw $RangeError("index out of range");
+                    reader.len = length;
+                }
+                if (_end !== $undefined)
+                    throw $Error("missing end group");
+                return message;
+            };
+
+            return TableMapping;
         })();
 
         v1.ImportChunk = (function() {
@@ -24740,6 +25013,7 @@ export const cache = $root.cache = (() => {
         v1.WriteTask = (function() {
 
             const WriteTask = function (properties) {
+                this.carried = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -24749,11 +25023,20 @@ export const cache = $root.cache = (() => {
             WriteTask.prototype.key = $util.newBuffer([]);
             WriteTask.prototype.value = null;
             WriteTask.prototype["delete"] = null;
+            WriteTask.prototype.carried = $util.emptyArray;
+            WriteTask.prototype.ifPresent = false;
+            WriteTask.prototype.ifValue = null;
 
             let $oneOfFields;
 
             $Object.defineProperty(WriteTask.prototype, "change", {
                 get: $util.oneOfGetter($oneOfFields = ["value", "delete"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(WriteTask.prototype, "_ifValue", {
+                get: $util.oneOfGetter($oneOfFields = ["ifValue"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -24774,6 +25057,13 @@ export const cache = $root.cache = (() => {
                     writer.uint32(18).bytes(message.value);
                 if (message["delete"] != null && $Object.hasOwnProperty.call(message, "delete"))
                     writer.uint32(24).bool(message["delete"]);
+                if (message.carried != null && message.carried.length)
+                    for (let i = 0; i < message.carried.length; ++i)
+                        writer.uint32(34).string(message.carried[i]);
+                if (message.ifPresent != null && $Object.hasOwnProperty.call(message, "ifPresent") && message.ifPresent !== false)
+                    writer.uint32(40).bool(message.ifPresent);
+                if (message.ifValue != null && $Object.hasOwnProperty.call(message, "ifValue"))
+                    writer.uint32(50).bytes(message.ifValue);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -24830,6 +25120,30 @@ export const cache = $root.cache = (() => {
                             message.change = "delete";
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.carried && message.carried.length))
+                                message.carried = [];
+                            message.carried.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.ifPresent = value;
+                            else
+                                delete message.ifPresent;
+                            continue;
+                        }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            message.ifValue = reader.bytes();
+                            message._ifValue = "ifValue";
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -24865,11 +25179,12 @@ export const cache = $root.cache = (() => {
             TaskResult.prototype.failure = null;
             TaskResult.prototype.inspection = null;
             TaskResult.prototype.flushed = null;
+            TaskResult.prototype.conditionNotMet = null;
 
             let $oneOfFields;
 
             $Object.defineProperty(TaskResult.prototype, "result", {
-                get: $util.oneOfGetter($oneOfFields = ["item", "notFound", "failure", "inspection", "flushed"]),
+                get: $util.oneOfGetter($oneOfFields = ["item", "notFound", "failure", "inspection", "flushed", "conditionNotMet"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -24896,6 +25211,8 @@ export const cache = $root.cache = (() => {
                     $root.cache.v1.Inspection.encode(message.inspection, writer.uint32(42).fork(), _depth + 1).ldelim();
                 if (message.flushed != null && $Object.hasOwnProperty.call(message, "flushed"))
                     $root.cache.v1.FlushResult.encode(message.flushed, writer.uint32(50).fork(), _depth + 1).ldelim();
+                if (message.conditionNotMet != null && $Object.hasOwnProperty.call(message, "conditionNotMet"))
+                    writer.uint32(56).bool(message.conditionNotMet);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -24971,6 +25288,13 @@ export const cache = $root.cache = (() => {
                                 break;
                             message.flushed = $root.cache.v1.FlushResult.decode(reader, reader.size(), $undefined, _depth + 1, message.flushed);
                             message.result = "flushed";
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 0)
+                                break;
+                            message.conditionNotMet = reader.bool();
+                            message.result = "conditionNotMet";
                             continue;
                         }
                     }

@@ -31,6 +31,7 @@ import type { ClientId, Epoch, NamespaceId, Sequence, ShardTime, Slot } from "./
 import { limits } from "./limits.js";
 import { linkPosition } from "./links.js";
 import { namespaceConfig } from "./namespace-config.js";
+import { pendingChanges } from "./pending-changes.js";
 
 const namespace = counter<NamespaceId>();
 const stamp = counter<Sequence>();
@@ -310,16 +311,21 @@ export const dataRecord = union({
    * Until a `clean` refers to this record's sequence, only another dirty record replaces or removes
    * it. Used since cluster version 2, like all further kinds.
    */
-  dirty: struct({
-    namespace,
-    key: itemKey,
-    value: itemValue,
-    /** Whether the item was deleted, so that the origin has to delete it, too. */
-    isGone: flag,
-    /** Shard time at which it expires, but never before it is clean; 0 means never. */
-    expiresAt: recordTime,
-    dedupe: optional(dedupe),
-  }),
+  dirty: joined(
+    joined(
+      struct({ namespace, key: itemKey, value: itemValue }),
+      sparse({
+        /** Whether the item was deleted, so that the origin has to delete it, too. */
+        isGone: sparseField(flag, false),
+        pending: sparseField(omittable(optional(pendingChanges), undefined), undefined, 6),
+      }),
+    ),
+    struct({
+      /** Shard time at which it expires, but never before it is clean; 0 means never. */
+      expiresAt: recordTime,
+      dedupe: optional(dedupe),
+    }),
+  ),
   /** Identifies a batch of dirty items by its sequence. It has no other effect. */
   flush: struct({}),
   /**

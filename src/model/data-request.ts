@@ -192,6 +192,8 @@ export const dataRequest = union({
     local,
     /** Rejects the request if the item is unevictable or unflushed. */
     copyOnly: omittable(since(6, optional(flag), undefined), undefined),
+    /** Rejects the request with ORIGIN_BUSY if the item is unflushed. */
+    ifFlushed: omittable(since(6, optional(flag), undefined), undefined),
   }),
   touch: struct({ ...item, ttl, ...writeFields }),
   increment: struct({
@@ -306,6 +308,14 @@ export const dataRequest = union({
     }),
     ttl,
     ...writeFields,
+    /**
+     * What the value is to the origin: one column, some columns of a row, or all of them.
+     * Undefined if no worker has connected to the sender yet.
+     */
+    mapping: omittable(
+      since(6, optional(enumOf(["value", "row", "whole-row"])), undefined),
+      undefined,
+    ),
   }),
   /** Lists and resolves a shard's dirty items that the origin rejected. */
   refused: struct({
@@ -384,6 +394,8 @@ export const dataReply = union({
     hot: transient<HotHint>(),
     /** With LOADING: the value is not being loaded, since the origin's budget is used up. */
     originBusy: omittable(since(2, optional(flag), undefined), undefined),
+    /** For loads: set if the value is a part of a row; see pending-changes.ts. */
+    partialId: omittable(since(6, optional(counter()), undefined), undefined),
   }),
   set: struct({
     fence,

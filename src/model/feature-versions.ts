@@ -103,4 +103,6 @@ export const introducedIn = {
   expiryReports: 6,
   /** Primaries decide whether cleanup may remove an item, and mark the copies of clients. */
   copyRules: 6,
+  /** Write-behind keeps unflushed columns and deletes, and starts with an empty cache. */
+  pendingChanges: 6,
 } as const;

@@ -4,7 +4,27 @@
 import type { SlotRange } from "./shard-map.js";
 
 /** A row to write to the origin, or to delete if it has no value. */
-export type FlushRow = { readonly key: Uint8Array; readonly value: Uint8Array | undefined };
+export type FlushRow = {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array | undefined;
+  /** The columns of `value` that come from earlier sets. */
+  readonly carried?: readonly string[];
+  /** On a node: what to send instead if the worker maps items to rows. */
+  readonly merged?: { readonly value: Uint8Array; readonly carried: readonly string[] };
+  /** On a node: whether a set waits for this delete. */
+  readonly precedesSet?: boolean;
+};
+
+/** The most that a row adds to a message. */
+export function flushBytesOf({ key, value, merged }: FlushRow): number {
+  return key.length + Math.max(value?.length ?? 0, merged?.value.length ?? 0);
+}
+
+/** See TableMapping in origin.proto. */
+export type TableMapping = { readonly isRow: boolean; readonly columns: readonly string[] };
+
+/** Restricts a write-through to an existing item, and to one with this value if there is one. */
+export type WriteCondition = { readonly value: Uint8Array | undefined };
 
 /** A shard's part of a transaction. */
 export type FlushPart = {

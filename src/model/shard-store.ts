@@ -31,6 +31,7 @@ import type { ItemRun } from "./item-run.js";
 import type { StoredPosition } from "./links.js";
 import type { MemoryAccount, ShardUsage } from "./memory/room.js";
 import type { NamespaceConfig } from "./namespace-config.js";
+import type { PendingChanges } from "./pending-changes.js";
 import type { PlainItem } from "./plain-item.js";
 import type { Merge, MergedPart, SlotRange } from "./shard-map.js";
 import type { SampledItem, SampleQuota, Steps } from "./statistics/item-sample.js";
@@ -206,6 +207,7 @@ export type DirtyItem = {
   readonly version: Sequence;
   /** Whether it was deleted. */
   readonly isGone: boolean;
+  readonly pending?: PendingChanges | undefined;
   /** The shard time of the oldest unflushed change. */
   readonly since: ShardTime;
 };

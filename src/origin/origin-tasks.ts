@@ -9,7 +9,7 @@ import { slot } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import type { CacheClient } from "../sdk/cache-client.js";
 import { inspect, type OriginInspection } from "./inspector.js";
-import { type Source, type SourceItem, UnknownOutcome } from "./sources/source.js";
+import { ConditionNotMet, type Source, type SourceItem, UnknownOutcome } from "./sources/source.js";
 import { decodeText } from "./sources/table-rows.js";
 
 export type TaskCounts = {
@@ -56,10 +56,18 @@ export class OriginTasks {
     return this.loadsFor.filter((name) => this.#sources.get(name)?.flush !== undefined);
   }
 
+  get mappings(): Record<string, cache.v1.TableMapping.$Properties> {
+    const entries = [...this.#sources].flatMap(([name, { mapping }]) =>
+      mapping === undefined ? [] : [[name, mapping]],
+    );
+    return Object.fromEntries(entries);
+  }
+
   async perform(task: cache.v1.OriginTask): Promise<cache.v1.TaskResult.$Properties> {
     try {
       return await this.#execute(task, AbortSignal.timeout(task.deadlineMs));
     } catch (error) {
+      if (error instanceof ConditionNotMet) return { conditionNotMet: true };
       this.counts.failures++;
       const message = error instanceof Error ? error.message : String(error);
       return { failure: { message, isUnknown: error instanceof UnknownOutcome } };
@@ -88,7 +96,8 @@ export class OriginTasks {
     if (write && source?.write !== undefined) {
       this.counts.writes++;
       const key = decodeText(write.key);
-      const item = await source.write(key, write.value ?? undefined, signal);
+      const condition = write.ifPresent ? { value: write.ifValue ?? undefined } : undefined;
+      const item = await source.write(key, write.value ?? undefined, signal, condition);
       const isCacheable = item === undefined || item.value.length <= limits.valueBytesMax;
       return resultOf(isCacheable ? item : { value: emptyBytes, tags: [], ttlMs: 0 });
     }
@@ -108,7 +117,7 @@ export class OriginTasks {
 function flushPartOf({ batch, rows, fence }: cache.v1.FlushPart): FlushPart {
   return {
     batch,
-    rows: rows.map(({ key, value }) => ({ key, value: value ?? undefined })),
+    rows: rows.map(({ key, value, carried }) => ({ key, value: value ?? undefined, carried })),
     fence: fence ? { lo: slot(fence.lo), hi: slot(fence.hi) } : undefined,
   };
 }

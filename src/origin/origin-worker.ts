@@ -244,6 +244,7 @@ export class OriginWorker implements AsyncDisposable {
       loadsFor: [...this.#tasks.loadsFor],
       writesFor: isFollowed ? followed : [],
       flushesFor: [...this.#tasks.flushesFor],
+      mappings: this.#tasks.mappings,
     };
   }
 

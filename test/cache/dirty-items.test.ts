@@ -1,9 +1,10 @@
 // Dirty items are write-behind items not yet flushed to the origin. They must not be lost or
 // overwritten.
 import { describe, expect, it } from "vitest";
-import { utf8 } from "../../src/base/bytes.js";
+import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { WriteBehindRequest } from "../../src/model/data-request.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../src/model/ids.js";
+import { flushRowOf } from "../../src/model/pending-changes.js";
 import type { Evaluation } from "../../src/model/shard-store.js";
 import { slotOfText } from "../../src/model/slot.js";
 import {
@@ -67,7 +68,7 @@ class WriteBehindShard extends SingleShard {
       value === undefined
         ? ({ kind: "not-found" } as const)
         : ({ kind: "value", value: utf8(value) } as const);
-    this.send(fillRequest(key, this.lease(key), { loaded }));
+    this.send(fillRequest(key, this.lease(key), { loaded, fromOrigin: true }));
   }
 
   /** Returns the value that a loading caller would find. */
@@ -240,5 +241,60 @@ describe("a read-modify-write", () => {
     shard.log({ kind: "distrust", namespaces: [id] });
     shard.load("a", "5");
     expect(outcomeOf(shard.send(add("a")))).toBe("UNREAD");
+  });
+});
+
+describe("a partial row", () => {
+  const patch = (value: string) => set("a", value, { mapping: "row" });
+  const shardWithRow = (row: string, version = 6): WriteBehindShard => {
+    const shard = new WriteBehindShard({
+      config: { config: { eviction: "lru", maxItemBytes: 1000 } },
+    });
+    shard.engine.setClusterVersion(version);
+    shard.log({ kind: "fence", namespace: id });
+    shard.load("a", row);
+    return shard;
+  };
+  const flushed = (shard: WriteBehindShard): string => {
+    const [item] = shard.store.dirtyItems(id);
+    const row = flushRowOf(utf8("a"), utf8(shard.valueAt("a") ?? ""), item?.pending);
+    return fromUtf8((row.merged ?? row).value ?? utf8("deleted"));
+  };
+
+  it("is read with the cached columns, but flushes only those that the origin lacks", () => {
+    const shard = shardWithRow('{"x":0,"y":0,"z":0}');
+    shard.send(patch('{"x":1.10}'));
+    const items = [{ key: utf8("a"), version: sequence(shard.last) }];
+    shard.send(patch('{"y":2}'));
+    expect([shard.valueAt("a"), flushed(shard)]).toEqual([
+      '{"x":1.10,"y":2,"z":0}',
+      '{"x":1.10,"y":2}',
+    ]);
+    shard.log({ kind: "clean", namespace: id, items, isDropped: false });
+    expect(flushed(shard)).toBe('{"y":2}');
+    shard.send(deleteRequest("a"));
+    shard.send(patch('{"x":3}'));
+    expect(shard.valueAt("a")).toBe('{"y":2,"x":3}');
+  });
+
+  it("keeps its columns through a value that is no row", () => {
+    const shard = shardWithRow("{}");
+    for (const value of ['{"x":1}', "[]", '{"y":2}']) shard.send(patch(value));
+    expect(flushed(shard)).toBe('{"x":1,"y":2}');
+  });
+
+  it("gives up cached columns for room, but waits for unflushed ones", () => {
+    const large = (name: string): string => `{"${name}":"${"v".repeat(600)}"}`;
+    const shard = shardWithRow(large("x"));
+    expect(outcomeOf(shard.send(patch(large("y"))))).toBe("STORED");
+    expect(outcomeOf(shard.send(patch(large("z"))))).toBe("ORIGIN_BUSY");
+    shard.clean();
+    expect(outcomeOf(shard.send(patch(large("z"))))).toBe("STORED");
+  });
+
+  it("logs nothing new while released nodes may have to read it", () => {
+    const shard = shardWithRow("{}", 5);
+    for (const request of [remove("a"), patch('{"x":1}'), patch('{"y":2}')]) shard.send(request);
+    expect([...shard.store.dirtyItems(id)]).toMatchObject([{ pending: undefined }]);
   });
 });

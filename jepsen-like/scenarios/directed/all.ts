@@ -59,6 +59,7 @@ import { unaryCallScenarios } from "./unary-calls.js";
 import { upgradeScenarios } from "./upgrades.js";
 import { whatFailsScenarios } from "./what-fails.js";
 import { writeBehindScenarios } from "./write-behind.js";
+import { writeBehindRowScenarios } from "./write-behind-rows.js";
 
 export const directedScenarios: readonly Directed[] = [
   ...raftScenarios,
@@ -118,4 +119,5 @@ export const directedScenarios: readonly Directed[] = [
   ...coordinationScenarios,
   ...originScenarios,
   ...writeBehindScenarios,
+  ...writeBehindRowScenarios,
 ];

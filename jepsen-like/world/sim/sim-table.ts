@@ -3,7 +3,7 @@
 // crashed.
 
 import { fromUtf8, toHex } from "../../../src/base/bytes.js";
-import type { Flushed, FlushPart } from "../../../src/model/flush.js";
+import type { Flushed, FlushPart, FlushRow, TableMapping } from "../../../src/model/flush.js";
 import { slotOf } from "../../../src/model/slot.js";
 import type { Scheduler } from "./scheduler.js";
 
@@ -12,16 +12,31 @@ export class SimTable {
   lateMs = 1;
   /** Transactions that have begun and not ended. */
   running = 0;
+  /** Undefined for the single column of a worker that declares nothing. */
+  readonly mapping: TableMapping | undefined;
+  /** How many rows were deleted. */
+  deleted = 0;
   readonly #scheduler: Scheduler;
   readonly #rows = new Map<string, string>();
   readonly #fence = new Map<number, number>();
 
-  constructor(scheduler: Scheduler) {
+  constructor(scheduler: Scheduler, mapping?: TableMapping) {
+    this.mapping = mapping;
     this.#scheduler = scheduler;
   }
 
   read(key: Uint8Array): string | undefined {
     return this.#rows.get(toHex(key));
+  }
+
+  /** A row keeps the columns that the value does not name. */
+  write({ key, value }: FlushRow): void {
+    if (value === undefined) this.deleted += Number(this.#rows.delete(toHex(key)));
+    else if (!this.mapping?.isRow) this.#rows.set(toHex(key), fromUtf8(value));
+    else {
+      const row = { ...JSON.parse(this.read(key) ?? "{}"), ...JSON.parse(fromUtf8(value)) };
+      this.#rows.set(toHex(key), JSON.stringify(row, [...this.mapping.columns]));
+    }
   }
 
   /** Commits later, whatever happens to the caller. */
@@ -41,10 +56,7 @@ export class SimTable {
     if (outdated.length > 0) return { outdated, refused: [], delayed: [] };
     for (const { part, slots } of raised) {
       for (const slot of slots) this.#fence.set(slot, part.batch);
-      for (const { key, value } of part.rows) {
-        if (value === undefined) this.#rows.delete(toHex(key));
-        else this.#rows.set(toHex(key), fromUtf8(value));
-      }
+      for (const row of part.rows) this.write(row);
     }
     return { outdated: [], refused: [], delayed: [] };
   }

@@ -64,7 +64,10 @@ export class OriginStreams {
       ),
       listWorkers: unary<unknown, cache.v1.ListWorkersResponse.$Properties>(
         this.#context,
-        (_request, _deadline, reply) => reply.ok({ workers: [...workers.views()] }),
+        (_request, _deadline, reply) => {
+          // Column names are not for everyone who may see the cluster.
+          reply.ok({ workers: workers.views().map((view) => ({ ...view, mappings: {} })) });
+        },
       ),
       listFailed: unary<cache.v1.ListFailedRequest, cache.v1.FailedItems.$Properties>(
         this.#context,
@@ -181,8 +184,13 @@ function taskMessage({
       return { ...header, inspect: task.sample };
     case "relay":
       return { ...header, relay: task.payload };
-    case "write":
-      return { ...header, write: rowMessage(task) };
+    case "write": {
+      const condition = task.condition && {
+        ifPresent: true,
+        ifValue: task.condition.value ?? null,
+      };
+      return { ...header, write: { ...rowMessage(task), ...condition } };
+    }
     case "flush":
       return {
         ...header,
@@ -196,8 +204,8 @@ function taskMessage({
   }
 }
 
-function rowMessage({ key, value }: FlushRow): cache.v1.WriteTask.$Shape {
-  return value === undefined ? { key, delete: true } : { key, value };
+function rowMessage({ key, value, carried = [] }: FlushRow): cache.v1.WriteTask.$Shape {
+  return value === undefined ? { key, delete: true } : { key, value, carried: [...carried] };
 }
 
 function outcomeOf({
@@ -206,12 +214,14 @@ function outcomeOf({
   failure,
   inspection,
   flushed,
+  conditionNotMet,
 }: cache.v1.TaskResult): TaskOutcome {
   if (item) {
     const { value, tags, ttlMs } = item;
     return { kind: "item", value, tags, ttlMs: ttlMs ?? undefined };
   }
   if (notFound) return { kind: "not-found" };
+  if (conditionNotMet) return { kind: "condition-not-met" };
   if (inspection) return { ...inspection, kind: "inspection" };
   if (flushed) return { ...flushed, kind: "flushed" };
   if (!failure) return { kind: "failed", error: malformedResult() };

@@ -9,6 +9,7 @@ import {
 } from "../../control/state/control-state.js";
 import { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
+import { loadedTtlRange } from "../../model/loaded-ttl.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
 import {
   followersOf,
@@ -64,11 +65,23 @@ function nodeAddressMessage(node: NodeAddress): cache.v1.NodeAddress.$Properties
 function namespaceSummary(record: NamespaceRecord): cache.v1.NamespaceSummary.$Properties {
   const { name, version: configVersion, generation, config } = record;
   const mode = readModeOf(record);
-  const rules = { droppable: isDroppable(config), ttlNegativeMs: config.ttlNegativeMs };
+  const rules = {
+    droppable: isDroppable(config),
+    ttlNegativeMs: config.ttlNegativeMs,
+    ...originSummary(config),
+  };
   const link = config.link === "none" ? "" : config.link;
   const summary = { name, configVersion, generation, link, ttlMaxMs: config.ttlMaxMs, ...rules };
   if (mode === "linearizable") return summary;
   return { ...summary, readMode: readModes[mode], maxStalenessMs: config.maxStalenessMs };
+}
+
+function originSummary(config: NamespaceConfig): { origin?: cache.v1.OriginSummary.$Properties } {
+  const { writePolicy } = config;
+  const readThrough = config.origin === "read_through";
+  if (!readThrough && writePolicy === "cache") return {};
+  const [loadTtlMinMs, loadTtlMaxMs] = loadedTtlRange(config);
+  return { origin: { readThrough, writePolicy, loadTtlMinMs, loadTtlMaxMs } };
 }
 
 /** Whether every item can be reloaded from its origin. */

@@ -209,6 +209,7 @@ export class Data {
           version: client.version,
           args,
           keys,
+          hasPartialRows: meta.config.writePolicy === "write_behind",
           step: (commands) =>
             andThen(send(commandsOf(commands)), (sent) => ("kind" in sent ? [sent] : sent.replies)),
           load: (one) => this.#load(client, one),

@@ -47,6 +47,8 @@ export type OriginRead = {
   readonly args: Args;
   readonly version: RespVersion;
   readonly keys: readonly Uint8Array[];
+  /** Whether a cached row may lack columns that only a load adds. */
+  readonly hasPartialRows: boolean;
   /** Runs commands atomically on the cached items. A failure is a single error reply. */
   readonly step: (commands: readonly Args[]) => MaybeAsync<readonly Reply[]>;
   readonly load: (key: Uint8Array) => MaybeAsync<DataReply | CacheError>;
@@ -75,7 +77,8 @@ export function readThrough(read: OriginRead): MaybeAsync<Reply> {
   return andThen(read.step([[exists, ...keys], args]), ([found = null, reply]) => {
     if (reply === undefined) return found;
     const cached = Number(textOf(encodedBytes(found)).slice(1));
-    return cached === keys.length ? reply : fromLoads(cached);
+    const mayBePartial = read.hasPartialRows && command !== "exists";
+    return cached === keys.length && !mayBePartial ? reply : fromLoads(cached);
   });
 }
 

@@ -1,10 +1,18 @@
 // Evaluates a write-behind write (PROTOCOL §14) into a record that marks the item dirty.
 
 import { emptyBytes, utf8 } from "../../base/bytes.js";
-import { type DirtyRecord, type MutationOutcome, rareFields } from "../../model/data-record.js";
+import {
+  type DataRecord,
+  type DirtyRecord,
+  type MutationOutcome,
+  rareFields,
+} from "../../model/data-record.js";
 import type { WriteBehindRequest } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { pendingBytes } from "../../model/pending-changes.js";
+import { columnsMax } from "../../model/row-value.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import { isClientCopy } from "../copies.js";
 import { none } from "../eviction/item-access.js";
@@ -12,7 +20,7 @@ import { neverFresh } from "../expiry/expirations.js";
 import { staleness } from "../expiry/stale.js";
 import { footprintOf } from "../footprint.js";
 import type { ItemContent } from "../item/item-extras.js";
-import { type Decision, storedOutcome, type Target } from "./decision.js";
+import { type Decision, dirtyMessage, storedOutcome, type Target } from "./decision.js";
 import {
   checkCondition,
   checkIncrement,
@@ -22,6 +30,7 @@ import {
   refuse,
 } from "./request-check.js";
 import { planEvictions } from "./room.js";
+import { combineChange } from "./row-changes.js";
 import { incrementedValue } from "./set.js";
 
 /** The fraction of a shard's share that dirty items may fill. Everything else is evictable. */
@@ -39,7 +48,7 @@ const needsOriginRead: Evaluation = {
 export function decideWriteBehind(
   decision: Decision,
   target: Target,
-  { key, ttl, change }: WriteBehindRequest,
+  { key, ttl, change, mapping }: WriteBehindRequest,
 ): Evaluation {
   const problem = checkTtl(ttl) ?? checkChange(change);
   if (problem !== undefined) return problem;
@@ -60,13 +69,64 @@ export function decideWriteBehind(
     ...{ kind: "dirty", namespace: decision.namespace.id, key, value },
     ...{ isGone, expiresAt, dedupe: decision.dedupe(outcome) },
   };
+  const records =
+    isGone || decision.state.rules.clusterVersion < introducedIn.pendingChanges
+      ? planRecords(decision, target, record)
+      : planCombined(decision, target, record, mapping);
+  if ("kind" in records) return records;
+  return { kind: "apply", records, insync: true, outcome, existed: target.live !== none };
+}
+
+type Plan = readonly DataRecord[] | Extract<Evaluation, { kind: "refuse" }>;
+
+function planRecords(decision: Decision, { present }: Target, record: DirtyRecord): Plan {
+  const { key, value, pending } = record;
+  if (value.length + pendingBytes(pending) > limits.valueBytesMax) {
+    return refuse("ITEM_TOO_LARGE", `the row exceeds ${limits.valueBytesMax} bytes`);
+  }
   const item = dirtyContent(record, decision.last);
   const evictions =
-    backlogRefusal(decision, record) ??
-    planEvictions(decision, [{ key, item, replaced: target.present }]);
-  if ("kind" in evictions) return evictions;
-  const records = [...evictions, record];
-  return { kind: "apply", records, insync: true, outcome, existed: target.live !== none };
+    backlogRefusal(decision, record) ?? planEvictions(decision, [{ key, item, replaced: present }]);
+  return "kind" in evictions ? evictions : [...evictions, record];
+}
+
+/** Plans a write together with the key's unflushed changes and, if they fit, its other columns. */
+function planCombined(
+  decision: Decision,
+  target: Target,
+  record: DirtyRecord,
+  mapping: WriteBehindRequest["mapping"],
+): Plan {
+  const { state, namespace, last } = decision;
+  const { live } = target;
+  const dirty = state.dirty.get(namespace.id, record.key);
+  const isNeeded = mapping === "row" || (mapping !== "value" && dirty !== undefined);
+  const cached = isNeeded && live !== none ? state.items.value(live).slice() : undefined;
+  const plan = (isBase: boolean): Plan => {
+    const change = { value: record.value, mapping, dirty, cached, isBase, id: last + 1 };
+    const combined = combineChange(change);
+    if (combined === "too-wide") {
+      return refuse("ITEM_TOO_LARGE", `the row exceeds ${columnsMax} columns`);
+    }
+    return planRecords(decision, target, { ...record, ...combined });
+  };
+  // A dirty item outlives invalidations, but the columns that were loaded into it must not.
+  const hasBase =
+    cached !== undefined &&
+    hasBaseValue(decision, target) &&
+    dirty?.isKilled !== true &&
+    namespace.invalidatedBy(live) === 0 &&
+    namespace.softenedBy(live) === undefined;
+  const first = plan(hasBase);
+  const planned = hasBase && isTooLarge(first) ? plan(false) : first;
+  if (dirty === undefined || !isTooLarge(planned)) return planned;
+  const fitsAlone = dirtyBytes(record) <= namespace.itemBytesMax(false).bytes;
+  const text = `${dirtyMessage}, and is too large to hold both changes`;
+  return fitsAlone ? refuse("ORIGIN_BUSY", text) : planned;
+}
+
+function isTooLarge(plan: Plan): boolean {
+  return "kind" in plan && plan.code === "ITEM_TOO_LARGE";
 }
 
 function checkChange(change: WriteBehindRequest["change"]): RequestRefusal | undefined {
@@ -92,12 +152,12 @@ function hasBaseValue({ state, namespace, now }: Decision, { present, live }: Ta
 /** The rejection of a write when too many changes are waiting for the origin. */
 function backlogRefusal(
   { state, namespace }: Decision,
-  { key, value, isGone }: DirtyRecord,
+  record: DirtyRecord,
 ): RequestRefusal | undefined {
   const backlog = state.dirty.sizeOf(namespace.id);
-  const before = state.dirty.get(namespace.id, key);
+  const before = state.dirty.get(namespace.id, record.key);
   const items = backlog.items + (before === undefined ? 1 : 0);
-  const bytes = backlog.bytes - (before?.bytes ?? 0) + dirtyBytes(key, value, isGone);
+  const bytes = backlog.bytes - (before?.bytes ?? 0) + dirtyBytes(record);
   // ⚑ dirty-is-bounded
   const isOverLimit = items > 1 && bytes > namespace.share.bytes * dirtyFraction;
   if (items <= limits.dirtyItemsMax && !isOverLimit) return undefined;
@@ -109,8 +169,9 @@ function backlogRefusal(
 /** The maximum lifetime of a tombstone. It is flushed long before then. */
 const tombstoneMs = limits.ttlMsMax;
 
-function dirtyBytes(key: Uint8Array, value: Uint8Array, isGone: boolean): number {
-  return footprintOf({ key: key.length, value: value.length, tags: [], rare: isGone });
+function dirtyBytes({ key, value, isGone, pending }: DirtyRecord): number {
+  const item = footprintOf({ key: key.length, value: value.length, tags: [], rare: isGone });
+  return item + pendingBytes(pending);
 }
 
 /** The stored form of a dirty item, which neither expires nor predates any invalidation. */
@@ -127,10 +188,10 @@ export function dirtyContent({ value, isGone }: DirtyRecord, stamp: Sequence): I
 
 /** The row for a dirty item. */
 export function dirtyRowOf(
-  { key, value, isGone, expiresAt: expiry }: DirtyRecord,
+  record: DirtyRecord,
   { sequence, now }: { readonly sequence: Sequence; readonly now: ShardTime },
 ) {
-  const bytes = dirtyBytes(key, value, isGone);
+  const { key, isGone, expiresAt, pending } = record;
   const common = { key: key.slice(), version: sequence, isGone, isKilled: false };
-  return { ...common, expiresAt: expiry, since: now, bytes };
+  return { ...common, expiresAt, since: now, bytes: dirtyBytes(record), pending };
 }

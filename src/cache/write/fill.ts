@@ -6,16 +6,11 @@ import { isRetryable } from "../../model/cache-error.js";
 import type { MutationOutcome } from "../../model/data-record.js";
 import type { FillRequest, SetRequest, TtlChoice } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
+import { loadedJitterPct } from "../../model/loaded-ttl.js";
 import type { StoredConfig } from "../../model/namespace-config.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import { type Decision, storedOutcome, type Target } from "./decision.js";
 import { decideSet, outdatedBy } from "./set.js";
-
-/**
- * The minimum jitter of loaded values in percent, so that values loaded together expire at
- * different times.
- */
-const loadedJitterPct = 10;
 
 const superseded: MutationOutcome = { ...storedOutcome, status: "CONDITION_NOT_MET" };
 
@@ -73,7 +68,7 @@ function toSetRequest(fill: FillRequest, config: StoredConfig): SetRequest {
     ...fill,
     kind: "set",
     ttl: loaded.kind === "value" ? fill.ttl : negativeTtl(fill.ttl, config),
-    ttlJitterPct: fill.ttlJitterPct ?? Math.max(loadedJitterPct, config.ttlJitterPct),
+    ttlJitterPct: fill.ttlJitterPct ?? loadedJitterPct(config),
   };
 }
 

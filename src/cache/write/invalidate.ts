@@ -6,15 +6,20 @@ import { introducedIn } from "../../model/feature-versions.js";
 import type { Evaluation } from "../../model/shard-store.js";
 import { isOnlyCopy } from "../copies.js";
 import { none } from "../eviction/item-access.js";
-import { type Decision, storedOutcome, type Target } from "./decision.js";
+import { type Decision, dirtyMessage, storedOutcome, type Target } from "./decision.js";
 import { checkTags, refuse } from "./request-check.js";
 
 /** Logs a record even for an absent key: fills whose load began earlier must be refused. */
 export function decideDelete(
   { state, namespace }: Decision,
   { live, present }: Target,
-  { key, soft, copyOnly }: DeleteRequest,
+  { key, soft, copyOnly, ifFlushed }: DeleteRequest,
 ): Evaluation {
+  // ⚑ write-through-awaits-flush
+  if (ifFlushed && state.dirty.has(namespace.id, key)) {
+    const hint = `if this persists, see: cachectl origin failed ${namespace.settings.name}`;
+    return refuse("ORIGIN_BUSY", `${dirtyMessage}; ${hint}`);
+  }
   if (copyOnly && isOnlyCopy(state, namespace, present)) {
     return refuse("INVALID_ARGUMENT", "the item was kept, since it is unevictable or unflushed");
   }

@@ -98,7 +98,14 @@ export function replaceConfig(
 ): void {
   // Changing one_slot maps keys to other slots, where existing items would never be found.
   const isRemapped = config.oneSlot !== namespace.config.oneSlot;
-  const generation = namespace.generation + (isRemapped ? 1 : 0);
+  // Values that were set in the cache alone must not become the base of a write-behind write. A new
+  // generation spares unflushed items.
+  // ⚑ write-behind-starts-empty
+  const startsWriteBehind =
+    draft.clusterVersion >= introducedIn.pendingChanges &&
+    namespace.config.writePolicy !== "write_behind" &&
+    config.writePolicy === "write_behind";
+  const generation = namespace.generation + (isRemapped || startsWriteBehind ? 1 : 0);
   const linked = namespace.config.link === "none" && linkFields(draft, config);
   draft.putNamespace({ ...namespace, version: draft.index, generation, config, ...linked });
   draft.record({ kind: "namespace-set", to: namespace.name });

@@ -8,6 +8,7 @@ import { limits } from "../../model/limits.js";
 import type { DirtyItem } from "../../model/shard-store.js";
 
 type Item = Pick<DirtyItem, "key" | "version">;
+export type BatchItem = Item & { readonly isDelete?: boolean };
 
 /** The outcome of a batch. */
 export type FlushOutcome =
@@ -19,6 +20,8 @@ export type FlushOutcome =
       readonly kind: "written";
       readonly refused: ReadonlyMap<number, string>;
       readonly delayed?: ReadonlySet<number>;
+      /** Whether rows that the rejected items may reference are missing until the next batch. */
+      readonly awaitsInserts?: boolean;
     }
   /** Nothing was written, for a reason unrelated to this batch. */
   | { readonly kind: "again" }
@@ -28,7 +31,7 @@ export type FlushOutcome =
 type Batch = {
   /** The sequence of its `flush` record. */
   readonly name: Sequence;
-  readonly items: readonly Item[];
+  readonly items: readonly BatchItem[];
   isSent: boolean;
 };
 
@@ -47,6 +50,8 @@ export class FlushQueue {
   readonly #refused = new Map<string, RejectedWrite>();
   /** The end of the backoff for each key whose row was locked in the origin. */
   readonly #delayed = new Map<string, Instant>();
+  /** The keys whose last rejection was not final, because of `awaitsInserts`. */
+  readonly #retried = new Set<string>();
 
   /**
    * Whether a batch may begin: one at a time, since a later one must see the earlier one's outcome.
@@ -66,7 +71,7 @@ export class FlushQueue {
   }
 
   /** Records that a batch was logged with the current values of these items. */
-  begin(name: Sequence, items: readonly Item[]): void {
+  begin(name: Sequence, items: readonly BatchItem[]): void {
     this.#batch = { name, items, isSent: false };
   }
 
@@ -84,7 +89,7 @@ export class FlushQueue {
   }
 
   /** Completes the batch. Returns the items that are clean, unless they were changed meanwhile. */
-  end(name: Sequence, outcome: FlushOutcome, now: Instant): readonly Item[] {
+  end(name: Sequence, outcome: FlushOutcome, now: Instant): readonly BatchItem[] {
     const batch = this.#batch;
     if (batch?.name !== name) return [];
     this.#batch = undefined;
@@ -96,7 +101,10 @@ export class FlushQueue {
     }
     this.#backoffMs = backoffMs.first;
     return batch.items.filter((item, at) => {
-      if (outcome.delayed?.has(at)) {
+      const wasRetried = this.#retried.size > 0 && this.#retried.delete(byteText(item.key));
+      const isRetried = outcome.awaitsInserts && outcome.refused.has(at) && !wasRetried;
+      if (isRetried) this.#retried.add(byteText(item.key));
+      if (isRetried || outcome.delayed?.has(at)) {
         this.#delayed.set(byteText(item.key), after(now, delayMs));
         return false;
       }

@@ -4,6 +4,7 @@
 import type { Instant } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { Sequence, ShardId, ShardTime } from "../../model/ids.js";
+import { readablePartialId } from "../../model/pending-changes.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { Eviction, ReadResult, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
@@ -93,7 +94,10 @@ export class ShardFastPath {
     if (!store.readPlain(item, out)) return false;
     const { isHit, dependsOn } = out;
     const isLoad =
-      mayLoad && (!isHit || store.mayBeRefreshed(item.namespace, item.time, out.expiresAt));
+      mayLoad &&
+      (!isHit ||
+        this.#isPartialRow(item) ||
+        store.mayBeRefreshed(item.namespace, item.time, out.expiresAt));
     // ⚑ plain-read-waits-for-replicas
     const isUnacked = dependsOn > 0 && dependsOn > replica.acked();
     if (isLoad || isUnacked) {
@@ -101,6 +105,11 @@ export class ShardFastPath {
       return false;
     }
     return true;
+  }
+
+  #isPartialRow(item: PlainItem): boolean {
+    const { store } = this;
+    return store.hasDirty() && readablePartialId(store.dirtyItem(item)?.pending) !== undefined;
   }
 
   /**

@@ -2,12 +2,13 @@
 // replicas have it, and logs which items were flushed (PROTOCOL §14).
 
 import type { Instant } from "../../base/time.js";
-import { type FlushOutcome, FlushQueue } from "../../control/origin/flush-queue.js";
+import { type BatchItem, type FlushOutcome, FlushQueue } from "../../control/origin/flush-queue.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { RejectedWritesReply, RejectedWritesRequest } from "../../model/data-request.js";
-import type { FlushPart, FlushRow } from "../../model/flush.js";
+import { type FlushPart, type FlushRow, flushBytesOf } from "../../model/flush.js";
 import type { NamespaceId, Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { flushRowOf } from "../../model/pending-changes.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { DirtyItem, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
@@ -143,20 +144,38 @@ export class ShardFlushes {
     const namespace = store.configOf(id)?.name;
     if (namespace === undefined) return;
     const isFenced = store.isFenced(id) || !isWriteBehind;
-    const items: Pick<DirtyItem, "key" | "version">[] = [];
+    const items: BatchItem[] = [];
     const rows: FlushRow[] = [];
     let bytes = 0;
-    for (const { key, version, isGone } of queue.choose(store.dirtyItems(id), now)) {
-      const value = isGone ? undefined : store.copyOf({ namespace: id, key })?.value.slice();
-      if (value === undefined && !isGone) continue;
-      bytes += key.length + (value?.length ?? 0);
+    for (const item of queue.choose(store.dirtyItems(id), now)) {
+      const row = this.#rowOf(id, item);
+      if (row === undefined) continue;
+      bytes += flushBytesOf(row);
       if (rows.length > 0 && bytes > limits.flushBytesMax) break;
-      items.push({ key, version });
-      rows.push({ key, value });
+      const version = item.pending?.deletedAt || item.version;
+      items.push({ key: item.key, version, isDelete: row.value === undefined });
+      rows.push(row);
     }
     if (rows.length === 0 && isFenced) return;
     queue.begin(append([{ kind: "flush" }], now), items);
     this.#ready.set(queue, { namespace, rows, fence: isFenced ? undefined : slots() });
+  }
+
+  #rowOf(namespace: NamespaceId, { key, isGone, pending }: DirtyItem): FlushRow | undefined {
+    if (isGone) return { key, value: undefined };
+    // The delete gets a batch before the set. Repeating both together would delete the new row.
+    if (pending?.deletedAt) return { key, value: undefined, precedesSet: true };
+    const value = this.#options.store.copyOf({ namespace, key })?.value.slice();
+    return value && flushRowOf(key, value, pending);
+  }
+
+  /**
+   * Nothing was inserted since the batch deleted a row, so it also stands for later deletes.
+   * Otherwise a key that is deleted and set all the time would never get its row.
+   */
+  #flushedVersion(namespace: NamespaceId, { key, version, isDelete }: BatchItem): Sequence {
+    if (!isDelete) return version;
+    return this.#options.store.dirtyItem({ namespace, key })?.pending?.deletedAt || version;
   }
 
   #onFlushDone(
@@ -176,7 +195,10 @@ export class ShardFlushes {
     const records: DataRecord[] = [];
     if (this.#options.store.configOf(id) === undefined) return;
     if (clean.length > 0) {
-      const items = clean.map(({ key, version }) => ({ key, version }));
+      const items = clean.map((item) => ({
+        key: item.key,
+        version: this.#flushedVersion(id, item),
+      }));
       records.push({ kind: "clean", namespace: id, items, isDropped: false });
     }
     // ⚑ fence-after-origin-ack

@@ -14,6 +14,7 @@ import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { FillRequest, GetReply, LoadRequest, LoadResult } from "../../model/data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { readablePartialId } from "../../model/pending-changes.js";
 import type { Settings } from "../../model/settings.js";
 import type { ReadResult, ShardStore } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
@@ -264,6 +265,14 @@ export class ShardLoads {
       (outcome === "miss" ||
         (outcome === "stale" && request.lease === "if-miss-or-stale") ||
         (outcome === "hit" && store.isRefreshDue(name, time, expiresAt)));
+    const partialId = store.hasDirty()
+      ? readablePartialId(store.dirtyItem(name)?.pending)
+      : undefined;
+    if (partialId !== undefined) {
+      // No invalidation would tell a near cache that the rest of the row has become available.
+      const near = reply.near && { ...reply.near, ttlMs: 0 };
+      return { kind: "answer", reply: { ...reply, partialId, near }, requiredSequence };
+    }
     if (!wantsLease) return { kind: "answer", reply, requiredSequence };
     const origin = this.#options.origins.get(id);
     const leaseMs = Math.min(request.leaseMs, origin?.timeoutMs ?? request.leaseMs);

@@ -94,14 +94,14 @@ export class RowBatch {
 
   async #add(
     item: Pick<PendingRow, "part" | "row">,
-    { key: name, value }: FlushRow,
+    { key: name, value, carried }: FlushRow,
     key: Template,
   ): Promise<void> {
     try {
       const text = decodeText(name);
       const values = parseKeyValues(text, key);
-      const fields = value && (await this.#rows.fieldsOf(value, values));
-      const columns = JSON.stringify(fields && [...fields.keys()]);
+      const fields = value && (await this.#rows.fieldsOf(value, values, carried));
+      const columns = JSON.stringify(fields && [...fields.keys()].sort());
       const group = this.#groups.get(columns) ?? [];
       group.push({ ...item, key: text, values, fields });
       this.#groups.set(columns, group);

@@ -1,6 +1,6 @@
 // The worker's interface to the origin of a namespace: a PostgreSQL table or an HTTP service.
 
-import type { Flushed, FlushPart } from "../../model/flush.js";
+import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../model/flush.js";
 
 /** An item as stored in the origin. */
 export type SourceItem = {
@@ -11,17 +11,20 @@ export type SourceItem = {
 };
 
 export type Source = {
+  readonly mapping?: TableMapping;
   /** The current item; undefined means that there is none. */
   readonly load: (key: string, signal: AbortSignal) => Promise<SourceItem | undefined>;
   /**
    * Writes an item, or with `value` undefined deletes it. Returns the item as stored. Nothing is
    * written once the signal is aborted: the caller has given up, and may have written again.
    * @throws {UnknownOutcome} when the write may have succeeded
+   * @throws {ConditionNotMet}
    */
   readonly write?: (
     key: string,
     value: Uint8Array | undefined,
     signal: AbortSignal,
+    condition?: WriteCondition,
   ) => Promise<SourceItem | undefined>;
   /**
    * Writes many changes in one transaction.
@@ -39,4 +42,9 @@ export type Source = {
 /** A write whose outcome is unknown. */
 export class UnknownOutcome extends Error {
   override readonly name = "UnknownOutcome";
+}
+
+/** A conditional write that changed nothing. */
+export class ConditionNotMet extends Error {
+  override readonly name = "ConditionNotMet";
 }

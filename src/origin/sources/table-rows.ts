@@ -7,6 +7,7 @@ import type { PoolClient } from "pg";
 import { fromUtf8, utf8 } from "../../base/bytes.js";
 import { jsonParts } from "../../base/json-parts.js";
 import type { Template } from "../../changes/template.js";
+import type { TableMapping } from "../../model/flush.js";
 import type { Database } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
 import type { MappedTable } from "../origin-options.js";
@@ -59,6 +60,13 @@ export class TableRows {
     this.#table = `${this.#quote(schema)}.${this.#quote(table)}`;
   }
 
+  get mapping(): TableMapping {
+    const { key, value } = this.#options;
+    if (value !== undefined) return { isRow: false, columns: [] };
+    const columns = [...this.#columns.keys()].filter((name) => !key.columns.includes(name));
+    return { isRow: true, columns };
+  }
+
   /** The SELECT statement for one row, with the key's values as parameters. */
   get selectSql(): string {
     const { columns } = this.#options.key;
@@ -68,9 +76,14 @@ export class TableRows {
 
   /**
    * Converts a value to columns.
+   * @param optional the members to ignore if the table has no such column
    * @throws {RangeError} when the value is invalid for the table
    */
-  async fieldsOf(value: Uint8Array, keyValues: readonly string[]): Promise<RowFields> {
+  async fieldsOf(
+    value: Uint8Array,
+    keyValues: readonly string[],
+    optional: readonly string[] = [],
+  ): Promise<RowFields> {
     const { key, value: column } = this.#options;
     const keys = key.columns.map((name, at) => [name, JSON.stringify(keyValues[at])] as const);
     const text = decodeText(value);
@@ -79,8 +92,9 @@ export class TableRows {
       if (fields === undefined)
         throw new RangeError("the value must be a JSON object to be written as a row");
       const columns = await this.#columnsWith([...fields.keys()]);
-      const unknown = [...fields.keys()].find((field) => !columns.has(field));
-      if (unknown === undefined) return new Map([...fields, ...keys]);
+      const kept = [...fields].filter(([name]) => columns.has(name) || !optional.includes(name));
+      const unknown = kept.find(([name]) => !columns.has(name))?.[0];
+      if (unknown === undefined) return new Map([...kept, ...keys]);
       throw new RangeError(`the table has no column ${unknown}`);
     }
     const metadata = (await this.#columnsWith([column])).get(column);

@@ -1,16 +1,17 @@
 // A PostgreSQL table as an origin: read-through loads, write-through of single rows, and
 // write-behind batches in one transaction.
 
-import { utf8 } from "../../base/bytes.js";
+import type { PoolClient } from "pg";
+import { bytesEqual, utf8 } from "../../base/bytes.js";
 import type { Template } from "../../changes/template.js";
-import type { Flushed, FlushPart } from "../../model/flush.js";
+import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../model/flush.js";
 import type { Database } from "../../postgres/database.js";
 import { isRefusedCommit, sqlStateOf } from "../../postgres/server-errors.js";
 import type { MappedTable } from "../origin-options.js";
 import { hiddenRowsMessage, mayHideRows } from "../row-security.js";
 import { type Fence, OutdatedParts } from "./fence.js";
 import { parseKeyValues, RowBatch, skippedRowMessage } from "./row-batch.js";
-import { type Source, type SourceItem, UnknownOutcome } from "./source.js";
+import { ConditionNotMet, type Source, type SourceItem, UnknownOutcome } from "./source.js";
 import { type LoadedRow, type RowsOptions, TableRows } from "./table-rows.js";
 
 /** SQLSTATE class 22: the key is not a valid value of its column, so no such row exists. */
@@ -38,6 +39,10 @@ export class TableSource implements Source {
     this.#rows = new TableRows(database, options);
     this.#key = options.key;
     this.#table = options.mapped;
+  }
+
+  get mapping(): TableMapping {
+    return this.#rows.mapping;
   }
 
   async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
@@ -75,6 +80,7 @@ export class TableSource implements Source {
     key: string,
     value: Uint8Array | undefined,
     signal: AbortSignal,
+    condition?: WriteCondition,
   ): Promise<SourceItem | undefined> {
     const values = parseKeyValues(key, this.#key);
     await this.#rows.prepare();
@@ -82,6 +88,7 @@ export class TableSource implements Source {
     const written = await this.#database.transaction(
       async (client) => {
         signal.throwIfAborted();
+        if (condition !== undefined) await this.#lockMatching(client, key, values, condition);
         const [row] = fields
           ? await this.#rows.upsert(client, [{ key, fields }])
           : await this.#rows.delete(client, [values]);
@@ -104,6 +111,23 @@ export class TableSource implements Source {
     // A row that is invisible to this user still exists.
     if (written.row === undefined) await this.#requireRowVisibility();
     return undefined;
+  }
+
+  /**
+   * Locks the row, so that it is neither deleted nor changed before the write.
+   * @throws {ConditionNotMet}
+   */
+  async #lockMatching(
+    client: PoolClient,
+    key: string,
+    values: readonly string[],
+    { value }: WriteCondition,
+  ): Promise<void> {
+    const select = `${this.#rows.selectSql} FOR NO KEY UPDATE`;
+    const item = this.#itemOf((await client.query<LoadedRow>(select, [...values])).rows[0], key);
+    if (item === undefined || (value !== undefined && !bytesEqual(value, item.value))) {
+      throw new ConditionNotMet();
+    }
   }
 
   async flush(

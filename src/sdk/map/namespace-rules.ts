@@ -3,6 +3,14 @@
 
 import type { cache } from "../../gen/messages.js";
 
+/** See OriginSummary in cache.proto. */
+export type OriginRules = {
+  readonly readThrough: boolean;
+  readonly writePolicy: string;
+  readonly loadTtlMinMs: number;
+  readonly loadTtlMaxMs: number;
+};
+
 export type NamespaceRules = {
   /** Whether every item can be reloaded from its origin. */
   readonly droppable: boolean;
@@ -12,6 +20,8 @@ export type NamespaceRules = {
   readonly link?: string;
   /** The setting `ttl_max`, if there is one. */
   readonly ttlMaxMs?: number;
+  /** Absent if the namespace neither reads from nor writes to an origin. */
+  readonly origin?: OriginRules;
 };
 
 /** Rules by namespace name. Nodes of early releases report none. */
@@ -28,14 +38,24 @@ export function updateRules(
   if (changed.length + removed.length === 0) return before;
   const rules = new Map(before);
   for (const name of removed) rules.delete(name);
-  for (const { name, droppable, ttlNegativeMs, link, ttlMaxMs } of changed) {
+  for (const { name, droppable, ttlNegativeMs, link, ttlMaxMs, origin } of changed) {
     if (ttlNegativeMs === undefined || ttlNegativeMs === null) continue;
     const optional = { ...(link ? { link } : {}), ...(ttlMaxMs ? { ttlMaxMs } : {}) };
     rules.set(name ?? "", {
       droppable: droppable ?? false,
       negativeMs: ttlNegativeMs,
       ...optional,
+      ...(origin && { origin: originRulesOf(origin) }),
     });
   }
   return rules;
+}
+
+function originRulesOf(origin: cache.v1.OriginSummary.$Properties): OriginRules {
+  return {
+    readThrough: origin.readThrough ?? false,
+    writePolicy: origin.writePolicy ?? "cache",
+    loadTtlMinMs: origin.loadTtlMinMs ?? 0,
+    loadTtlMaxMs: origin.loadTtlMaxMs ?? 0,
+  };
 }

@@ -195,6 +195,9 @@ export class ShardExports {
  * the later fields. None of these affects an item's value.
  */
 function inVersion5(record: DataRecord): DataRecord {
+  if (record.kind === "dirty" && record.pending !== undefined) {
+    return inVersion5({ ...record, pending: undefined });
+  }
   if (!("dedupe" in record) || record.dedupe?.outcome.fingerprint === undefined) return record;
   const outcome = { ...record.dedupe.outcome, fingerprint: undefined };
   return { ...record, dedupe: { ...record.dedupe, outcome } };

@@ -4,6 +4,7 @@
 import { after, distantPast, type Instant } from "../../base/time.js";
 import type { FlushOutcome } from "../../control/origin/flush-queue.js";
 import type { FlushStats, ReadyFlush } from "../../driver/shard/shard-flushes.js";
+import { flushBytesOf, type RefusedRow } from "../../model/flush.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
@@ -33,6 +34,8 @@ export type FlushesDeps = {
    * Called with the reason why a namespace's writes are stalled; undefined means that they resumed.
    */
   readonly onProblem?: (namespace: string, problem: string | undefined) => void;
+  /** Called when the origin rejects a delete, and a later set therefore updates the old row. */
+  readonly onDeleteSkipped: (namespace: string, reason: string) => void;
 };
 
 /** The batches of one namespace. */
@@ -46,6 +49,8 @@ type FlushQueue = {
 
 /** The interval between transactions. A key's changes within it are coalesced. */
 const intervalMs = 1000;
+/** The pause after a transaction that deleted rows which the next one inserts again. */
+const reinsertMs = 100;
 /** The timeout for an origin transaction. */
 const flushTimeoutMs = 30_000;
 
@@ -127,9 +132,26 @@ export class Flushes {
       this.counts[problem === undefined ? "done" : "failed"]++;
       if (problem !== queue.problem) this.#deps.onProblem?.(namespace, problem);
       queue.problem = problem;
+      const awaitsInserts = parts.some(({ rows }) => rows.some((row) => row.precedesSet));
+      if (awaitsInserts && problem === undefined) queue.nextAt = after(clock.now(), reinsertMs);
+      const settled = this.#skipRefusedDeletes(namespace, parts, outcome);
       for (const [at, part] of parts.entries())
-        part.onComplete(outcomeOf(outcome, at), clock.now());
+        part.onComplete(outcomeOf(settled, at, awaitsInserts), clock.now());
     });
+  }
+
+  /** With write-through, such a delete would fail too, and the set after it would succeed. */
+  #skipRefusedDeletes(
+    namespace: string,
+    parts: readonly ReadyFlush[],
+    outcome: TaskOutcome,
+  ): TaskOutcome {
+    if (outcome.kind !== "flushed") return outcome;
+    const isSkipped = ({ part, row }: RefusedRow): boolean =>
+      parts[part]?.rows[row]?.precedesSet === true;
+    const skipped = outcome.refused.find(isSkipped);
+    if (skipped !== undefined) this.#deps.onDeleteSkipped(namespace, skipped.message);
+    return { ...outcome, refused: outcome.refused.filter((one) => !isSkipped(one)) };
   }
 }
 
@@ -137,7 +159,7 @@ export class Flushes {
 function batchesWithinLimit(waiting: readonly ReadyFlush[]): readonly ReadyFlush[] {
   let bytes = 0;
   const count = waiting.findIndex(({ rows }) => {
-    for (const { key, value } of rows) bytes += key.length + (value?.length ?? 0);
+    for (const row of rows) bytes += flushBytesOf(row);
     return bytes > limits.flushBytesMax;
   });
   return count < 0 ? waiting : waiting.slice(0, Math.max(1, count));
@@ -152,7 +174,7 @@ function errorOf(outcome: TaskOutcome): string | undefined {
 }
 
 /** Derives one batch's outcome from the transaction's outcome. */
-function outcomeOf(outcome: TaskOutcome, part: number): FlushOutcome {
+function outcomeOf(outcome: TaskOutcome, part: number, awaitsInserts: boolean): FlushOutcome {
   if (outcome.kind !== "flushed" || outcome.outdated.includes(part)) return { kind: "failed" };
   // Another batch was outdated, so nothing was written.
   if (outcome.outdated.length > 0) return { kind: "again" };
@@ -160,6 +182,7 @@ function outcomeOf(outcome: TaskOutcome, part: number): FlushOutcome {
   const delayed = outcome.delayed.filter((one) => one.part === part);
   return {
     kind: "written",
+    awaitsInserts,
     refused: new Map(refused.map(({ row, message }) => [row, message])),
     delayed: new Set(delayed.map(({ row }) => row)),
   };

@@ -8,6 +8,7 @@ import type { NamespaceConfig } from "../../model/namespace-config.js";
 import type { ClientCache } from "../client-cache.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { intentOf, routes } from "../request-routes.js";
+import { PartialRows } from "./partial-rows.js";
 import { type OriginDeps, ReadThrough } from "./read-through.js";
 import { WriteBehind } from "./write-behind.js";
 import { WriteThrough } from "./write-through.js";
@@ -17,7 +18,7 @@ type Namespaces = ReadonlyMap<string, { readonly config: NamespaceConfig }>;
 export class OriginCache implements ClientCache {
   readonly #cache: ClientCache;
   readonly #namespaces: () => Namespaces;
-  readonly #readThrough: ReadThrough;
+  readonly #reads: PartialRows;
   readonly #writeThrough: WriteThrough;
   readonly #writeBehind: WriteBehind;
   /** The namespace snapshot from which `#origins` was computed. */
@@ -31,13 +32,16 @@ export class OriginCache implements ClientCache {
   ) {
     this.#cache = deps.cache;
     this.#namespaces = namespaces;
-    this.#readThrough = new ReadThrough(deps);
+    const readThrough = new ReadThrough(deps);
+    this.#reads = new PartialRows(deps, readThrough);
     this.#writeThrough = new WriteThrough(deps);
-    this.#writeBehind = new WriteBehind(deps, this.#readThrough);
+    this.#writeBehind = new WriteBehind(deps, readThrough);
   }
 
-  /** Call this periodically to retry waiting writes. */
+  /** Call this periodically to retry waiting requests. */
   tick(): void {
+    this.#reads.tick();
+    this.#writeThrough.tick();
     this.#writeBehind.tick();
   }
 
@@ -50,8 +54,8 @@ export class OriginCache implements ClientCache {
     const { kind } = request;
     const { origin, writePolicy } = config;
     const route = routes[intentOf(request)][writePolicy];
-    if (route === "load" && kind === "get" && origin === "read_through") {
-      this.#readThrough.read(request, options, respond);
+    if (origin === "read_through" && (kind === "load" || (route === "load" && kind === "get"))) {
+      this.#reads.read(request, options, respond);
     } else if (route === "origin" && (kind === "set" || kind === "delete")) {
       const writer = writePolicy === "write_behind" ? this.#writeBehind : this.#writeThrough;
       writer.write(request, options, respond);

@@ -3,7 +3,7 @@
 
 import { after, earlier, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { Flushed, FlushPart } from "../../model/flush.js";
+import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import type { Clock } from "../../ports/clock.js";
 
@@ -11,11 +11,19 @@ import type { Clock } from "../../ports/clock.js";
 export type OriginTask =
   | { readonly kind: "load"; readonly key: Uint8Array }
   /** An undefined `value` deletes the row. */
-  | { readonly kind: "write"; readonly key: Uint8Array; readonly value: Uint8Array | undefined }
+  | {
+      readonly kind: "write";
+      readonly key: Uint8Array;
+      readonly value: Uint8Array | undefined;
+      readonly condition?: WriteCondition | undefined;
+    }
   | { readonly kind: "inspect"; readonly sample: number }
   | { readonly kind: "flush"; readonly parts: readonly FlushPart[] }
   /** For the source Redis of an import; see model/relay. */
   | { readonly kind: "relay"; readonly payload: Uint8Array; readonly isRead: boolean };
+
+/** What a task needs of a worker. `update` is a conditional write. */
+type Ability = OriginTask["kind"] | "update";
 
 /** An item as stored in the origin. */
 export type OriginItem = {
@@ -37,6 +45,7 @@ export type TaskOutcome =
   | ({ readonly kind: "item" } & OriginItem)
   /** The origin has no such item. */
   | { readonly kind: "not-found" }
+  | { readonly kind: "condition-not-met" }
   | ({ readonly kind: "inspection" } & Inspection)
   | ({ readonly kind: "flushed" } & Flushed)
   /**
@@ -52,6 +61,8 @@ export type WorkerView = {
   readonly loadsFor: readonly string[];
   readonly writesFor: readonly string[];
   readonly flushesFor: readonly string[];
+  /** By namespace. Workers up to release 0.5.0 declare none. */
+  readonly mappings?: Readonly<Record<string, TableMapping>>;
   /** Namespaces whose requests it relays to the source Redis, with its term. */
   readonly relaysFor?: Readonly<Record<string, number>>;
 };
@@ -105,6 +116,8 @@ const workerWaitMs = 400;
 export class OriginWorkers<View extends WorkerView = WorkerView> {
   readonly #clock: Clock;
   readonly #workers = new Set<Worker<View>>();
+  /** The last declared mappings, which still apply while no worker is connected. */
+  readonly #mappings = new Map<string, TableMapping>();
   #waiting: PendingTask[] = [];
   #pendingRequests: PendingRequest[] = [];
   #lastId = 0;
@@ -125,6 +138,31 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     return [...this.#workers].flatMap(({ view }) => (view === undefined ? [] : [view]));
   }
 
+  /** Returns undefined until a worker for the namespace has connected. */
+  mappingOf(namespace: string): TableMapping | undefined {
+    return this.#mappings.get(namespace) ?? (this.#workerFor("flush", namespace) && undeclared);
+  }
+
+  canLoadRows(namespace: string): boolean {
+    const isRow = this.#mappings.get(namespace)?.isRow === true;
+    return isRow && this.#workerFor("load", namespace) !== undefined;
+  }
+
+  canWriteConditionally(namespace: string): boolean {
+    return this.#workerFor("update", namespace) !== undefined;
+  }
+
+  #recordMappings(view: View): void {
+    if (this.#mappings.size > limits.namespacesMax) this.#mappings.clear();
+    for (const namespace of view.flushesFor) {
+      const mapping = declaredMapping(view, namespace);
+      // A worker learns the columns with its first write, so another may know more.
+      const isLessExact = mapping?.isRow && mapping.columns.length === 0;
+      if (mapping === undefined || (isLessExact && this.#mappings.get(namespace)?.isRow)) continue;
+      this.#mappings.set(namespace, mapping);
+    }
+  }
+
   /** Registers a worker. `send` delivers a task to it. */
   join(send: (task: AssignedTask) => void): WorkerLink<View> {
     const worker: Worker<View> = { view: undefined, send, tasks: new Map() };
@@ -132,6 +170,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     return {
       updateView: (view) => {
         worker.view = view;
+        this.#recordMappings(view);
         for (const pending of this.#waiting.splice(0)) this.#assign(pending);
         for (const pending of this.#pendingRequests.splice(0)) this.#awaitWorker(pending);
       },
@@ -184,29 +223,34 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
 
   #assign(pending: PendingTask): void {
     const { id, namespace, task, deadline } = pending;
-    const worker = this.#workerFor(task.kind, namespace);
+    const ability = task.kind === "write" && task.condition ? "update" : task.kind;
+    const worker = this.#workerFor(ability, namespace);
     const now = this.#clock.now();
     if (worker === undefined && now < pending.assignDeadline) {
       if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(pending);
       else pending.done(unassigned(new CacheError("OVERLOADED", queueFullText)));
     } else if (worker === undefined) {
-      pending.done(unassigned(noWorkerError(task.kind, namespace)));
+      pending.done(unassigned(noWorkerError(ability, namespace)));
     } else if (worker.tasks.size >= limits.originTasksMax) {
       const text = `origin worker ${worker.view?.name} has too many tasks`;
       pending.done(unassigned(new CacheError("OVERLOADED", text)));
     } else {
       worker.tasks.set(id, pending);
-      worker.send({ id, namespace, task, waitMs: Math.max(1, Math.floor(deadline - now)) });
+      const mapping = declaredMapping(worker.view, namespace) ?? this.#mappings.get(namespace);
+      const sent = mapping?.isRow ? withMergedRows(task) : task;
+      worker.send({ id, namespace, task: sent, waitMs: Math.max(1, Math.floor(deadline - now)) });
     }
   }
 
   /** The least busy worker that can do the task. */
-  #workerFor(kind: OriginTask["kind"], namespace: string): Worker<View> | undefined {
+  #workerFor(kind: Ability, namespace: string): Worker<View> | undefined {
     if (kind === "relay") return this.#importerOf(namespace);
     let best: Worker<View> | undefined;
     for (const worker of this.#workers) {
       if (worker.view === undefined || !namespacesFor(kind, worker.view).includes(namespace))
         continue;
+      // An older worker would ignore the condition.
+      if (kind === "update" && declaredMapping(worker.view, namespace) === undefined) continue;
       if (best === undefined || worker.tasks.size < best.tasks.size) best = worker;
     }
     return best;
@@ -243,15 +287,33 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   }
 }
 
+const undeclared: TableMapping = { isRow: false, columns: [] };
+
+function declaredMapping(
+  view: WorkerView | undefined,
+  namespace: string,
+): TableMapping | undefined {
+  const mappings = view?.mappings ?? {};
+  return Object.hasOwn(mappings, namespace) ? mappings[namespace] : undefined;
+}
+
+function withMergedRows(task: OriginTask): OriginTask {
+  if (task.kind !== "flush") return task;
+  const parts = task.parts.map((part) => {
+    return { ...part, rows: part.rows.map((row) => ({ ...row, ...row.merged })) };
+  });
+  return { kind: "flush", parts };
+}
+
 const queueFullText = "no origin worker is available, and too many tasks are waiting for one";
 
-function noWorkerError(kind: OriginTask["kind"], namespace: string): CacheError {
+function noWorkerError(kind: Ability, namespace: string): CacheError {
   const text = `no origin worker that can ${kind} items of ${namespace} is connected to this node`;
   return new CacheError("ORIGIN_FAILED", text);
 }
 
-function namespacesFor(kind: OriginTask["kind"], view: WorkerView): readonly string[] {
-  if (kind === "write") return view.writesFor;
+function namespacesFor(kind: Ability, view: WorkerView): readonly string[] {
+  if (kind === "write" || kind === "update") return view.writesFor;
   return kind === "flush" ? view.flushesFor : view.loadsFor;
 }
 

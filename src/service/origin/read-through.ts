@@ -14,7 +14,7 @@ import type { OriginItem, OriginWorkers } from "./origin-workers.js";
 
 export type OriginDeps = {
   readonly cache: Pick<CacheService, "execute">;
-  readonly workers: Pick<OriginWorkers, "submit" | "whenWritable">;
+  readonly workers: Omit<OriginWorkers, "join" | "views">;
   readonly clock: Clock;
 };
 

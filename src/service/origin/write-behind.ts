@@ -10,7 +10,9 @@ import type {
   SetRequest,
   WriteBehindRequest,
 } from "../../model/data-request.js";
+import type { TableMapping } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
+import { parseRow } from "../../model/row-value.js";
 import type { ExecuteOptions } from "../request-context.js";
 import type { OriginDeps, ReadThrough } from "./read-through.js";
 
@@ -38,7 +40,7 @@ export class WriteBehind {
 
   /** Responds once two in-sync replicas have the change. */
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
-    const behind = writeBehindRequest(request);
+    const behind = writeBehindRequest(request, this.#deps.workers.mappingOf(request.namespace));
     if (behind instanceof CacheError) respond({ ok: false, error: behind });
     else this.#attempt({ request: behind, options, respond }, true);
   }
@@ -79,14 +81,18 @@ function readRequestFor({ namespace, key }: WriteBehindRequest): GetRequest {
 }
 
 /** Builds the request for the key's primary, or an error if the namespace rejects the write. */
-function writeBehindRequest(request: WriteRequest): WriteBehindRequest | CacheError {
+function writeBehindRequest(
+  request: WriteRequest,
+  table: TableMapping | undefined,
+): WriteBehindRequest | CacheError {
   const { namespace, key } = request;
   if (request.kind === "delete") {
     const defaults = { ttl: "default", writeConcern: undefined, identity: undefined } as const;
     return { kind: "behind", namespace, key, change: { kind: "delete" }, ...defaults };
   }
   const { ttl, writeConcern, identity } = request;
-  const common = { kind: "behind", namespace, key, ttl, writeConcern, identity } as const;
+  const mapping = table && mappingOf(request, table);
+  const common = { kind: "behind", mapping, namespace, key, ttl, writeConcern, identity } as const;
   if (request.kind === "increment") {
     const { delta, initial } = request;
     return { ...common, change: { kind: "increment", delta, initial } };
@@ -99,6 +105,15 @@ function writeBehindRequest(request: WriteRequest): WriteBehindRequest | CacheEr
     );
   }
   return { ...common, change: { kind: "set", value, condition } };
+}
+
+function mappingOf(
+  request: WriteRequest,
+  { isRow, columns }: TableMapping,
+): WriteBehindRequest["mapping"] {
+  if (!isRow) return "value";
+  const row = request.kind === "set" && columns.length > 0 ? parseRow(request.value) : undefined;
+  return row !== undefined && columns.every((name) => row.has(name)) ? "whole-row" : "row";
 }
 
 function unsupportedError(reason: string): CacheError {

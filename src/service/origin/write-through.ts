@@ -1,10 +1,12 @@
 // Write-through (PROTOCOL §14): invalidates the item on all in-sync replicas, takes its load lease,
 // has a worker write to the origin, and caches the resulting row.
 
-import { after } from "../../base/time.js";
+import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { Respond, ShardResult } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply, DeleteRequest, SetRequest } from "../../model/data-request.js";
+import type { WriteCondition } from "../../model/flush.js";
+import { limits } from "../../model/limits.js";
 import { releaseLease } from "../release-lease.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, leaseIn, leaseRequest } from "./fill-requests.js";
@@ -18,10 +20,19 @@ type Write = {
   readonly request: WriteRequest;
   readonly options: ExecuteOptions;
   readonly respond: Respond;
+  /** How long it may wait for a write-behind flush. */
+  readonly busyUntil: Instant;
+  readonly condition?: WriteCondition | "not-met";
 };
+
+const unconditional = { kind: "none" } as const;
+/** Milliseconds between the attempts of a write that waits for a flush. */
+const retryMs = 100;
 
 export class WriteThrough {
   readonly #deps: OriginDeps;
+  readonly #waiting: Write[] = [];
+  #retryAt: Instant = distantPast;
 
   constructor(deps: OriginDeps) {
     this.#deps = deps;
@@ -29,29 +40,72 @@ export class WriteThrough {
 
   /** Responds once the origin has the change and no reader can get the old item. */
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
-    if (request.kind === "set" && request.condition.kind !== "none") {
+    const { workers } = this.#deps;
+    const condition = request.kind === "set" ? request.condition : unconditional;
+    const version = condition.kind === "if-version" ? condition.version : 0;
+    if (condition.kind !== "none" && condition.kind !== "if-present" && version === 0) {
       const text =
-        "write_through does not support conditional writes: the current value " +
-        "may not be cached";
+        "write_through supports only conditions on an existing item: its presence or its version";
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
       return;
     }
-    const write = { request, options, respond };
+    const write = { request, options, respond, busyUntil: this.#busyUntil(request, options) };
     const { namespace } = request;
     // If no worker is available, the item is unchanged and the write has certainly failed.
-    this.#deps.workers.whenWritable({ namespace, deadline: options.deadline }, (refusal) => {
+    workers.whenWritable({ namespace, deadline: options.deadline }, (refusal) => {
       if (refusal !== undefined) respond({ ok: false, error: refusal });
-      else this.#begin(write);
+      else if (condition.kind === "none") this.#begin(write);
+      else if (!workers.canWriteConditionally(namespace)) {
+        const text = "conditional writes with write_through need a newer origin worker";
+        respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
+      } else if (version === 0) this.#begin({ ...write, condition: { value: undefined } });
+      else this.#beginIfVersion(write, version);
     });
   }
 
+  /** Retries the writes that wait for a flush. */
+  tick(): void {
+    if (this.#waiting.length === 0 || this.#deps.clock.now() < this.#retryAt) return;
+    this.#retryAt = after(this.#deps.clock.now(), retryMs);
+    for (const write of this.#waiting.splice(0)) this.#begin(write);
+  }
+
+  /**
+   * A client that routes or numbers its requests also retries them. If it were kept waiting, it
+   * would send a second attempt, and one of the two would have an unknown outcome.
+   */
+  #busyUntil(request: WriteRequest, { epoch, deadline }: ExecuteOptions): Instant {
+    const retries = epoch !== 0 || (request.kind === "set" && request.identity !== undefined);
+    const until = after(deadline, -2 * retryMs);
+    return retries ? earlier(until, after(this.#deps.clock.now(), retryMs)) : until;
+  }
+
+  /** The origin knows no versions, so the worker compares the row with that version's value. */
+  #beginIfVersion(write: Write, version: number): void {
+    const { namespace, key } = write.request;
+    const request = { kind: "get", namespace, key, readMode: undefined } as const;
+    this.#deps.cache.execute(request, write.options, (read) => {
+      if (!read.ok) write.respond({ ok: false, error: notWrittenError(read.error) });
+      else if (read.reply.kind === "get" && read.reply.version === version) {
+        this.#begin({ ...write, condition: { value: Uint8Array.from(read.reply.value) } });
+        // An earlier attempt of this write may have changed the version, which only its mark shows.
+      } else this.#begin({ ...write, condition: "not-met" });
+    });
+  }
+
+  /** After a change from write-behind, an unflushed change of the key has to be written first. */
   #begin(write: Write): void {
     const { options, respond } = write;
-    this.#invalidate(write, options.epoch, (invalidated) => {
-      if (invalidated instanceof CacheError)
-        respond({ ok: false, error: notWrittenError(invalidated) });
-      else this.#markStarted(write, invalidated);
+    this.#invalidate(write, { epoch: options.epoch, ifFlushed: true }, (invalidated) => {
+      if (!(invalidated instanceof CacheError)) this.#markStarted(write, invalidated);
+      else if (invalidated.code === "ORIGIN_BUSY" && this.#mayWait(write))
+        this.#waiting.push(write);
+      else respond({ ok: false, error: notWrittenError(invalidated) });
     });
+  }
+
+  #mayWait({ busyUntil }: Write): boolean {
+    return this.#deps.clock.now() < busyUntil && this.#waiting.length < limits.originTasksMax;
   }
 
   /** Records on all replicas that the write has started, so that a retry cannot write twice. */
@@ -88,16 +142,23 @@ export class WriteThrough {
   }
 
   #writeOrigin(write: Write, invalidated: DeleteReply, lease: number | undefined): void {
-    const { request, options, respond } = write;
+    const { request, options, respond, condition } = write;
     const { namespace, key } = request;
     const value = request.kind === "set" ? request.value : undefined;
     const scope = { namespace, deadline: options.deadline };
-    this.#deps.workers.submit({ kind: "write", key, value }, scope, (outcome) => {
-      if (outcome.kind === "failed") {
-        // If the write happened anyway, change data capture invalidates the item.
-        if (lease !== undefined) this.#sendFill(fillRequest(request, lease, "unused"));
-        respond({ ok: false, error: outcome.error });
-      } else if (lease === undefined) this.#invalidateAgain(write);
+    const giveUp = (result: ShardResult): void => {
+      if (lease !== undefined) this.#sendFill(fillRequest(request, lease, "unused"));
+      respond(result);
+    };
+    if (condition === "not-met") {
+      giveUp(conditionNotMet(invalidated));
+      return;
+    }
+    this.#deps.workers.submit({ kind: "write", key, value, condition }, scope, (outcome) => {
+      // If the write happened anyway, change data capture invalidates the item.
+      if (outcome.kind === "failed") giveUp({ ok: false, error: outcome.error });
+      else if (outcome.kind === "condition-not-met") giveUp(conditionNotMet(invalidated));
+      else if (lease === undefined) this.#invalidateAgain(write);
       else this.#fill(write, invalidated, lease, outcome);
     });
   }
@@ -134,7 +195,7 @@ export class WriteThrough {
     const { request, respond } = write;
     // The old value must be removed even if the caller has cancelled.
     const options = { ...write.options, isAwaited: undefined };
-    this.#invalidate({ ...write, options }, 0, (invalidated) => {
+    this.#invalidate({ ...write, options }, { epoch: 0 }, (invalidated) => {
       if (invalidated instanceof CacheError) {
         const text = `the origin was updated, but the invalidation failed: ${invalidated.message}`;
         respond({ ok: false, error: new CacheError("INDETERMINATE", text) });
@@ -149,11 +210,11 @@ export class WriteThrough {
 
   #invalidate(
     { request, options }: Write,
-    epoch: number,
+    { epoch, ifFlushed }: { readonly epoch: number; readonly ifFlushed?: boolean },
     done: (invalidated: DeleteReply | CacheError) => void,
   ): void {
     const { namespace, key } = request;
-    const deletion = { kind: "delete", namespace, key } as const;
+    const deletion = { kind: "delete", namespace, key, ifFlushed } as const;
     this.#deps.cache.execute(deletion, { ...options, epoch }, (invalidated) => {
       if (!invalidated.ok) done(invalidated.error);
       else if (invalidated.reply.kind === "delete") done(invalidated.reply);
@@ -176,6 +237,11 @@ export class WriteThrough {
       done(filled);
     });
   }
+}
+
+function conditionNotMet({ fence, achieved }: DeleteReply): ShardResult {
+  const status = "CONDITION_NOT_MET";
+  return { ok: true, reply: { kind: "set", status, version: 0, achieved, fence } };
 }
 
 /** The error for a caller whose write never reached the origin. */

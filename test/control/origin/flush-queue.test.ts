@@ -63,3 +63,17 @@ describe("the flush queue", () => {
     expect(queue.choose([held], instant(2010))).toEqual([held]);
   });
 });
+
+it("retries a rejected row once if a row that it may reference is about to be inserted", () => {
+  const queue = new FlushQueue();
+  const child = { key: utf8("child"), version: sequence(1) };
+  const refused = new Map([[0, "no parent"]]);
+  const refusals = [sequence(2), sequence(3)].map((batch) => {
+    queue.begin(batch, [child]);
+    expect(queue.end(batch, { kind: "written", refused, awaitsInserts: true }, instant(0))).toEqual(
+      [],
+    );
+    return queue.refusalOf(child);
+  });
+  expect(refusals).toEqual([undefined, "no parent"]);
+});

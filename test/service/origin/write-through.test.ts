@@ -6,7 +6,7 @@ import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import { WriteThrough } from "../../../src/service/origin/write-through.js";
 
 /** A node's write listener, with a fake clock. */
-function setUp() {
+function setUp(condition = "none") {
   let now = instant(1000);
   let tick = (_now: Instant): void => undefined;
   const clock = { now: () => now } as ConstructorParameters<typeof OriginWorkers>[0];
@@ -19,7 +19,7 @@ function setUp() {
     execute: ({ kind }: DataRequest) => void requests.push(kind),
   };
   const writes = new WriteThrough({ cache, clock, workers });
-  const request = { kind: "set", namespace: "users", condition: { kind: "none" } } as SetRequest;
+  const request = { kind: "set", namespace: "users", condition: { kind: condition } } as SetRequest;
   const options = { deadline: after(now, 5000), mayForward: true, epoch: 0 };
   writes.write(request, options, (executed) => results.push(executed));
   const advance = (ms: number) => {
@@ -54,4 +54,13 @@ it("starts a write once a suitable worker connects", () => {
   advance(5000);
   expect(requests).toEqual(["delete"]);
   expect(results).toEqual([]);
+});
+
+it("rejects a conditional write that a released worker would apply unconditionally", () => {
+  const { workers, requests, results } = setUp("if-present");
+  const all = ["users"];
+  const worker = workers.join(() => expect.unreachable());
+  worker.updateView({ name: "0.5.0", loadsFor: all, writesFor: all, flushesFor: all });
+  expect(results).toMatchObject([{ ok: false, error: { code: "INVALID_ARGUMENT" } }]);
+  expect(requests).toEqual([]);
 });
