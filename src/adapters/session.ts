@@ -1,10 +1,20 @@
 // `holdfast/session`: a session store for express-session.
 
 import type { EventEmitter } from "node:events";
-import { CacheError, json, type Lookup, type Ttl } from "../sdk/index.js";
+import { CacheError, json, type Lookup, type NamespaceClient, type Ttl } from "../sdk/index.js";
+import type { OriginRules } from "../sdk/map/namespace-rules.js";
 import { nextTick } from "../sdk/next-tick.js";
 import { type CacheSource, ItemSource, isUnavailable } from "./item-source.js";
 import { keyBatches } from "./key-range.js";
+import {
+  cachedSession,
+  lifetimeOf,
+  originSession,
+  type StoredSession,
+  sessionTtl,
+  storedExpiry,
+  withExpiry,
+} from "./session-expiry.js";
 
 export type { CacheSource } from "./item-source.js";
 
@@ -20,19 +30,21 @@ export type SessionStoreOptions = {
   readonly ttl?: Ttl | undefined;
 };
 
-/** The stored form of a session: JSON, as in the other stores. */
-type StoredSession = { readonly cookie?: StoredCookie };
-type StoredCookie = {
-  readonly expires?: Date | string | boolean | null | undefined;
-  /** The session's lifetime after each request, in milliseconds. */
-  readonly originalMaxAge?: number | null | undefined;
-};
 /** The base class method that builds a request's session from stored data. */
 type SessionFactory = { createSession(request: object, data: object): object };
+type Items = NamespaceClient<StoredSession>;
 type Done<Result = void> = (error?: unknown, result?: Result) => void;
 
 /** Milliseconds between checks for the cluster's recovery. */
 const probeMs = 500;
+
+/** How often a renewal is tried while other requests change the session. */
+const renewalsMax = 5;
+/** A renewal that would move the expiry by less than both of these is not written to an origin. */
+const renewalStep = { ms: 1000, fraction: 0.01 };
+
+const endedSession = { cookie: { expires: new Date(0), originalMaxAge: -1 } };
+const latest = { readMode: "linearizable" } as const;
 
 const noop = (): void => undefined;
 
@@ -53,11 +65,18 @@ class Sessions {
   }
 
   async get(id: string): Promise<StoredSession | undefined> {
-    const lookup = await (await this.#source.items()).lookup(`${this.#prefix}${id}`);
-    const session = toSession(lookup);
+    const items = await this.#source.items();
+    const lookup = await items.lookup(`${this.#prefix}${id}`);
+    const session = this.#sessionOf(items, lookup);
     if (session !== undefined && lookup.status === "HIT")
       this.#versions.set(session, lookup.version);
     return session;
+  }
+
+  #sessionOf(items: Items, lookup: Lookup<StoredSession> | undefined): StoredSession | undefined {
+    if (lookup?.status !== "HIT") return undefined;
+    const origin = items.rules?.origin;
+    return origin?.readThrough ? originSession(lookup, origin, this.#ttl) : cachedSession(lookup);
   }
 
   /** Records that a request uses `session`, which was built from `data`. */
@@ -74,30 +93,79 @@ class Sessions {
     }
     const items = await this.#source.items();
     const key = `${this.#prefix}${id}`;
+    const origin = items.rules?.origin;
+    const value = origin ? withExpiry(data, Date.now() + lifetimeOf(ttl, origin)) : data;
     const version = this.#versions.get(data);
     if (version === undefined) {
-      await items.set(key, data, { ttl });
+      await items.set(key, value, { ttl });
       return;
     }
     // If the user has logged out in the meantime, a slow request must not restore the session.
     try {
-      const { stored } = await items.set(key, data, { ttl, ifPresent: true });
-      if (!stored) await items.set(key, data, { ttl, loadStamp: version });
+      const { stored } = await items.set(key, value, { ttl, ifPresent: true });
+      // An item may merely have expired or been evicted, but a missing row was deleted.
+      if (stored || (origin !== undefined && origin.writePolicy !== "cache")) return;
+      await items.set(key, value, { ttl, loadStamp: version });
     } catch (error) {
-      // Namespaces with `write_policy=write_through` do not support conditional writes.
-      if (!(error instanceof CacheError) || error.code !== "INVALID_ARGUMENT") throw error;
-      await items.set(key, data, { ttl });
+      // Nodes and workers up to release 0.5.0 have no conditional write-through.
+      if (!isUnsupported(error)) throw error;
+      if ((await items.lookup(key, latest)).status === "HIT") await items.set(key, value, { ttl });
     }
   }
 
   async touch(id: string, data: StoredSession): Promise<void> {
     const ttl = sessionTtl(data, this.#ttl);
-    if (ttl === undefined) await this.destroy(id);
-    else await (await this.#source.items()).touch(`${this.#prefix}${id}`, { ttl });
+    if (ttl === undefined) {
+      await this.destroy(id);
+      return;
+    }
+    const items = await this.#source.items();
+    const key = `${this.#prefix}${id}`;
+    const origin = items.rules?.origin;
+    if (origin?.readThrough) await this.#renew(items, key, ttl, origin);
+    else await items.touch(key, { ttl });
+  }
+
+  /** Stores a new expiry in the session, without reverting what other requests have saved. */
+  async #renew(items: Items, key: string, ttl: Ttl, origin: OriginRules): Promise<void> {
+    const lifetimeMs = lifetimeOf(ttl, origin);
+    if (lifetimeMs === Number.POSITIVE_INFINITY) return;
+    const expiresAt = Date.now() + lifetimeMs;
+    const stepMs = Math.min(renewalStep.ms, lifetimeMs * renewalStep.fraction);
+    for (let attempt = 0; attempt < renewalsMax; attempt++) {
+      const current = await items.lookup(key, latest);
+      if (current.status !== "HIT" || this.#sessionOf(items, current) === undefined) return;
+      const gainMs = expiresAt - (storedExpiry(current.value) ?? 0);
+      // After a conflict, a later expiry comes from a later request.
+      if ((attempt === 0 ? Math.abs(gainMs) : gainMs) < stepMs) return;
+      // A row that could not be cached has no version.
+      const condition =
+        current.version === 0 ? { ifPresent: true } : { ifVersion: current.version };
+      try {
+        const renewed = withExpiry(current.value, expiresAt);
+        if ((await items.set(key, renewed, { ttl, ...condition })).stored) return;
+      } catch (error) {
+        if (!isUnsupported(error)) throw error;
+        break;
+      }
+    }
+    await items.touch(key, { ttl });
   }
 
   async destroy(id: string): Promise<void> {
-    await (await this.#source.items()).delete(`${this.#prefix}${id}`);
+    const items = await this.#source.items();
+    const key = `${this.#prefix}${id}`;
+    await items.delete(key);
+    if (items.rules?.origin?.writePolicy !== "cache") return;
+    const reloaded = this.#sessionOf(items, await items.lookup(key, latest));
+    if (reloaded === undefined) return;
+    // Many applications ignore the error, so hide the row for as long as the cache can.
+    await items.set(key, endedSession, { ttl: sessionTtl(reloaded, this.#ttl) });
+    throw new CacheError(
+      "INVALID_ARGUMENT",
+      `the session is still in the origin of namespace ${items.name}; ` +
+        "delete its row first, or set write_policy=write_through",
+    );
   }
 
   /** All sessions by their ids. */
@@ -107,7 +175,7 @@ class Sessions {
     for await (const keys of keyBatches(items, this.#prefix)) {
       const responses = await Promise.all(keys.map((key) => items.lookup(key)));
       for (const [index, key] of keys.entries()) {
-        const value = toSession(responses[index]);
+        const value = this.#sessionOf(items, responses[index]);
         if (value !== undefined) sessions.set(String(key).slice(this.#prefix.length), value);
       }
     }
@@ -115,8 +183,11 @@ class Sessions {
   }
 
   async length(): Promise<number> {
+    const items = await this.#source.items();
+    // Expired rows may be cached.
+    if (items.rules?.origin?.readThrough) return Object.keys(await this.all()).length;
     const ids = new Set<string>();
-    for await (const keys of keyBatches(await this.#source.items(), this.#prefix)) {
+    for await (const keys of keyBatches(items, this.#prefix)) {
       for (const key of keys) ids.add(String(key));
     }
     return ids.size;
@@ -124,6 +195,13 @@ class Sessions {
 
   async clear(): Promise<void> {
     const items = await this.#source.items();
+    if (items.rules?.origin !== undefined) {
+      throw new CacheError(
+        "INVALID_ARGUMENT",
+        `clear() cannot list the sessions in the origin of namespace ${items.name}; ` +
+          `delete the rows there, then run: npx cachectl namespace flush ${items.name}`,
+      );
+    }
     for await (const keys of keyBatches(items, this.#prefix)) await items.invalidateKeys(keys);
   }
 
@@ -219,35 +297,6 @@ function onRecovery(sessions: Sessions, id: string, callback: () => void): void 
   setTimeout(probe, probeMs).unref();
 }
 
-/**
- * Returns a stored session. `touch` renews only the item, so the embedded expiry may be outdated;
- * `req.session.save()` would store it again and end the session.
- */
-function toSession(lookup: Lookup<StoredSession> | undefined): StoredSession | undefined {
-  if (lookup?.status !== "HIT") return undefined;
-  const { value, ttlMs } = lookup;
-  const expiresAt = expiryOf(value);
-  if (expiresAt === undefined || ttlMs === undefined) return value;
-  const expires = new Date(Math.max(expiresAt, Date.now() + ttlMs)).toISOString();
-  return { ...value, cookie: { ...value.cookie, expires } };
-}
-
-/** Returns a session's TTL, which matches its cookie's, or undefined if it has expired. */
-function sessionTtl(session: StoredSession, fallback: Ttl): Ttl | undefined {
-  const expiresAt = expiryOf(session);
-  if (expiresAt === undefined) return fallback;
-  const ms = expiresAt - Date.now();
-  if (ms > 0) return `${Math.ceil(ms)}ms`;
-  // The session expired during a long request, whose end counts as a visit. A session that the
-  // application ended has no positive age.
-  const age = session.cookie?.originalMaxAge ?? 0;
-  return age > 0 ? `${Math.ceil(age)}ms` : undefined;
-}
-
-/** The expiry as a Unix time in milliseconds; undefined for a browser session cookie. */
-function expiryOf({ cookie }: StoredSession): number | undefined {
-  const expires = cookie?.expires;
-  if (!expires || expires === true) return undefined;
-  const at = new Date(expires).getTime();
-  return Number.isNaN(at) ? undefined : at;
+function isUnsupported(error: unknown): boolean {
+  return error instanceof CacheError && error.code === "INVALID_ARGUMENT";
 }

@@ -10,7 +10,7 @@ import { Fence } from "../../src/origin/sources/fence.js";
 import { TableSource } from "../../src/origin/sources/table-source.js";
 import { Database } from "../../src/postgres/database.js";
 import { loadPg } from "../../src/postgres/packages.js";
-import { type CacheClient, connect, json } from "../../src/sdk/index.js";
+import { type CacheClient, connect, json, text } from "../../src/sdk/index.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
 import { withClusterVoters } from "../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
@@ -19,6 +19,13 @@ import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
 import { freePort } from "../support/port-block.js";
 import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
+import {
+  login,
+  sessionCases,
+  sessionColumns,
+  sessionMapping,
+  storeCalls,
+} from "./session-cases.js";
 
 const isPostgresMissing = postgresBinDir() === undefined;
 if (isPostgresMissing) process.stderr.write(`skipped: write-behind tests; ${noPostgresMessage}\n`);
@@ -28,6 +35,14 @@ beforeAll(async () => {
   if (isPostgresMissing) return;
   postgres = await TestPostgres.start();
   await postgres.sql(`
+    CREATE TABLE behind ${sessionColumns};
+    CREATE TABLE through ${sessionColumns};
+    CREATE TABLE loaded ${sessionColumns};
+    CREATE TABLE customers (id int PRIMARY KEY, name text, city text DEFAULT 'Rome', n bigint);
+    INSERT INTO customers SELECT i, 'Ada', 'London', 0 FROM generate_series(1, 9) i;
+    CREATE TABLE invoices (customer int REFERENCES customers);
+    INSERT INTO invoices VALUES (5);
+    CREATE PUBLICATION holdfast FOR TABLE through;
     CREATE TABLE counters (id text PRIMARY KEY, n bigint NOT NULL);
     CREATE TABLE carts (id int PRIMARY KEY, owner text NOT NULL CHECK (owner <> ''), items jsonb)`);
 });
@@ -260,8 +275,15 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
       const shards = await cache.admin.shards();
       expect(shards.filter(({ record }) => record.inSync.length < 2)).toEqual([]);
     });
-    const policy = { origin: "read_through", write_policy: "write_behind" };
-    for (const name of ["counters", "carts"]) await cache.admin.createNamespace(name, policy);
+    const policy = { origin: "read_through", write_policy: "write_behind", max_bytes: "4mb" };
+    const namespaces = {
+      ...{ counters: {}, carts: {}, customers: {}, behind: {}, loaded: { write_policy: "cache" } },
+      // The default TTL of a loaded row must not count as a renewal.
+      through: { write_policy: "write_through", ttl_default: "20m" },
+    };
+    for (const [name, settings] of Object.entries(namespaces)) {
+      await cache.admin.createNamespace(name, { ...policy, ...settings });
+    }
     await postgres.sql("INSERT INTO counters VALUES ('old', 40)");
     worker = await OriginWorker.start({
       cache: first.address,
@@ -269,8 +291,13 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
       tables: {
         counters: { namespace: "counters", key: "{id}", value: "n", follow: false },
         carts: { namespace: "carts", key: "{id}", follow: false },
+        customers: { namespace: "customers", key: "{id}", follow: false },
+        behind: { namespace: "behind", ...sessionMapping, follow: false },
+        loaded: { namespace: "loaded", ...sessionMapping, follow: false },
+        through: { namespace: "through", ...sessionMapping },
       },
     });
+    await eventually(() => expect(worker.status().state).toBe("following"));
   });
   afterAll(async () => {
     await worker?.close();
@@ -294,7 +321,60 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     await eventually(async () => {
       expect(await postgres.sql("SELECT FROM counters WHERE id = 'old'")).toEqual([]);
     });
-    expect(worker.status()).toMatchObject({ state: "serving", failures: 0 });
+    expect(worker.status()).toMatchObject({ failures: 0 });
+  });
+
+  it("ends with the rows that write-through would", async () => {
+    const items = cache.namespace("customers", { codec: text });
+    const row = (id: number, name: string, city: string, n: string) =>
+      `{"id":${id},"name":"${name}","city":"${city}","n":${n}}`;
+    const large = "9007199254740993";
+    const changes = [
+      ['{"name":"Grace"}', `{"n":${large}}`, '{"city":"Paris"}'],
+      // Row 2 is cached, and changed by someone else.
+      ['{"name":"Grace"}', '{"n":1}'],
+      ['{"n":1}', undefined, '{"name":"Grace"}'],
+      ['{"name":"Grace"}', '{"typo":1}', '{"n":1}'],
+      // An invoice refers to row 5.
+      ['{"n":0}', undefined, '{"name":"Grace"}'],
+    ];
+    const expected = [
+      row(1, "Grace", "Paris", large),
+      row(2, "Grace", "Oslo", "1"),
+      row(3, "Grace", "Rome", "null"),
+      row(4, "Grace", "London", "1"),
+      row(5, "Grace", "London", "0"),
+    ];
+    await items.get("2");
+    const other = await postgres.connect();
+    await other.query(`BEGIN; SELECT FROM customers FOR UPDATE;
+      UPDATE customers SET city = 'Oslo' WHERE id = 2`);
+    for (const [at, values] of changes.entries()) {
+      for (const value of values)
+        await (value ? items.set(`${at + 1}`, value) : items.delete(`${at + 1}`));
+    }
+    expect(await items.getMany(["1", "3"])).toEqual([expected[0], '{"name":"Grace"}']);
+    expect(await items.getOrLoad("1", () => "unused")).toBe(expected[0]);
+    await other.query("COMMIT");
+    await other.end();
+    await eventually(async () => {
+      const rows = "SELECT row_to_json(c)::text AS json FROM customers c WHERE id < 6 ORDER BY id";
+      expect(await postgres.sql(rows)).toEqual(expected.map((one) => ({ json: one })));
+      expect(await items.getMany([..."12345"])).toEqual(expected);
+    });
+  });
+
+  describe.each(["behind", "through"])("the session store with write-%s", (name) => {
+    sessionCases(name, () => ({ cache, postgres }));
+  });
+
+  it("reports a logout that cannot reach the origin", async () => {
+    const call = storeCalls(cache, "loaded");
+    await postgres.sql("INSERT INTO loaded VALUES ('a', $1)", [JSON.stringify(login())]);
+    await expect(call("destroy", "a")).rejects.toThrow("still in the origin");
+    expect(await call("get", "a")).toBeUndefined();
+    await postgres.sql("DELETE FROM loaded");
+    await call("destroy", "a");
   });
 
   it("keeps rejected rows until an operator resolves them", async () => {
