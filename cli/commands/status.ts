@@ -71,11 +71,12 @@ function statusRecord(status: ClusterStatus) {
   const freshness = asOf === undefined || asOf.confirmed ? {} : { asOf };
   const versions = { version, nextVersion, nextVersionWaitsFor };
   const regions = status.regions === null ? {} : { regions: status.regions };
-  const { recovering, disks = [], linkProblems = [] } = status;
+  const { recovering, disks = [], linkProblems = [], shardWaits } = status;
   const recovery = recovering.length === 0 ? {} : { recovering };
   const problems = {
     ...(disks.length > 0 && { disks }),
     ...(linkProblems.length > 0 && { linkProblems }),
+    ...(shardWaits && { shardWaits }),
   };
   const head = { clusterId, leader, term, mapVersion, nodes, shards, ...recovery, ...problems };
   const { redisRejections = {} } = status;

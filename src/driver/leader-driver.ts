@@ -9,7 +9,7 @@ import { missingHistoryRow } from "../control/commands/note-change.js";
 import { Coordinator } from "../control/leader/coordinator.js";
 import type { LeaseMessage } from "../control/lease/message.js";
 import type { ControlState } from "../control/state/control-state.js";
-import type { LogIndex, NodeId, Term } from "../model/ids.js";
+import type { LogIndex, NodeId, ShardId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { Logger } from "../ports/logger.js";
@@ -69,6 +69,10 @@ export class LeaderDriver {
   /** When the next tick is needed to process a pending heartbeat. */
   get dueAt(): Instant {
     return this.#coordinator.dueAt;
+  }
+
+  get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
+    return this.#coordinator.coldStartDeadlines;
   }
 
   /** Handles a change of this node's role. */

@@ -291,6 +291,10 @@ export class NodeDriver {
     return this.#role.leader;
   }
 
+  get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
+    return this.#leaderDriver.coldStartDeadlines;
+  }
+
   get bootId(): string {
     return this.#registration.bootId;
   }
@@ -625,11 +629,8 @@ export class NodeDriver {
     this.#ticker.scheduleMaintenance();
     this.#leaderDriver.changeRole(role.role === "leader", role.term, now);
     if (leaderChanged) this.#process?.leases.expedite();
-    this.options.ports.logger.info("Raft state changed", {
-      role: role.role,
-      term: role.term,
-      leader: role.leader ?? "none",
-    });
+    const { leader = "none" } = role;
+    this.options.ports.logger.info("Raft state changed", { ...role, leader });
   }
 
   #onApplied(state: ControlState, before: ControlState): void {

@@ -314,6 +314,9 @@ export namespace cache {
             /** A description of each late or dead link to or from another cluster. */
             linkProblems: string[];
 
+            /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
+            shardWaits: string[];
+
             /**
              * Creates a new GetStatusResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -414,6 +417,9 @@ export namespace cache {
 
                 /** A description of each late or dead link to or from another cluster. */
                 linkProblems?: (string[]|null)|undefined;
+
+                /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
+                shardWaits?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -324,6 +324,7 @@ export const cache = $root.cache = (() => {
                 this.recovering = [];
                 this.disks = [];
                 this.linkProblems = [];
+                this.shardWaits = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -353,6 +354,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.recovering = $util.emptyArray;
             GetStatusResponse.prototype.disks = $util.emptyArray;
             GetStatusResponse.prototype.linkProblems = $util.emptyArray;
+            GetStatusResponse.prototype.shardWaits = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -439,6 +441,9 @@ export const cache = $root.cache = (() => {
                 if (message.disks != null && message.disks.length)
                     for (let i = 0; i < message.disks.length; ++i)
                         $root.cache.v1.DiskStatus.encode(message.disks[i], writer.uint32(402).fork(), _depth + 1).ldelim();
+                if (message.shardWaits != null && message.shardWaits.length)
+                    for (let i = 0; i < message.shardWaits.length; ++i)
+                        writer.uint32(410).string(message.shardWaits[i]);
                 if (message.delays != null && message.delays.length)
                     for (let i = 0; i < message.delays.length; ++i)
                         $root.cache.v1.NodeDelays.encode(message.delays[i], writer.uint32(482).fork(), _depth + 1).ldelim();
@@ -658,6 +663,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.linkProblems && message.linkProblems.length))
                                 message.linkProblems = [];
                             message.linkProblems.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 51: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.shardWaits && message.shardWaits.length))
+                                message.shardWaits = [];
+                            message.shardWaits.push(reader.stringVerify());
                             continue;
                         }
                     }

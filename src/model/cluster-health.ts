@@ -28,6 +28,8 @@ export type HealthInput = {
   /** The regions that in-sync writes do not wait for until they have caught up. */
   readonly leftOut?: readonly string[];
   readonly recovering?: readonly RecoveringNamespace[];
+  /** Why lost shards have not started empty yet. */
+  readonly shardWaits?: readonly string[];
   readonly disks?: readonly DiskStatus[];
   readonly linkProblems?: readonly string[];
   /** The cluster's members, and the subset that is unresponsive. */
@@ -75,6 +77,7 @@ export function healthOf(input: HealthInput): ClusterHealth {
   const servingText = `${serving} of ${total} shards serve${shardList(", not ", unavailable)}`;
   const problems = [
     ...(total === 0 ? [severe("the cluster is not set up yet")] : []),
+    ...(input.shardWaits ?? []).map(severe),
     ...(input.recovering ?? []).map(recoveryProblem),
     ...diskProblems(input.disks ?? []).map(severe),
     ...setAsideNotices(input.disks ?? []).map(notice),

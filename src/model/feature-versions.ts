@@ -105,4 +105,8 @@ export const introducedIn = {
   copyRules: 6,
   /** Write-behind keeps unflushed columns and deletes, and starts with an empty cache. */
   pendingChanges: 6,
+  /** Nodes test their disks for peers, and report a bad disk in their heartbeats. */
+  diskReports: 6,
+  /** The leader's status report says when lost shards will start empty. */
+  coldStartReports: 6,
 } as const;

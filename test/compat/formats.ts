@@ -41,7 +41,7 @@ import type { StreamRecord } from "../../src/replication/message.js";
 import { bytesOfRecord, decodeStreamRecord } from "../../src/replication/stream-record.js";
 import { readIndexResponse } from "../../src/service/admin/control-reader.js";
 import { statsRequest, statsResponse } from "../../src/service/admin/namespace-statistics.js";
-import { fullNodeReport, nodeReport } from "../../src/service/admin/node-report.js";
+import { nodeReportFormat } from "../../src/service/admin/node-report.js";
 import { transferResponse } from "../../src/service/admin/transfer-report.js";
 import { forwardFormats, forwardRequest, forwardResponse } from "../../src/service/forward.js";
 import {
@@ -212,8 +212,8 @@ export const formats: Readonly<Record<string, Format>> = {
   "position-question": positionRequest,
   position: positionResponse,
   "read-index": readIndexResponse,
-  status: nodeReport,
-  "status-5": fullNodeReport,
+  status: nodeReportFormat(new Uint8Array()),
+  "status-5": nodeReportFormat(Uint8Array.of(5)),
   run: runFormat,
   transfers: transferResponse,
   reach: deliveryRequest,

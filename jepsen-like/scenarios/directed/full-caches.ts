@@ -1,9 +1,11 @@
 // Scenarios for full caches: which items survive eviction, and that no node exceeds its memory
 // (PROTOCOL §C2).
 
+import { healthOf } from "../../../src/model/cluster-health.js";
 import { shardId } from "../../../src/model/ids.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import { replicasOf } from "../../../src/model/shard-map.js";
+import { healthFacts } from "../../../src/service/admin/health-facts.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { pickRoles } from "./parts.js";
@@ -373,6 +375,19 @@ const urgentRebuild: Directed = {
   },
 };
 
+/** The summary that `cachectl health` would get from this node. */
+function healthAt(stage: Stage, node: SimNode): string {
+  const { process, admin } = stage.running(node);
+  let summary = "";
+  process.run("client", () => {
+    admin.status((status) => {
+      ({ summary } = healthOf(healthFacts({ ...status, polled: status })));
+    });
+  });
+  stage.until("the status", () => summary !== "");
+  return summary;
+}
+
 const stalledSessions: Directed = {
   name: "last-replica-of-sessions-stalls",
   rule: "§6.7 a shard that may hold unevictable items waits for recovery_timeout",
@@ -383,7 +398,10 @@ const stalledSessions: Directed = {
     const holder = stage.primary(id);
     const sessions = write(stage, { namespace: "sessions", count: 2, shards: [id] });
     stage.pause(holder);
-    stage.runFor(6000);
+    stage.runFor(5000);
+    const summary = healthAt(stage, stage.others(holder, stage.leader())[0] ?? stage.leader());
+    const wait = `up to [45] s more for ${holder.id} .* namespace sessions: .* discards them`;
+    stage.demand(new RegExp(wait).test(summary), "health", `the wait is unexplained: ${summary}`);
     stage.resume(holder);
     stage.eventually("a healthy cluster", () => stage.isHealthy());
     requirePresent(stage, "sessions", sessions);

@@ -44,6 +44,8 @@ export type ReachabilityEvidence = {
 
 /** Manages cold starts for one leader term. */
 export class ColdStarts {
+  /** When lost shards will start empty, for those that wait only for a timeout. */
+  readonly deadlines = new Map<ShardId, Instant>();
   readonly #expectedNodes: number;
   #lastRegisteredAt: Instant;
   /** When each shard was left without a primary or a candidate. */
@@ -76,6 +78,7 @@ export class ColdStarts {
   ): readonly Shard[] {
     const orphaned = orphanedShards(cluster, proposals);
     this.#trackOrphans(orphaned, cluster, evidence.isNewLeader);
+    this.deadlines.clear();
     if (orphaned.length === 0 || this.#isSettling(cluster)) return [];
     const due = orphaned.filter((shard) => this.#isDue(shard, cluster, evidence));
     const promotable = due.filter((shard) => this.#isPromotable(shard, cluster));
@@ -172,11 +175,13 @@ export class ColdStarts {
     // ⚑ region-is-awaited
     const isRegionLost = this.#inUnreachableRegions.has(shard.id);
     const timeoutMs = isRegionLost ? Math.max(regionPatienceMs, coldAfterMs) : coldAfterMs;
+    const startsEmpty = !isRegionLost || state.settings.onHomeLost === "cold";
+    const unevictableMs = unevictableWaitMs(state, shard);
+    if (startsEmpty) this.deadlines.set(shard.id, after(since, Math.max(timeoutMs, unevictableMs)));
     // ⚑ cold-start-waits
     if (!time.hasPassed(after(since, timeoutMs))) return false;
-    const startsEmpty = !isRegionLost || state.settings.onHomeLost === "cold";
     // ⚑ unevictable-is-awaited
-    if (startsEmpty && !time.hasPassed(after(since, unevictableWaitMs(state, shard)))) return false;
+    if (startsEmpty && !time.hasPassed(after(since, unevictableMs))) return false;
     // ⚑ reachable-replica-is-awaited
     return probe.areUnreachable(absent, cluster);
   }

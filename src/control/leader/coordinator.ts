@@ -2,7 +2,7 @@
 // grants leases, detects failed nodes, and runs failovers, replica repair and handovers.
 
 import { type Duration, distantFuture, distantPast, type Instant } from "../../base/time.js";
-import type { LogIndex, NodeId, Term } from "../../model/ids.js";
+import type { LogIndex, NodeId, ShardId, Term } from "../../model/ids.js";
 import { maxLeaseDuration } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { CommandResult } from "../commands/command.js";
@@ -145,6 +145,11 @@ export class Coordinator {
     const leadership = this.#leadership;
     if (leadership === undefined || leadership.isLeaving(member)) return false;
     return leadership.detector.msSinceContact(member) < maxLeaseDuration(this.#state.settings);
+  }
+
+  /** When lost shards will start empty. Only the leader knows. */
+  get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
+    return this.#leadership?.coldStartDeadlines ?? new Map();
   }
 
   /** Handles a change of the control state. */

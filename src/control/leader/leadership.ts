@@ -2,7 +2,7 @@
 // discarded when the term ends; only the Raft log carries over to the next leader.
 
 import { after, type Duration, type Instant, later } from "../../base/time.js";
-import type { NodeId, Term } from "../../model/ids.js";
+import type { NodeId, ShardId, Term } from "../../model/ids.js";
 import { maxLeaseDuration, type Settings } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import { LeaseGrantor } from "../lease/grantor.js";
@@ -101,6 +101,10 @@ export class Leadership {
     this.#primaryBalance = new PrimaryBalance(electedAt);
     this.#permits = new PermitGrantor(state, electedAt);
     this.#trackNewMembers(state);
+  }
+
+  get coldStartDeadlines(): ReadonlyMap<ShardId, Instant> {
+    return this.#coldStarts.deadlines;
   }
 
   /** Sets the current voters, which are the candidates for a leadership transfer. */

@@ -14,16 +14,15 @@ import { hasItemsIn } from "./durable-namespaces.js";
 const waitMsMax: Duration = 120_000;
 
 /** Decided by configuration, since the first such item may be newer than any report. */
-export function unevictableWaitMs(
-  { namespaces, settings }: ControlState,
-  { slots }: Shard,
-): Duration {
-  for (const namespace of namespaces.values()) {
+export function unevictableNamespacesIn({ namespaces }: ControlState, { slots }: Shard): string[] {
+  return [...namespaces].flatMap(([name, namespace]) => {
     const { eviction, durable } = namespace.config;
     const keepsItems = eviction === "none" || isVolatile(eviction);
-    if (keepsItems && !durable && hasItemsIn(namespace, slots)) {
-      return Math.min(settings.recoveryTimeoutMs || waitMsMax, waitMsMax);
-    }
-  }
-  return 0;
+    return keepsItems && !durable && hasItemsIn(namespace, slots) ? name : [];
+  });
+}
+
+export function unevictableWaitMs(state: ControlState, shard: Shard): Duration {
+  if (unevictableNamespacesIn(state, shard).length === 0) return 0;
+  return Math.min(state.settings.recoveryTimeoutMs || waitMsMax, waitMsMax);
 }

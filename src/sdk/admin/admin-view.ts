@@ -100,6 +100,8 @@ export type ClusterStatus = VersionView & {
   readonly disks?: readonly DiskStatus[];
   /** A description of each late or dead link to or from another cluster. */
   readonly linkProblems?: readonly string[];
+  /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
+  readonly shardWaits?: readonly string[];
   /** Requests rejected in the last hour that Redis might have accepted, by reason. */
   readonly redisRejections?: Readonly<Record<string, number>>;
   /** The ids of the Raft voters. Older nodes report none. */
@@ -293,6 +295,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
       ...(failures?.length ? { failures } : {}),
     })),
     linkProblems: reply.linkProblems,
+    ...(reply.shardWaits.length > 0 && { shardWaits: reply.shardWaits }),
     disks: reply.disks.map(({ node, problem, setAside }) => ({
       node: node ?? "",
       problem: problem ?? "",

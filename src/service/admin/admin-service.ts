@@ -27,7 +27,7 @@ import {
 } from "../../model/namespace-schema.js";
 import { ControlReader, flagIfUnconfirmed, type StateAge } from "./control-reader.js";
 import { DelayMeter } from "./delay-meter.js";
-import { fullNodeReport, type NodeReport, nodeReport } from "./node-report.js";
+import { type NodeReport, nodeReportFormat } from "./node-report.js";
 import { queryNodes } from "./query-nodes.js";
 import { Waiters } from "./waiters.js";
 
@@ -113,7 +113,7 @@ export class AdminService {
     this.#links = options.links;
     this.#pid = options.pid;
     this.#node.calls.serve("status", ({ payload, reply }) => {
-      reply((payload.length === 0 ? nodeReport : fullNodeReport).encode(this.localReport()));
+      reply(nodeReportFormat(payload).encode(this.localReport()));
     });
     this.#reader = new ControlReader(this.#node, this.#waiters);
     this.#node.onProgress(() => this.#waiters.check());
@@ -131,6 +131,7 @@ export class AdminService {
     const { role, term, leader } = this.#node.raftStatus();
     const bytesUsed = this.#node.options.engine.bytesUsed();
     const { problem, journalFiles } = this.#node.disk;
+    const now = this.#node.options.ports.clock.now();
     return {
       pid: this.#pid,
       disk: { problem, setAside: journalFiles.listSetAside() },
@@ -141,6 +142,10 @@ export class AdminService {
       delays: this.delays.report(),
       links: this.#links?.(),
       serving: this.#node.servingShards(),
+      coldStarts: Array.from(this.#node.coldStartDeadlines, ([shard, at]) => ({
+        shard,
+        inMs: Math.max(0, Math.ceil(at - now)),
+      })),
     };
   }
 
@@ -149,13 +154,11 @@ export class AdminService {
     const deadline = after(this.#node.options.ports.clock.now(), reportTimeoutMs);
     const reports = new Map<NodeId, NodeReport>([[this.#node.self, this.localReport()]]);
     const others = this.#knownNodes().filter((id) => id !== this.#node.self);
-    const isFull = this.#node.state.clusterVersion >= introducedIn.fullNodeReports;
-    const request = {
-      method: "status",
-      payload: isFull ? Uint8Array.of(introducedIn.fullNodeReports) : emptyPayload,
-      deadline,
-      decode: (isFull ? fullNodeReport : nodeReport).decode,
-    } as const;
+    const { clusterVersion } = this.#node.state;
+    const isFull = clusterVersion >= introducedIn.fullNodeReports;
+    const payload = isFull ? Uint8Array.of(clusterVersion) : emptyPayload;
+    const { decode } = nodeReportFormat(payload);
+    const request = { method: "status", payload, deadline, decode } as const;
     let asOf: StateAge | undefined;
     let hasResponded = false;
     const finish = (): void => {

@@ -10,6 +10,7 @@ import { linkProblems } from "../../model/links.js";
 import { excludedRegionsOf } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { NodeReport } from "./node-report.js";
+import { shardWaits } from "./shard-waits.js";
 
 export type HealthSources = {
   readonly state: ControlState;
@@ -68,6 +69,7 @@ export function healthFacts(sources: HealthSources): HealthInput {
     },
     leftOut: excludedRegionsOf(settings),
     recovering: recoveringNamespaces(state),
+    shardWaits: shardWaits(state, leader && polled?.reports.get(leader)?.coldStarts),
     disks: [...(polled?.reports ?? [])]
       .map(([node, { disk }]) => ({
         node,

@@ -5,6 +5,7 @@ import {
   enumOf,
   flag,
   list,
+  type Message,
   message,
   omittable,
   optional,
@@ -30,6 +31,8 @@ const disk = struct({
   setAside: list(struct({ path: text(), bytes: counter() })),
 });
 
+const coldStart = struct({ shard: counter<ShardId>(), inMs: counter() });
+
 const report = struct({
   pid: counter(),
   role: enumOf<Role>(["follower", "preCandidate", "candidate", "leader", "learner"]),
@@ -44,8 +47,15 @@ const report = struct({
     since(introducedIn.fullNodeReports, optional(list(linkHealth)), undefined),
     undefined,
   ),
+  /** From the leader: how long lost shards will still wait before they start empty. */
+  coldStarts: omittable(
+    since(introducedIn.coldStartReports, optional(list(coldStart)), undefined),
+    undefined,
+  ),
 });
 export type NodeReport = ValueOf<typeof report>;
 
-export const nodeReport = message(report);
-export const fullNodeReport = message(report, undefined, introducedIn.fullNodeReports);
+/** The format that a request asks for. Its payload is a cluster version, or empty for the first. */
+export function nodeReportFormat([version = 1]: Uint8Array): Message<NodeReport> {
+  return message(report, undefined, version);
+}

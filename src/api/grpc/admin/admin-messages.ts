@@ -52,6 +52,7 @@ export function statusMessage(
     delays = [],
     disks = [],
     linkProblems = [],
+    shardWaits = [],
   } = healthFacts({ ...status, polled: status });
   return {
     clusterId: state.clusterId ?? "",
@@ -78,6 +79,7 @@ export function statusMessage(
     silentVoters: [...silentVoters],
     disks: disks.map((disk) => ({ ...disk, setAside: [...disk.setAside] })),
     linkProblems: [...linkProblems],
+    shardWaits: [...shardWaits],
     recovering: recoveringNamespaces(state),
     copies: copies ?? null,
   };

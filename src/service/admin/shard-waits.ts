@@ -1,0 +1,47 @@
+// Explains why shards without a reachable replica stay unavailable instead of starting empty
+// (PROTOCOL §6.7), so that an operator can decide whether their items are worth the wait.
+
+import type { ControlState } from "../../control/state/control-state.js";
+import { isCurrent, isEligible } from "../../control/state/registry.js";
+import { unevictableNamespacesIn } from "../../control/state/unevictable-wait.js";
+import { rangesText } from "../../model/id-ranges.js";
+import type { NodeReport } from "./node-report.js";
+
+const listedMax = 5;
+
+/**
+ * Describes the wait for unevictable items, if there is one.
+ * @param coldStarts the leader's report, without which the time left is unknown
+ */
+export function shardWaits(state: ControlState, coldStarts: NodeReport["coldStarts"]): string[] {
+  const waits = state.shards.flatMap((shard) => {
+    if (shard.inSync.some((member) => isEligible(state.nodes, member))) return [];
+    const nodes = shard.inSync.filter((one) => isCurrent(state.nodes, one)).map(({ node }) => node);
+    const namespaces = nodes.length === 0 ? [] : unevictableNamespacesIn(state, shard);
+    return namespaces.length === 0 ? [] : { id: shard.id, nodes, namespaces };
+  });
+  if (waits.length === 0) return [];
+  const ids = waits.map(({ id }) => id);
+  const nodes = distinct(waits.flatMap((one) => one.nodes));
+  const namespaces = distinct(waits.flatMap((one) => one.namespaces));
+  const msLeft = new Map(coldStarts?.map(({ shard, inMs }) => [shard, inMs]));
+  const seconds = Math.ceil(Math.max(...ids.map((id) => msLeft.get(id) ?? Number.NaN)) / 1000);
+  const subject = ids.length === 1 ? `shard ${ids[0]} waits` : `shards ${rangesText(ids)} wait`;
+  const time = Number.isNaN(seconds) ? "" : ` up to ${seconds} s more`;
+  const owners = `namespace${namespaces.length === 1 ? "" : "s"} ${listText(namespaces)}`;
+  const fix =
+    nodes.length === 1 ? `\`cachectl node remove ${nodes[0]}\`` : "`cachectl node remove` for each";
+  return [
+    `${subject}${time} for ${listText(nodes)} to return with the unevictable items of ${owners}: ` +
+      `${fix} ends the wait, which discards them and all other non-durable items there`,
+  ];
+}
+
+function distinct(names: readonly string[]): string[] {
+  return [...new Set(names)].sort();
+}
+
+function listText(names: readonly string[]): string {
+  const more = names.length > listedMax ? ` and ${names.length - listedMax} more` : "";
+  return `${names.slice(0, listedMax).join(", ")}${more}`;
+}
