@@ -15,6 +15,7 @@ export const guarantees: Readonly<Record<InvariantName, string>> = {
   admin: "configuration changes are linearizable",
   "map-stream": "clients see shard maps in order",
   corruption: "a damaged store is rejected, and an intact one accepted",
+  availability: "requests succeed again while one node or disk stays bad",
   deadline: "SDK calls end by their deadline",
   livelock: "no process works without end",
   crash: "no process exits without a fault",

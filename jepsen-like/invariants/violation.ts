@@ -29,6 +29,8 @@ export type InvariantName =
   /** Operators' commands against a sequential model, and watched maps. */
   | "admin"
   | "map-stream"
+  /** Requests kept failing during a fault that the cluster should tolerate. */
+  | "availability"
   /** An operation of the SDK outlived its deadline. */
   | "deadline"
   /** Work continues indefinitely while virtual time barely advances. */

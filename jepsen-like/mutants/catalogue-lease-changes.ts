@@ -1,6 +1,6 @@
 // Mutation tests for changing the lease duration of a running cluster (PROTOCOL §4).
 
-import { alwaysFalse, whenTrueOnly } from "./change.js";
+import { alwaysFalse, whenTrueOnly, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const leaseChangeMutants: readonly Mutant[] = [
@@ -27,5 +27,13 @@ export const leaseChangeMutants: readonly Mutant[] = [
     change: alwaysFalse,
     scenarios: ["lease-lowered-under-the-healthy"],
     seedsMax: 10,
+  },
+  {
+    name: "dead-node-unfenced",
+    rule: "§4 only a heartbeat that is newer than the fence unfences a node",
+    at: "return-follows-the-fence",
+    change: without(3, { of: 3 }),
+    scenarios: ["lease-raised-after-a-fence"],
+    seedsMax: 3,
   },
 ];

@@ -1,12 +1,8 @@
-// Watches the progress of a node's disk, for the Raft log and the journals alike (PROTOCOL §21). A
-// node whose disk hangs withholds its heartbeats, so its shards fail over as if it had crashed. A
-// regular handover cannot work, because it requires the node to write Raft entries.
+// Watches the progress of a node's disk, for the Raft log and the journals alike (PROTOCOL §21).
+// `disk-failover.ts` decides what the node does when it hangs.
 
 import { Latencies } from "../base/latencies.js";
 import { after, type Duration, type Instant } from "../base/time.js";
-import type { ControlState } from "../control/state/control-state.js";
-import { isEligible } from "../control/state/registry.js";
-import { hasMember, type Member, type Shard, sameMember } from "../model/shard-map.js";
 import type { JournalFiles } from "../ports/journal-files.js";
 import type { LogStore, StoreError } from "../ports/log-store.js";
 import type { Journals } from "./journal/journals.js";
@@ -30,6 +26,8 @@ const hangMs: Duration = 1500;
 const slowBytesPerMs = 20_000;
 /** The extra time for a sync that delays no reply. */
 const backgroundMs: Duration = 8000;
+/** A disk fails its test this long before it counts as hung, since peers notice a stall in turn. */
+const testMarginMs: Duration = 500;
 /** An append that blocks the event loop for this long is logged. */
 const blockedMs: Duration = 1000;
 
@@ -45,7 +43,7 @@ export class DiskWatch {
   /** For each open file, the appends not yet covered by a started sync. */
   readonly #unsynced = new Map<number, Unsynced>();
   #unsyncedBytes = 0;
-  /** The hung sync for which the node is withholding heartbeats. */
+  /** The sync that was reported as hung. */
   #hanging: Sync | undefined;
 
   constructor(ports: DiskPorts) {
@@ -93,22 +91,24 @@ export class DiskWatch {
     return all.reduce((oldest, { since }) => Math.max(oldest, now - since), 0);
   }
 
-  /** Whether the process should let its lease expire. Doing so is always safe. */
-  withholdsHeartbeats({ shards, nodes }: ControlState, self: Member, now: Instant): boolean {
+  /** Whether a sync hangs. If so, the disk counts as hung until that sync ends. */
+  isHanging(now: Instant): boolean {
     const sync = this.#findHanging(now);
-    if (sync === undefined) return false;
-    if (this.#hanging === undefined) {
-      this.#ports.logger.error("the disk hangs; leaving shards to other replicas", { of: sync.of });
+    if (sync !== undefined && this.#hanging === undefined) {
+      this.#ports.logger.error("the disk hangs", { of: sync.of });
     }
     this.#hanging = sync;
-    const hasSuccessor = ({ inSync }: Shard): boolean =>
-      inSync.some((member) => !sameMember(member, self) && isEligible(nodes, member));
-    const own = shards.filter(({ inSync }) => hasMember(inSync, self));
-    const enablesFailover = own.some(
-      (shard) => sameMember(shard.primary, self) && hasSuccessor(shard),
-    );
-    // ⚑ last-replica-outlasts-its-disk
-    return enablesFailover || own.every(hasSuccessor);
+    return sync !== undefined;
+  }
+
+  /** Syncs an empty batch, since an idle node cannot know otherwise whether its disk works. */
+  test(done: (isWorking: boolean) => void): void {
+    const { clock } = this.#ports;
+    const dueAt = after(clock.now(), hangMs);
+    this.logStore.write({ entries: [] }, (error) => {
+      const soon = after(clock.now(), testMarginMs);
+      done(error === undefined && [{ dueAt }, ...this.#syncs].every((one) => soon < one.dueAt));
+    });
   }
 
   #findHanging(now: Instant): Sync | undefined {

@@ -8,6 +8,7 @@ import { TakeoverWaits } from "../control/lease/takeover.js";
 import type { Origins } from "../control/origin/origins.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { stateHash } from "../control/state/state-hash.js";
+import { introducedIn } from "../model/feature-versions.js";
 import { idRanges } from "../model/id-ranges.js";
 import type { Epoch, MapVersion, NodeId, ShardId, Term } from "../model/ids.js";
 import { isShardIdReused, type Member, type Shard, sameMember } from "../model/shard-map.js";
@@ -193,6 +194,9 @@ export class LeaseDriver {
         origins: this.#options.origins.report(now),
         raftTerm: this.#options.raftTerm(),
         memory,
+        hasBadDisk:
+          state.clusterVersion >= introducedIn.diskReports &&
+          this.#options.shards().journals.hasBadDisk,
       },
     });
     if (heartbeat.gaveUpThrough > gaveUpBefore) {

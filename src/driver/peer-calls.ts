@@ -86,6 +86,7 @@ const methods = [
   "ordered-6",
   "near-read-6",
   "namespace-stats-6",
+  "test-disk",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

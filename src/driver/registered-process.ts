@@ -9,6 +9,7 @@ import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import { AgeDriver } from "./age-driver.js";
+import { DiskFailover } from "./disk-failover.js";
 import type { DiskWatch } from "./disk-watch.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { IndirectProbeDriver } from "./indirect-probe-driver.js";
@@ -83,9 +84,11 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     onUpdate: () => leases.expedite(),
     wake,
   });
-  node.disk.journals = shards.journals;
+  const { disk } = node;
+  disk.journals = shards.journals;
+  const failover = new DiskFailover({ ...options.ports, self: member, disk, calls, state, voters });
   const leases: LeaseDriver = new LeaseDriver({
-    isMuted: (now) => node.disk.withholdsHeartbeats(state(), member, now),
+    isMuted: (now) => failover.withholdsHeartbeats(now),
     self: member,
     clock,
     logger,

@@ -27,6 +27,7 @@ import type { Outbox } from "./outbox.js";
 import type { ReplicaStatus, ResyncReason } from "./ready.js";
 import { IncomingRecord } from "./record-parts.js";
 import type { ReplicaData } from "./replica-data.js";
+import { unjournaledCursor } from "./replica-journal.js";
 import { Rewind, type RewindStep } from "./rewind.js";
 import type { ResolvedSettings } from "./settings.js";
 import { estimatedSize, toRetainable } from "./stream-record.js";
@@ -238,7 +239,7 @@ export class Backup {
       round: this.#rounds.round,
       sequence,
       staged: staging?.last ?? applied,
-      cursor: isReady ? data.cursor : scanEnd - 1,
+      cursor: isReady ? data.cursor : unjournaledCursor,
     });
   }
 

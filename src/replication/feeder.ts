@@ -251,10 +251,11 @@ export class Feeder {
     };
   }
 
-  #isCaughtUp({ isEstablished, state, acked, next, awaitsRelay }: ReplicaProgress): boolean {
+  #isCaughtUp(progress: ReplicaProgress): boolean {
+    const { isEstablished, isJournalReady, state, acked, next, awaitsRelay } = progress;
     const { last, log } = this.#data;
     const hasAll = state === "streaming" && acked === last && next === log.end;
-    return isEstablished && hasAll && !awaitsRelay;
+    return isEstablished && isJournalReady && hasAll && !awaitsRelay;
   }
 
   #sendRecords(progress: ReplicaProgress, now: Instant): void {

@@ -2,7 +2,7 @@
 // epoch gets a new instance, so no state carries over.
 
 import { assert } from "../base/assert.js";
-import { after, distantPast, type Instant, later } from "../base/time.js";
+import { after, type Duration, distantPast, type Instant, later } from "../base/time.js";
 import type { DataRecord } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
 import type { PlainItem } from "../model/plain-item.js";
@@ -82,6 +82,8 @@ export class Primary {
   #timeLoggedAt: Instant;
   #maintainedAt: Instant = distantPast;
   #warnedFull = false;
+  /** Where this replica's own journal is waiting for the disk, and since when. */
+  #journalWait: { readonly at: Sequence; readonly since: Instant } | undefined;
 
   /** Begins the epoch of the shard's record with its EPOCH record. */
   constructor(options: PrimaryOptions) {
@@ -359,7 +361,8 @@ export class Primary {
       outgoing?.sequence === sequence
         ? outgoing.recordReceived(received)
         : sequence > progress.received;
-    progress.recordContact(now, isProgress);
+    if (isProgress) progress.recordPartReceived(now);
+    else progress.recordContact(now, false);
   }
 
   /** Responds to a rewinding replica. */
@@ -457,7 +460,7 @@ export class Primary {
     // ⚑ follower-only-follows
     if (progress.isFollower) return;
     if (!progress.complete || this.#inSync.requiresAck(progress.member)) return;
-    if (!this.#keepsUp(progress)) return;
+    if (!progress.isJournalReady || !this.#keepsUp(progress)) return;
     const at = this.#data.log.indexAfter(progress.acked);
     if (at === undefined || this.#data.log.end - at > candidateLagMax) return;
     this.#inSync.addCandidate(progress.member, this.#data.last);
@@ -479,12 +482,17 @@ export class Primary {
     this.#maintainedAt = now;
     if (this.#released !== undefined) return;
     const { inSyncTimeoutMs } = this.#settings();
+    // Dropping a backup cannot help while replies wait for this disk too. On shared storage, the
+    // proposal would also block the Raft leader, and with it all leases.
+    // ⚑ stalled-primary-keeps-backups
+    const isStalled = this.#journalWaitMs(now) > inSyncTimeoutMs / 2;
+    const expected = isStalled ? noSequence : this.#data.last;
     const proposal = this.#inSync.propose(now, {
       ackedBy: this.#ackedBy,
       isLagging: (member) => {
         const progress = this.#feeder.progressOf(member);
         if (progress === undefined || progress.state === "waiting-for-removal") return true;
-        return progress.isOverdue(this.#data.last, inSyncTimeoutMs, now);
+        return progress.isOverdue(expected, inSyncTimeoutMs, now);
       },
       mayAdd: this.#releasing === undefined,
     });
@@ -495,6 +503,14 @@ export class Primary {
       if (hasMember(proposal.inSync, member)) continue;
       this.#outbox.record({ kind: "lagging", member, acked: this.#ackedBy(member) });
     }
+  }
+
+  #journalWaitMs(now: Instant): Duration {
+    const { journal, last } = this.#data;
+    const at = journal.safeThrough(last);
+    if (at === last) this.#journalWait = undefined;
+    else if (at !== this.#journalWait?.at) this.#journalWait = { at, since: now };
+    return now - (this.#journalWait?.since ?? now);
   }
 
   /** A replica's acked sequence, which counts only once it includes this epoch's EPOCH record. */

@@ -10,6 +10,7 @@ import { scanEnd } from "../model/shard-store.js";
 import type { Ack } from "./message.js";
 import type { ReplicaProgressStatus } from "./ready.js";
 import type { OutgoingRecord } from "./record-parts.js";
+import { unjournaledCursor } from "./replica-journal.js";
 import type { RecordRun } from "./replication-log.js";
 import type { RetainedItems } from "./retained-items.js";
 
@@ -29,7 +30,9 @@ export class ReplicaProgress {
   respondedAt: Instant | undefined;
   /** The cumulative ack, as reported by the replica itself in this epoch. */
   acked: Sequence = noSequence;
-  /** The last sequence acked, or staged by a rewinding replica. */
+  /** False while the replica reports that its journal has failed or lacks its base. */
+  isJournalReady = true;
+  /** The last sequence that arrived. It may still await the journal or the end of a rewind. */
   received: Sequence = noSequence;
   /**
    * In a new round, the replica would resume after this record or request a full resynchronization.
@@ -130,6 +133,7 @@ export class ReplicaProgress {
     this.next = next;
     this.sent = sequence;
     this.received = sequence;
+    this.isJournalReady = true;
     this.relayed = noSequence;
     this.outgoing = undefined;
     this.#inFlight.clear();
@@ -146,8 +150,11 @@ export class ReplicaProgress {
 
   recordAck(ack: Ack, now: Instant): void {
     const received = Math.max(ack.sequence, ack.staged) as Sequence;
+    this.isJournalReady = ack.cursor !== unjournaledCursor;
     const hasAdvanced =
-      ack.sequence > this.acked || received > this.received || ack.cursor > this.cursor;
+      ack.sequence > this.acked ||
+      ack.cursor > this.cursor ||
+      (received > this.received && !this.#awaitsJournal(received));
     this.recordContact(now, hasAdvanced);
     if (ack.sequence > this.acked) this.acked = ack.sequence;
     if (ack.sequence > this.resumesFrom) this.resumesFrom = ack.sequence;
@@ -161,6 +168,17 @@ export class ReplicaProgress {
       this.inFlightBytes -= inFlight.at(1);
       inFlight.drop(2);
     }
+  }
+
+  /** Records that more of a large record has arrived, which is acked only as a whole. */
+  recordPartReceived(now: Instant): void {
+    this.recordContact(now, !this.#awaitsJournal(this.received));
+  }
+
+  /** Whether the replica's disk holds back its acks. Receiving more is then not progress. */
+  #awaitsJournal(received: Sequence): boolean {
+    // ⚑ receiving-is-not-progress
+    return !this.isJournalReady || (this.state === "streaming" && this.acked < received);
   }
 
   get sentAt(): Instant {
@@ -193,6 +211,7 @@ export class ReplicaProgress {
   /** Whether the replica has been unresponsive, or its acks have stalled, for `timeout`. */
   isOverdue(last: Sequence, timeout: Duration, now: Instant): boolean {
     const isUnresponsive = this.#requestedAt !== undefined && now - this.#requestedAt > timeout;
-    return isUnresponsive || (this.acked < last && now - this.#progressAt > timeout);
+    const isBehind = this.acked < last || !this.isJournalReady;
+    return isUnresponsive || (isBehind && now - this.#progressAt > timeout);
   }
 }

@@ -2,10 +2,13 @@
 // driver implements it.
 
 import type { Sequence } from "../model/ids.js";
-import type { ShardStore } from "../model/shard-store.js";
+import { type ShardStore, scanEnd } from "../model/shard-store.js";
 import type { Lineage } from "./lineage.js";
 import type { StreamRecord } from "./message.js";
 import type { ShardClock } from "./shard-clock.js";
+
+/** The cursor that a replica acks while its journal is not ready, so that it is not complete. */
+export const unjournaledCursor: number = scanEnd - 1;
 
 /** A journal's view of its replica. */
 export type JournaledReplica = {

@@ -17,6 +17,7 @@ import { homeMoveScenarios } from "./home-moves.js";
 import { hotKeyScenarios } from "./hot-keys.js";
 import { diskScenarios } from "./imperfect-disks.js";
 import { journalScenarios } from "./journals.js";
+import { lastingFaultScenarios } from "./lasting-faults.js";
 import { leaseChangeScenarios } from "./lease-changes.js";
 import { leaseScenarios } from "./lease-scenarios.js";
 import { limitScenarios } from "./limits.js";
@@ -101,6 +102,7 @@ export const directedScenarios: readonly Directed[] = [
   ...restartScenarios,
   ...journalScenarios,
   ...diskScenarios,
+  ...lastingFaultScenarios,
   ...durableRecoveryScenarios,
   ...queueFailureScenarios,
   ...partialCheckpointScenarios,

@@ -307,7 +307,8 @@ const unreadable: Directed = {
 const fullPrimary: Directed = {
   name: "journal-full-on-a-primary",
   rule: "§21 a primary whose disk fails hands its shard over, and leaves the recovery set",
-  knobs: knobsWith(2),
+  // Without a spare node, the replica stays and must get a new journal.
+  knobs: knobsWith(3),
   script(stage) {
     const written = prepare(stage);
     const primary = stage.primary(0);

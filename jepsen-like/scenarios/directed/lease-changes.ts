@@ -5,7 +5,7 @@
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { Directed } from "./directed.js";
 import { displace } from "./lease-steps.js";
-import { awaitOldLeases, awaitSuccessor, pickRoles } from "./parts.js";
+import { awaitOldLeases, awaitSuccessor, pickRoles, waitFor } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 function changeLease(stage: Stage, leaseMs: number): void {
@@ -80,4 +80,19 @@ const healthy: Directed = {
   },
 };
 
-export const leaseChangeScenarios: readonly Directed[] = [raised, lowered, healthy];
+const dead: Directed = {
+  name: "lease-raised-after-a-fence",
+  rule: "§4 only a heartbeat that is newer than the fence unfences a node",
+  script(stage) {
+    const { primary } = pickRoles(stage);
+    const isFenced = (): boolean =>
+      stage.cluster.control.newest.nodes.get(primary.id)?.state === "FENCED";
+    stage.kill(primary);
+    stage.eventually("the fence", isFenced);
+    changeLease(stage, 8000);
+    stage.demand(!waitFor(stage, () => !isFenced(), 4000), "I22", "a dead node was unfenced");
+    stage.assume(current(stage).leaseMs === 8000, "the lease is longer");
+  },
+};
+
+export const leaseChangeScenarios: readonly Directed[] = [raised, lowered, healthy, dead];

@@ -76,6 +76,7 @@ function isRepeat(heartbeat: Heartbeat | undefined, last: Heartbeat | undefined)
     heartbeat !== undefined &&
     last !== undefined &&
     heartbeat.leaving === last.leaving &&
+    heartbeat.hasBadDisk === last.hasBadDisk &&
     heartbeat.gaveUpThrough === last.gaveUpThrough &&
     heartbeat.released.length + last.released.length === 0
   );

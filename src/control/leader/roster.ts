@@ -16,7 +16,7 @@ export type RosterEntry = {
   readonly heartbeat: Heartbeat | undefined;
   /** Sent a heartbeat within a lease, and is not fenced or about to be: may be given work. */
   readonly live: boolean;
-  /** Fenced, but sent a heartbeat within a lease. */
+  /** Fenced, but sent a heartbeat after the fence and within a lease. */
   readonly returned: boolean;
   /** Unresponsive for a lease duration, but not yet fenced. */
   readonly missing: boolean;
@@ -43,6 +43,11 @@ export class Roster {
       ({ record, heartbeat }) =>
         record.state === "ACTIVE" && heartbeat?.leaving === false && holdsItems(record),
     );
+  }
+
+  /** The live nodes that cannot keep journals. */
+  badDisks(): NodeId[] {
+    return this.live.flatMap(({ record, heartbeat }) => (heartbeat?.hasBadDisk ? record.id : []));
   }
 
   /** The node's entry if `member` is its current incarnation. */
@@ -99,7 +104,9 @@ function entryOf(
     member,
     heartbeat,
     live: inService && isResponsive && !grantor.isFrozen(member),
-    returned: record.state === "FENCED" && isResponsive,
+    // A longer lease makes a heartbeat from before the fence look recent again.
+    // ⚑ return-follows-the-fence
+    returned: record.state === "FENCED" && isResponsive && grantor.isInContact(member),
     missing: inService && isTimedOut,
     gaveUp: grantor.hasRelinquished(member),
   };

@@ -119,6 +119,8 @@ const heartbeatContent = struct({
   /** The node's Raft term at send time, which proves that it had not voted in a later term. */
   raftTerm: omittable(since(2, optional(counter<Term>()), undefined), undefined),
   memory: omittable(since(5, optional(memoryReport), undefined), undefined),
+  /** Whether the node cannot keep journals, because its disk is nearly full or fails. */
+  hasBadDisk: omittable(since(6, optional(flag), undefined), undefined),
 });
 
 /** Every message of peer kind "lease". Add new kinds at the end: each is encoded as its index. */

@@ -2,7 +2,7 @@
 // each replica, deletes obsolete files, takes part in recoveries, and hands a shard to another
 // primary if its log cannot be written.
 
-import type { Instant } from "../../base/time.js";
+import { after, distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { durableNamespaces } from "../../control/state/durable-namespaces.js";
 import type { ShardId, StoreId } from "../../model/ids.js";
@@ -53,6 +53,8 @@ export type JournalsOptions = Omit<RecoveriesDeps, "catalog" | "onProgress"> & {
 const defaultPace = { slackBytes: 8 * 1024 * 1024, chunkBytes: 256 * 1024, chunkPauseMs: 0 };
 /** Milliseconds between passes while there is work. */
 const maintenanceMs = 250;
+/** How long a node avoids durable shards after a journal error. It exceeds the retry interval. */
+const avoidMs = 10_000;
 
 export class Journals {
   readonly recoveries: Recoveries;
@@ -64,6 +66,7 @@ export class Journals {
   readonly #cancelLoad: () => void;
   #timer: Timer | undefined;
   #lastError = "";
+  #avoidedUntil: Instant = distantPast;
   #isScheduled = false;
   #isStopped = false;
 
@@ -95,6 +98,7 @@ export class Journals {
       onClosed: this.#scheduleMaintenance,
       onError: ({ message: reason }) => {
         this.#lastError = reason;
+        this.#avoidedUntil = after(clock.now(), avoidMs);
         metrics.count("holdfast_journal_errors_total");
         logger.error("cannot write the journal (write-ahead log); retrying", { reason });
         this.#scheduleMaintenance();
@@ -114,12 +118,22 @@ export class Journals {
 
   /** Why a local journal is not accepting all writes. */
   get problem(): string | undefined {
-    let problem: string | undefined;
     for (const { journal } of this.#options.copies.values()) {
       if (journal.hasFailed) return `cannot write its journal: ${this.#lastError}`;
-      if (journal.isShortOfSpace) problem = "has a nearly full disk, so durable data cannot grow";
     }
-    return problem;
+    return this.#lacksRoom() ? "has a nearly full disk, so durable data cannot grow" : undefined;
+  }
+
+  /** Whether replicas of durable shards should be placed on other nodes. */
+  get hasBadDisk(): boolean {
+    return this.#lacksRoom() || this.now() < this.#avoidedUntil;
+  }
+
+  /** This outlasts the node's durable replicas, which move away from a nearly full disk. */
+  #lacksRoom(): boolean {
+    if (!this.#space.isLow) return false;
+    const state = this.#options.state();
+    return state.settings.journal !== "off" && durableNamespaces(state).length > 0;
   }
 
   /** Whether any local primary's replies are waiting for the disk. */
@@ -133,7 +147,7 @@ export class Journals {
   reconfigure(state: ControlState, before: ControlState, now: Instant): void {
     if (state.shards !== before.shards || state.nodes !== before.nodes)
       this.recoveries.reconfigure(state, now);
-    if (this.recoveries.isBusy) this.#scheduleMaintenance();
+    if (this.recoveries.isBusy || this.#space.isLow) this.#scheduleMaintenance();
     if (state.namespaces === before.namespaces) return;
     for (const { journal } of this.#options.copies.values()) {
       journal.changeMode(state.settings.journal);

@@ -492,6 +492,12 @@ export class ShardJournal implements ReplicaJournal {
     const isNewBase = hasBase && !segment.hasSyncedBase;
     const isAwaited = this.#acksAwaitSync || isNewBase;
     segment.hasSyncedBase = hasBase;
+    // The base lets older files be deleted, but the backup must not rejoin before there is room.
+    // ⚑ low-disk-stays-out
+    if (isNewBase && header.needsBase && this.#mustProtectReserve()) {
+      this.#fail({ message: diskFull });
+      return;
+    }
     this.#predecessors = [];
     this.#isSyncing = false;
     this.#syncing = noPending;

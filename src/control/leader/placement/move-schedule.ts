@@ -17,8 +17,9 @@ import { type DrainRecord, type MoveRecord, movesByShard } from "../../state/ope
 import { isActive } from "../../state/registry.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
+import { isBlockedByDisk, needsJournal } from "./bad-disks.js";
 import { isTransferDone, MoveThrottle } from "./move-pace.js";
-import { planReplicas } from "./replica-plans.js";
+import { planReplicas, type ReplicaPlan } from "./replica-plans.js";
 
 /** At most one proposal that adds move targets is in flight. */
 const topic = "joins of moves";
@@ -37,21 +38,25 @@ export class MoveSchedule {
     const quota = this.#throttle.capacity(all, cluster);
     if (all.length > 0) {
       joinTargets(all, quota, cluster, proposals);
-      this.#cancelUnreachable(all, cluster, proposals);
+      this.#cancelStuck(all, cluster, proposals);
     }
     for (const operation of inProgress.values()) {
       if (operation.kind === "drain") planDrainMoves(operation, moves, cluster, proposals);
     }
   }
 
-  /** Abandons moves whose target has been down for longer than the wait for lost replicas. */
-  #cancelUnreachable(
+  /** Abandons moves whose target is down, or has a bad disk, beyond the wait for lost replicas. */
+  #cancelStuck(
     moves: readonly MoveRecord[],
-    { state, roster, time }: LeaderView,
+    cluster: LeaderView,
     proposals: ProposalTracker,
   ): void {
+    const { state, roster, time } = cluster;
     for (const { id, shard, to } of moves) {
-      if (roster.isLive(to)) {
+      const record = state.shards[shard];
+      // ⚑ move-to-bad-disk-ends
+      const isBlocked = record !== undefined && isBlockedByDisk(record, to, cluster);
+      if (roster.isLive(to) && !isBlocked) {
         this.#downSince.delete(id);
         continue;
       }
@@ -60,7 +65,7 @@ export class MoveSchedule {
       const timeout = state.settings.leaseMs + state.settings.restoreAfterMs;
       // ⚑ dead-target-given-up
       if (!time.hasPassed(after(since, timeout)) || proposals.isShardBusy(shard)) continue;
-      const reason = `${to.node} is unreachable`;
+      const reason = `${to.node} ${isBlocked ? "cannot write its journal" : "is unreachable"}`;
       proposals.propose({ kind: "cancel-operation", id, reason }, { shards: [shard], nodes: [] });
     }
   }
@@ -195,7 +200,14 @@ function planDrainMoves(
   );
   if (held.length === 0) return;
   const leaving = [...state.nodes.values()].filter((one) => one.state !== "ACTIVE");
-  const plans = planReplicas(state, held, new Set(leaving.map((one) => one.id)));
+  const plan = (shards: readonly Shard[], avoided: readonly NodeId[]): readonly ReplicaPlan[] =>
+    shards.length === 0
+      ? []
+      : planReplicas(state, shards, new Set([...leaving.map(({ id }) => id), ...avoided]));
+  const badDisks = roster.badDisks();
+  const isRestricted = (shard: Shard): boolean => badDisks.length > 0 && needsJournal(shard, state);
+  const unrestricted = held.filter((shard) => !isRestricted(shard));
+  const plans = [...plan(unrestricted, []), ...plan(held.filter(isRestricted), badDisks)];
   const items: MoveItem[] = [];
   for (const { shard, join } of plans) {
     const from = replicasOf(shard).find((member) => member.node === node);

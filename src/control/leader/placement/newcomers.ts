@@ -30,7 +30,9 @@ export class NewNodeBalancer {
     const { state, roster, time } = cluster;
     // ⚑ balance-only-if-wanted
     if (!state.settings.autoBalance) return;
-    const waiting = roster.active.filter(({ record }) => record.isNewcomer === true);
+    const waiting = roster.active.filter(
+      ({ record, heartbeat }) => record.isNewcomer === true && heartbeat?.hasBadDisk !== true,
+    );
     const isBusy = waiting.length === 0 || state.inProgress.size > 0;
     const since = ({ member }: RosterEntry) => this.#liveSince.get(member.incarnation) ?? time.now;
     this.#liveSince = new Map(

@@ -22,6 +22,7 @@ import type { AbsentNodes } from "../absences.js";
 import { canWaitForRestart, writeRequirementsOf } from "../awaited-replicas.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
+import { isBlockedByDisk } from "./bad-disks.js";
 import { departureBatchSize } from "./departures.js";
 import { affordablePlans } from "./rebuild-cost.js";
 import { planReplicas } from "./replica-plans.js";
@@ -81,8 +82,16 @@ export class ReplicaRepair {
     const hasEnough = (shard: Shard): boolean =>
       needs !== undefined && canWaitForRestart(shard, { needs, absent }, state);
     const lacking = { short: [] as Shard[], urgent: [] as Shard[], stranded: [] as Shard[] };
+    const badDisks = roster.badDisks();
+    const unusable = new Set([...lost, ...badDisks]);
+    const blocked: Shard[] = [];
     for (const shard of state.shards) {
       if (proposals.isShardBusy(shard.id) || !roster.isServed(shard)) continue;
+      // ⚑ bad-disk-is-replaced
+      if (badDisks.length > 0 && this.#canReplaceBlocked(shard, unusable, cluster)) {
+        blocked.push(shard);
+        continue;
+      }
       const isUrgent = awaited.size > 0 && !hasEnough(shard);
       const excluded = isUrgent ? all : lost;
       const sites = this.#sitesLacking(shard, excluded, state);
@@ -116,12 +125,30 @@ export class ReplicaRepair {
     const plans = [
       ...affordablePlans(plan(lacking.short, lost), canWait, areMoreDue, cluster),
       ...plan(lacking.urgent, all),
+      ...plan(blocked, unusable),
       ...plan(lacking.stranded, new Set([...all, ...draining.map(({ id }) => id)])),
     ];
     return plans.flatMap(({ shard, join }) => {
       const ready = join.filter((member) => roster.isLive(member));
       return ready.length === 0 ? [] : [{ expect: expectationOf(shard), join: ready, drop: [] }];
     });
+  }
+
+  /** Whether a bad disk leaves the shard short of a replica that another node could hold. */
+  #canReplaceBlocked(shard: Shard, unusable: ReadonlySet<NodeId>, cluster: LeaderView): boolean {
+    const holders = replicasOf(shard);
+    // A move to a bad disk is cancelled instead.
+    const target = this.#moves.get(shard.id)?.to;
+    if (!holders.some((one) => !sameMember(one, target) && isBlockedByDisk(shard, one, cluster))) {
+      return false;
+    }
+    const sites = this.#sitesLacking(shard, unusable, cluster.state);
+    return cluster.roster.active.some(
+      ({ record }) =>
+        !unusable.has(record.id) &&
+        holders.every(({ node }) => node !== record.id) &&
+        sites.some((site) => isAtSite(site, record)),
+    );
   }
 
   /** The sites that have too few replicas of a shard, apart from those on these nodes. */
