@@ -137,6 +137,7 @@ class Shrinker {
     if ((this.#plan.operators ?? 0) > 0) this.#try({ operators: 0 });
     if ((this.#plan.watchers ?? 0) > 0) this.#try({ watchers: 0 });
     if ((this.#plan.loaders ?? 0) > 0) this.#try({ loaders: 0 });
+    if ((this.#plan.nestedWriters ?? 0) > 0) this.#try({ nestedWriters: 0 });
     if ((this.#plan.redisClients ?? 0) > 0) this.#try({ redisClients: 0 });
     const { workload, knobs } = this.#plan;
     for (const keys of smaller(workload.keys)) {

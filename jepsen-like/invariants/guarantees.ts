@@ -63,6 +63,7 @@ export const guarantees: Readonly<Record<InvariantName, string>> = {
   I53: "only an operator deletes a journal that may have writes which its shard lacks",
   I54: "a client that switches clusters reads no value that it has replaced or invalidated",
   I55: "a client leaves only an unavailable cluster, and returns behind a barrier",
+  I56: "no value built from an invalidated one with the same tag is served as fresh",
 };
 
 /** Returns undefined for a name that is not an invariant, such as an error or the harness. */

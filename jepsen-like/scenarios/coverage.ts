@@ -64,6 +64,8 @@ export type Coverage = {
   /** Load leases granted, and fills that came too late. */
   readonly loadLease: number;
   readonly fillFenced: number;
+  /** Stored results of nested loads. */
+  readonly fillDerived: number;
   /** Redis transactions whose replies were checked. */
   readonly redisTransaction: number;
 };
@@ -116,6 +118,7 @@ export const noCoverage: Coverage = {
   loadLease: 0,
   redisTransaction: 0,
   fillFenced: 0,
+  fillDerived: 0,
 };
 
 /** Reads the coverage from a cluster. */
@@ -187,6 +190,7 @@ function ofFacts(facts: EventCounts) {
     loadLease: facts.loadLeases,
     redisTransaction: facts.redisTransactions,
     fillFenced: facts.fencedFills,
+    fillDerived: facts.derivedFills,
   };
 }
 

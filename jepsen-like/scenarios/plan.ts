@@ -39,6 +39,8 @@ export type Plan = {
   readonly hasTracker?: boolean;
   /** Callers of getOrLoad; none when absent. */
   readonly loaders?: number;
+  /** Writers of the nested load workload, in clusters that begin with this release. */
+  readonly nestedWriters?: number;
   /** Clients of the Redis workload, in clusters that begin with this release; none when absent. */
   readonly redisClients?: number;
   /** How long the cluster waits for stopped nodes; the setting's default when absent. */
@@ -96,6 +98,7 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
     nearCaches: random.pick([0, 0, 1, 2]),
     hasTracker: seed % 4 === 0,
     loaders: random.pick([0, 0, 2, 3]),
+    nestedWriters: overrides.only ? 0 : new Random(seed ^ 0x2e57).pick([0, 0, 0, 1]),
     redisClients: new Random(seed ^ 0x7ed15).pick([0, 0, 2, 3]),
   };
   let plan = overrides.only === undefined ? withMerges(drawn) : drawn;

@@ -30,7 +30,8 @@ export function planOfScenario(scenario: Scenario, seed: number): Plan {
   const weights = workloadNamespaces.map(({ name }, index) =>
     namespaces.includes(name) ? (plan.workload.weights[index] ?? 1) : 0,
   );
-  return { ...plan, loaders, redisClients, workload: { ...plan.workload, weights } };
+  const { nestedWriters = 0 } = scenario;
+  return { ...plan, loaders, nestedWriters, redisClients, workload: { ...plan.workload, weights } };
 }
 
 /** The scenarios of the simulated world with their summaries: random ones, then directed ones. */

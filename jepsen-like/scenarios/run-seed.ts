@@ -25,6 +25,7 @@ import { DurableLoad, durableNamespace, isHazardous } from "./durable-workload.j
 import { faults } from "./faults.js";
 import { Load } from "./load.js";
 import { MemoryLoad, memoryNamespaces } from "./memory-workload.js";
+import { NestedLoad, nestedNamespaces } from "./nested-workload.js";
 import type { Plan } from "./plan.js";
 import { RedisLoad, redisNamespace, redisVersionNeeded } from "./redis-workload.js";
 import { configOf, isInsync, MixedWorkload, workloadNamespaces } from "./workload.js";
@@ -91,6 +92,7 @@ class Run {
   readonly #cluster: SimCluster;
   readonly #workload: MixedWorkload;
   readonly #load: Load;
+  readonly #nested: NestedLoad | undefined;
   readonly #redis: RedisLoad | undefined;
   readonly #durable: DurableLoad;
   readonly #memory: MemoryLoad | undefined;
@@ -123,6 +125,8 @@ class Run {
     const isFull = knobs.nodeBytes !== undefined;
     this.#memory = isFull ? new MemoryLoad(this.#cluster, new Random(seed ^ 0xf011)) : undefined;
     this.#durable = new DurableLoad(this.#cluster, new Random(seed ^ 0xd07b));
+    const isNested = (plan.nestedWriters ?? 0) > 0 && knobs.release === undefined;
+    this.#nested = isNested ? new NestedLoad(this.#cluster, new Random(seed ^ 0x2e58)) : undefined;
     const hasRedis = (plan.redisClients ?? 0) > 0 && knobs.release === undefined;
     this.#redis = hasRedis ? new RedisLoad(this.#cluster, new Random(seed ^ 0x7ed16)) : undefined;
   }
@@ -139,6 +143,7 @@ class Run {
     if (this.#redis !== undefined) this.#awaitVersion(redisVersionNeeded);
     this.#startDurable();
     this.#load.start();
+    this.#nested?.start(this.#plan.nestedWriters ?? 0);
     const [first] = cluster.nodes.values();
     const tracker = this.#plan.hasTracker && first ? new SimTracker(cluster, first) : undefined;
     this.#memory?.start();
@@ -150,6 +155,7 @@ class Run {
     // A process that paused learns only now that its disk was full, and stops.
     cluster.bootAll();
     this.#load.stop();
+    this.#nested?.stop();
     this.#memory?.stop();
     this.#redis?.stop();
     this.#durable.stop();
@@ -219,6 +225,7 @@ class Run {
     const cluster = this.#cluster;
     const namespaces = workloadNamespaces.map((one) => ({ name: one.name, config: configOf(one) }));
     if ((this.#plan.loaders ?? 0) > 0) namespaces.push(this.#loadedNamespace());
+    if (this.#nested !== undefined) namespaces.push(...nestedNamespaces);
     if (this.#redis !== undefined) namespaces.push(redisNamespace);
     if (this.#plan.durable !== undefined) {
       this.#awaitVersion(4);

@@ -18,6 +18,7 @@ export type Scenario = {
   readonly isFull?: boolean;
   /** Callers of getOrLoad in the simulated world; if all namespaces are used, the seed decides. */
   readonly loaders?: number;
+  readonly nestedWriters?: number;
   /** The same for clients of the Redis workload. */
   readonly redisClients?: number;
   /** Whether every simulated cluster has a durable namespace, and faults of its journal. */
@@ -63,6 +64,12 @@ export const scenarios: readonly Scenario[] = [
     summary: "getOrLoad by many callers; one load at a time, and no outdated load is stored",
     namespaces: ["strict"],
     loaders: 4,
+  },
+  {
+    name: "nested-loads",
+    summary: "values built from cached values; none outlives the invalidation of its inputs",
+    namespaces: ["strict"],
+    nestedWriters: 3,
   },
   {
     name: "redis",

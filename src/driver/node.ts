@@ -42,6 +42,7 @@ import { VoterChanges } from "./raft/voter-changes.js";
 import { openProcess, positionResponse, type RegisteredProcess } from "./registered-process.js";
 import { bootstrapCommand, Registration } from "./registration.js";
 import { WarmRestart } from "./restart.js";
+import { OpenRounds } from "./shard/open-rounds.js";
 import type { ShardDriver } from "./shard/shard-driver.js";
 import type { ShardTable } from "./shard/shard-table.js";
 import { type TickDepth, Ticker } from "./ticker.js";
@@ -59,6 +60,7 @@ export class NodeDriver {
   readonly voters: VoterChanges;
   readonly upgrade: ClusterUpgrade;
   readonly hotKeys: HotKeys;
+  readonly openRounds = new OpenRounds();
   readonly disk: DiskWatch;
   readonly #raft: Raft;
   readonly #raftDriver: RaftDriver;
@@ -378,9 +380,7 @@ export class NodeDriver {
     return process?.leases.isHeldFor(now, forMs) ? process.shards : undefined;
   }
 
-  /**
-   * Whether the majority is unreachable: no other region responds, or the lease is long overdue.
-   */
+  /** Whether the majority is unreachable: no other region responds, or a lease is long overdue. */
   isCutOff(): boolean {
     if (this.#process === undefined) return false;
     return this.#process.regions.isCutOff || this.#process.leases.isCutOff();
@@ -528,12 +528,10 @@ export class NodeDriver {
       this.#dispatch(from, message, now);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.options.ports.metrics.count("holdfast_malformed_messages_total", 1, { from });
-      this.options.ports.logger.warn("dropped a malformed message", {
-        from,
-        kind: message.kind,
-        reason: error.message,
-      });
+      const { metrics, logger } = this.options.ports;
+      const fields = { from, kind: message.kind, reason: error.message };
+      metrics.count("holdfast_malformed_messages_total", 1, { from });
+      logger.warn("dropped a malformed message", fields);
     }
   }
 
@@ -660,6 +658,7 @@ export class NodeDriver {
     this.#process = openProcess(member, {
       options: this.options,
       hotKeys: this.hotKeys,
+      openRounds: this.openRounds,
       disk: this.disk,
       calls: this.calls,
       state: () => this.state,

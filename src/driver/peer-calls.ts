@@ -87,6 +87,8 @@ const methods = [
   "near-read-6",
   "namespace-stats-6",
   "test-disk",
+  "invalidate-6",
+  "rounds-closed",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 
@@ -204,9 +206,13 @@ export class PeerCalls {
     const info = this.#transport.peerInfo(to);
     if (info === undefined) return false;
     if (info.versions.newest < introducedIn.lossNotices) return true;
+    return this.notify(to, "answers-lost", new Writer(8).varint(lastCall).finish());
+  }
+
+  /** Sends a call that has no response. Returns false if it was certainly not sent. */
+  notify(to: NodeId, method: CallMethod, payload: Uint8Array): boolean {
     const id = ++this.#lastId;
-    const payload = encodeCall(id, "answers-lost", 0, new Writer(8).varint(lastCall).finish());
-    return this.#send(to, "call", id, payload);
+    return this.#send(to, "call", id, encodeCall(id, method, 0, payload));
   }
 
   #reportLost(peer: NodeId, lastCall: number): void {

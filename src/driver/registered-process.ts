@@ -20,6 +20,7 @@ import { RegionWatch } from "./region-watch.js";
 import { LeaderRequests } from "./shard/leader-requests.js";
 import { LoadEnds } from "./shard/load-ends.js";
 import { LockGuard } from "./shard/lock-guard.js";
+import type { OpenRounds } from "./shard/open-rounds.js";
 import { ResultTransfer } from "./shard/result-transfer.js";
 import { ShardTable } from "./shard/shard-table.js";
 
@@ -38,6 +39,7 @@ export type RegisteredProcess = {
 export type ProcessEnvironment = {
   readonly options: NodeOptions;
   readonly hotKeys: HotKeys;
+  readonly openRounds: OpenRounds;
   readonly disk: DiskWatch;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
@@ -71,6 +73,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     memoryBytes: options.memoryBytes,
     trustsOutages: options.trustsOutages === true,
     hotKeys,
+    openRounds: node.openRounds,
     transport,
     clock,
     timers,

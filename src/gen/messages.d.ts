@@ -13357,6 +13357,12 @@ export namespace cache {
             /** Neither sends the invalidation to linked clusters nor waits for them. */
             local: boolean;
 
+            /**
+             * With scope TAGS: further namespaces to invalidate together with `namespace`, so that values
+             * derived across them are covered. Nodes older than 0.6.0 ignore this; check the response.
+             */
+            namespaces: string[];
+
             /** Set by link workers. The receipt then lists no shards. */
             fromLink: boolean;
 
@@ -13421,6 +13427,12 @@ export namespace cache {
 
                 /** Neither sends the invalidation to linked clusters nor waits for them. */
                 local?: (boolean|null)|undefined;
+
+                /**
+                 * With scope TAGS: further namespaces to invalidate together with `namespace`, so that values
+                 * derived across them are covered. Nodes older than 0.6.0 ignore this; check the response.
+                 */
+                namespaces?: (string[]|null)|undefined;
 
                 /** Set by link workers. The receipt then lists no shards. */
                 fromLink?: (boolean|null)|undefined;
@@ -13638,6 +13650,9 @@ export namespace cache {
             /** Identifies the invalidation for Trace. */
             id: string;
 
+            /** If the request had `namespaces`: all that were invalidated. Those that do not exist are omitted. */
+            namespaces: string[];
+
             /**
              * Creates a new InvalidateResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -13681,6 +13696,9 @@ export namespace cache {
 
                 /** Identifies the invalidation for Trace. */
                 id?: (string|null)|undefined;
+
+                /** If the request had `namespaces`: all that were invalidated. Those that do not exist are omitted. */
+                namespaces?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

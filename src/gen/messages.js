@@ -19577,6 +19577,7 @@ export const cache = $root.cache = (() => {
             const InvalidateRequest = function (properties) {
                 this.keys = [];
                 this.tags = [];
+                this.namespaces = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -19591,6 +19592,7 @@ export const cache = $root.cache = (() => {
             InvalidateRequest.prototype.region = "";
             InvalidateRequest.prototype.scope = 0;
             InvalidateRequest.prototype.local = false;
+            InvalidateRequest.prototype.namespaces = $util.emptyArray;
             InvalidateRequest.prototype.fromLink = false;
             InvalidateRequest.prototype.gap = false;
 
@@ -19623,6 +19625,9 @@ export const cache = $root.cache = (() => {
                     writer.uint32(56).int32(message.scope);
                 if (message.local != null && $Object.hasOwnProperty.call(message, "local") && message.local !== false)
                     writer.uint32(64).bool(message.local);
+                if (message.namespaces != null && message.namespaces.length)
+                    for (let i = 0; i < message.namespaces.length; ++i)
+                        writer.uint32(74).string(message.namespaces[i]);
                 if (message.fromLink != null && $Object.hasOwnProperty.call(message, "fromLink") && message.fromLink !== false)
                     writer.uint32(160).bool(message.fromLink);
                 if (message.gap != null && $Object.hasOwnProperty.call(message, "gap") && message.gap !== false)
@@ -19728,6 +19733,14 @@ export const cache = $root.cache = (() => {
                                 message.local = value;
                             else
                                 delete message.local;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.namespaces && message.namespaces.length))
+                                message.namespaces = [];
+                            message.namespaces.push(reader.stringVerify());
                             continue;
                         }
                     case 20: {
@@ -19965,6 +19978,7 @@ export const cache = $root.cache = (() => {
             const InvalidateResponse = function (properties) {
                 this.shards = [];
                 this.appliedMs = {};
+                this.namespaces = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -19975,6 +19989,7 @@ export const cache = $root.cache = (() => {
             InvalidateResponse.prototype.appliedMs = $util.emptyObject;
             InvalidateResponse.prototype.mapVersion = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             InvalidateResponse.prototype.id = "";
+            InvalidateResponse.prototype.namespaces = $util.emptyArray;
 
             InvalidateResponse.create = function(properties) {
                 return new InvalidateResponse(properties);
@@ -19997,6 +20012,9 @@ export const cache = $root.cache = (() => {
                     writer.uint32(24).uint64(message.mapVersion);
                 if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== "")
                     writer.uint32(34).string(message.id);
+                if (message.namespaces != null && message.namespaces.length)
+                    for (let i = 0; i < message.namespaces.length; ++i)
+                        writer.uint32(42).string(message.namespaces[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -20090,6 +20108,14 @@ export const cache = $root.cache = (() => {
                                 message.id = value;
                             else
                                 delete message.id;
+                            continue;
+                        }
+                    case 5: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.namespaces && message.namespaces.length))
+                                message.namespaces = [];
+                            message.namespaces.push(reader.stringVerify());
                             continue;
                         }
                     }

@@ -147,6 +147,9 @@ const locality = encodedAs<boolean | "gap", "no" | "yes" | "gap">(enumOf(["no", 
  */
 const local = omittable(since(4, optional(locality), undefined), undefined);
 
+/** A round of tag invalidations. It is never acknowledged if it takes longer than its lifetime. */
+export const invalidationRound = struct({ id: counter(), lifetimeMs: counter() });
+
 /** A request served by a single shard. */
 export const dataRequest = union({
   get: struct({
@@ -217,6 +220,7 @@ export const dataRequest = union({
     /** Whether the items may still be served as stale, within their grace. */
     soft: omittable(flag, false),
     local,
+    round: omittable(since(6, optional(invalidationRound), undefined), undefined),
   }),
   /**
    * A read whose caller can load the value, or accepts a stale one. Only the primary serves it,
@@ -253,6 +257,8 @@ export const dataRequest = union({
     isWrite: omittable(since(4, optional(flag), undefined), undefined),
     /** Whether the value was built from other cached values (a nested load). */
     derived: omittable(since(6, optional(flag), undefined), undefined),
+    /** Set by the primary for a derived fill: the load must have begun after this shard time. */
+    cutoff: transient<number>(),
     /** Whether an origin worker has loaded the value, rather than a client. */
     fromOrigin: omittable(since(6, optional(flag), undefined), undefined),
   }),

@@ -98,6 +98,8 @@ export const introducedIn = {
   tagSkips: 5,
 
   // Release 0.6.0
+  /** Rounds of tag invalidations reject the derived fills that overlap them. */
+  derivedFills: 6,
   unflushedCounts: 6,
   writeFingerprints: 6,
   expiryReports: 6,

@@ -43,6 +43,14 @@ export const limits = {
   sessionTokenBytesMax: 256 * kib,
   /** Keys or tags of one Invalidate request. */
   invalidateTargetsMax: 1024,
+  /** Namespaces that one call invalidates at the same time. Each one fans out to every shard. */
+  invalidateConcurrency: 32,
+  /** Milliseconds after which a round of tag invalidations expires and must be repeated. */
+  roundMsMax: 30_000,
+  /** The tags of open rounds that a node tracks. Further ones stay open until they expire. */
+  openRoundTagsMax: 32_768,
+  /** Milliseconds for which a new primary rejects derived loads. All nodes must agree on it. */
+  derivedPauseMs: 500,
   /** Bytes of one gRPC message, with room for the largest value and its envelope. */
   messageBytesMax: 16 * mib,
   /** Clients that may subscribe to one node's invalidations: each gets a copy of every event. */

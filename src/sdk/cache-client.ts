@@ -27,6 +27,7 @@ import {
   type InvalidateOptions,
   Invalidator,
   invalidateEach,
+  sharedRound,
 } from "./invalidator.js";
 import { tagList } from "./item-fields.js";
 import { KeyScanner } from "./key-scanner.js";
@@ -437,15 +438,17 @@ export class CacheClient implements AsyncDisposable {
     const deadline = now() + timeoutMs;
     const guard = { reachability: this.#reachability, now, sleep };
     const query = () => this.admin.namespaces({ timeoutMs, signal });
-    const invalidate = (name: string): Promise<Receipt> => {
+    const invalidate = (name: string, given = options): Promise<Receipt> => {
       const left = Math.max(1, deadline - now());
-      return this.namespace(name).invalidateTags(tags, { ...options, timeoutMs: left });
+      return this.namespace(name).invalidateTags(tags, { ...given, timeoutMs: left });
     };
     const linked = this.#deps.failover?.linkedNamespaces ?? [];
     const invalidateUnlinked = async (): Promise<Receipt> => {
       const namespaces = tags.length === 0 ? [] : await runUnlessDown(guard, signal, query);
       const others = namespaces.map(({ name }) => name).filter((name) => !linked.includes(name));
-      return invalidateEach(others, invalidate);
+      const together = { ...options, [sharedRound]: { namespaces: others } };
+      // ⚑ namespaces-share-round
+      return invalidateEach(others, (name) => invalidate(name, together));
     };
     if (linked.length === 0) return invalidateUnlinked();
     // Linked namespaces must not depend on the client's own cluster.

@@ -38,8 +38,6 @@ const lastAttemptMs = 100;
 const waitForAllTimeoutMs = 4000;
 /** Up to this many keys go to one node, which forwards them. More go directly to each primary. */
 const forwardedKeysMax = 16;
-/** Namespaces invalidated at the same time. Each one fans out to every shard. */
-const namespaceConcurrency = 32;
 
 const { Mode, Wait } = cache.v1.InvalidateRequest;
 const waits: Readonly<Record<InvalidateWait, cache.v1.InvalidateRequest.Wait>> = {
@@ -76,6 +74,20 @@ export const copyOnly: unique symbol = Symbol("copyOnly");
 /** The key of the request fields that only link workers set. */
 export const linkFields: unique symbol = Symbol("link");
 
+/**
+ * The key of an internal option, shared by the calls that invalidate the same tags in several
+ * namespaces. They send one request, since values may be derived across namespaces.
+ */
+export const sharedRound: unique symbol = Symbol("sharedRound");
+
+type SharedRound = {
+  readonly namespaces: readonly string[];
+  /** The namespaces that every response so far has confirmed. */
+  confirmed?: ReadonlySet<string>;
+  receipt?: Promise<Receipt | undefined>;
+};
+type SharedOptions = InvalidateOptions & { readonly [sharedRound]?: SharedRound | undefined };
+
 export type LinkInvalidateOptions = InvalidateOptions & {
   readonly [linkFields]?: { readonly fromLink: true; readonly gap: boolean };
 };
@@ -109,9 +121,33 @@ export class Invalidator {
     options: InvalidateOptions,
   ): Promise<Receipt> {
     checkInvalidateOptions(options);
+    const shared = (options as SharedOptions)[sharedRound];
     return runUnlessDown(this.#parts, options.signal, () =>
-      this.#sendAll(namespace, targets, options),
+      shared
+        ? this.#join(shared, namespace, targets, options)
+        : this.#sendAll(namespace, targets, options),
     );
+  }
+
+  async #join(
+    shared: SharedRound,
+    namespace: string,
+    targets: InvalidateTargets,
+    options: InvalidateOptions,
+  ): Promise<Receipt> {
+    const { now, settings } = this.#parts;
+    const deadline = now() + (timeoutOf(options) ?? settings.timeoutMs);
+    shared.receipt ??= this.#sendAll(namespace, targets, options).catch((error: unknown) => {
+      // These errors concern single namespaces. The others must still be invalidated.
+      const code = error instanceof CacheError ? error.code : undefined;
+      if (code === "PERMISSION_DENIED" || code === "UNKNOWN_NAMESPACE") return undefined;
+      throw error;
+    });
+    const receipt = await shared.receipt;
+    if (receipt !== undefined && shared.confirmed?.has(namespace)) return receipt;
+    const timeoutMs = Math.max(1, deadline - now());
+    const alone: SharedOptions = { ...options, timeoutMs, [sharedRound]: undefined };
+    return this.#sendAll(namespace, targets, alone);
   }
 
   async #sendAll(
@@ -199,11 +235,22 @@ export class Invalidator {
     const { pool, now, settings, backoff, reachability, detours } = this.#parts;
     const wait = waits[options.wait ?? "in-sync"];
     const mode = copyOnly in options ? Mode.DROP_COPY : options.soft ? Mode.SOFT : Mode.HARD;
-    const timeout = wait > waits["in-sync"] ? waitForAllTimeoutMs : tryTimeoutMs;
+    const shared = (options as SharedOptions)[sharedRound];
+    const namespaces = [...(shared?.namespaces ?? [])];
+    const batches = Math.max(1, Math.ceil(namespaces.length / limits.invalidateConcurrency));
+    const timeout = batches * (wait > waits["in-sync"] ? waitForAllTimeoutMs : tryTimeoutMs);
     // The receiving node may be in another region.
     const region = options.wait === "region" ? this.#parts.router.region : "";
     const link = (options as LinkInvalidateOptions)[linkFields];
-    const message = { ...request, wait, mode, region, local: options.local === true, ...link };
+    const message = {
+      namespaces,
+      wait,
+      mode,
+      region,
+      local: options.local === true,
+      ...request,
+      ...link,
+    };
     const tried = new Set<string>();
     let isUncertain = false;
     for (let attempt = 1; ; attempt++) {
@@ -211,7 +258,13 @@ export class Invalidator {
       const timeoutMs = Math.min(timeout * attempt, deadline - now());
       try {
         const target = { pool, address, timeoutMs, signal: options.signal };
-        return receiptOf(await this.#send(message, target));
+        const response = await this.#send(message, target);
+        if (shared !== undefined) {
+          // An older node ignores the list.
+          const names = response.namespaces.length > 0 ? response.namespaces : [request.namespace];
+          shared.confirmed = new Set(names.filter((name) => shared.confirmed?.has(name) ?? true));
+        }
+        return receiptOf(response);
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         if (error.retryable) detours?.removeRelay(address);
@@ -258,7 +311,7 @@ export async function invalidateEach<Namespace>(
       if (errors.length > 0) return;
     }
   };
-  await Promise.all(Array.from({ length: namespaceConcurrency }, work));
+  await Promise.all(Array.from({ length: limits.invalidateConcurrency }, work));
   if (errors.length > 0) throw partialFailureError(errors, receipts.length > 0);
   return mergeReceipts(receipts);
 }

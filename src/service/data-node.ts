@@ -6,6 +6,7 @@ import type { ControlState } from "../control/state/control-state.js";
 import type { AgeDriver } from "../driver/age-driver.js";
 import type { NodeDriver } from "../driver/node.js";
 import type { PeerCalls } from "../driver/peer-calls.js";
+import type { OpenRounds } from "../driver/shard/open-rounds.js";
 import type { ShardDriver } from "../driver/shard/shard-driver.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
 import type { NodeId, ShardId } from "../model/ids.js";
@@ -23,6 +24,7 @@ export type DataNode = {
   /** Logs requests with their trace ids. */
   readonly traced: Pick<TracedRequests, "log">;
   readonly calls: PeerCalls;
+  readonly openRounds: OpenRounds;
   /** 32 random hexadecimal digits, new in every process. */
   readonly bootId: string;
   readonly state: Pick<
@@ -61,6 +63,7 @@ export function dataNodeOf(node: NodeDriver): DataNode {
     metrics,
     traced: new TracedRequests(logger, clock),
     calls: node.calls,
+    openRounds: node.openRounds,
     bootId: node.bootId,
     get state() {
       return node.state;

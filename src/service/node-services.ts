@@ -77,7 +77,7 @@ export function createNodeServices<Worker extends WorkerView>(
     links: linkHealth,
   });
   const shards = new CacheService(dataNode, admin);
-  const shardInvalidations = new InvalidationService(dataNode, shards);
+  const shardInvalidations = new InvalidationService(dataNode, shards, admin);
   const outgoingLinks = shardInvalidations.subscriptions.links;
   const incomingLinks = new IncomingLinks(dataNode, admin);
   node.options.engine.setLinkLagSource((namespace) => incomingLinks.lagMs(namespace));

@@ -29,6 +29,7 @@ import { mergeScenarios } from "./merges.js";
 import { movedNodeScenarios } from "./moved-nodes.js";
 import { moveScenarios } from "./moves.js";
 import { nearScenarios } from "./near-caches.js";
+import { nestedLoadScenarios } from "./nested-loads.js";
 import { newcomerScenarios } from "./newcomers.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
 import { originScenarios } from "./origins.js";
@@ -97,6 +98,7 @@ export const directedScenarios: readonly Directed[] = [
   ...automaticVoterScenarios,
   ...tagScenarios,
   ...tagSkipScenarios,
+  ...nestedLoadScenarios,
   ...upgradeScenarios,
   ...recoveryScenarios,
   ...restartScenarios,

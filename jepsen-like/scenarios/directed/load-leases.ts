@@ -58,7 +58,7 @@ export function fillRequest(
 }
 
 /** Acquires a key's load lease through a node. */
-function lease(stage: Stage, at: SimNode, item: ItemName, leaseMs = 10_000): number {
+export function lease(stage: Stage, at: SimNode, item: ItemName, leaseMs = 10_000): number {
   const result = call(stage, at, loadRequest(item, { leaseMs }));
   const reply = result.kind === "reply" && result.reply.kind === "get" ? result.reply : undefined;
   stage.demand(reply?.lease !== undefined, "I22", `no lease but ${statusText(result)}`);

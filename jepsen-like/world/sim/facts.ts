@@ -39,6 +39,8 @@ export type EventCounts = {
   /** Load leases granted, and fills that came too late. */
   loadLeases: number;
   fencedFills: number;
+  /** Stored values that were built from other cached values. */
+  derivedFills: number;
   /** Redis transactions whose replies were checked. */
   redisTransactions: number;
   /** Replicas written to shutdown checkpoints. */
@@ -67,6 +69,7 @@ export function zeroEventCounts(): EventCounts {
     nearGaps: 0,
     loadLeases: 0,
     fencedFills: 0,
+    derivedFills: 0,
     redisTransactions: 0,
     replicasCheckpointed: 0,
   };

@@ -51,6 +51,7 @@ export type SimRequest =
   | {
       readonly kind: "invalidate";
       readonly namespace: string;
+      readonly namespaces?: readonly string[];
       /** Default: none. */
       readonly keys?: readonly Uint8Array[];
       readonly tags: readonly string[];
@@ -211,7 +212,7 @@ function invalidate(
 ): void {
   const { namespace, keys = [], tags, wholeNamespace, wait = "IN_SYNC", region = "" } = query;
   const request = { namespace, keys, tags, wholeNamespace, soft, wait, region, deadline };
-  invalidation.invalidate(request, (result) => {
+  invalidation.invalidate({ namespaces: query.namespaces, ...request }, (result) => {
     if (result.ok) respond({ kind: "receipt", ...result.receipt });
     else respond({ kind: "error", error: result.error });
   });

@@ -10,7 +10,12 @@ import {
 } from "../../model/statistics/memory-report.js";
 
 /** The access that a caller needs for one request. */
-type Requirement = { readonly action: Action; readonly namespace?: string };
+type Requirement = {
+  readonly action: Action;
+  readonly namespace?: string;
+  /** Further namespaces that need the same permission. */
+  readonly others?: readonly string[] | undefined;
+};
 
 export type AccessRule = Permission & {
   /**
@@ -86,7 +91,12 @@ const items: Readonly<Record<string, AccessRule>> = {
   Fill: itemRule("write"),
   Limit: itemRule("write"),
   Lock: itemRule("write"),
-  Invalidate: itemRule("write"),
+  Invalidate: {
+    ...itemRule("write"),
+    requirement: ({ namespace, namespaces }: Namespaced & { readonly namespaces?: string[] }) => {
+      return { action: "write", namespace, others: namespaces };
+    },
+  },
   Scan: itemRule("read"),
   Batch: perMessage("read"),
   Session: perMessage("read"),

@@ -120,11 +120,17 @@ function authorizeCall(
   const caller = guard.authenticate(credentials());
   // The handler rejects requests that cannot be decoded.
   if (rule.requirement === "each part" || request instanceof MalformedRequest) return caller;
-  const { action, namespace } = rule.requirement?.((request ?? {}) as never) ?? {
+  const {
+    action,
+    namespace,
+    others = [],
+  } = rule.requirement?.((request ?? {}) as never) ?? {
     action: rule.action,
   };
-  const refusal = guard.checkAccess(caller, action, namespace);
-  if (refusal !== undefined) throw refusal;
+  for (const name of [namespace, ...others]) {
+    const refusal = guard.checkAccess(caller, action, name);
+    if (refusal !== undefined) throw refusal;
+  }
   return caller;
 }
 

@@ -34,6 +34,7 @@ export function parseInvalidation(
   }
   return {
     namespace: namespaceName(message.namespace),
+    namespaces: message.namespaces.length === 0 ? undefined : namespacesOf(message),
     keys: keys.map(keyField),
     tags: tagsField(tags, limits.invalidateTargetsMax),
     wholeNamespace: isWholeNamespace(message),
@@ -44,6 +45,14 @@ export function parseInvalidation(
     local: message.gap ? "gap" : message.local,
     deadline,
   };
+}
+
+function namespacesOf(message: cache.v1.InvalidateRequest): string[] {
+  const { namespace, namespaces, keys } = message;
+  if (keys.length > 0 || isWholeNamespace(message))
+    throw requestError("namespaces require scope TAGS");
+  assertValid(countProblem("namespaces", namespaces.length, limits.namespacesMax));
+  return [...new Set([namespace, ...namespaces])].map((name) => namespaceName(name));
 }
 
 function isWholeNamespace({ scope, keys, tags }: cache.v1.InvalidateRequest): boolean {
@@ -77,9 +86,10 @@ export function invalidateResponse(
   receipt: InvalidationReceipt,
   mapVersion: number,
 ): cache.v1.InvalidateResponse.$Properties {
-  const { id, parts, appliedMs } = receipt;
+  const { id, parts, appliedMs, namespaces = [] } = receipt;
   return {
     id,
+    namespaces: [...namespaces],
     shards: parts.map(partMessage),
     appliedMs: Object.fromEntries(appliedMs),
     mapVersion,

@@ -35,9 +35,11 @@ function redeemLease(decision: Decision, target: Target, request: FillRequest): 
   // ⚑ fill-needs-load-lease
   if (lease?.stamp !== request.lease) return decision.conditionFailed(target, false);
   const records = [{ kind: "lease-end", hash } as const];
-  if (storesNothing(request, namespace.config)) {
+  // ⚑ derived-fill-follows-round
+  const overlapsRound = request.cutoff !== undefined && lease.from <= request.cutoff;
+  if (overlapsRound || storesNothing(request, namespace.config)) {
     // A caller that arrived after a change must not see the earlier state.
-    const isStale = outdatedBy(decision, target, request.lease, request.tags) > 0;
+    const isStale = overlapsRound || outdatedBy(decision, target, request.lease, request.tags) > 0;
     const outcome = isStale ? superseded : storedOutcome;
     return { kind: "apply", records, insync: false, outcome, existed: false };
   }

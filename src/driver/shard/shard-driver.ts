@@ -42,6 +42,7 @@ import type { SealedParts } from "../../replication/sealed-replica.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestUpdate } from "./config-records.js";
+import { DerivedFills } from "./derived-fills.js";
 import { DurableGate } from "./durable-gate.js";
 import { ShardFastPath } from "./fast-path.js";
 import { LinkRecords, type WriteCause } from "./link-records.js";
@@ -77,6 +78,7 @@ export class ShardDriver {
   readonly #responses: ShardResponses;
   readonly #gate: DurableGate;
   readonly #loads: ShardLoads;
+  readonly #derived: DerivedFills;
   readonly #writes: ShardWrites;
   readonly #waits: ShardWaits;
   readonly #flushes: ShardFlushes;
@@ -127,8 +129,7 @@ export class ShardDriver {
     const mayServe = (): boolean => this.mayServe();
     const append = (records: readonly DataRecord[], now: Instant): Sequence =>
       this.#append(records, now);
-    // Never spread this first in an object: V8 would give each shard's options its own hidden
-    // class.
+    // Never spread this first: V8 would give each shard's options their own hidden class.
     const shared = { store, replica, mayServe, append };
     this.uses = new KeyUses(hotKeys, store);
     this.#requirements = new ReplicaRequirements({ store, replica, settings, regionOf });
@@ -140,16 +141,17 @@ export class ShardDriver {
     });
     this.#configs = new ConfigLog(store);
     this.#links = new LinkRecords(store);
+    this.#derived = new DerivedFills(options.openRounds);
     this.#loads = new ShardLoads({
       shard,
       settings,
       origins,
       loadEnds,
       waiters,
+      derived: this.#derived,
       read: this.#read,
       reply: (request, hit, now) => this.#replyTo(request, hit, now),
-      respond: (call, reply, requiredSequence) =>
-        this.#responses.read(call, reply, requiredSequence),
+      respond: (call, reply, required) => this.#responses.read(call, reply, required),
       ...shared,
     });
     this.#waits = this.#createWaits(options);
@@ -279,6 +281,7 @@ export class ShardDriver {
     if (serves && this.#inheritsSkips) {
       this.#inheritsSkips = false;
       this.store.skips.skipAll(this.replica.last());
+      this.#derived.beginServing(this.#options.journals.now());
     }
     return serves;
   }
@@ -308,6 +311,8 @@ export class ShardDriver {
       return isAccepted;
     }
     if (request.kind === "fill") this.#loads.onLoadDone(request);
+    // ⚑ retried-part-opens-round
+    if (request.kind === "invalidate") this.#options.openRounds.open(request, call.now);
     // Replicas cannot advance their load stamps, so the next load would be rejected as well.
     // ⚑ rejected-load-advances-stamp
     if (request.kind === "set" && request.loadStamp !== undefined)
@@ -612,8 +617,10 @@ export class ShardDriver {
     return this.#responses.read(call, { kind: "refused", fence, items, slots }, requiredSequence);
   }
 
-  /** See {@link LockGuard.admit}. */
+  /** See {@link LockGuard.admit} and {@link DerivedFills.withCutoff}. */
   #admit(request: MutationRequest, now: Instant): MutationRequest | undefined {
+    if (request.kind === "fill" && request.derived)
+      return this.#derived.withCutoff(request, now, this.replica.shardTime(now));
     const record = this.#record;
     if (request.kind !== "step" || record === undefined) return request;
     return this.#options.locks.admit(request, record, now);

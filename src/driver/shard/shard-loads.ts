@@ -19,6 +19,7 @@ import type { Settings } from "../../model/settings.js";
 import type { ReadResult, ShardStore } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
 import type { Replica } from "../../replication/replica.js";
+import type { DerivedFills } from "./derived-fills.js";
 import type { LoadEnds } from "./load-ends.js";
 import { primaryChangedError, unknownNamespace } from "./refusals.js";
 import type { ShardCall } from "./shard-call.js";
@@ -52,6 +53,7 @@ export type ShardLoadsOptions = {
   /** The budgets of the namespaces' origins, shared by all shards of the process. */
   readonly origins: Origins;
   readonly loadEnds: Pick<LoadEnds, "report">;
+  readonly derived: Pick<DerivedFills, "onLease">;
   readonly store: ShardStore;
   readonly replica: Replica;
   /** Shared by all shards of the process. */
@@ -280,6 +282,7 @@ export class ShardLoads {
     const isPermitted = origin === undefined || origin.mayLoad(this.#addressOf(request), now);
     if (leaseState.kind === "free" && isPermitted) {
       const stamp = append([leaseState.record], now);
+      this.#options.derived.onLease(stamp, now);
       // The lease's time starts when the caller receives it.
       const until = after(now, 2 * limits.loadLeaseMsMax);
       origin?.begin(this.#loadIdOf(request, stamp), this.#addressOf(request), until, now);

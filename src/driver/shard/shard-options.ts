@@ -22,6 +22,7 @@ import type { SegmentAncestry } from "../journal/shard-journal.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
 import type { LongSteps } from "./long-steps.js";
+import type { OpenRounds } from "./open-rounds.js";
 import type { RetainedResults } from "./retained-results.js";
 import type { RoomWaits } from "./room-waits.js";
 import type { LoadWaiters } from "./shard-loads.js";
@@ -63,6 +64,7 @@ export type ShardOptions<Driver> = {
   readonly loadWaiters: LoadWaiters;
   /** Counts the requests of this process by key. */
   readonly hotKeys: HotKeys;
+  readonly openRounds: OpenRounds;
   /** The budgets of the namespaces' origins, for all loads of this process. */
   readonly origins: Origins;
   readonly loadEnds: Pick<LoadEnds, "report">;

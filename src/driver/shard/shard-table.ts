@@ -55,6 +55,7 @@ import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
 import { LongSteps } from "./long-steps.js";
 import { localMergesOf, mergeStores } from "./merged-replicas.js";
+import type { OpenRounds } from "./open-rounds.js";
 import { PairFrames } from "./pair-frames.js";
 import { Reclaimer } from "./reclaimer.js";
 import { ReplicaReports, type ReplicaReportsOptions } from "./replica-reports.js";
@@ -69,6 +70,7 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   readonly memoryBytes: number;
   readonly trustsOutages: boolean;
   readonly hotKeys: HotKeys;
+  readonly openRounds: OpenRounds;
   readonly origins: Origins;
   readonly loadEnds: LoadEnds;
   readonly locks: LockGuard;
@@ -631,6 +633,7 @@ export class ShardTable {
       retained: this.retained,
       loadWaiters: this.#loadWaiters,
       hotKeys: this.#options.hotKeys,
+      openRounds: this.#options.openRounds,
       locks: this.#options.locks,
       journals: this.journals,
       state: this.#options.state,

@@ -121,6 +121,14 @@ function routeOf(gate: ImportGate, namespace: string, intent: Intent): Route {
 export function importedInvalidations(service: Invalidations, gate: ImportGate): Invalidations {
   const invalidate: Invalidations["invalidate"] = (invalidation, respond) => {
     const { namespace, keys, tags, deadline } = invalidation;
+    // Only tags are invalidated in several namespaces, and the source server has none.
+    const ends = invalidation.namespaces?.map((name) => gate.beginWrite(name));
+    if (ends !== undefined) {
+      return service.invalidate(invalidation, (result) => {
+        for (const end of ends) end();
+        respond(result);
+      });
+    }
     // A link's gap must not flush the source server, which has unevictable items too.
     const isLocalOnly = gate.phaseOf(namespace) === undefined || invalidation.local === "gap";
     if (isLocalOnly) return service.invalidate(invalidation, respond);

@@ -11,12 +11,18 @@ import {
   flag,
   list,
   message,
+  optional,
+  since,
   struct,
   text,
   type ValueOf,
 } from "../../base/shape.js";
 import type { CallMethod } from "../../driver/peer-calls.js";
-import { type InvalidateShardRequest, slotRange } from "../../model/data-request.js";
+import {
+  type InvalidateShardRequest,
+  invalidationRound,
+  slotRange,
+} from "../../model/data-request.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch, MapVersion } from "../../model/ids.js";
 import type { Shard } from "../../model/shard-map.js";
@@ -34,7 +40,12 @@ export type FanOutRequest = {
   readonly isBarrier: boolean;
   /** The shards as in the sender's map. */
   readonly parts: readonly Pick<Shard, "epoch" | "slots">[];
+  /** The sender's earlier rounds that have ended. */
+  readonly closed?: readonly number[];
 };
+
+const roundIds = list(counter());
+export const closedRounds = message(roundIds);
 
 const wireRequest = struct({
   namespace: text(),
@@ -43,23 +54,34 @@ const wireRequest = struct({
   flags: bits8,
   wait: enumOf(["PRIMARY", "IN_SYNC"]),
   parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
+  round: since(6, optional(invalidationRound), undefined),
+  closed: since(6, roundIds, []),
 });
 
-export const invalidateRequest = message(
-  encodedAs<FanOutRequest, ValueOf<typeof wireRequest>>(wireRequest, {
-    to({ request: { namespace, tags, soft, wait, local }, maySkip, isBarrier, parts }) {
-      const skips = maySkip ? 8 | (isBarrier ? 16 : 0) : 0;
-      const flags = (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | skips;
-      return { namespace, tags, flags, wait, parts };
-    },
-    from({ parts, flags, namespace, tags, wait }) {
-      const plain = { kind: "invalidate", namespace, tags, wait, soft: (flags & 1) !== 0 } as const;
-      const local = flags & 4 ? "gap" : true;
-      const request: SharedRequest = flags & 2 ? { local, ...plain } : plain;
-      return { request, maySkip: (flags & 8) !== 0, isBarrier: (flags & 16) !== 0, parts };
-    },
-  }),
-);
+const fanOutRequest = encodedAs<FanOutRequest, ValueOf<typeof wireRequest>>(wireRequest, {
+  to({
+    request: { namespace, tags, soft, wait, local, round },
+    maySkip,
+    isBarrier,
+    parts,
+    closed = [],
+  }) {
+    const skips = maySkip ? 8 | (isBarrier ? 16 : 0) : 0;
+    const flags = (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | skips;
+    return { namespace, tags, flags, wait, parts, round, closed };
+  },
+  from({ parts, flags, namespace, tags, wait, round, closed }) {
+    const plain = { kind: "invalidate", namespace, tags, wait, soft: (flags & 1) !== 0 } as const;
+    const local = flags & 4 ? "gap" : true;
+    const request: SharedRequest = flags & 2 ? { local, ...plain } : plain;
+    const maySkip = (flags & 8) !== 0;
+    const isBarrier = (flags & 16) !== 0;
+    if (round === undefined) return { request, maySkip, isBarrier, parts };
+    return { request: { round, ...request }, maySkip, isBarrier, parts, closed };
+  },
+});
+
+export const invalidateRequest = message(fanOutRequest);
 
 /** The caller retries a failed part, so it needs only the outcome. */
 export type PartResult = ReceiptPart | "refused" | "indeterminate";
@@ -70,38 +92,59 @@ export type PartResult = ReceiptPart | "refused" | "indeterminate";
  */
 type ResponseFormat = {
   readonly method: CallMethod;
-  encode(parts: readonly ReceiptPart[], mapVersion: MapVersion): Uint8Array;
+  readonly requestCodec: typeof invalidateRequest;
+  /** @param isUrgent whether this node needs to know without delay when the round ends */
+  encode(parts: readonly ReceiptPart[], mapVersion: MapVersion, isUrgent?: boolean): Uint8Array;
+  isUrgent?(payload: Uint8Array): boolean;
   decode(payload: Uint8Array, requested: readonly Shard[], mapVersion: MapVersion): PartResult[];
 };
 
 const status = { refused: 0, indeterminate: 1, confirmed: 2, delivered: 3 } as const;
 
+function writeResults(writer: Writer, parts: readonly ReceiptPart[], at: MapVersion): Uint8Array {
+  writer.varint(at);
+  for (const { error, isDelivered, sequence, achieved } of parts) {
+    if (error !== undefined) writer.u8(status[error.outcome]);
+    else
+      writer
+        .u8(isDelivered ? status.delivered : status.confirmed)
+        .varint(sequence)
+        .varint(achieved);
+  }
+  return writer.finishPooled();
+}
+
+function readResults(reader: Reader, requested: readonly Shard[], at: MapVersion): PartResult[] {
+  const isSameMap = reader.varint() === at;
+  const results = requested.map((shard): PartResult => {
+    const code = reader.u8();
+    if (code < status.confirmed) return code === status.refused ? "refused" : "indeterminate";
+    const isDelivered = isSameMap && code === status.delivered;
+    return confirmedPart(shard, reader.varint(), reader.varint(), isDelivered);
+  });
+  reader.end();
+  return results;
+}
+
+const writerFor = ({ length }: readonly ReceiptPart[]): Writer => new Writer(16 + 10 * length);
+
 const currentFormat: ResponseFormat = {
-  method: "invalidate-5",
-  encode(parts, mapVersion) {
-    const writer = new Writer(16 + 10 * parts.length).varint(mapVersion);
-    for (const { error, isDelivered, sequence, achieved } of parts) {
-      if (error !== undefined) writer.u8(status[error.outcome]);
-      else
-        writer
-          .u8(isDelivered ? status.delivered : status.confirmed)
-          .varint(sequence)
-          .varint(achieved);
-    }
-    return writer.finishPooled();
-  },
-  decode(payload, requested, mapVersion) {
+  method: "invalidate-6",
+  requestCodec: message(fanOutRequest, undefined, 6),
+  encode: (parts, at, isUrgent) => writeResults(writerFor(parts).u8(isUrgent ? 1 : 0), parts, at),
+  isUrgent: (payload) => payload[0] === 1,
+  decode(payload, requested, at) {
     const reader = new Reader(payload);
-    const isSameMap = reader.varint() === mapVersion;
-    const results = requested.map((shard): PartResult => {
-      const code = reader.u8();
-      if (code < status.confirmed) return code === status.refused ? "refused" : "indeterminate";
-      const isDelivered = isSameMap && code === status.delivered;
-      return confirmedPart(shard, reader.varint(), reader.varint(), isDelivered);
-    });
-    reader.end();
-    return results;
+    reader.u8();
+    return readResults(reader, requested, at);
   },
+};
+
+const v5Format: ResponseFormat = {
+  method: "invalidate-5",
+  requestCodec: invalidateRequest,
+  encode: (parts, at) => writeResults(writerFor(parts), parts, at),
+  decode: (payload, requested, at) => readResults(new Reader(payload), requested, at),
 };
 
 // Up to cluster version 4, each result is a full reply.
@@ -137,6 +180,7 @@ function resultOf(response: ForwardResponse, deliveredAt?: MapVersion): PartResu
 
 const v4Format: ResponseFormat = {
   method: "invalidate-4",
+  requestCodec: invalidateRequest,
   encode: (parts, at) =>
     v4Response.encode(
       parts.map((one) => ({ answer: fullReply(one, at), isDelivered: one.isDelivered })),
@@ -147,13 +191,20 @@ const v4Format: ResponseFormat = {
 
 const firstFormat: ResponseFormat = {
   method: "invalidate",
+  requestCodec: invalidateRequest,
   encode: (parts, at) => invalidateResponse.encode(parts.map((part) => fullReply(part, at))),
   decode: (payload) => invalidateResponse.decode(payload).map((response) => resultOf(response)),
 };
 
-export const responseFormats: readonly ResponseFormat[] = [firstFormat, v4Format, currentFormat];
+export const responseFormats: readonly ResponseFormat[] = [
+  firstFormat,
+  v4Format,
+  v5Format,
+  currentFormat,
+];
 
 export function responseFormatOf(clusterVersion: number): ResponseFormat {
-  if (clusterVersion >= introducedIn.tagSkips) return currentFormat;
+  if (clusterVersion >= introducedIn.derivedFills) return currentFormat;
+  if (clusterVersion >= introducedIn.tagSkips) return v5Format;
   return clusterVersion === introducedIn.fourthFanOutFormat ? v4Format : firstFormat;
 }

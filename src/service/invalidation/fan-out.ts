@@ -17,7 +17,6 @@ import type { ExecuteOptions, WaitOptions } from "../request-context.js";
 import { hasPrimaryFailed, resendTimer } from "../resends.js";
 import {
   type FanOutRequest,
-  invalidateRequest,
   type PartResult,
   responseFormatOf,
   responseFormats,
@@ -25,11 +24,20 @@ import {
 } from "./fan-out-message.js";
 import { awaitedLinks, type DeliveryObserver } from "./reach.js";
 import { confirmedPart, partOf, type ReceiptPart } from "./receipt-part.js";
+import type { Recipients, RoundNotices } from "./round-notices.js";
+
+export type FanOutTerms = {
+  readonly waiting: WaitOptions;
+  readonly isBarrier: boolean;
+  /** For a round: collects the nodes that must be notified of its end. */
+  readonly recipients?: Recipients;
+};
 
 /** Called with the result for the slots at an index of the request. */
 type OnResponse = (part: ReceiptPart, requested: SlotRange, at: number) => void;
 
 type Observer = Pick<DeliveryObserver, "hasOtherRecipients" | "isDelivered">;
+type Notices = Pick<RoundNotices, "take" | "receive">;
 
 const anyEpoch = 0;
 
@@ -44,22 +52,33 @@ export class FanOut {
   readonly #node: DataNode;
   readonly #cache: Pick<CacheService, "execute">;
   readonly #observer: Observer;
+  readonly #notices: Notices;
   #isStopped = false;
 
-  constructor(node: DataNode, cache: Pick<CacheService, "execute">, observer: Observer) {
+  constructor(
+    node: DataNode,
+    cache: Pick<CacheService, "execute">,
+    observer: Observer,
+    notices: Notices,
+  ) {
     this.#node = node;
     this.#cache = cache;
     this.#observer = observer;
-    for (const { method, encode } of responseFormats) {
+    this.#notices = notices;
+    for (const { method, requestCodec, encode } of responseFormats) {
       node.calls.serve(method, ({ payload, remaining, reply }) => {
-        const deadline = after(node.clock.now(), remaining * serveTimeFraction);
-        const request = invalidateRequest.decode(payload);
+        const now = node.clock.now();
+        const deadline = after(now, remaining * serveTimeFraction);
+        const request = requestCodec.decode(payload);
+        // ⚑ round-carries-notices
+        if (request.closed !== undefined) notices.receive(request.closed, now);
+        const isUrgent = this.#open(request.request, now);
         const { mapVersion } = node.map();
         let pending = request.parts.length;
         const results = new Array<ReceiptPart>(pending);
         this.#run(request, { deadline, mayForward: false }, (part, _slots, at) => {
           results[at] = part;
-          if (--pending === 0) reply(encode(results, mapVersion));
+          if (--pending === 0) reply(encode(results, mapVersion, isUrgent));
         });
       });
     }
@@ -71,10 +90,10 @@ export class FanOut {
   /** Calls `done` once, with parts that cover all slots. The map must have shards. */
   execute(
     request: SharedRequest,
-    terms: { readonly waiting: WaitOptions; readonly isBarrier: boolean },
+    terms: FanOutTerms,
     done: (parts: readonly ReceiptPart[]) => void,
   ): void {
-    const { waiting, isBarrier } = terms;
+    const { waiting, isBarrier, recipients } = terms;
     const maySkip = this.#node.state.clusterVersion >= introducedIn.tagSkips;
     const { shards } = this.#node.map();
     const options = { mayForward: true, epoch: anyEpoch, ...waiting };
@@ -99,9 +118,16 @@ export class FanOut {
     for (const [to, parts] of byNode) {
       // An unreachable region is not awaited: the cache refuses these parts at once.
       if (to === this.#node.self || this.#node.isCutOffFrom(to)) local = local.concat(parts);
-      else this.#send(to, { request, maySkip, isBarrier, parts }, options, onResponse);
+      else this.#send(to, { request, maySkip, isBarrier, parts }, options, onResponse, recipients);
     }
+    this.#open(request, this.#node.clock.now());
     this.#run({ request, maySkip, isBarrier, parts: local }, options, onResponse);
+  }
+
+  /** A shard that skips its part never sees the request, but must reject derived fills too. */
+  #open(request: SharedRequest, now: Instant): boolean {
+    // ⚑ skipped-part-opens-round
+    return this.#node.openRounds.open(request, now);
   }
 
   #send(
@@ -109,15 +135,21 @@ export class FanOut {
     query: Omit<FanOutRequest, "parts"> & { readonly parts: readonly Shard[] },
     options: ExecuteOptions,
     onResponse: (part: ReceiptPart, requested: SlotRange) => void,
+    recipients: Recipients | undefined,
   ): void {
     const { request, parts } = query;
     const { deadline } = options;
     const { clock, calls, state } = this.#node;
     const serveBy = earlier(deadline, after(clock.now(), responseTimeoutMs));
-    const payload = invalidateRequest.encode(query);
-    const { method, decode: read } = responseFormatOf(state.clusterVersion);
+    const { method, requestCodec, decode: read, isUrgent } = responseFormatOf(state.clusterVersion);
+    const message = recipients ? { closed: this.#notices.take(to), ...query } : query;
+    const payload = requestCodec.encodePooled(message);
+    if (recipients?.has(to) === false) recipients.set(to, false);
     const { mapVersion } = this.#node.map();
-    const decode = (response: Uint8Array): PartResult[] => read(response, parts, mapVersion);
+    const decode = (response: Uint8Array): PartResult[] => {
+      if (isUrgent?.(response)) recipients?.set(to, true);
+      return read(response, parts, mapVersion);
+    };
     const timer = resendTimer(this.#node, deadline);
     const isOverdue = (now: Instant): boolean =>
       timer.isOverdue?.(now) === true || parts.some((shard) => hasPrimaryFailed(this.#node, shard));

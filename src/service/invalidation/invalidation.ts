@@ -8,24 +8,30 @@ import { CacheError } from "../../model/cache-error.js";
 import type { InvalidateShardRequest } from "../../model/data-request.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import { limits } from "../../model/limits.js";
-import type { SlotRange } from "../../model/shard-map.js";
+import type { ShardMap, SlotRange } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { TraceContext } from "../../model/trace-context.js";
+import type { AdminService } from "../admin/admin-service.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
 import { OneSlots } from "../one-slots.js";
 import type { WaitOptions } from "../request-context.js";
 import { FanOut } from "./fan-out.js";
+import { forEachNamespace, hasFailed, latestParts } from "./namespace-lists.js";
 import { PeerPolls } from "./peer-polls.js";
 import { DeliveryObserver } from "./reach.js";
 import { partOf, type ReceiptPart } from "./receipt-part.js";
 import { appliedMsOf, Receipts } from "./receipts.js";
+import { RoundCoordinator } from "./round-coordinator.js";
+import { RoundNotices } from "./round-notices.js";
 import { Rounds } from "./rounds.js";
 import { Subscriptions } from "./subscriptions.js";
 
 /** The targets of an invalidation: keys, tags or the whole namespace. */
 export type Invalidation = WaitOptions & {
   readonly namespace: string;
+  /** For tags: all namespaces to invalidate in one round, including `namespace`. */
+  readonly namespaces?: readonly string[] | undefined;
   readonly keys: readonly Uint8Array[];
   readonly tags: readonly string[];
   readonly wholeNamespace: boolean;
@@ -54,12 +60,16 @@ export type InvalidationReceipt = {
   readonly parts: readonly ReceiptPart[];
   /** For each node that was waited for, milliseconds until it had applied everything. */
   readonly appliedMs: ReadonlyMap<string, number>;
+  /** Those of the requested `namespaces` that exist. */
+  readonly namespaces?: readonly string[];
 };
 
 /** An incomplete invalidation returns a receipt. An invalid request returns an error. */
 export type InvalidationResult =
   | { readonly ok: true; readonly receipt: InvalidationReceipt }
   | { readonly ok: false; readonly error: CacheError };
+
+type Start = { readonly startedAt: Instant; readonly shards: ShardMap["shards"] };
 
 /** How long an invalidation is tracked for tracing when no caller waits for it. */
 const traceMs = 10_000;
@@ -69,7 +79,7 @@ const responseReserveMs = 50;
 export class InvalidationService {
   readonly #node: DataNode;
   readonly #cache: CacheService;
-  readonly #fanOut: FanOut;
+  readonly #coordinator: RoundCoordinator;
   readonly #rounds: Rounds<Invalidation, InvalidationResult>;
   /**
    * Invalidations that wait for more than the in-sync replicas, which must not delay the others.
@@ -83,14 +93,16 @@ export class InvalidationService {
   /** The invalidations that this node coordinated. */
   readonly receipts: Receipts;
 
-  constructor(node: DataNode, cache: CacheService) {
+  constructor(node: DataNode, cache: CacheService, control: Pick<AdminService, "read">) {
     this.#node = node;
     this.#cache = cache;
     this.#slots = new OneSlots(() => node.state.namespaces);
     this.subscriptions = new Subscriptions(node);
     this.polls = new PeerPolls(node);
     const observer = new DeliveryObserver(node, this.subscriptions);
-    this.#fanOut = new FanOut(node, cache, observer);
+    const notices = new RoundNotices(node);
+    const fanOut = new FanOut(node, cache, observer, notices);
+    this.#coordinator = new RoundCoordinator({ node, fanOut, notices, control });
     this.receipts = new Receipts(node, observer);
     this.#rounds = new Rounds(node.timers, (round, respond) => this.#run(round, respond));
     this.#slowRounds = new Rounds(node.timers, (round, respond) => this.#run(round, respond));
@@ -152,31 +164,44 @@ export class InvalidationService {
   }
 
   #run(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
-    const { namespace, keys, tags, soft } = invalidation;
-    const startedAt = this.#node.clock.now();
+    const { namespace, namespaces, keys, tags, soft } = invalidation;
     const { shards } = this.#node.map();
-    const isAwaited = waitsBeyondInSync(invalidation);
-    const finish = (parts: readonly ReceiptPart[]): void => {
-      if (isAwaited || parts.some(({ isDelivered }) => !isDelivered)) {
-        this.#finish(invalidation, startedAt, parts, respond);
-      } else {
-        const id = this.receipts.addDelivered({ namespace, startedAt, parts }, shards);
-        respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
-      }
-    };
-    if (keys.length > 0) this.#deleteKeys(invalidation, finish);
-    else if (shards.length === 0) {
+    const start = { startedAt: this.#node.clock.now(), shards };
+    if (keys.length > 0) {
+      this.#deleteKeys(invalidation, (parts) => this.#finish(invalidation, start, parts, respond));
+    } else if (shards.length === 0) {
       respond({ ok: false, error: new CacheError("NO_PRIMARY", "the cluster has no shards yet") });
     } else {
       const wait = invalidation.wait === "PRIMARY" ? "PRIMARY" : "IN_SYNC";
       const scope = this.#scope(invalidation);
-      const request = { kind: "invalidate", namespace, tags, wait, soft, ...scope } as const;
-      this.#fanOut.execute(
-        request,
-        { waiting: waitOptionsOf(invalidation), isBarrier: isAwaited },
-        finish,
+      const requests = (namespaces ?? [namespace]).map(
+        (name) => ({ kind: "invalidate", namespace: name, tags, wait, soft, ...scope }) as const,
       );
+      const waiting = waitOptionsOf(invalidation);
+      const isBarrier = waitsBeyondInSync(invalidation);
+      this.#coordinator.run(requests, { waiting, isBarrier }, (results) => {
+        const existing = namespaces
+          ?.map((name, at) => ({ name, parts: results[at] ?? [] }))
+          .filter(({ parts }) => hasFailed(parts) || parts.every(({ error }) => !error));
+        if (existing?.length) this.#finishEach(invalidation, start, existing, respond);
+        else this.#finish(invalidation, start, results[0] ?? [], respond);
+      });
     }
+  }
+
+  #finishEach(
+    invalidation: Invalidation,
+    start: Start,
+    namespaces: readonly { readonly name: string; readonly parts: readonly ReceiptPart[] }[],
+    respond: (result: InvalidationResult) => void,
+  ): void {
+    const names = namespaces.map(({ name }) => name);
+    forEachNamespace(
+      namespaces,
+      ({ name, parts }, end: typeof respond) =>
+        this.#finish({ ...invalidation, namespace: name }, start, parts, end),
+      (results) => respond(combinedResult(names, results)),
+    );
   }
 
   #deleteKeys(invalidation: Invalidation, done: (parts: readonly ReceiptPart[]) => void): void {
@@ -199,10 +224,20 @@ export class InvalidationService {
    */
   #finish(
     invalidation: Invalidation,
-    startedAt: Instant,
+    { startedAt, shards }: Start,
     parts: readonly ReceiptPart[],
     respond: (result: InvalidationResult) => void,
   ): void {
+    const { namespace, wait, deadline } = invalidation;
+    const isAwaited = waitsBeyondInSync(invalidation);
+    // A repeated round may have run on other shards than the first.
+    const isDelivered = (part: ReceiptPart): boolean =>
+      part.isDelivered && part.epoch === shards[part.shard]?.epoch;
+    if (!isAwaited && parts.every(isDelivered)) {
+      const id = this.receipts.addDelivered({ namespace, startedAt, parts }, shards);
+      respond({ ok: true, receipt: receiptOf(id, parts, new Map()) });
+      return;
+    }
     // One shard's refusal says nothing about other shards, which may have applied the invalidation.
     const errors = parts.flatMap(({ error }) => error ?? []);
     // ⚑ unknown-before-refused
@@ -215,8 +250,6 @@ export class InvalidationService {
       respond({ ok: false, error: failed });
       return;
     }
-    const { namespace, wait, deadline } = invalidation;
-    const isAwaited = waitsBeyondInSync(invalidation);
     const region = wait === "REGION" ? this.#regionOf(invalidation) : undefined;
     const until = after(isAwaited ? deadline : startedAt, isAwaited ? -responseReserveMs : traceMs);
     const isKeysOnly = invalidation.tags.length === 0 && !invalidation.wholeNamespace;
@@ -256,7 +289,14 @@ export class InvalidationService {
 
 function groupOf(invalidation: Invalidation): string {
   const { namespace, soft, wait, local = false, region = "", waitsForFailover } = invalidation;
-  return JSON.stringify([namespace, soft, wait, local, region, waitsForFailover]);
+  return JSON.stringify([
+    invalidation.namespaces ?? namespace,
+    soft,
+    wait,
+    local,
+    region,
+    waitsForFailover,
+  ]);
 }
 
 function waitOptionsOf({ deadline, waitsForFailover, isAwaited }: Invalidation): WaitOptions {
@@ -280,6 +320,27 @@ function receiptOf(
   const complete = parts.every((part) => part.error === undefined);
   const sorted = [...parts].sort((a, b) => a.slots.lo - b.slots.lo);
   return { id, complete, parts: sorted, appliedMs };
+}
+
+/** The result for several namespaces. Its receipt has the id of the last one's. */
+function combinedResult(
+  namespaces: readonly string[],
+  results: readonly InvalidationResult[],
+): InvalidationResult {
+  const failed = results.find((result) => !result.ok || !result.receipt.complete);
+  const hadEffect = results.some((result) => result.ok || result.error.outcome !== "refused");
+  if (failed?.ok === false && hadEffect) {
+    const text = `the invalidation may have reached only some namespaces: ${failed.error.message}`;
+    return { ok: false, error: new CacheError("INDETERMINATE", text) };
+  }
+  if (failed !== undefined) return failed;
+  const receipts = results.flatMap((result) => (result.ok ? result.receipt : []));
+  const appliedMs = new Map<string, number>();
+  for (const [node, ms] of receipts.flatMap((receipt) => [...receipt.appliedMs]))
+    appliedMs.set(node, Math.max(ms, appliedMs.get(node) ?? 0));
+  const parts = latestParts(receipts.flatMap((receipt) => receipt.parts));
+  const receipt = receiptOf(receipts.at(-1)?.id ?? "", parts, appliedMs);
+  return { ok: true, receipt: { namespaces, ...receipt } };
 }
 
 /** The part, with an error if nodes or near caches did not confirm. */

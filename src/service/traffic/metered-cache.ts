@@ -52,7 +52,8 @@ export function meteredInvalidations(
       inner.invalidate(invalidation, (result) => {
         const isPartial = result.ok && !result.receipt.complete;
         const code = result.ok ? (isPartial ? "INDETERMINATE" : undefined) : result.error.code;
-        meter.rowFor("invalidate", invalidation.namespace).add(clock.now() - startedAt, code);
+        for (const namespace of invalidation.namespaces ?? [invalidation.namespace])
+          meter.rowFor("invalidate", namespace).add(clock.now() - startedAt, code);
         respond(result);
       });
     },

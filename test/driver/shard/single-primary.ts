@@ -15,6 +15,7 @@ import {
   ShardJournal,
 } from "../../../src/driver/journal/shard-journal.js";
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
+import { OpenRounds } from "../../../src/driver/shard/open-rounds.js";
 import { RetainedResults } from "../../../src/driver/shard/retained-results.js";
 import { RoomWaits } from "../../../src/driver/shard/room-waits.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
@@ -123,6 +124,7 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     pacer: new CatchUpPacer(),
     contacts: new Contacts(),
     logMemory: new LogMemory(),
+    openRounds: new OpenRounds(),
     loadWaiters: new LoadWaiters(),
     hotKeys: new HotKeys(() => 0),
     origins: new Origins(new Random(1)),

@@ -1,9 +1,11 @@
 // One invalidation across the shards of two other nodes: one call per node, then per-shard retries.
+
 import { expect, it } from "vitest";
 import { type Instant, instant } from "../../../src/base/time.js";
 import { initialControlState } from "../../../src/control/state/control-state.js";
 import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
 import { PeerCalls } from "../../../src/driver/peer-calls.js";
+import { OpenRounds } from "../../../src/driver/shard/open-rounds.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
@@ -92,9 +94,10 @@ function setUp(refused: number, clusterVersion: number) {
     const state = { clusterVersion, namespaces: new Map() };
     const idle = { state, shard: () => undefined, onStop: () => undefined };
     return new FanOut(
-      { ...node, ...idle } as unknown as DataNode,
+      { ...node, ...idle, openRounds: new OpenRounds() } as unknown as DataNode,
       { execute: (request, _options, respond) => respond(execute(request)) },
       { hasOtherRecipients: () => false, isDelivered: () => true },
+      { take: () => [], receive: () => undefined },
     );
   };
   fanOutOf("n2", (request) => {
@@ -116,7 +119,7 @@ function setUp(refused: number, clusterVersion: number) {
   return { fanOut, sent, retried, advance };
 }
 
-it.each([3, 4, 5])(
+it.each([3, 4, 5, 6])(
   "calls each node once, and retries failed shards (version %i)",
   async (version) => {
     const { fanOut, sent, retried, advance } = setUp(4, version);

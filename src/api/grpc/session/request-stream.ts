@@ -411,9 +411,10 @@ export class RequestStream {
 
   #invalidate(tag: number, request: cache.v1.InvalidateRequest): void {
     const { invalidations, map } = this.#backend;
-    const namespace = namespaceName(request.namespace);
-    const refusal = this.#context.guard.checkAccess(this.#caller, "write", namespace);
-    if (refusal !== undefined) throw refusal;
+    for (const name of [request.namespace, ...request.namespaces]) {
+      const refusal = this.#context.guard.checkAccess(this.#caller, "write", namespaceName(name));
+      if (refusal !== undefined) throw refusal;
+    }
     const options = { deadline: this.#admit(), trace: this.#traceOf(this.#operation) };
     const pending: Pending = { tag, isDone: false, at: -1 };
     runInvalidation(invalidations, request, options, (result) => {

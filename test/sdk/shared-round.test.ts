@@ -1,0 +1,72 @@
+// `cache.invalidateTags` covers all namespaces with one request, each of them authorized.
+import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
+import { parseInvalidation } from "../../src/api/grpc/invalidate-translation.js";
+import { instant } from "../../src/base/time.js";
+import { cache } from "../../src/gen/messages.js";
+import { limits } from "../../src/model/limits.js";
+import { connect, text } from "../../src/sdk/index.js";
+import { type LinkInvalidateOptions, linkFields } from "../../src/sdk/invalidator.js";
+import { RoundCoordinator } from "../../src/service/invalidation/round-coordinator.js";
+import { type SecureNode, startSecureNode } from "../security/secure-node.js";
+
+let secure: SecureNode;
+const names = Array.from({ length: limits.invalidateConcurrency + 2 }, (_, at) => `pages-${at}`);
+const itemsOf = (name: string) => secure.admin.namespace(name, { codec: text });
+const fill = () => Promise.all(names.map((name) => itemsOf(name).set("k", name, { tags: ["t"] })));
+const remaining = async () =>
+  (await Promise.all(names.map((name) => itemsOf(name).get("k")))).filter(Boolean);
+
+beforeAll(async () => {
+  secure = await startSecureNode();
+  const { admin } = secure.admin;
+  await Promise.all(names.map((name) => admin.createNamespace(name, { max_bytes: "1mb" })));
+});
+afterEach(() => void vi.restoreAllMocks());
+afterAll(() => secure?.[Symbol.asyncDispose]());
+
+it.each(["in-sync", "all"] as const)("runs one round with wait %s", async (wait) => {
+  await fill();
+  const single = await itemsOf("default").invalidateTags(["t"]);
+  const run = vi.spyOn(RoundCoordinator.prototype, "run");
+  const receipt = await secure.admin.invalidateTags(["t"], { wait });
+  const sizes = run.mock.calls.map(([requests]) => requests.length);
+  expect(new Set(sizes)).toEqual(new Set([names.length + 1]));
+  expect(receipt.shards).toHaveLength(single.shards.length * (names.length + 1));
+  expect(await remaining()).toEqual([]);
+});
+
+it("ignores a namespace that was deleted meanwhile", async () => {
+  await fill();
+  const listed = ["deleted", ...names].map((name) => ({ name }));
+  vi.spyOn(secure.admin.admin, "namespaces").mockResolvedValue(listed as never);
+  await secure.admin.invalidateTags(["t"]);
+  expect(await remaining()).toEqual([]);
+});
+
+it.each<[string, LinkInvalidateOptions]>([
+  ["stream", {}],
+  ["unary", { [linkFields]: { fromLink: true, gap: false } }],
+])("invalidates only where the user may write (%s)", async (user, options) => {
+  await fill();
+  const { users } = secure.admin.admin;
+  await users.create(user, [
+    { role: "reader", namespaces: "pages-1" },
+    { role: "writer", namespaces: "pages-0" },
+  ]);
+  const { token } = await users.newToken(user);
+  const tls = { ca: secure.authority.ca };
+  await using client = await connect({ endpoints: [secure.node.address], tls, token });
+  await expect(client.invalidateTags(["t"], options)).rejects.toThrow(/pages-1/);
+  expect(await remaining()).toEqual(names.slice(1));
+});
+
+it.each([{}, { keys: [Buffer.from("k")] }])("rejects a list without tags: %o", (targets) => {
+  const { InvalidateRequest } = cache.v1;
+  const bytes = InvalidateRequest.encode({
+    namespace: "a",
+    namespaces: ["b"],
+    ...targets,
+  }).finish();
+  const parse = () => parseInvalidation(InvalidateRequest.decode(bytes), instant(0));
+  expect(parse).toThrow("namespaces require scope TAGS");
+});
