@@ -1,6 +1,6 @@
 // Mutation tests for the retries, order and effects of Redis requests (PROTOCOL §16).
 
-import { alwaysFalse, alwaysTrue, dropped, valued } from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, precededBy, valued, whenFalseOnly } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 export const requestMutants: readonly Mutant[] = [
@@ -127,5 +127,45 @@ export const requestMutants: readonly Mutant[] = [
     at: "moved-value-is-in-sync",
     change: dropped,
     test: "test/api/resp/request-paths.test.ts",
+  },
+  {
+    name: "redis-loads-stampede",
+    rule: "§C4 HOLDFAST.LOAD lets one caller load",
+    at: "redis-load-takes-lease",
+    change: whenFalseOnly,
+    scenarios: ["redis-clients:none"],
+    seedsMax: 3,
+  },
+  {
+    name: "redis-fill-drops-tags",
+    rule: "§C4 HOLDFAST.FILL is rejected after an invalidation of its tags",
+    at: "redis-fill-has-tags",
+    change: valued("[]"),
+    scenarios: ["redis-clients:none"],
+    seedsMax: 3,
+  },
+  {
+    name: "redis-fill-without-lease",
+    rule: "§C4 HOLDFAST.FILL is rejected after a write of its key",
+    at: "fill-needs-load-lease",
+    change: precededBy(
+      "if (!lease) return decideSet(decision, target, toSetRequest(request, namespace.config));",
+    ),
+    scenarios: ["redis-clients:none"],
+    seedsMax: 3,
+  },
+  {
+    name: "redis-refresh-replaces-data",
+    rule: "§C4 HOLDFAST.LOAD does not refresh an unevictable item",
+    at: "redis-refresh-spares-data",
+    change: dropped,
+    test: "test/api/resp/loads.test.ts",
+  },
+  {
+    name: "redis-reader-takes-lease",
+    rule: "§C4 only a writer takes or awaits a load lease",
+    at: "redis-lease-needs-write",
+    change: alwaysTrue,
+    test: "test/security/permissions.test.ts",
   },
 ];

@@ -18,6 +18,7 @@ import { nth, type Round, Unavailable, type Workload } from "./round.js";
 import { disconnects } from "./workloads/disconnects.js";
 import { keepCacheFull } from "./workloads/full-cache.js";
 import { backlog, blockedWorkers } from "./workloads/jobs.js";
+import { loads } from "./workloads/loads.js";
 import { readiness } from "./workloads/readiness.js";
 import { removals } from "./workloads/removals.js";
 import { sequences } from "./workloads/sequences.js";
@@ -54,6 +55,7 @@ export const workloads = {
   watches,
   disconnects,
   tracking,
+  loads,
 } as const satisfies Record<string, Workload>;
 
 export type WorkloadName = keyof typeof workloads;

@@ -253,6 +253,21 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await holdfast.config("SET", "notify-keyspace-events", "");
   });
 
+  it("never writes a HOLDFAST.FILL to the source", async () => {
+    await using source = await RedisProcess.start();
+    await source.client().set("there", "v");
+    const [, , early = ""] = (await holdfast.call("HOLDFAST.LOAD", "k")) as string[];
+    await using _importer = await follow(source.url);
+    await untilCopied();
+    for (const next of ["switch", "back"]) {
+      expect(await holdfast.call("HOLDFAST.LOAD", "there")).toEqual(["HIT", "v", null]);
+      expect(await holdfast.call("HOLDFAST.LOAD", "k")).toEqual(["MISS", null, "0"]);
+      expect(await holdfast.call("HOLDFAST.FILL", "k", early, "VALUE", "v")).toBe(0);
+      await runPhase(next, "--force");
+    }
+    expect(await source.client().exists("k")).toBe(0);
+  });
+
   it("aborts a transaction whose watched key was changed on the old server", async () => {
     await using source = await RedisProcess.start();
     await using _importer = await follow(source.url);

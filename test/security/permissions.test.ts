@@ -417,3 +417,16 @@ it("checks all databases of a request before its first effect", async () => {
   expect(await client.call("EXEC")).toMatch(/^-NOPERM/);
   expect(await client.call("GET", "kept")).toBe("1");
 });
+
+it.each(["proxy", "second"] as const)("gives a reader hits but no lease (%s)", async (port) => {
+  const reader = await cluster.redis(tokens.get("reader"), 0, port);
+  const writer = await cluster.redis(tokens.get("writer"));
+  const load = ["HOLDFAST.LOAD", `leased-${port}`, "LEASE", 60_000] as const;
+  expect(await reader.call(...load)).toEqual(["MISS", null, "0"]);
+  const [, , token = ""] = (await writer.call(...load)) as string[];
+  expect(await reader.call(...load)).toEqual(["MISS", null, "0"]);
+  const fill = ["HOLDFAST.FILL", load[1], token, "VALUE", "v"];
+  expect(await reader.call(...fill)).toMatch(/^-NOPERM/);
+  expect(await writer.call(...fill)).toBe(1);
+  expect(await reader.call(...load)).toEqual(["HIT", "v", null]);
+});

@@ -6,6 +6,7 @@ import type { Command } from "./client.js";
 import { clusterCommands } from "./commands/cluster.js";
 import { connectionCommands } from "./commands/connection.js";
 import { coordinationCommands } from "./commands/coordination.js";
+import { loadCommands } from "./commands/loads.js";
 import { pubsubCommands } from "./commands/pubsub.js";
 import { scriptingCommands } from "./commands/scripting.js";
 import { serverCommands } from "./commands/server.js";
@@ -26,6 +27,7 @@ export const allCommands: readonly Command[] = [
   ...pubsubCommands,
   ...tagCommands,
   ...coordinationCommands,
+  ...loadCommands,
 ];
 
 const supported = new Set(allCommands.map(({ name }) => name));

@@ -9,7 +9,7 @@ import type { Sequence, ShardId, Slot } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import type { CommandInfo } from "../../redis/commands/command.js";
 import type { StepResult } from "../../redis/steps.js";
-import type { Args } from "../../redis/types/args.js";
+import { type Args, upper } from "../../redis/types/args.js";
 import { type ErrorReply, isError, type Reply } from "../../resp/reply.js";
 import type { ListenerMeter } from "../../service/traffic/request-meter.js";
 import { type Call, type CommandStats, callName } from "./command-stats.js";
@@ -50,6 +50,11 @@ type CompletionDeps = {
   readonly notifications: Pick<Notifications, "announce">;
   readonly publish: (message: PubSubMessage) => void;
 };
+
+function mayBlock({ isBlocking, command: { name }, args }: Call): boolean {
+  if (name === "holdfast.load") return args.some((arg, at) => at > 1 && upper(arg) === "WAIT");
+  return isBlocking === true || name === "wait" || name === "waitaof";
+}
 
 export class Completion {
   readonly #deps: CompletionDeps;
@@ -96,8 +101,7 @@ export class Completion {
   end(call: Call, reply: Reply | undefined): void {
     const { command, args, namespace, startedAt, isQueued } = call;
     // Time spent blocked does not make a command slow.
-    const mayBlock = call.isBlocking || command.name === "wait" || command.name === "waitaof";
-    const ms = mayBlock ? 0 : performance.now() - startedAt;
+    const ms = mayBlock(call) ? 0 : performance.now() - startedAt;
     // A rejected step of a transaction gives the same error to all its commands.
     const errors = command.name === "exec" && Array.isArray(reply) && reply.filter(isError);
     const first = errors ? (errors.find((one) => "code" in one) ?? errors[0]) : reply;

@@ -36,11 +36,11 @@ const commandsByPermission: readonly (readonly [CommandPermission, commands: str
      client|caching client|getredir client|trackinginfo client|no-evict client|no-touch`,
   ],
   [{ ...read, databases: "argument" }, "select"],
-  [read, "scan keys dbsize randomkey watch eval_ro evalsha_ro"],
+  [read, "scan keys dbsize randomkey watch eval_ro evalsha_ro holdfast.load"],
   [
     write,
     `flushdb eval evalsha publish spublish holdfast.invalidate holdfast.limit holdfast.lock|take
-     holdfast.lock|renew holdfast.lock|leave`,
+     holdfast.lock|renew holdfast.lock|leave holdfast.fill`,
   ],
   // These show or affect only what belongs to the caller; see client-visibility.ts. CONFIG SET
   // checks each setting that it would change.
