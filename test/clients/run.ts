@@ -1,142 +1,21 @@
-// npm run check:clients: Redis clients in four languages append numbers to lists on both ports, and
-// resend unanswered commands. A rolling restart may cause no error and no duplicate, and a `kill
-// -9` no loss. It needs Debian's python3-redis, ruby-redis, php-cli and php-redis.
+// npm run check:clients: third-party clients in six languages, through restarts and crashes.
+// `--only loads` runs the get-or-load examples, and `--only appends` the Redis writers.
+// docs/examples/README.md lists the packages that it needs.
 
-import { type ChildProcess, spawn } from "node:child_process";
-import { createInterface } from "node:readline";
-import { setTimeout as delay } from "node:timers/promises";
-import { fileURLToPath } from "node:url";
-import { Redis } from "ioredis";
-import { until } from "../eventually.js";
-import { Balancer } from "../queues/balancer.js";
-import { BenchCluster } from "../support/cluster.js";
-import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
+import { type BenchOptions, type BenchResult, runBench } from "../support/command-line.js";
+import { checkAppends } from "./appends.js";
+import { checkLoads } from "./loads.js";
+import type { Row } from "./restarts.js";
 
-const nodes = ["n1", "n2", "n3"];
-const lists = 16;
-const libraries = [
-  ["ioredis", process.execPath, "append.mjs"],
-  ["redis-py", "/usr/bin/python3", "append.py"],
-  ["redis-rb", "ruby", "append.rb"],
-  ["phpredis", "php", "append.php"],
-] as const;
+const parts = { loads: checkLoads, appends: checkAppends };
 
-class Writer {
-  readonly name: string;
-  readonly acknowledged: string[] = [];
-  readonly errors: string[] = [];
-  #child: ChildProcess | undefined;
-  #failure: string | undefined;
-  #crashes = 0;
-  #completed = 0;
-
-  constructor([library, program, file]: (typeof libraries)[number], mode: string, ports: number[]) {
-    this.name = `${library}/${mode}`;
-    const path = fileURLToPath(new URL(`apps/${file}`, import.meta.url));
-    this.#start(program, [path, this.name, mode, ...ports.map(String)]);
-    process.once("exit", () => this.stop());
+async function check({ basePort, only }: BenchOptions): Promise<BenchResult> {
+  const rows: Row[] = [];
+  for (const [name, run] of Object.entries(parts)) {
+    if (only?.has(name) ?? true) rows.push(...(await run(basePort)));
   }
-
-  stop(): void {
-    this.#child?.kill("SIGKILL");
-  }
-
-  #start(program: string, args: string[]): void {
-    const child = spawn(program, args, { env: { ...process.env, FIRST: `${this.#completed}` } });
-    this.#child = child;
-    let lastLog = "";
-    createInterface(child.stderr).on("line", (line) => {
-      lastLog = line;
-    });
-    createInterface(child.stdout).on("line", (line) => {
-      this.#completed++;
-      if (line.startsWith("ok ")) this.acknowledged.push(line.slice(3));
-      else this.errors.push(line);
-    });
-    child.on("error", (error) => log(`${this.name}: ${error.message}`));
-    child.on("close", (code, signal) => {
-      // phpredis 5 crashes on some redirections, also with Redis; PHP-FPM would restart it too.
-      if (program === "php" && signal === "SIGSEGV" && ++this.#crashes < 10)
-        this.#start(program, args);
-      else this.#failure = `${this.name} exited with ${signal ?? code}: ${lastLog}`;
-    });
-  }
-
-  /** Waits until it has written to every list again. */
-  async awaitProgress(): Promise<void> {
-    const goal = this.acknowledged.length + 2 * lists;
-    await until(`${this.name} writes`, () => {
-      if (this.#failure) throw new Error(this.#failure);
-      return this.acknowledged.length >= goal;
-    });
-  }
-
-  async audit(redis: Redis) {
-    const acknowledged = [...this.acknowledged];
-    const keys = Array.from({ length: lists }, (_, at) => `${this.name}:${at}`);
-    const stored = (await Promise.all(keys.map((key) => redis.lrange(key, 0, -1)))).flat();
-    const distinct = new Set(stored);
-    for (const error of new Set(this.errors)) log(`  ${this.name}: ${error}`);
-    return {
-      writes: acknowledged.length,
-      lost: acknowledged.filter((number) => !distinct.has(number)).length,
-      duplicates: stored.length - distinct.size,
-      crashes: this.#crashes,
-      errors: this.errors.splice(0).length,
-    };
-  }
+  const cells = rows.map((row) => Object.entries(row).map((cell) => cell.join("=")));
+  return { versions: {}, text: cells.map((row) => row.join(" ")).join("\n"), record: { rows } };
 }
 
-async function check({ basePort }: BenchOptions): Promise<BenchResult> {
-  await using cluster = await BenchCluster.start({
-    nodes: nodes.length,
-    basePort,
-    shards: 6,
-    redisClusterPorts: true,
-  });
-  await cluster.client.admin.setNamespace("default", { write_concern: "insync" });
-  const ports = (offset: number) => nodes.map((_, at) => basePort + offset + at);
-  await using balancer = await Balancer.start(ports(50));
-  process.setMaxListeners(32);
-  const writers = libraries.flatMap((library) => [
-    new Writer(library, "proxy", [balancer.port]),
-    new Writer(library, "cluster", ports(150)),
-  ]);
-  const awaitProgress = () => Promise.all(writers.map((writer) => writer.awaitProgress()));
-  const rows = [];
-  try {
-    await awaitProgress();
-    for (const how of ["terminate", "kill"] as const) {
-      for (const node of how === "kill" ? nodes.slice(0, 1) : nodes) {
-        log(`${how} ${node}`);
-        const program = cluster.program(node);
-        program[how]();
-        await program.ended();
-        await delay(2000);
-        program.start();
-        await cluster.untilHealthy();
-        await awaitProgress();
-      }
-      const redis = new Redis(balancer.port, "127.0.0.1");
-      for (const one of writers) rows.push({ how, client: one.name, ...(await one.audit(redis)) });
-      redis.disconnect();
-    }
-  } finally {
-    for (const writer of writers) writer.stop();
-  }
-  const text = rows
-    .map((row) =>
-      Object.entries(row)
-        .map((cell) => cell.join("="))
-        .join(" "),
-    )
-    .join("\n");
-  const isBroken = rows.some(
-    ({ how, lost, duplicates, errors }) =>
-      lost > 0 || (how === "terminate" && duplicates + errors > 0),
-  );
-  if (isBroken) throw new Error(`a guarantee was violated:\n${text}`);
-  return { versions: {}, text, record: { rows } };
-}
-
-runBench("check:clients", check, []);
+runBench("check:clients", check, Object.keys(parts));

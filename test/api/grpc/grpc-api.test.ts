@@ -3,8 +3,11 @@
 import { connect } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { Client, credentials, type ServiceError } from "@grpc/grpc-js";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { ShardDriver } from "../../../src/driver/shard/shard-driver.js";
 import { cache } from "../../../src/gen/messages.js";
+import { cacheServiceDefinition } from "../../../src/gen/services.js";
+import { limits } from "../../../src/model/limits.js";
 import { eventually } from "../../eventually.js";
 import { type Message, type OneNode, startOneNode } from "../../server/one-node.js";
 
@@ -188,6 +191,35 @@ describe("data", () => {
     await node.call("CacheService.Invalidate", { namespace: "default" });
     expect(await get("t3")).toMatchObject({ status: "MISS" });
   });
+});
+
+it("waits for a primary in every kind of call, but drops a cancelled one", async () => {
+  using mayServe = vi.spyOn(ShardDriver.prototype, "mayServe").mockReturnValue(false);
+  using execute = vi.spyOn(ShardDriver.prototype, "execute").mockReturnValue(false);
+  const client = new Client(node.address, credentials.createInsecure());
+  const {
+    path,
+    requestSerialize: encode,
+    responseDeserialize: decode,
+  } = cacheServiceDefinition.set;
+  const options = { deadline: Date.now() + 25_000 };
+  const call = client.makeUnaryRequest(path, encode, decode, key("cancelled"), options, () =>
+    client.close(),
+  );
+  await eventually(() => expect(execute).toHaveBeenCalled());
+  call.cancel();
+  const namespace = "default";
+  const calls = Promise.all([
+    set("waits", "v"),
+    node.call("CacheService.Batch", { items: [{ get: key("absent") }] }),
+    node.call("CacheService.Invalidate", { namespace, keys: [Buffer.from("absent")] }),
+    node.call("CacheService.Invalidate", { namespace, tags: ["absent"] }),
+    node.call("CacheService.Scan", { namespace }),
+  ]);
+  await delay(limits.ownerWaitMs + 300);
+  for (const spy of [mayServe, execute]) spy.mockRestore();
+  expect((await calls)[1]).toMatchObject({ results: [{ get: { status: "MISS" } }] });
+  expect(await get("cancelled")).toMatchObject({ status: "MISS" });
 });
 
 describe("refusals", () => {

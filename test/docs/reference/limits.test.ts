@@ -37,6 +37,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Timeout of a request without a deadline", time(limits.defaultDeadlineMs)],
     ["Wait for a primary, before `NO_PRIMARY`", time(limits.ownerWaitMs)],
     ["The same for `getOrLoad` and Redis clients", time(limits.ownerWaitOfLoadsMs)],
+    ["The same for unary gRPC calls, within their deadline", time(limits.failoverWaitMs)],
     ["Requests waiting for a primary, per node", count(limits.parkedRequestsMax)],
     ["Total size of their values", size(limits.parkedBytesMax)],
     ["Retry deduplication after a client's last request", time(limits.clientSessionMs)],

@@ -1,0 +1,20 @@
+<?php
+// Drives the PHP example, one call at a time; see ../example-apps.ts.
+
+require __DIR__ . '/../../../docs/examples/get-or-load/RedisCache.php';
+
+function load(string $key): ?string
+{
+    $body = @file_get_contents(getenv('ORIGIN') . $key);
+    return $body === false ? throw new RuntimeException($http_response_header[0]) : ($body ?: null);
+}
+
+$cache = new RedisCache('localhost', getenv('PROXY_PORT'), getenv('HOLDFAST_CA'), getenv('HOLDFAST_TOKEN'));
+while ([$call, $key] = fscanf(STDIN, '%s %s')) {
+    try {
+        $result = substr($cache->getOrLoad($key, [$key], fn () => load($key)) ?? 'none', 0, 20);
+    } catch (Exception $error) {
+        $result = "error {$error->getMessage()}";
+    }
+    echo "$call $result\n";
+}

@@ -1,0 +1,142 @@
+// Runs the six get-or-load examples together against one cluster with TLS and users.
+
+import { deepStrictEqual, match } from "node:assert";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
+import { type NamespaceClient, text } from "../../src/sdk/index.js";
+import { Balancer } from "../queues/balancer.js";
+import { BenchCluster } from "../support/cluster.js";
+import { log } from "../support/command-line.js";
+import { buildExamples, concurrency, type ExampleApp, startExamples } from "./example-apps.js";
+import { nodes, type Row, restartNode } from "./restarts.js";
+
+const itemBytesMax = 4096;
+
+/** The applications' database. An empty row does not exist. */
+class Origin {
+  readonly loads = new Map<string, number>();
+  /** Replaces the first load of a key. All others return "fresh". */
+  readonly firstLoads = new Map<string, () => Promise<string>>();
+  readonly server = createServer(({ url = "" }, response) => {
+    const key = url.slice(1);
+    const earlier = this.loads.get(key) ?? 0;
+    this.loads.set(key, earlier + 1);
+    const row = earlier === 0 ? this.firstLoads.get(key)?.() : undefined;
+    response.setHeader("connection", "close");
+    (row ?? delay(20, "fresh")).then(
+      (value) => response.end(value),
+      () => response.writeHead(500).end(),
+    );
+  });
+}
+
+async function checkStampede(origin: Origin, key: string, callers: ExampleApp[]): Promise<Row> {
+  origin.firstLoads.set(key, () => delay(1500, "once"));
+  const results = await Promise.all(callers.map((app) => app.getOrLoad(key)));
+  const loads = origin.loads.get(key) ?? 0;
+  deepStrictEqual([key, new Set(results), loads], [key, new Set(["once"]), 1]);
+  return { how: "stampede", client: key, misses: callers.length, loads };
+}
+
+/** Calls an example twice for each outcome of a load. */
+async function checkOutcomes(
+  origin: Origin,
+  items: NamespaceClient<string>,
+  app: ExampleApp,
+): Promise<Row> {
+  const cases: [name: string, load: (key: string) => Promise<string>, results: RegExp][] = [
+    ["stored", async () => "old", /^old,old$/],
+    ["absent", async () => "", /^none,none$/],
+    ["late-after-tag", (key) => items.invalidateTags([key]).then(() => "old"), /^old,fresh$/],
+    ["late-after-delete", (key) => items.delete(key).then(() => "old"), /^old,fresh$/],
+    ["late-after-set", (key) => items.set(key, "new").then(() => "old"), /^old,new$/],
+    ["failed-fill", async () => "x".repeat(2 * itemBytesMax), /^x+,fresh$/],
+    ["failed-load", () => Promise.reject(new Error("down")), /^error .*500.*,fresh$/],
+  ];
+  for (const [name, load, expected] of cases) {
+    const key = `${app.name}-${name}`;
+    origin.firstLoads.set(key, () => load(key));
+    const results = `${await app.getOrLoad(key)},${await app.getOrLoad(key)}`;
+    match(results, expected, `${key} returned ${results}`);
+  }
+  return { how: "outcomes", client: app.name, passed: cases.length };
+}
+
+/** Alternates misses and hits until the fault has ended. */
+async function callDuring(fault: Promise<void>, how: string, app: ExampleApp): Promise<Row> {
+  let isOver = false;
+  const ended = Promise.allSettled([fault]).then(() => {
+    isOver = true;
+  });
+  const row = { how, client: app.name, calls: 0, errors: 0, slowestMs: 0 };
+  const loop = async (): Promise<void> => {
+    for (; !isOver; await delay(100)) {
+      const startedAt = performance.now();
+      const result = await app.getOrLoad(`${app.name}-${how}-${row.calls++ >> 2}`);
+      row.slowestMs = Math.max(row.slowestMs, Math.round(performance.now() - startedAt));
+      if (result === "fresh") continue;
+      row.errors++;
+      log(`  ${app.name}: ${result}`);
+    }
+  };
+  await Promise.all([loop(), loop(), ended]);
+  await fault;
+  return row;
+}
+
+async function checkRestarts(cluster: BenchCluster, apps: ExampleApp[]): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (const how of ["terminate", "kill"] as const) {
+    // Each node in turn, so that every connection and the Raft leader are affected.
+    const fault = (async () => {
+      for (const node of nodes) await delay(1000).then(() => restartNode(cluster, node, how));
+    })();
+    rows.push(...(await Promise.all(apps.map((app) => callDuring(fault, how, app)))));
+  }
+  deepStrictEqual(
+    rows.filter(({ errors }) => errors !== 0),
+    [],
+  );
+  return rows;
+}
+
+export async function checkLoads(basePort: number): Promise<Row[]> {
+  buildExamples();
+  await using cluster = await BenchCluster.start({
+    nodes: nodes.length,
+    basePort,
+    shards: 6,
+    secure: true,
+  });
+  const { admin } = cluster.client;
+  await admin.setNamespace("default", { max_item_bytes: `${itemBytesMax}`, ttl_negative: "1m" });
+  await admin.users.create("app", [{ role: "writer", namespaces: "default" }]);
+  await using balancer = await Balancer.start(nodes.map((_, at) => basePort + 50 + at));
+  const origin = new Origin();
+  await using server = origin.server.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const apps = startExamples({
+    ...(await cluster.environment()),
+    HOLDFAST_TOKEN: (await admin.users.newToken("app")).token,
+    NODES: cluster.addresses.join(),
+    PROXY_PORT: `${balancer.port}`,
+    ORIGIN: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
+    no_proxy: "localhost,127.0.0.1",
+  });
+  try {
+    const items = cluster.client.namespace("default", { codec: text });
+    const rows: Row[] = [];
+    for (const app of apps) {
+      rows.push(await checkOutcomes(origin, items, app));
+      rows.push(await checkStampede(origin, app.name, Array(concurrency).fill(app)));
+    }
+    rows.push(
+      await checkStampede(origin, "all", Array(concurrency).fill(apps).flat().slice(0, 50)),
+    );
+    return [...rows, ...(await checkRestarts(cluster, apps))];
+  } finally {
+    for (const app of apps) app.stop();
+  }
+}
