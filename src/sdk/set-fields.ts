@@ -35,7 +35,8 @@ export type SetOptions = WriteOptions & {
   readonly ttlJitterPct?: number | undefined;
   /**
    * The `loadStamp` of the preceding miss. The value is then a copy: it is skipped if an
-   * invalidation came since, and is never written to an origin.
+   * invalidation came since, and is never written to an origin. Without a condition or
+   * `ignoreDeletes`, it does not replace a newer value either.
    */
   readonly loadStamp?: number | undefined;
   /**

@@ -1,4 +1,4 @@
-// Builds and runs the examples in docs/examples/get-or-load. A driver in apps/ reads lines "ID KEY",
+// Builds and runs the examples in docs/examples/get-or-load. Each driver in apps/ reads "ID KEY",
 // calls its example with the key as the tag and `GET $ORIGIN/KEY` as the loader, and prints
 // "ID RESULT": the start of the value, "none", or "error …".
 

@@ -2,8 +2,10 @@
 import { expect, it } from "vitest";
 import { after, type Instant, instant } from "../../../src/base/time.js";
 import type { DataRequest, SetRequest } from "../../../src/model/data-request.js";
+import type { ClientCache } from "../../../src/service/client-cache.js";
 import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import { WriteThrough } from "../../../src/service/origin/write-through.js";
+import { isCancelled } from "../../../src/service/request-context.js";
 
 /** A node's write listener, with a fake clock. */
 function setUp(condition = "none") {
@@ -63,4 +65,38 @@ it("rejects a conditional write that a released worker would apply unconditional
   worker.updateView({ name: "0.5.0", loadsFor: all, writesFor: all, flushesFor: all });
   expect(results).toMatchObject([{ ok: false, error: { code: "INVALID_ARGUMENT" } }]);
   expect(requests).toEqual([]);
+});
+
+it("invalidates the item after the origin was written, even if the caller has cancelled", () => {
+  let isAwaited = true;
+  const events: string[] = [];
+  const execute: ClientCache["execute"] = ({ kind }, options, respond) => {
+    if (!isCancelled(options)) events.push(kind);
+    respond({ ok: true, reply: { kind, fence: {} } as never });
+  };
+  const workers = {
+    whenWritable: (_scope: unknown, ready: () => void) => ready(),
+    submit: (_task: unknown, _scope: unknown, done: (outcome: object) => void) => {
+      events.push("origin");
+      isAwaited = false;
+      done({ kind: "item" });
+    },
+  };
+  const writes = new WriteThrough({
+    cache: { execute },
+    clock: { now: () => 0 },
+    workers,
+  } as never);
+  const options = {
+    deadline: instant(5000),
+    mayForward: true,
+    epoch: 0,
+    isAwaited: () => isAwaited,
+  };
+  writes.write(
+    { kind: "delete", namespace: "users", key: Uint8Array.of(1) },
+    options,
+    () => undefined,
+  );
+  expect(events).toEqual(["delete", "load", "origin", "delete"]);
 });
