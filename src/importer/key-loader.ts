@@ -190,16 +190,12 @@ export class KeyLoader implements Disposable {
     if (content === undefined || hasExpired(content)) return "empty";
     if (await this.#storeAsLoaded(source, content)) return "written";
     const mode = this.#deps.existing === "replace" ? "replace" : "if-absent";
-    const outcome = await (checksConflicts
-      ? writeUnlessDifferent(server, key, content)
-      : writeKey(server, key, content, mode));
-    // An equal key may come from an import that was interrupted before this point.
-    const isOurs = outcome === "written" || (outcome === "kept" && checksConflicts);
     const hasDefaultTtl = config.ttlDefaultMs > 0 && content.expiresAt === undefined;
-    if (target.isRestore && isOurs && hasDefaultTtl && config.writePolicy === "cache") {
-      await withRetries(() => server.call(key, "PERSIST", key));
-    }
-    return outcome;
+    // Write policies reject transactions.
+    const isPersistent = target.isRestore && hasDefaultTtl && config.writePolicy === "cache";
+    return checksConflicts
+      ? writeUnlessDifferent(server, key, { isPersistent, ...content })
+      : writeKey(server, key, { isPersistent, ...content }, mode);
   }
 
   /**

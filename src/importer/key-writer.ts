@@ -44,7 +44,7 @@ export function isTransient(error: unknown): boolean {
 export async function writeKey(
   server: RedisServer,
   key: Uint8Array,
-  { expiresAt, parts, tags = [] }: KeyContent,
+  { expiresAt, parts, tags = [], isPersistent = false }: KeyContent,
   mode: WriteMode,
 ): Promise<WriteOutcome> {
   const remainingMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
@@ -52,6 +52,13 @@ export async function writeKey(
   const temp = new TempCollection(server, key, mode);
   try {
     for await (const part of parts) {
+      // SET has no option for "no expiry", and an interruption could prevent a separate PERSIST.
+      if (part[0] === "SET" && isPersistent) {
+        await temp.add(
+          tags.length === 0 ? part : ["HOLDFAST.SET", ...part.slice(1), "TAGS", ...tags],
+        );
+        break;
+      }
       if (part[0] === "SET") {
         const reply = await server.call(
           key,
@@ -62,7 +69,7 @@ export async function writeKey(
       if (tags.length > 0) throw new NotCopyable("only strings can be imported with tags");
       await temp.add(part);
     }
-    return await temp.finish(remainingMs());
+    return await temp.finish(remainingMs(), isPersistent);
   } catch (error) {
     await temp.discard();
     throw error;
@@ -107,12 +114,12 @@ class TempCollection {
   }
 
   /** @param remainingMs the key's remaining TTL */
-  async finish(remainingMs: number | undefined): Promise<WriteOutcome> {
+  async finish(remainingMs: number | undefined, isPersistent: boolean): Promise<WriteOutcome> {
     const name = this.#name;
     if (name === undefined) return "empty";
     const finalCommands: Command[] = [];
     if (remainingMs !== undefined) finalCommands.push(["PEXPIRE", name, Math.max(1, remainingMs)]);
-    else if (this.#isStarted) finalCommands.push(["PERSIST", name]);
+    else if (this.#isStarted || isPersistent) finalCommands.push(["PERSIST", name]);
     if (this.#mode === "replace") finalCommands.push(["RENAME", name, this.#key]);
     if (this.#mode === "if-absent")
       finalCommands.push(["RENAMENX", name, this.#key], ["UNLINK", name]);

@@ -6,6 +6,7 @@ import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { clusterOf, type DatabaseReport, importFile } from "../../src/importer/index.js";
+import { limits } from "../../src/model/limits.js";
 import { text } from "../../src/sdk/index.js";
 import { queueContents, readQueue } from "../compat/durable-items.js";
 import { RedisProcess, redisPrograms } from "../support/redis-server.js";
@@ -96,6 +97,22 @@ it("treats an export of release 0.5.0 as old", async () => {
   expect(await itemsOf("default").getMany(["plain", "tagged"])).toEqual(["value", undefined]);
   await run(`import ${released} --include-stale`);
   expect(await itemsOf("default").get("tagged")).toBe("value");
+});
+
+it("overrides a default TTL for restored keys, but not for existing ones", async () => {
+  await run("namespace create items redis_db=2 max_bytes=48mb --wait");
+  const redis = cluster.first.client({ db: 2 });
+  await redis.set("largest", Buffer.alloc(limits.valueBytesMax));
+  await redis.mset("", "empty key", "existing", "old");
+  await redis.rpush("list", "a");
+  await run(`export rdb ${file} -n items`);
+  await redis.flushdb();
+  await run("namespace set items ttl_default=1h --wait");
+  await redis.set("existing", "new");
+  await run(`import ${file}`);
+  const ttls = await Promise.all(["largest", "", "list", "existing"].map((key) => redis.ttl(key)));
+  expect(ttls.map((ttl) => Math.min(ttl, 1))).toEqual([-1, -1, -1, 1]);
+  expect(await redis.keys("*")).toHaveLength(4);
 });
 
 it("restores single namespaces of a full export", async () => {

@@ -11,6 +11,8 @@ export type KeyContent = {
   readonly expiresAt: number | undefined;
   /** Only strings in a Holdfast export have tags. */
   readonly tags?: readonly string[] | undefined;
+  /** Whether the absence of an expiry must override the target's default TTL. */
+  readonly isPersistent?: boolean | undefined;
   readonly parts: AsyncIterable<KeyCommand> | Iterable<KeyCommand>;
 };
 
