@@ -24,6 +24,7 @@ const longFiles = {
     // Clusters of real processes under faults, and third-party programs.
     "test/integration/**/*.test.ts",
     "test/importer/**/*.test.ts",
+    "test/data-safety/matrix.test.ts",
     "test/deployment/releases.test.ts",
     "test/queues/**/*.test.ts",
     "test/link/{link-worker,region-failover}.test.ts",

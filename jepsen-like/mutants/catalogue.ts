@@ -3,6 +3,7 @@
 
 import { controlPlaneMutants } from "./catalogue-control-plane.js";
 import { coordinationMutants } from "./catalogue-coordination.js";
+import { copyMutants } from "./catalogue-copies.js";
 import { durableMutants } from "./catalogue-durable.js";
 import { failoverMutants } from "./catalogue-failover.js";
 import { plainMutants } from "./catalogue-fast-path.js";
@@ -55,6 +56,7 @@ export const catalogue: readonly Mutant[] = [
   ...hotKeyMutants,
   ...loadMutants,
   ...nestedLoadMutants,
+  ...copyMutants,
   ...originMutants,
   ...linkMutants,
   ...regionFailoverMutants,

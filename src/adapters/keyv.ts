@@ -197,6 +197,7 @@ const expiryMarginMs = 5;
 function unlessExpired<Value>(stored: unknown): Value | undefined {
   const expires = expiryOf(stored);
   const isExpired = typeof expires === "number" && expires < Date.now() + expiryMarginMs;
+  // ⚑ keyv-sees-no-expired
   return isExpired ? undefined : (stored as Value | undefined);
 }
 

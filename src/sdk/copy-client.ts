@@ -29,6 +29,7 @@ export function copyClient<Value>(items: NamespaceClient<Value>): CopyClient<Val
     invalidateKeys: (keys, options) => items.invalidateKeys(keys, options),
     invalidateTags: (tags, options) => items.invalidateTags(tags, options),
     invalidateAll: (options) => items.invalidateAll(options),
+    // ⚑ bookkeeping-is-a-copy
     store: (key, value, options) =>
       items.set(key, value, { ...options, loadStamp: options.loadStamp || unconditionalStamp }),
   };

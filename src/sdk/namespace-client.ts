@@ -296,6 +296,7 @@ export class NamespaceClient<Value> {
   }
 
   #dropCopy(key: Key, options: InvalidateOptions): Promise<number | undefined> {
+    // ⚑ cleanup-is-no-delete
     return dropCopy(this.rules, options, (cleanup) =>
       this.#runInvalidation({ keys: [keyBytes(key)], tags: [] }, cleanup),
     );

@@ -79,6 +79,7 @@ export function intentOf(request: DataRequest): Intent {
     case "fill":
       return "store-copy";
     case "set":
+      // ⚑ stamped-set-is-a-copy
       return request.loadStamp === undefined ? "set" : "store-copy";
     case "delete":
       return request.copyOnly ? "drop-copy" : "delete";

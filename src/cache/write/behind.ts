@@ -143,6 +143,7 @@ function checkChange(change: WriteBehindRequest["change"]): RequestRefusal | und
 function hasBaseValue({ state, namespace, now }: Decision, { present, live }: Target): boolean {
   if (present === none) return false;
   if (state.isDirty(namespace, present)) return true;
+  // ⚑ base-is-no-client-copy
   if (isClientCopy(state, namespace, present)) return false;
   const isCached = live !== none || staleness(state, namespace, present, now) === "negative";
   // ⚑ base-from-behind-the-fence

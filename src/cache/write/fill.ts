@@ -21,6 +21,7 @@ const superseded: MutationOutcome = { ...storedOutcome, status: "CONDITION_NOT_M
  */
 export function decideFill(decision: Decision, target: Target, request: FillRequest): Evaluation {
   const filled = redeemLease(decision, target, request);
+  // ⚑ write-through-outdates-stamps
   if (!request.isWrite || filled.kind !== "apply") return filled;
   // A reader that missed while the origin was being written may have loaded the old row. The
   // delete outdates its load stamp.

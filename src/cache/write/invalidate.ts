@@ -20,6 +20,7 @@ export function decideDelete(
     const hint = `if this persists, see: cachectl origin failed ${namespace.settings.name}`;
     return refuse("ORIGIN_BUSY", `${dirtyMessage}; ${hint}`);
   }
+  // ⚑ cleanup-spares-only-copy
   if (copyOnly && isOnlyCopy(state, namespace, present)) {
     return refuse("INVALID_ARGUMENT", "the item was kept, since it is unevictable or unflushed");
   }

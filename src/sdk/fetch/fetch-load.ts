@@ -256,6 +256,7 @@ export class FetchLoad<Value> {
 
   /** Returns false if the item was kept, since it may be the only copy, or the request failed. */
   #dropCopy(): Promise<boolean> {
+    // ⚑ fetch-cleanup-is-no-delete
     return this.#send("Invalidate", dropCopyFields).then(Boolean, () => false);
   }
 

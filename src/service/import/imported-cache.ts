@@ -132,6 +132,7 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
     // A link's gap must not flush the source server, which has unevictable items too.
     const isLocalOnly = gate.phaseOf(namespace) === undefined || invalidation.local === "gap";
     if (isLocalOnly) return service.invalidate(invalidation, respond);
+    // ⚑ cleanup-spares-source
     const route = routeOf(gate, namespace, invalidation.copyOnly ? "drop-copy" : "invalidate");
     if (route === "reject") {
       const text = "the item was kept, since the source server of an import may have the only copy";

@@ -80,6 +80,9 @@ export class ReadThrough {
         // The key changed in the meantime, so the item may already be outdated.
         if (isRetained && status === "SUPERSEDED") {
           this.read(request, { ...options, epoch: 0 }, respond);
+        } else if (request.needsBase && filled?.ok === false && !filled.error.retryable) {
+          // The write would load a row that cannot be cached again and again, until its deadline.
+          respond(filled);
         } else respond({ ok: true, reply: loadedReply(reply, item, filled) });
       });
     });
