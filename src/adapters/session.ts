@@ -135,6 +135,8 @@ class Sessions {
     for (let attempt = 0; attempt < renewalsMax; attempt++) {
       const current = await items.lookup(key, latest);
       if (current.status !== "HIT" || this.#sessionOf(items, current) === undefined) return;
+      // Another program's value must not be rewritten as a session.
+      if (current.value.cookie === undefined) break;
       const gainMs = expiresAt - (storedExpiry(current.value) ?? 0);
       // After a conflict, a later expiry comes from a later request.
       if ((attempt === 0 ? Math.abs(gainMs) : gainMs) < stepMs) return;

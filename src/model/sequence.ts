@@ -50,3 +50,6 @@ export function ordinalOf(value: Sequence): number {
 export function counterOf(value: Sequence): number {
   return value >>> 0;
 }
+
+/** A load stamp that every cluster accepts. It only marks the value as a copy. */
+export const unconditionalStamp = Number.MAX_SAFE_INTEGER;

@@ -1,4 +1,5 @@
 // The operations of the SDK, the fetch client and the adapters.
+import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import session from "express-session";
 import { Keyv } from "keyv";
@@ -84,6 +85,7 @@ const sdk = [
   }),
   ...operations("invalidate", {
     "sdk invalidateKeys": ({ items }, key) => items.invalidateKeys([key]),
+    "sdk touch: expiry": ({ items }, key) => items.touch(key, { ttl: "1ms" }).then(() => delay(60)),
     "sdk invalidateKeys: soft": ({ items }, key) => items.invalidateKeys([key], { soft: true }),
     "sdk invalidateTags": ({ items }, key) => items.invalidateTags([key]),
     "fetch invalidateTags": (c, key) => fetchOf(c).invalidateTags([key]),

@@ -1,8 +1,10 @@
 // Only a change that the user asked for reaches an origin or removes an only copy. This crosses
 // every operation with every kind of namespace and item state, on two nodes.
+
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { clusterOf, Importer, listImports } from "../../src/importer/index.js";
+import { copyClient } from "../../src/sdk/copy-client.js";
 import { connect as connectHttp } from "../../src/sdk/fetch.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
 import { cachectl } from "../cli/run-cachectl.js";
@@ -132,16 +134,27 @@ async function cross(subject: Subject, operations: readonly Operation[]): Promis
   return matrix.violations();
 }
 
-/** Runs short random sequences, with a flush after some of the steps. */
+/** Runs short random sequences, with a flush, and a change of policy during a backlog. */
 async function runSequences(subject: Subject, count: number): Promise<string[]> {
+  const { policy = "", clients } = subject;
+  const otherPolicy = policy === "write_behind" ? "write_through" : "write_behind";
+  const setPolicy = async (writePolicy: string): Promise<void> => {
+    await cache.admin.setNamespace(clients.namespace, { write_policy: writePolicy });
+    const records = () =>
+      nodes.map(({ running }) => running.node.state.namespaces.get(clients.namespace));
+    await eventually(() =>
+      expect(records()).toMatchObject(nodes.map(() => ({ config: { writePolicy } }))),
+    );
+  };
   const [matrix, random] = [new Matrix(subject, reference), new Random(1)];
   const keyed = clientOperations.filter(({ isWide }) => !isWide);
   const items = await Promise.all(
     Array.from({ length: count }, () => matrix.create(random.pick(statesOf(subject)))),
   );
-  for (let step = 0; step < 6; step++) {
+  for (let step = 0; step < 8; step++) {
     await Promise.all(items.map((item) => matrix.run(random.pick(keyed), [item])));
-    if (step === 2) await subject.drain();
+    if (step === 1) await subject.drain();
+    if (step === 3 || step === 5) await setPolicy(step === 3 ? otherPolicy : policy);
   }
   return matrix.violations();
 }
@@ -190,6 +203,8 @@ describe("data changes only on request", () => {
       ]),
     );
     expect(await cross({ ...subject, source: source.client() }, all)).toEqual([]);
+    await copyClient(subject.clients.items).store("record", "1", {});
+    expect(await source.client().get("record")).toBe("1");
     const cutover = ["import", "switch", "--force", "--endpoints", reference.endpoint];
     await eventually(async () => expect(await cachectl(cutover)).toMatchObject({ code: 0 }));
     expect(await cross(subject, clientOperations)).toEqual([]);

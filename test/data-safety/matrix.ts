@@ -131,8 +131,9 @@ export class Matrix {
   }
 
   #compare({ history, expected }: Item, found: string | undefined): void {
-    // With an origin, a session also records when it ends.
-    if (found === expected || [found, expected].every((one) => one?.includes('"ada"'))) return;
+    // With an origin, the session store records its own expiry in the cookie.
+    const cookie = /,"cookie":{[^}]*}/;
+    if (found?.replace(cookie, "") === expected?.replace(cookie, "")) return;
     this.#violations.push(
       `${history.join(", ")}: ${found?.slice(0, 99)}, not ${expected?.slice(0, 99)}`,
     );

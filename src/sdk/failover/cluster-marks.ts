@@ -2,16 +2,13 @@
 // calls. Those of a fallback cluster carry its number in their highest bits, so that the client
 // never uses them in another. Those of the client's own cluster, number 0, are unchanged.
 
-export { earliestStamp } from "../../model/sequence.js";
+export { earliestStamp, unconditionalStamp } from "../../model/sequence.js";
 
 /** A shard reaches this sequence number after 262,144 changes of its primary. */
 const sequenceSpan = 2 ** 50;
 
 /** The highest mark is left for {@link unconditionalStamp}. */
 export const fallbacksMax = 6;
-
-/** A load stamp that every cluster accepts. It makes a write a fill, which links do not forward. */
-export const unconditionalStamp = Number.MAX_SAFE_INTEGER;
 
 /** The key of an internal option of `set`: despite its load stamp, it replaces a valid value. */
 export const replacesValue: unique symbol = Symbol.for("holdfast.replacesValue");

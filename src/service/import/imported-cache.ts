@@ -9,6 +9,7 @@ import { isCoordination } from "../../model/coordination/coordinate.js";
 import { type DataReply, type DataRequest, isRead, waitMsOf } from "../../model/data-request.js";
 import { matchesGlob } from "../../model/glob.js";
 import type { RelayRequest } from "../../model/relay.js";
+import { unconditionalStamp } from "../../model/sequence.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import { payloadBytes } from "../../model/step.js";
@@ -87,8 +88,11 @@ export class ImportedCache implements ClientCache {
     const { deadline } = options;
     const callOptions = { namespace: request.namespace, deadline, isRead: isRead(request) };
     const waitUntil = Math.min(clock.now() + waitMsOf(request), deadline - 2 * loadPauseMs);
+    // An importer rejects every load stamp that it has not issued.
+    const isUnconditional = request.kind === "set" && request.loadStamp === unconditionalStamp;
+    const relayed = isUnconditional ? { ...request, loadStamp: undefined } : request;
     const attempt = (): void =>
-      gate.relay({ kind: "item", request }, callOptions, (response) => {
+      gate.relay({ kind: "item", request: relayed }, callOptions, (response) => {
         if (response === undefined) return this.#runLocally(request, options, respond);
         if (response instanceof CacheError) return respond({ ok: false, error: response });
         if (response.kind !== "item")
