@@ -53,8 +53,8 @@ export function pendingBytes({ columns }: PendingChanges = noPendingChanges): nu
 }
 
 /** The partial id, if a reader can complete the value with the origin's current row. */
-export function readablePartialId(pending: PendingChanges | undefined): number | undefined {
-  if (pending === undefined || pending.partialId === 0) return undefined;
+export function readablePartialId(pending: PendingChanges): number | undefined {
+  if (pending.partialId === 0) return undefined;
   // ⚑ deleted-row-is-no-base
   if (pending.deletedAt !== 0) return undefined;
   return pending.columns.some(({ json }) => json !== undefined) ? undefined : pending.partialId;

@@ -355,12 +355,20 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     }
     expect(await items.getMany(["1", "3"])).toEqual([expected[0], '{"name":"Grace"}']);
     expect(await items.getOrLoad("1", () => "unused")).toBe(expected[0]);
+    await using nearClient = await connect({
+      endpoints: [first.address],
+      near: { maxBytes: "1mb" },
+    });
+    const near = nearClient.namespace("customers", { codec: text });
+    // A near cache stores nothing until it has subscribed.
+    for (let reads = 0; reads < 30; reads++) await near.get("3", { timeoutMs: 60_000 });
     await other.query("COMMIT");
     await other.end();
     await eventually(async () => {
       const rows = "SELECT row_to_json(c)::text AS json FROM customers c WHERE id < 6 ORDER BY id";
       expect(await postgres.sql(rows)).toEqual(expected.map((one) => ({ json: one })));
       expect(await items.getMany([..."12345"])).toEqual(expected);
+      expect(await near.get("3")).toBe(expected[2]);
     });
   });
 

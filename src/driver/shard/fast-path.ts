@@ -4,7 +4,6 @@
 import type { Instant } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { Sequence, ShardId, ShardTime } from "../../model/ids.js";
-import { readablePartialId } from "../../model/pending-changes.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { Eviction, ReadResult, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
@@ -109,7 +108,7 @@ export class ShardFastPath {
 
   #isPartialRow(item: PlainItem): boolean {
     const { store } = this;
-    return store.hasDirty() && readablePartialId(store.dirtyItem(item)?.pending) !== undefined;
+    return store.hasDirty() && store.dirtyItem(item)?.pending?.needsReload === true;
   }
 
   /**

@@ -267,10 +267,9 @@ export class ShardLoads {
       (outcome === "miss" ||
         (outcome === "stale" && request.lease === "if-miss-or-stale") ||
         (outcome === "hit" && store.isRefreshDue(name, time, expiresAt)));
-    const partialId = store.hasDirty()
-      ? readablePartialId(store.dirtyItem(name)?.pending)
-      : undefined;
-    if (partialId !== undefined) {
+    const pending = store.hasDirty() ? store.dirtyItem(name)?.pending : undefined;
+    if (pending?.needsReload) {
+      const partialId = readablePartialId(pending);
       // No invalidation would tell a near cache that the rest of the row has become available.
       const near = reply.near && { ...reply.near, ttlMs: 0 };
       return { kind: "answer", reply: { ...reply, partialId, near }, requiredSequence };
