@@ -70,9 +70,8 @@ export function selectDatabases(
   const numbers = new Map([...exported.values()].map(({ name, database }) => [name, database]));
   const names = [...new Set([...namespaces, namespace])];
   const selected = names.flatMap((name) => numbers.get(name) ?? []);
-  // Released scripts copy the only populated namespace into another, which the file may list too.
-  const isCopy = populated.length === 1 ? selected[0] !== populated[0] : selected.length === 0;
-  if (exported.size === 0 || (names.length === 1 && populated.length <= 1 && isCopy)) {
+  const isCopy = names.length === 1 && selected.length === 0 && populated.length <= 1;
+  if (exported.size === 0 || isCopy) {
     return { databases: populated, namespace };
   }
   const absent = names.find((name) => !numbers.has(name));

@@ -125,8 +125,8 @@ const itemFields = {
   /** The pages with the rest of its value; undefined means that there are none. */
   pages: sparseField(omittable(optional(pageRef), undefined), undefined, 3),
   /**
-   * Set if a load stored it in a namespace that never evicts (see `trusted_outage=auto`). With
-   * write-behind, it is set if a client's load stored it.
+   * Set if a load stored it, so that it is not trusted after an outage or in an old export. With
+   * write-behind, only a client's load counts. See `marksLoad` for where it is omitted.
    */
   isLoaded: sparseField(omittable(optional(flag), undefined), undefined, 4),
 };

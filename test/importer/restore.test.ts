@@ -59,11 +59,11 @@ const all = ["plain", "expiring", "tagged", "loaded"];
 const hour = 3_600_000;
 
 it.each([
-  ["eviction=lru", ["plain", "expiring", "loaded"]],
+  ["eviction=lru", ["plain", "expiring"]],
   ["eviction=lru trusted_outage=30m", []],
   ["eviction=lru trusted_outage=2h", all],
   ["eviction=lru trusted_outage=none", all],
-  ["eviction=volatile-lru trusted_outage=30m", ["plain", "loaded"]],
+  ["eviction=volatile-lru trusted_outage=30m", ["plain"]],
   ["eviction=none", ["plain", "expiring"]],
   ["eviction=none durable=true one_slot=true trusted_outage=30m", ["plain", "expiring"]],
 ])("with %s, an export of an hour ago restores %j", async (settings, expected) => {
@@ -130,6 +130,10 @@ it("restores single namespaces of a full export", async () => {
   expect(await itemsOf("other").get("key")).toBe("b");
   await run(`export rdb ${file} -n c`);
   expect(await run(`import ${file} -n other --replace`)).toContain("keys of c into other");
+  // A namespace that was empty does not get the keys of the only one that was not.
+  for (const name of ["a", "b", "other", "default"]) await run(`namespace flush ${name}`);
+  await run(`export rdb ${file}`);
+  expect(await reportsOf("-n a")).toMatchObject([{ namespace: "a", copied: 0 }]);
 });
 
 describe("a target with an origin", () => {

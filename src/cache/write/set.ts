@@ -36,11 +36,13 @@ import {
 import { planEvictions } from "./room.js";
 import { isSooner } from "./ttl.js";
 
+type SetOrFill = SetRequest & Pick<FillRequest, "fromOrigin">;
+
 /** @param isNegative whether this is a negative entry */
 export function decideSet(
   decision: Decision,
   target: Target,
-  request: SetRequest & Pick<FillRequest, "fromOrigin">,
+  request: SetOrFill,
   isNegative = false,
 ): Evaluation {
   const malformed = checkSet(request);
@@ -69,7 +71,7 @@ export function decideSet(
     tags,
     graceMs: isNegative ? expiry - neverFresh : (request.graceMs ?? namespace.config.ttlGraceMs),
     sourceVersion: sourceVersionOf(decision, target, condition),
-    isLoaded: loadStamp !== undefined && marksLoad(decision, request.fromOrigin) ? true : undefined,
+    isLoaded: loadStamp !== undefined && marksLoad(decision, request) ? true : undefined,
     insync,
     dedupe: decision.dedupe(outcome),
   });
@@ -96,9 +98,12 @@ export function rejectLateSet(
 }
 
 /** The `isLoaded` flag costs memory, so it is set only where it is needed. */
-function marksLoad({ namespace, state }: Decision, fromOrigin = false): boolean {
+function marksLoad({ namespace, state }: Decision, { fromOrigin, tags }: SetOrFill): boolean {
   if (marksClientCopies(state, namespace)) return !fromOrigin;
-  return !namespace.evicts && state.rules.clusterVersion >= introducedIn.loadedFlag;
+  const { clusterVersion } = state.rules;
+  if (!namespace.evicts) return clusterVersion >= introducedIn.loadedFlag;
+  // A restore recognizes the other copies by their tags, or by their namespace's origin.
+  return clusterVersion >= introducedIn.copyRules && tags.length === 0 && !fromOrigin;
 }
 
 /** The last record after a load began that makes its value outdated; 0 when it may be stored. */
