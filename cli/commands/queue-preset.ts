@@ -52,7 +52,8 @@ async function versionBlocker(context: Context): Promise<string | undefined> {
     if (status.version >= introducedIn.durableNamespaces) return undefined;
     const isUpgrading = status.nextVersion !== null && status.nextVersionWaitsFor.length === 0;
     if (!isUpgrading || poll === upgradeWait.pollsMax) {
-      return `it needs cluster version ${introducedIn.durableNamespaces}, and this cluster has ${status.version}`;
+      const needed = introducedIn.durableNamespaces;
+      return `it needs cluster version ${needed}, and this cluster has ${status.version}`;
     }
     await delay(upgradeWait.intervalMs);
   }

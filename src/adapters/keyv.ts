@@ -191,8 +191,9 @@ export class KeyvHoldfast extends EventEmitter {
 const expiryMarginMs = 5;
 
 /**
- * Hides an entry whose own expiry has passed, as happens after an origin has reloaded it. Keyv would
- * respond by calling `delete`, which cannot be told from the application's and deletes the row.
+ * Hides an entry whose own expiry has passed, as happens after an origin has reloaded it. Keyv
+ * would respond by calling `delete`, which cannot be told from the application's and deletes the
+ * row.
  */
 function unlessExpired<Value>(stored: unknown): Value | undefined {
   const expires = expiryOf(stored);

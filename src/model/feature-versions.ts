@@ -1,6 +1,6 @@
 // The cluster version that introduced each behavior. Code compares the cluster's version with an
-// entry of this table, never with a number. Encoded fields declare theirs in their format (`since`).
-// The entries of released versions are frozen.
+// entry of this table, never with a number. Encoded fields declare theirs in their format
+// (`since`). The entries of released versions are frozen.
 
 export const introducedIn = {
   // Release 0.2.0

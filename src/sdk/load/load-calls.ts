@@ -279,7 +279,8 @@ export class LoadCalls<Value> {
       if (token === undefined && derived) return false;
       if (token === undefined) {
         // Without a lease, the load stamp keeps the value out if an invalidation came later, and
-        // `ifAbsent` keeps it from replacing a later write. A set without a stamp would change data.
+        // `ifAbsent` keeps it from replacing a later write. A set without a stamp would change
+        // data.
         if (value === undefined || loadStamp === 0) return false;
         const stamped = { loadStamp, ifAbsent: true } as const;
         const ttl = ttlMs < 0 ? "none" : ttlMs || undefined;
