@@ -19,11 +19,11 @@ import { adminHandlers, type NodeBackend } from "./admin/admin-handlers.js";
 import type { ApiService } from "./api-calls.js";
 import { type CacheBackend, cacheHandlers } from "./cache-handlers.js";
 import { callerOf, certifiedNodeOf, guardHandlers } from "./guarded.js";
+import { guardHttp2Streams } from "./http2-workarounds.js";
 import { type ImportBackend, ImportStreams } from "./import-streams.js";
 import { addReflection, HealthService } from "./introspection.js";
 import { traceHandler } from "./invalidate-translation.js";
 import { linkHandlers } from "./link-handlers.js";
-import { capDeadlines } from "./long-deadlines.js";
 import { NodeRelay, type RelayBackend } from "./node-relay.js";
 import { type OriginBackend, OriginStreams } from "./origin-streams.js";
 import { FrameListener, type StreamHandler } from "./session/frame-listener.js";
@@ -167,7 +167,7 @@ export class GrpcServer {
     this.#frames = new FrameListener({ ...callOptions, handlers, frameBytesMax: receivedBytesMax });
     // Connections are secure before gRPC sees them, so it needs no credentials of its own.
     const injector = this.#server.createConnectionInjector(ServerCredentials.createInsecure());
-    capDeadlines(this.#server);
+    guardHttp2Streams(this.#server);
     this.#port = new SharedPort({
       http2: (socket) => injector.injectConnection(socket),
       frames: (socket) => this.#frames.accept(socket),

@@ -9,6 +9,7 @@ import { cache } from "../../../src/gen/messages.js";
 import { cacheServiceDefinition } from "../../../src/gen/services.js";
 import { limits } from "../../../src/model/limits.js";
 import { eventually } from "../../eventually.js";
+import { abortedCalls } from "../../fuzz/listeners/samples.js";
 import { type Message, type OneNode, startOneNode } from "../../server/one-node.js";
 
 let node: OneNode;
@@ -584,4 +585,16 @@ describe("standard services", () => {
     }
     client.close();
   });
+});
+
+it("survives calls that end before it can reject them", async () => {
+  for (const bytes of abortedCalls) {
+    const socket = connect(Number(node.address.split(":")[1]), "127.0.0.1");
+    socket
+      .on("error", () => undefined)
+      .resume()
+      .end(bytes);
+    await new Promise((resolve) => socket.once("close", resolve));
+  }
+  expect(await set("alive", "1")).toMatchObject({ status: "STORED" });
 });

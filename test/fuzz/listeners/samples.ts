@@ -54,6 +54,13 @@ function call(path: string, message: Uint8Array): Buffer {
   ]);
 }
 
+/** Calls of an unknown method that end at once: by RST_STREAM, by GOAWAY, or by an invalid frame. */
+export const abortedCalls: readonly Buffer[] = [
+  frame(0x3, 0, 1, Buffer.of(0, 0, 0, 8)),
+  frame(0x7, 0, 0, Buffer.of(0, 0, 0, 0, 0, 0, 0, 1)),
+  frame(data, 0, 0, Buffer.of(0)),
+].map((end) => Buffer.concat([call("/unknown/Method", Buffer.alloc(0)), end]));
+
 /** Valid messages, for both the hand-written and the generated decoders. */
 const messages: readonly Uint8Array[] = [
   cache.v1.SessionRequest.encode({
