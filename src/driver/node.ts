@@ -358,14 +358,6 @@ export class NodeDriver {
       .map((replica) => replica.shard);
   }
 
-  /** Incremented whenever a local request has to wait before taking effect. */
-  get deferredWrites(): number {
-    const shards = this.#process?.shards;
-    return shards
-      ? shards.evictor.waits.waitCount + shards.longSteps.waitCount + shards.throttles.waitCount
-      : 0;
-  }
-
   get isThrottled(): boolean {
     return this.#process?.shards.throttles.isBusy === true;
   }

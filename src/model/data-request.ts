@@ -32,6 +32,7 @@ import {
   type ShardTime,
   type Slot,
 } from "./ids.js";
+import { keyHold } from "./key-hold.js";
 import { limits } from "./limits.js";
 import type { ReadMode, WriteConcern } from "./namespace-config.js";
 import { payloadBytes, type StepPayload, type StepProgram } from "./step.js";
@@ -282,6 +283,8 @@ export const dataRequest = union({
     waitMs: omittable(since(3, counter(), 0), 0),
     /** The time already waited, which determines the position in the queue. */
     waitedMs: omittable(since(3, counter(), 0), 0),
+    /** An exclusive hold on `key`. */
+    hold: omittable(since(6, optional(keyHold), undefined), undefined),
   }),
   /**
    * Lists some keys of the shard that owns a slot, in the order of their hashes. Used since

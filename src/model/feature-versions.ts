@@ -103,6 +103,8 @@ export const introducedIn = {
   unflushedCounts: 6,
   writeFingerprints: 6,
   expiryReports: 6,
+  /** Moves between slots hold both keys. */
+  keyHolds: 6,
   /** Primaries decide whether cleanup may remove an item, and mark the copies of clients. */
   copyRules: 6,
   /** Write-behind keeps unflushed columns and deletes, and starts with an empty cache. */

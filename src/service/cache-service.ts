@@ -4,7 +4,7 @@
 import type { Instant } from "../base/time.js";
 import type { CallOutcome, ResendReason } from "../driver/peer-calls.js";
 import { nearTerms } from "../driver/shard/near-terms.js";
-import type { Respond, ShardResult } from "../driver/shard/shard-call.js";
+import { type Respond, type ShardResult, withRemainingWait } from "../driver/shard/shard-call.js";
 import type { CacheError, ErrorCode } from "../model/cache-error.js";
 import {
   type DataRequest,
@@ -45,7 +45,6 @@ import {
   RunningForwards,
   renewOwnerWait,
   requestContextOf,
-  withRemainingWait,
 } from "./request-context.js";
 import { asIndeterminate, mayRetry, RefusalCache } from "./request-errors.js";
 import { shardOf } from "./request-shard.js";
@@ -276,6 +275,7 @@ export class CacheService {
     const call = {
       deadline: options.deadline,
       longDeadline: longDeadlineOf(context),
+      onApplied: options.onApplied,
       onLong: () => void extendDeadlines(context),
       now,
       respond,

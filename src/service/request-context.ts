@@ -70,6 +70,8 @@ export type ExecuteOptions = {
   readonly mayTakeLong?: boolean;
   /** Requests with the same queue take effect in order; see ordered-requests.ts. */
   readonly queue?: RequestQueue | undefined;
+  /** Called once a write has taken effect on a primary of this node, before its response. */
+  readonly onApplied?: (() => void) | undefined;
   /** The caller of a step that may block. */
   readonly caller?: Caller | undefined;
   /**
@@ -189,18 +191,6 @@ export function renewOwnerWait(context: RequestContext, now: Instant): void {
   const { request, options } = context;
   const ms = waitMsOf(request) > 0 ? ownerWaitMs(request, options, now) : reconnectMs;
   context.ownerDeadline = earlier(options.deadline, later(context.ownerDeadline, after(now, ms)));
-}
-
-/** Returns the request with its remaining wait time. */
-export function withRemainingWait(
-  request: DataRequest,
-  startedAt: Instant,
-  now: Instant,
-): DataRequest {
-  if (request.kind !== "step" || !request.waitMs || now === startedAt) return request;
-  const elapsedMs = Math.floor(now - startedAt);
-  const waitMs = Math.max(1, request.waitMs - elapsedMs);
-  return { ...request, waitMs, waitedMs: (request.waitedMs ?? 0) + elapsedMs };
 }
 
 /** The deadline of a request if it is a long operation or waits for one. */

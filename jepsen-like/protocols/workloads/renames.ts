@@ -1,12 +1,18 @@
-// Two clients rename one list to different slots, while a third appends to it.
+// Clients rename one list between slots while another appends to it: to two different names, or in
+// opposite directions.
 
 import { countCheck } from "../../invariants/violation.js";
-import { type Call, succeeded } from "../call.js";
+import { type Call, errorOf, succeeded, wasRejected } from "../call.js";
 import { type Finding, finding } from "../checkers/finding.js";
 import { type Command, type Namespace, sleep } from "../ports.js";
 import { nth, type Round, type Workload } from "../round.js";
 
-type Race = { readonly namespace: Namespace; readonly keys: string[]; readonly calls: Call[] };
+type Race = {
+  readonly namespace: Namespace;
+  readonly keys: string[];
+  readonly isOpposite: boolean;
+  readonly calls: Call[];
+};
 
 export const renames: Workload = async (round) => {
   const races: Race[] = [];
@@ -25,32 +31,47 @@ export const renames: Workload = async (round) => {
     const [source = "", first = "", second = ""] = keys;
     const setup = await send(["RPUSH", source, "old"], ["WAIT", 1, 500]);
     if (!setup.every(({ reply }) => reply === 1)) return;
+    const isOpposite = turn % 4 < 2;
     const racers = [
       ["RENAME", source, first],
-      ["RENAMENX", source, second],
+      isOpposite ? ["RENAME", first, source] : ["RENAMENX", source, second],
       ["RPUSHX", source, "new"],
     ];
     const calls = racers.map(async (command) => {
-      await sleep(round.clock, 8 * random.float());
+      await sleep(round.clock, random.pick([0, 8]) * random.float());
       return nth(await send(command), 0);
     });
-    races.push({ namespace, keys, calls: await Promise.all(calls) });
+    races.push({ namespace, keys, isOpposite, calls: await Promise.all(calls) });
   });
   return async ({ losesMemory }) =>
     losesMemory ? [] : (await Promise.all(races.map((race) => check(round, race)))).flat();
 };
 
-async function check(round: Round, { namespace, keys, calls }: Race): Promise<Finding[]> {
+async function check(
+  round: Round,
+  { namespace, keys, isOpposite, calls }: Race,
+): Promise<Finding[]> {
   countCheck("order");
   const reads = await Promise.all(
     keys.map((key) => round.reliably(namespace, "LRANGE", key, 0, -1)),
   );
   const fail = (text: string): Finding[] => [finding("order/rename", text, [...calls, ...reads])];
-  const winners = [1, 2].filter((at) => succeeded(nth(calls, at - 1)));
-  if (winners.length > 1) return fail("two renames of one key succeeded");
   const expected = namespace === "default" && nth(calls, 2).reply === 2 ? "old,new" : "old";
-  const holders = reads.filter((_, at) => winners.length === 0 || winners.includes(at));
-  if (!holders.some(({ reply }) => String(reply).startsWith(expected)))
-    return fail(`${expected} is lost`);
-  return winners.length > 0 && String(nth(reads, 0).reply) !== "" ? fail("the source remains") : [];
+  const holders = [0, 1, 2].filter((at) => String(nth(reads, at).reply) !== "");
+  const has = (at: number): boolean => String(nth(reads, at).reply).startsWith(expected);
+  const isCertain = calls
+    .slice(0, 2)
+    .every(
+      (call) => succeeded(call) || wasRejected(call) || errorOf(call.reply) === "ERR no such key",
+    );
+  if (isCertain && holders.length > 1) return fail("the list is in several keys");
+  const winners = [1, 2].filter((at) => succeeded(nth(calls, at - 1)));
+  if (isOpposite) {
+    // After an incomplete rename, the opposite one may overwrite the source with the older value.
+    if (!isCertain) return holders.length > 0 ? [] : fail("both keys are lost");
+    return has(winners.length % 2) ? [] : fail(`${expected} is not where the renames left it`);
+  }
+  if (winners.length > 1) return fail("two renames of one key succeeded");
+  if (!(winners.length === 0 ? holders : winners).some(has)) return fail(`${expected} is lost`);
+  return winners.length > 0 && holders.includes(0) ? fail("the source remains") : [];
 }

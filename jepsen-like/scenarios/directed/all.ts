@@ -17,6 +17,7 @@ import { homeMoveScenarios } from "./home-moves.js";
 import { hotKeyScenarios } from "./hot-keys.js";
 import { diskScenarios } from "./imperfect-disks.js";
 import { journalScenarios } from "./journals.js";
+import { keyHoldScenarios } from "./key-holds.js";
 import { lastingFaultScenarios } from "./lasting-faults.js";
 import { leaseChangeScenarios } from "./lease-changes.js";
 import { leaseScenarios } from "./lease-scenarios.js";
@@ -116,6 +117,7 @@ export const directedScenarios: readonly Directed[] = [
   ...whatFailsScenarios,
   ...stepScenarios,
   ...longStepScenarios,
+  ...keyHoldScenarios,
   ...resendScenarios,
   ...trackingScenarios,
   ...batchedCommandScenarios,

@@ -28,9 +28,9 @@ import type { PendingRun } from "./batch/pending-run.js";
 import type { Client, Command } from "./client.js";
 import type { Call } from "./command-stats.js";
 import { isScript } from "./commands/scripting.js";
-import { mayMove, moveAcrossSlots } from "./cross-slot-moves.js";
 import { errorOf, type StepResponse } from "./data.js";
 import type { MaybeAsync } from "./maybe-async.js";
+import { mayMove, moveAcrossSlots } from "./moves/cross-slot-moves.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
 import { isNativeDelete, runNative } from "./plain.js";
 import type { ReplyEntry } from "./reply-queue.js";
@@ -379,12 +379,13 @@ export class CommandPipeline {
   #start(entry: SlotCommand): Promise<void> | undefined {
     const { command, slot } = entry;
     const meta = this.#meta();
-    const { primaryOf, deferredWrites } = this.#client.services.data.options;
-    const before = deferredWrites();
-    const wasLocal = this.#isLocal(slot);
+    let isApplied = false;
+    const onApplied = (): void => {
+      isApplied = true;
+    };
     let reply: MaybeAsync<Reply>;
     try {
-      reply = this.#execute(entry, wasLocal);
+      reply = this.#execute(entry, this.#isLocal(slot), onApplied);
     } catch (error) {
       reply = failureReply(error, command.name, this.#replies.logger);
     }
@@ -397,13 +398,11 @@ export class CommandPipeline {
       (result) => this.#complete(entry, result),
       (error) => this.#complete(entry, failureReply(error, command.name, this.#replies.logger)),
     );
+    // A write to an origin takes several requests.
     // ⚑ repeatable-holds-slot
     const isRepeatable =
-      command.writes !== true || !!entry.retrySeq || isNativeDelete(command, meta);
-    if (isRepeatable || !wasLocal || meta.isUnused || meta.isRelayed) return running;
-    if (meta.config.writePolicy !== "cache") return running;
-    // It may be waiting for the lease, for eviction or for a long operation.
-    if (deferredWrites() !== before || primaryOf(slot)?.mayServe() !== true) return running;
+      !isApplied || isNativeDelete(command, meta) || meta.config.writePolicy !== "cache";
+    if (isRepeatable) return running;
     this.#awaitReplicas(running);
     return undefined;
   }
@@ -418,11 +417,12 @@ export class CommandPipeline {
     if (--this.#unacknowledged === 0) this.#replies.wake();
   };
 
-  #execute(entry: SlotCommand, isLocal: boolean): MaybeAsync<Reply> {
+  #execute(entry: SlotCommand, isLocal: boolean, onApplied: () => void): MaybeAsync<Reply> {
     const { batch, forwarder } = this.#deps;
     // An unsplit command on a local slot has been offered to the batch already.
-    if (entry.retrySeq !== undefined || (isLocal && !entry.isPart)) return this.#request(entry);
-    if (isLocal) return batch.serveOne(this.#client, entry.args) ?? this.#request(entry);
+    if (entry.retrySeq !== undefined || (isLocal && !entry.isPart))
+      return this.#request(entry, onApplied);
+    if (isLocal) return batch.serveOne(this.#client, entry.args) ?? this.#request(entry, onApplied);
     const run = batch.createRun(this.#client, entry.args, entry.slot);
     if (run === undefined) return this.#request(entry);
     forwarder.send(run);
@@ -436,7 +436,10 @@ export class CommandPipeline {
   }
 
   /** Runs a command as a native request if there is one, and otherwise as a step. */
-  #request({ command, args, isPart, isTracked, retrySeq }: SlotCommand): MaybeAsync<Reply> {
+  #request(
+    { command, args, isPart, isTracked, retrySeq }: SlotCommand,
+    onApplied?: () => void,
+  ): MaybeAsync<Reply> {
     const client = this.#client;
     const { data } = client.services;
     if (retrySeq) {
@@ -445,8 +448,10 @@ export class CommandPipeline {
         repeats: { clientId, requestSeq: retrySeq, ackedUpTo },
       });
     }
-    const native = isPart ? undefined : runNative(client, command, args, this.#meta());
-    return native !== undefined ? native : data.run(client, command, args, { isTracked });
+    const native = isPart ? undefined : runNative(client, command, args, this.#meta(), onApplied);
+    return native !== undefined
+      ? native
+      : data.run(client, command, args, { isTracked, onApplied });
   }
 
   /** Completes the commands that a shared step has run, and requeues the rest. */

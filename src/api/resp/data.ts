@@ -95,14 +95,10 @@ export type DataOptions = {
   readonly leads: (slot: Slot) => boolean;
   /** The cluster port of another node; see {@link Peers.addressOf}. */
   readonly addressOf: (node: NodeId) => string | undefined;
-  /** Incremented whenever a local request has to wait before taking effect. */
-  readonly deferredWrites: () => number;
   /** Whether writes wait for a slow backup of this node. */
   readonly isThrottled: () => boolean;
   /** The primary of a slot, if it is on this node. */
-  readonly primaryOf: (
-    slot: Slot,
-  ) => Pick<ShardDriver, "hasBlockedClients" | "mayServe"> | undefined;
+  readonly primaryOf: (slot: Slot) => Pick<ShardDriver, "hasBlockedClients"> | undefined;
 };
 
 /** One attempt of a blocked client. */
@@ -113,7 +109,9 @@ export type BlockingAttempt = {
   readonly caller: Caller;
 };
 
-type RunOptions = Pick<StepOptions, "turn" | "repeats"> & { readonly isTracked?: boolean };
+type RunOptions = Pick<StepOptions, "turn" | "repeats" | "onApplied"> & {
+  readonly isTracked?: boolean;
+};
 
 export type StepOptions = {
   /** Absent for non-blocking steps. */
@@ -127,6 +125,8 @@ export type StepOptions = {
   readonly isCached?: boolean;
   /** Whether replicas may serve the step, subject to the client's read mode. */
   readonly isForReplicas?: boolean;
+  readonly hold?: StepRequest["hold"];
+  readonly onApplied?: ExecuteOptions["onApplied"];
   readonly defer?: SentRequest["defer"];
 };
 
@@ -148,7 +148,10 @@ type SentStep = SentRequest & {
   readonly call: LocalCall;
 };
 
-type Routing = Pick<ExecuteOptions, "readYourWrites" | "caller" | "queue" | "isRepeated">;
+type Routing = Pick<
+  ExecuteOptions,
+  "readYourWrites" | "caller" | "queue" | "isRepeated" | "onApplied"
+>;
 
 const noWatches: readonly Watched[] = [];
 /** The step size limit below cluster version 4, where a step must fit into one peer message. */
@@ -156,9 +159,14 @@ const callBytesMax = limits.messageBytesMax - 128 * 1024;
 
 export class Data {
   readonly options: DataOptions;
+  #holdOwners = 0;
 
   constructor(options: DataOptions) {
     this.options = options;
+  }
+
+  newHoldOwner(): string {
+    return `${this.options.processName} ${++this.#holdOwners}`;
   }
 
   /**
@@ -189,7 +197,7 @@ export class Data {
     client: DataClient,
     command: ItemCommand,
     args: Args,
-    { turn, repeats, isTracked = cachesReads(client) }: RunOptions = {},
+    { turn, repeats, onApplied, isTracked = cachesReads(client) }: RunOptions = {},
   ): MaybeAsync<Reply> {
     const meta = this.options.meta.of(client.namespace);
     const keys = keysOf(command, args);
@@ -200,7 +208,7 @@ export class Data {
     const isForReplicas = isRead && client.readMode !== "linearizable" && turn === undefined;
     const isCached = isRead && isTracked;
     const send = (work: StepCall["work"]): MaybeAsync<StepResponse> =>
-      this.step(client, key, { work, isRead, isCached, isForReplicas, turn, repeats });
+      this.step(client, key, { work, isRead, isCached, isForReplicas, turn, repeats, onApplied });
     if (meta.config.origin === "read_through" && loadsMisses(client, command)) {
       return (
         this.checkRedirect(client, key) ??
@@ -348,7 +356,7 @@ export class Data {
     const response = this.execute(
       requestOf(client, key, options, call),
       options.repeats === undefined
-        ? { readYourWrites, caller: options.turn?.caller, queue }
+        ? { readYourWrites, caller: options.turn?.caller, queue, onApplied: options.onApplied }
         : { readYourWrites, isRepeated: true },
     );
     return andThen(response, (result) => this.#receive(sent, result));
@@ -402,6 +410,7 @@ export class Data {
       caller: routing.caller,
       queue: routing.queue,
       isRepeated: routing.isRepeated,
+      onApplied: routing.onApplied,
     };
     let response: DataReply | CacheError | undefined;
     let resolveLater: ((late: DataReply | CacheError) => void) | undefined;
@@ -478,7 +487,7 @@ function encodedReply(bytes: Uint8Array): Reply {
 function requestOf(
   client: DataClient,
   key: Uint8Array,
-  { isRead, turn, repeats, isForReplicas }: StepOptions,
+  { isRead, turn, repeats, isForReplicas, hold }: StepOptions,
   call: LocalCall,
 ): StepRequest {
   return {
@@ -494,6 +503,7 @@ function requestOf(
     readMode: isForReplicas === true ? client.readMode : "linearizable",
     waitMs: turn?.waitMs ?? 0,
     waitedMs: turn?.waitedMs ?? 0,
+    hold,
   };
 }
 

@@ -327,7 +327,6 @@ export class RedisListener {
       tracking,
       addressOf: (id) => peers.addressOf(id),
       isThrottled: () => node.isThrottled,
-      deferredWrites: () => node.deferredWrites,
       primaryOf: (slot) => {
         const { shards, slotTable } = map();
         const shard = shards[slotTable[slot] ?? -1];

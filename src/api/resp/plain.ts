@@ -27,6 +27,7 @@ export function runNative(
   command: ItemCommand,
   args: Args,
   meta: NamespaceMeta,
+  onApplied?: () => void,
 ): MaybeAsync<Reply> | undefined {
   const { tracker, namespace, readYourWrites } = client;
   const isWrite = command.writes === true;
@@ -45,9 +46,9 @@ export function runNative(
   const isForReplicas = request.kind === "get" && request.readMode !== "linearizable";
   const moved = data.checkRedirect(client, key, isForReplicas);
   if (moved !== undefined) return moved;
-  return andThen(data.execute(request, { readYourWrites }), (response) => {
+  return andThen(data.execute(request, { readYourWrites, onApplied }), (response) => {
     const reply = nativeReply(response);
-    if (reply === undefined) return data.run(client, command, args);
+    if (reply === undefined) return data.run(client, command, args, { onApplied });
     // After a SET whose condition fails, WAIT covers the value that it found.
     if (!isWrite || !("fence" in response)) return reply;
     const slot = meta.slotOf(key);

@@ -39,7 +39,7 @@ import type { LogMemory } from "../../replication/log-memory.js";
 import type { Replica } from "../../replication/replica.js";
 import { type Commit, ReadSet } from "./read-set.js";
 import { overloaded } from "./refusals.js";
-import { refuse, type ShardCall, type ShardResult } from "./shard-call.js";
+import { deadlineOf, refuse, type ShardCall, type ShardResult } from "./shard-call.js";
 
 /** The primary replica of a shard. */
 type Primary = {
@@ -103,8 +103,6 @@ const changeBytes = 96;
 const resumedPerTurn = 512;
 
 export class LongSteps {
-  /** Incremented whenever a request is accepted without taking effect immediately. */
-  waitCount = 0;
   readonly #options: LongStepsOptions;
   readonly #reads = newLane();
   readonly #writes = newLane();
@@ -188,7 +186,6 @@ export class LongSteps {
     { primary, request, call }: Omit<QueuedRequest<Request>, "until">,
   ): void {
     const until = after(call.now, (deadlineOf(call) - call.now) * waitFraction);
-    this.waitCount++;
     call.onLong?.();
     if (queue.add({ primary, request, call, until }, key)) this.#watchDeadlines();
     else refuse(call, overloaded());
@@ -367,10 +364,6 @@ function jobOf({ isRead }: StepRequest, payload: StepPayload, items: StepItems):
     last,
     namespace,
   });
-}
-
-function deadlineOf({ deadline, longDeadline }: ShardCall): Instant {
-  return longDeadline ?? deadline;
 }
 
 /**

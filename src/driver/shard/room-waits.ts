@@ -24,8 +24,6 @@ type WaitingWrite = {
 
 /** All writes of a process that wait for memory. The least recently attempted come first. */
 export class RoomWaits {
-  /** Incremented whenever a write starts to wait. */
-  waitCount = 0;
   #reclaimsUntil: Instant = distantPast;
   readonly #waiting = new WaitQueue<WaitingWrite>(({ bytes }) => bytes);
 
@@ -48,9 +46,7 @@ export class RoomWaits {
       this.#reclaimsUntil = after(now, reclaimMs / 10);
       call = { ...call, reclaimDeadline };
     }
-    if (!this.#waiting.add({ ...write, call })) return false;
-    this.waitCount++;
-    return true;
+    return this.#waiting.add({ ...write, call });
   }
 
   /** Retries the oldest writes. Those that still do not fit rejoin the end of the queue. */

@@ -2,7 +2,7 @@
 
 import type { Instant } from "../../base/time.js";
 import type { CacheError } from "../../model/cache-error.js";
-import type { DataReply } from "../../model/data-request.js";
+import type { DataReply, DataRequest } from "../../model/data-request.js";
 
 /** The result of a request that a shard has accepted. */
 export type ShardResult =
@@ -26,6 +26,8 @@ export type ShardCall = {
   readonly reclaimDeadline?: Instant;
   readonly now: Instant;
   readonly respond: Respond;
+  /** Called once a write has taken effect, and waits at most for its acknowledgement. */
+  readonly onApplied?: (() => void) | undefined;
   /** Whether the caller still waits. */
   readonly isAwaited?: () => boolean;
 };
@@ -34,4 +36,21 @@ export type ShardCall = {
 export function refuse(call: ShardCall, error: CacheError): true {
   call.respond({ ok: false, error });
   return true;
+}
+
+/** The deadline of a request that is a long operation or waits for one. */
+export function deadlineOf({ deadline, longDeadline }: ShardCall): Instant {
+  return longDeadline ?? deadline;
+}
+
+/** Returns the request with its remaining wait time. */
+export function withRemainingWait(
+  request: DataRequest,
+  startedAt: Instant,
+  now: Instant,
+): DataRequest {
+  if (request.kind !== "step" || !request.waitMs || now === startedAt) return request;
+  const elapsedMs = Math.floor(now - startedAt);
+  const waitMs = Math.max(1, request.waitMs - elapsedMs);
+  return { ...request, waitMs, waitedMs: (request.waitedMs ?? 0) + elapsedMs };
 }

@@ -332,6 +332,7 @@ export class ShardDriver {
   endWait(identity: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
     this.#waits.end(identity);
     this.#options.longSteps.cancel(identity);
+    this.#options.holds.cancel(identity);
   }
 
   /** Admits the load of a key whose callers are waiting for an origin permit. */
@@ -511,6 +512,8 @@ export class ShardDriver {
     this.#waits.demote();
     // ⚑ long-steps-end-with-epoch
     this.#options.longSteps.abort(this);
+    // ⚑ holds-end-with-epoch
+    this.#options.holds.abort(this);
   }
 
   /**

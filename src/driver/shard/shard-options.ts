@@ -19,6 +19,7 @@ import type { RestoredReplica } from "../../replication/sealed-replica.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import type { Journals } from "../journal/journals.js";
 import type { SegmentAncestry } from "../journal/shard-journal.js";
+import type { KeyHolds } from "./key-holds.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
 import type { LongSteps } from "./long-steps.js";
@@ -59,6 +60,7 @@ export type ShardOptions<Driver> = {
   readonly roomWaits: RoomWaits;
   readonly throttles: WriteThrottles;
   readonly retained: RetainedResults;
+  readonly holds: KeyHolds;
   readonly longSteps: LongSteps;
   /** Callers in this process that wait for loads. */
   readonly loadWaiters: LoadWaiters;

@@ -51,6 +51,7 @@ import { type NamespaceUpdate, namespaceUpdate } from "./config-records.js";
 import { Evictor } from "./evictor.js";
 import type { ShardFastPath } from "./fast-path.js";
 import { IncomingFrames } from "./incoming-frames.js";
+import { KeyHolds } from "./key-holds.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
 import { LongSteps } from "./long-steps.js";
@@ -116,6 +117,7 @@ export class ShardTable {
   readonly journals: Journals;
   readonly memory: MemoryDriver;
   readonly throttles = new WriteThrottles();
+  readonly #holds: KeyHolds;
   readonly longSteps: LongSteps;
   /** When to drop replicas that the map no longer assigns to this process. */
   readonly #dropAt = new Map<ShardId, Instant>();
@@ -168,6 +170,7 @@ export class ShardTable {
     const isFull = () => this.memory.isFull();
     this.journals = new Journals({ ...options, ...options.journal, isFull, copies: this.#drivers });
     this.#logMemory = new LogMemory(options.memoryBytes);
+    this.#holds = new KeyHolds(options);
     this.longSteps = new LongSteps({ ...options, logMemory: this.#logMemory });
     this.#reclaimer = new Reclaimer({
       shards: () => this.#drivers.keys(),
@@ -627,6 +630,7 @@ export class ShardTable {
       contacts: this.#contacts,
       logMemory: this.#logMemory,
       trims: this.evictor.trims,
+      holds: this.#holds,
       longSteps: this.longSteps,
       throttles: this.throttles,
       roomWaits: this.evictor.waits,

@@ -11,11 +11,13 @@ import {
   valueBytesOf,
 } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
+import { holdLostError } from "../../model/key-hold.js";
 import { isSliceExceeded } from "../../model/long-steps/signals.js";
 import { PlainItem } from "../../model/plain-item.js";
 import type { Evaluation, Eviction, MutationRequest, ShardStore } from "../../model/shard-store.js";
 import type { Replica } from "../../replication/replica.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
+import type { KeyHolds } from "./key-holds.js";
 import type { WriteCause } from "./link-records.js";
 import type { LongSteps } from "./long-steps.js";
 import { indeterminate, leaseExpired, overloaded } from "./refusals.js";
@@ -50,6 +52,7 @@ type ShardWritesDeps = {
   /** What the shards of the node share. */
   readonly node: {
     readonly longSteps: LongSteps;
+    readonly holds: KeyHolds;
     readonly roomWaits: RoomWaits;
     readonly throttles: WriteThrottles;
     readonly retained: RetainedResults;
@@ -87,6 +90,9 @@ export class ShardWrites {
     const { driver, node, waits, markDirty } = this.#deps;
     const { replica, store, uses } = driver;
     const { retained } = node;
+    if (request.kind === "step" && request.hold !== undefined) {
+      if (!node.holds.admit(driver, request, request.hold, call)) return true;
+    }
     uses.write(request);
     const now = replica.shardTime(call.now);
     // The store checks for a repetition before anything else, even before the namespace.
@@ -136,13 +142,18 @@ export class ShardWrites {
     source?: Source,
   ): Sequence | CacheError | undefined {
     const { driver, node } = this.#deps;
-    const { longSteps, throttles } = node;
+    const { longSteps, holds, throttles } = node;
     // ⚑ long-step-locks-keys
     const isLocked =
       source === undefined || change instanceof PlainItem
         ? longSteps.isRunningOn(driver.store)
         : longSteps.blocks(driver, source.request, change, source.call);
     if (isLocked) return undefined;
+    // ⚑ write-needs-its-hold
+    if (source !== undefined && holds.isLost(driver, source.request)) return holdLostError();
+    // A long operation has left the background thread by now. The owner may need that thread.
+    // ⚑ held-key-blocks-writes
+    if (holds.blocks(driver, change, source)) return undefined;
     const blocker = source !== undefined || minInSync > 0 ? this.#blocker(minInSync) : undefined;
     if (blocker !== undefined) return blocker;
     if (throttles.has(driver)) {
@@ -180,6 +191,7 @@ export class ShardWrites {
       const repeated = evaluation.kind === "answer" && evaluation.status === "REPEATED";
       return refuse(call, repeated ? indeterminate(sequence.message) : sequence);
     }
+    if (mutation) call.onApplied?.();
     // ⚑ ack-needs-replicas
     const requiredSequence = insync ? sequence : readDependency(evaluation);
     const reply = (): DataReply => replyTo(request, evaluation, replyContext(call.now, sequence));

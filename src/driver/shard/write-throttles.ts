@@ -96,8 +96,6 @@ type Throttle = {
 
 /** The throttled primaries of a process. */
 export class WriteThrottles {
-  /** Incremented whenever a write starts to wait. */
-  waitCount = 0;
   readonly #throttles = new Map<object, Throttle>();
   readonly #held = { count: 0, bytes: 0 };
   #resumed: ShardCall | undefined;
@@ -160,7 +158,6 @@ export class WriteThrottles {
     lane.held.push({ request, call });
     this.#count(lane, request, 1);
     throttle.cooldownEndsAt = after(call.now, cooldownMs);
-    this.waitCount++;
     return true;
   }
 

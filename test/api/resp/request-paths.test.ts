@@ -418,7 +418,9 @@ it("renames across slots, and keeps the source until the destination is replicat
     ["TTL", "to"],
   ]);
   await eventually(() => expect(held).toHaveBeenCalled());
-  expect(steps.mock.lastCall?.[2].work).toMatchObject({ event: "rename_to" });
+  expect(steps.mock.calls.findLast(([, , { isRead }]) => !isRead)?.[2].work).toMatchObject({
+    event: "rename_to",
+  });
   settle.mockRestore();
   expect(await replies).toEqual(["OK", 0, "1", expect.closeTo(1000, -2)]);
   await eventually(() =>
@@ -433,30 +435,30 @@ it("renames across slots, and keeps the source until the destination is replicat
   expect(await client.pipeline(more)).toEqual([1, 0, 0, "-ERR no such key"]);
 });
 
-it.each([
-  ["RENAMENX", "LLEN", 1, [], ["1", "2"]],
-  ["RENAME", "LPOP", expect.stringContaining("changed both keys"), ["1", "2"], []],
-])("repeats %s of a changed source only over its own value", async (name, use, ...expected) => {
-  using client = open(nodes[0] as RedisNode);
-  using other = open(nodes[1] as RedisNode);
-  await client.pipeline([
-    ["DEL", "from", "to"],
-    ["RPUSH", "from", 1],
+it("counts each write once while its key is renamed, on every path", async () => {
+  await cache.admin.setNamespace("default", { keyspace_events: "none" });
+  using job = open(nodes[0] as RedisNode);
+  const clients = nodes.map(open);
+  const writers = clients.flatMap((client) => [
+    () => client.call("INCR", "views"),
+    () => client.transaction([["INCR", "views"]]),
+    () => client.call("EVAL", "return redis.call('INCR', KEYS[1])", 1, "views"),
+    () => cache.namespace("default").increment("views", 1),
   ]);
-  const { step } = Data.prototype;
-  const steps = vi.spyOn(Data.prototype, "step").mockImplementation(function (this: Data, ...args) {
-    const { work } = args[2];
-    if (work.kind !== "move-end" || work.event !== "rename_from") return step.apply(this, args);
-    steps.mockRestore();
-    return other
-      .pipeline([
-        [use, "to"],
-        ["RPUSH", "from", 2],
-      ])
-      .then(() => step.apply(this, args));
-  });
-  const reads = ["from", "to"].map((key) => ["LRANGE", key, 0, -1]);
-  expect(await client.pipeline([[name, "from", "to"], ...reads])).toEqual(expected);
+  let [views, counted] = [0, 0];
+  for (const write of writers) {
+    let isDone = false;
+    await job.call("SET", "views", 0);
+    const renamed = job.call("RENAME", "views", "taken").finally(() => {
+      isDone = true;
+    });
+    for (; !isDone; views++) await write();
+    expect(await renamed).toBe("OK");
+    for (const key of ["views", "taken"]) counted += Number(await job.call("GET", key));
+  }
+  expect(counted).toBe(views);
+  for (const client of clients) client[Symbol.dispose]();
+  await cache.admin.setNamespace("default", { keyspace_events: "KA" });
 });
 
 it("emits events only for local keys on the cluster port with redis_events=node", async () => {

@@ -14,6 +14,7 @@ import {
   type JournalEnvironment,
   ShardJournal,
 } from "../../../src/driver/journal/shard-journal.js";
+import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
 import { OpenRounds } from "../../../src/driver/shard/open-rounds.js";
 import { RetainedResults } from "../../../src/driver/shard/retained-results.js";
@@ -111,6 +112,7 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     throttles: new WriteThrottles(),
     retained: new RetainedResults(),
     roomWaits: new RoomWaits(),
+    holds: new KeyHolds({ clock: systemClock, timers: nodeTimers }),
     longSteps: new LongSteps({
       logMemory: new LogMemory(),
       clock: systemClock,

@@ -119,18 +119,23 @@ function start(bucket: Bucket): void {
   bucket.count = 0;
   bucket.bytes = 0;
   const { data } = first.client.services;
-  const { primaryOf, deferredWrites } = data.options;
   const all: Args[] = [];
   for (const { commands } of members) for (const { args } of commands) all.push(args);
   const key = keysOf(command.command, command.args)[0] ?? emptyBytes;
-  const before = deferredWrites();
+  let isApplied = false;
+  const onApplied = (): void => {
+    isApplied = true;
+  };
   let response: MaybeAsync<StepResponse>;
   try {
-    response = data.step(clientOf(first, members), key, { work: commandsOf(all), isRead: false });
+    response = data.step(clientOf(first, members), key, {
+      work: commandsOf(all),
+      isRead: false,
+      onApplied,
+    });
   } catch (error) {
     response = Promise.reject(error);
   }
-  const isApplied = deferredWrites() === before && primaryOf(first.slot)?.mayServe() === true;
   let from = 0;
   for (const member of members) {
     member.onStart(member, { response, from, isApplied });

@@ -1,0 +1,48 @@
+// RENAME, RENAMENX and COPY between slots (PROTOCOL §16): repeats attempts that had no effect, and
+// reports those that stopped halfway. Nothing is rolled back, since the destination may have been read.
+
+import { CacheError } from "../../../model/cache-error.js";
+import { introducedIn } from "../../../model/feature-versions.js";
+import type { ItemCommand } from "../../../redis/commands/command.js";
+import { type Args, CommandError } from "../../../redis/types/args.js";
+import type { Reply } from "../../../resp/reply.js";
+import type { Client } from "../client.js";
+import { errorOf } from "../data.js";
+import type { NamespaceMeta } from "../namespace-meta.js";
+import { attemptWithHolds } from "./held-move.js";
+import { Move } from "./move.js";
+import { attemptWithoutHolds } from "./optimistic-move.js";
+
+const attemptsMax = 8;
+const moveCommands = new Set(["rename", "renamenx", "copy"]);
+
+export function mayMove(client: Client, { name }: ItemCommand, meta: NamespaceMeta): boolean {
+  if (client.kind !== "proxy" || client.isImporter || meta.isRelayed) return false;
+  return moveCommands.has(name) && meta.clusterVersion >= introducedIn.crossSlotMoves;
+}
+
+/** @throws {CommandError | CacheError} when it fails without effect */
+export async function moveAcrossSlots(
+  client: Client,
+  { name }: ItemCommand,
+  args: Args,
+): Promise<Reply> {
+  const move = new Move(client, name, args);
+  const { data } = client.services;
+  const hasHolds = data.options.clusterVersion() >= introducedIn.keyHolds;
+  try {
+    for (let attempt = 0; attempt < attemptsMax; attempt++) {
+      const reply = await (hasHolds
+        ? attemptWithHolds(move, data.newHoldOwner())
+        : attemptWithoutHolds(move));
+      if (reply !== undefined) return reply;
+    }
+    const cause = hasHolds ? "their holds were lost repeatedly" : "kept changing";
+    throw new CommandError(`TRYAGAIN the keys are in different slots, and ${cause}`);
+  } catch (error) {
+    const isReply = error instanceof CommandError || error instanceof CacheError;
+    if (!move.written || !isReply) throw error;
+    const text = "the destination was written, but the rename did not complete";
+    return errorOf(new CacheError("INDETERMINATE", `${text}: ${error.message}`));
+  }
+}

@@ -1,0 +1,110 @@
+// The atomic operations that a move between slots consists of.
+//
+// Invariant: the source is deleted only at a version that the destination has received. So no write
+// to it is lost and a failure never loses both keys, even without holds.
+
+import { emptyBytes } from "../../../base/bytes.js";
+import { CacheError } from "../../../model/cache-error.js";
+import type { KeyHold } from "../../../model/key-hold.js";
+import { copyReplaces } from "../../../redis/commands/keys.js";
+import { type Args, bytesOf, CommandError, crossSlot, textOf } from "../../../redis/types/args.js";
+import { encodedBytes, ok, type Reply } from "../../../resp/reply.js";
+import { type ParsedReply, parseReply, ServerError } from "../../../resp/reply-parser.js";
+import type { Client } from "../client.js";
+import type { StepOptions } from "../data.js";
+
+export type MovedValue = {
+  /** Changes whenever the key does. */
+  readonly mark: string;
+  readonly hasTags: boolean;
+  /** −1 means no expiry. */
+  readonly ttlMs: number;
+  readonly payload: Uint8Array;
+};
+
+type Conditions = Pick<StepOptions, "hold" | "watched">;
+
+export class Move {
+  readonly from: Uint8Array;
+  readonly to: Uint8Array;
+  readonly isCopy: boolean;
+  /** Whether an existing destination is overwritten. */
+  readonly replaces: boolean;
+  readonly successReply: Reply;
+  /** The payload that the destination has received. */
+  written: Uint8Array | undefined;
+  readonly #client: Client;
+
+  constructor(client: Client, name: string, args: Args) {
+    this.#client = client;
+    this.from = args[1] ?? emptyBytes;
+    this.to = args[2] ?? emptyBytes;
+    this.isCopy = name === "copy";
+    this.replaces = this.isCopy ? copyReplaces(args) : name === "rename";
+    this.successReply = name === "rename" ? ok : 1;
+  }
+
+  /** The mark of a key, which is empty if the key is absent. */
+  async markOf(key: Uint8Array, hold?: KeyHold): Promise<string> {
+    const [mark] = (await this.#runStep(key, { kind: "marks", keys: [key] }, { hold })) ?? [];
+    return mark instanceof Uint8Array ? textOf(mark) : "";
+  }
+
+  async read(key: Uint8Array, hold?: KeyHold): Promise<MovedValue | undefined> {
+    const [mark, tags, ttl, payload] =
+      (await this.#runStep(key, { kind: "move-source", keys: [key] }, { hold })) ?? [];
+    if (!(payload instanceof Uint8Array && mark instanceof Uint8Array)) return undefined;
+    return { mark: textOf(mark), hasTags: tags !== 0, ttlMs: Number(ttl), payload };
+  }
+
+  /** Returns undefined if COPY finds no source. @throws {CommandError} when it cannot be moved */
+  async readSource(hold?: KeyHold): Promise<MovedValue | undefined> {
+    const value = await this.read(this.from, hold);
+    if (value === undefined && !this.isCopy) throw new CommandError("ERR no such key");
+    // An invalidation could reach the destination's shard before the value, and the source's after.
+    if (value?.hasTags)
+      throw new CommandError(`${crossSlot}: a tagged value cannot leave its slot`);
+    return value;
+  }
+
+  /** Returns false if a watched key has changed. */
+  async writeDestination({ ttlMs, payload }: MovedValue, conditions: Conditions): Promise<boolean> {
+    const { to } = this;
+    const ttl = bytesOf(`${ttlMs === -1 ? 0 : Math.max(1, ttlMs)}`);
+    const commands = [[bytesOf("RESTORE"), to, ttl, payload, bytesOf("REPLACE")]];
+    if (ttlMs === -1) commands.push([bytesOf("PERSIST"), to]);
+    const event = this.isCopy ? "copy_to" : "rename_to";
+    if (!(await this.#runStep(to, { kind: "move-end", commands, event }, conditions))) return false;
+    this.written = payload;
+    return true;
+  }
+
+  /** Returns false if the source has changed since it was read. */
+  async deleteSource({ mark }: MovedValue, hold?: KeyHold): Promise<boolean> {
+    const { from } = this;
+    // ⚑ moved-source-is-unchanged
+    const watched = [{ key: from, mark }];
+    const commands = [[bytesOf("DEL"), from]];
+    const work = { kind: "move-end", commands, event: "rename_from" } as const;
+    return (await this.#runStep(from, work, { watched, hold })) !== undefined;
+  }
+
+  /** Returns undefined if a watched key has changed. */
+  async #runStep(
+    key: Uint8Array,
+    work: StepOptions["work"],
+    conditions: Conditions,
+  ): Promise<ParsedReply[] | undefined> {
+    const options = { work, isRead: work.kind !== "move-end", ...conditions };
+    const response = await this.#client.services.data.step(this.#client, key, options);
+    if ("kind" in response) {
+      const { code, text } = response;
+      throw code === undefined ? new CommandError(text) : new CacheError(code, text);
+    }
+    if (response.isAborted) return undefined;
+    const replies = response.replies.map((reply) => parseReply(encodedBytes(reply)));
+    for (const reply of replies)
+      if (reply instanceof ServerError) throw new CommandError(reply.message);
+    return replies;
+  }
+}
