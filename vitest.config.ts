@@ -34,6 +34,7 @@ const longFiles = {
     "test/redis/parity/parity.test.ts",
     "test/redis/large-steps.test.ts",
     "test/api/resp/{forwarded-pipelines,rejected-requests,request-paths}.test.ts",
+    "test/api/internal-errors.test.ts",
     "test/security/permissions.test.ts",
     "test/sdk/{reconnect,unreachable-addresses}.test.ts",
     "test/redis/differential/*.test.ts",

@@ -1,8 +1,16 @@
 // Assertions, which stay on in production, and the exhaustiveness check of tagged unions.
 
-/** A broken invariant is a programmer error, so the process must stop. */
+/** A broken invariant is a programmer error. driver/internal-errors.ts decides what it stops. */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
+}
+
+/** An exception that interrupted a change of replicated state. That state cannot be trusted. */
+export class CommitError extends AssertionError {
+  constructor(cause: unknown) {
+    super(cause instanceof Error ? cause.message : String(cause), { cause });
+    if (cause instanceof Error && cause.stack !== undefined) this.stack = cause.stack;
+  }
 }
 
 /**

@@ -2,6 +2,7 @@
 // effect, and their memory is reserved. They are stored in slices, or when their key is looked up,
 // so the deferral is invisible to readers.
 
+import { CommitError } from "../base/assert.js";
 import { groupSlice } from "../model/data-record.js";
 import type { NamespaceId } from "../model/ids.js";
 import type { ItemAllocator } from "./item/item-allocator.js";
@@ -54,6 +55,8 @@ export class DeferredWrites {
     const others = allocator.exchange(this.#reserved);
     try {
       return write(index);
+    } catch (error) {
+      throw new CommitError(error);
     } finally {
       allocator.exchange(others);
     }

@@ -26,6 +26,7 @@ import { type DepartureDeadlines, depart } from "./departure.js";
 import { DiskWatch } from "./disk-watch.js";
 import { DuplicateNodeIds } from "./duplicate-node-id.js";
 import { HotKeys } from "./hot-keys/hot-keys.js";
+import { InternalErrors } from "./internal-errors.js";
 import { LeaderDriver } from "./leader-driver.js";
 import type { NodeOptions } from "./node-options.js";
 import { Pacing, type TickListener } from "./pacing.js";
@@ -61,6 +62,7 @@ export class NodeDriver {
   readonly upgrade: ClusterUpgrade;
   readonly hotKeys: HotKeys;
   readonly openRounds = new OpenRounds();
+  readonly errors: InternalErrors;
   readonly disk: DiskWatch;
   readonly #raft: Raft;
   readonly #raftDriver: RaftDriver;
@@ -101,6 +103,7 @@ export class NodeDriver {
     this.#role = { role: "follower", term: this.#raft.status().term, leader: undefined };
     this.machine = new ControlMachine((index, reason) => this.#fail(applyFailure(index, reason)));
     const onFatal = (reason: string) => this.#fail(reason);
+    this.errors = new InternalErrors(options.ports, onFatal);
     this.calls = new PeerCalls(options.ports);
     this.#raftDriver = new RaftDriver({
       raft: this.#raft,
@@ -119,11 +122,10 @@ export class NodeDriver {
     });
     if (stored.snapshot !== undefined) this.#restore(stored.snapshot);
     const { self, calls, machine } = this;
-    const [raft, state] = [this.#raft, () => this.state];
+    const [raft, state, wake] = [this.#raft, () => this.state, () => this.#wake()];
     const common = { self, calls, clock, state, leader: () => this.leader };
     const propose = (command: Command) => this.#submitInternal(command, true);
-    const actions = { propose, wake: () => this.#wake() };
-    this.voters = new VoterChanges({ ...common, node: options, raft, ...actions });
+    this.voters = new VoterChanges({ ...common, node: options, raft, propose, wake });
     this.#bootstrap = new BootstrapDriver({ ...common, node: options, raft, recovered, onFatal });
     this.#duplicates = new DuplicateNodeIds({
       ...common,
@@ -651,6 +653,7 @@ export class NodeDriver {
       options: this.options,
       hotKeys: this.hotKeys,
       openRounds: this.openRounds,
+      errors: this.errors,
       disk: this.disk,
       calls: this.calls,
       state: () => this.state,
@@ -685,7 +688,10 @@ export class NodeDriver {
 
   #fail(reason: string): void {
     this.options.ports.logger.error("fatal error; stopping the node", { reason });
-    this.stop();
-    this.options.onFatal(reason);
+    try {
+      this.stop();
+    } finally {
+      this.options.onFatal(reason);
+    }
   }
 }

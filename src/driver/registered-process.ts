@@ -13,6 +13,7 @@ import { DiskFailover } from "./disk-failover.js";
 import type { DiskWatch } from "./disk-watch.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { IndirectProbeDriver } from "./indirect-probe-driver.js";
+import type { ErrorReporter } from "./internal-errors.js";
 import { LeaseDriver } from "./lease-driver.js";
 import type { NodeOptions } from "./node-options.js";
 import type { PeerCalls } from "./peer-calls.js";
@@ -45,6 +46,7 @@ export type ProcessEnvironment = {
   readonly state: () => ControlState;
   readonly leader: () => NodeId | undefined;
   readonly raftTerm: () => Term;
+  readonly errors: ErrorReporter;
   readonly voters: () => readonly NodeId[];
   readonly submit: (command: Command, retry: boolean) => void;
   readonly send: (to: NodeId, message: LeaseMessage) => void;
@@ -58,6 +60,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const origins = new Origins(new Random(options.seed));
   const loadEnds = new LoadEnds({ self: member.node, calls, clock, origins, wake });
   const shards: ShardTable = new ShardTable({
+    errors: node.errors,
     origins,
     loadEnds,
     locks: new LockGuard({ clock, timers, logger, state, submit }),

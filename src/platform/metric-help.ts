@@ -37,6 +37,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_logins_refused_total: "Authentication failures, by reason.",
   holdfast_losses_unknown: "Failovers whose data loss is unknown until the old primary returns.",
   holdfast_lost_writes: "Writes known to be lost in failovers; the same on every node.",
+  holdfast_internal_errors_total: "Unexpected exceptions while parsing or evaluating requests.",
   holdfast_malformed_messages_total: "Peer messages that could not be decoded.",
   holdfast_map_version: "Version of the shard map that this node has applied.",
   holdfast_memory_allowance:

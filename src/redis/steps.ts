@@ -36,8 +36,8 @@ export type Watched = ValueOf<typeof watched>;
 const v3Bytes = omittable(since(3, bytes, emptyBytes), emptyBytes);
 
 /**
- * Replaces EVALSHA in `mixed` work for a script that may belong to another slot. Older releases read
- * it as EVALSHA, and reject the step with CROSSSLOT in that case.
+ * Replaces EVALSHA in `mixed` work for a script that may belong to another slot. Older releases
+ * read it as EVALSHA, and reject the step with CROSSSLOT in that case.
  */
 export const tentativeScript = "evalsha_try";
 

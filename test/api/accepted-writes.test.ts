@@ -150,7 +150,8 @@ async function spreadPrimaries({ node, second }: Apis): Promise<void> {
 
 async function decodingFailures(url: string): Promise<string[]> {
   const metrics = await (await fetch(`${url}/metrics`)).text();
-  const counters = /^holdfast_(?:malformed_messages|invalid_items_dropped)_total\S* [1-9].*/gm;
+  const counters =
+    /^holdfast_(?:internal_errors|malformed_messages|invalid_items_dropped)_total\S* [1-9].*/gm;
   return metrics.match(counters) ?? [];
 }
 

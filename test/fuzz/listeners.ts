@@ -1,10 +1,11 @@
 // `npm run fuzz:doors -- --minutes 60 --seed 1`: fuzzes a secured node's listeners with no
 // credentials or a restricted user's. Exits with 1 if the node crashes, stops serving or leaks
-// memory.
+// memory, or if a request causes an internal error.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Redis } from "ioredis";
+import { internalErrorMessage } from "../../src/driver/internal-errors.js";
 import { BenchCluster } from "../support/cluster.js";
 import { residentBytes } from "../support/machine.js";
 import { FuzzClients } from "./listeners/fuzz-clients.js";
@@ -58,6 +59,9 @@ async function main(): Promise<void> {
     if ((await items.get("k")) === undefined) throw new Error(`seed ${seed}: the item is gone`);
     if ((await redis.get("k")) !== "v") throw new Error(`seed ${seed}: Redis has no item`);
     if (cluster.program("n1").pid !== pid) throw new Error(`seed ${seed}: the node has ended`);
+    const log = readFileSync(join(folder, "node.log"), "utf8").split("\n");
+    const failure = log.find((line) => line.includes(internalErrorMessage));
+    if (failure !== undefined) throw new Error(`seed ${seed}: ${failure}`);
     const now = residentBytes(pid);
     if (round === warmRounds) before = now;
     process.stdout.write(`seed ${seed}: ${perRound} strangers, ${Math.round(now / 2 ** 20)} MB\n`);

@@ -31,6 +31,9 @@ export type RedisNode = AsyncDisposable & {
  */
 export async function startRedisNode(
   extraFlags: Readonly<Record<string, string>> = {},
+  onFatal = (reason: string): void => {
+    throw new Error(reason);
+  },
 ): Promise<RedisNode> {
   const data = mkdtempSync(join(tmpdir(), "holdfast-redis-"));
   const [listen, http, cluster, proxy] = [
@@ -53,9 +56,7 @@ export async function startRedisNode(
     ...extraFlags,
   };
   const config = await withClusterVoters(readNodeConfig(new Map(Object.entries(flags)), "/"));
-  const running = await startNode(config, (reason) => {
-    throw new Error(reason);
-  });
+  const running = await startNode(config, onFatal);
   await eventually(() => {
     if (isInitialVoter && running.node.servingShards().length < 8)
       throw new Error("not every shard serves");

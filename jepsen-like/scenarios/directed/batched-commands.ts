@@ -30,9 +30,10 @@ function run(stage: Stage, node: SimNode, command: string, identity?: RequestIde
 
 /** Installs the batch executor, which the Redis listener would normally do. */
 function serveRuns(stage: Stage, node: SimNode): void {
-  const { services, clock } = stage.running(node);
+  const { services, clock, driver } = stage.running(node);
+  const wall = (): number => clock.wall();
   const batch = services.fastPathFor("redis");
-  services.forwarder.executor = new BatchExecutor(batch, new Random(1), () => clock.wall());
+  services.forwarder.executor = new BatchExecutor(batch, new Random(1), wall, driver.errors);
 }
 
 /** Forwards a write that gets no response, and returns the identity for its retry. */

@@ -1,5 +1,5 @@
-// Scenarios for the holds of moves between slots (PROTOCOL §16). The scenario plays the owner; whole
-// renames run in the `redis-clients` scenarios.
+// Scenarios for the holds of moves between slots (PROTOCOL §16). The scenario plays the owner;
+// whole renames run in the `redis-clients` scenarios.
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { introducedIn } from "../../../src/model/feature-versions.js";

@@ -34,7 +34,7 @@ function streamsOf(node: RunningNode): SubscribeStreams {
   let existing = streams.get(node);
   if (existing === undefined) {
     const { logger } = node.driver.options.ports;
-    const context = { clock: node.clock, logger, guard: openGuard };
+    const context = { clock: node.clock, errors: node.driver.errors, logger, guard: openGuard };
     existing = new SubscribeStreams(context, node.invalidation.subscriptions);
     streams.set(node, existing);
   }

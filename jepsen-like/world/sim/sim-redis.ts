@@ -100,15 +100,7 @@ function listenerOf(
     admin: backend.admin,
     guard: openGuard,
     limiters: new RateLimiters({ perClient, perUser: undefined }, clock),
-    logger: {
-      ...{ debug: () => undefined, info: () => undefined, warn: () => undefined },
-      error: (message, fields) => {
-        // A promise handler would swallow it.
-        driver.options.ports.timers.soon(() => {
-          throw new Error(`${message}: ${JSON.stringify(fields)}`);
-        });
-      },
-    },
+    logger: driver.options.ports.logger,
     version: "0.0.0",
     advertised: `${driver.self}:6379`,
     isReady: () => true,

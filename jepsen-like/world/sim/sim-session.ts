@@ -44,7 +44,7 @@ export class SimSession {
     const { self, options } = driver;
     const { connect } = services;
     new RequestStream(stream, anonymous, {
-      context: { clock, logger: options.ports.logger, guard: openGuard },
+      context: { clock, errors: driver.errors, logger: options.ports.logger, guard: openGuard },
       backend: {
         cache: service,
         invalidations: services.invalidationsFor("grpc"),

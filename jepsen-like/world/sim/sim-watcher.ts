@@ -39,7 +39,12 @@ function watchHandler(node: RunningNode): (call: unknown) => void {
   let handler = handlers.get(node);
   if (handler === undefined) {
     const { driver, clock } = node;
-    const context = { clock, logger: driver.options.ports.logger, guard: openGuard };
+    const context = {
+      clock,
+      errors: driver.errors,
+      logger: driver.options.ports.logger,
+      guard: openGuard,
+    };
     const unguarded = topologyHandlers(context, {
       self: driver.self,
       state: () => driver.state,

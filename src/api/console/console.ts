@@ -95,6 +95,8 @@ export class Console {
       else send(response, 200, await this.#browse(request, path, viewer()));
     } catch (error) {
       sendError(response, asCacheError(error));
+      // The server reports it.
+      if (!(error instanceof CacheError)) throw error;
     }
   }
 

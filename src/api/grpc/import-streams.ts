@@ -13,7 +13,7 @@ import type { RedisListener } from "../resp/listener.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { namespaceName } from "./request-fields.js";
-import { type CallContext, reportError } from "./unary.js";
+import type { CallContext } from "./unary.js";
 
 type Call = ServerDuplexStream<cache.v1.ImportChunk, cache.v1.ImportChunk.$Properties>;
 type StreamHeader = Pick<cache.v1.ImportChunk, "namespace" | "term" | "configVersion">;
@@ -48,7 +48,7 @@ export class ImportStreams {
     call.once("data", (header: StreamHeader) => {
       call.pause();
       this.#open(call, header).catch((error: unknown) => {
-        call.emit("error", errorStatus(reportError(this.#context, path, error)));
+        call.emit("error", errorStatus(this.#context.errors.report(error, path)));
       });
     });
   };

@@ -19,7 +19,7 @@ import { sampleKeys } from "../../service/origin/sample-keys.js";
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { checkRange, namespaceName } from "./request-fields.js";
-import { type CallContext, type Reply, reportError, unary } from "./unary.js";
+import { type CallContext, type Reply, unary } from "./unary.js";
 
 type Call = ServerDuplexStream<cache.v1.WorkerMessage, cache.v1.OriginTask.$Properties>;
 
@@ -129,7 +129,7 @@ export class OriginStreams {
     };
     const fail = (error: unknown): void => {
       onClose();
-      call.emit("error", errorStatus(reportError(this.#context, path, error)));
+      call.emit("error", errorStatus(this.#context.errors.report(error, path)));
     };
     let accepted: cache.v1.OriginWorker | undefined;
     this.#calls.set(call, () => {

@@ -17,7 +17,7 @@ import type {
 import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { checkRange, namespaceName, requestError } from "./request-fields.js";
-import { type CallContext, reportError } from "./unary.js";
+import type { CallContext } from "./unary.js";
 
 type Call = ServerDuplexStream<Buffer, Buffer>;
 
@@ -75,7 +75,7 @@ export class SubscribeStreams {
     call.on("drain", () => subscription?.drained());
     const fail = (error: unknown): void => {
       onClose();
-      call.emit("error", errorStatus(reportError(this.#context, path, error)));
+      call.emit("error", errorStatus(this.#context.errors.report(error, path)));
     };
     /**
      * A subscriber receives only what it may currently read. If its roles change, it must

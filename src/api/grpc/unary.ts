@@ -9,8 +9,8 @@ import type {
   sendUnaryData,
   UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { AssertionError } from "../../base/assert.js";
 import { after, type Instant } from "../../base/time.js";
+import type { ErrorReporter } from "../../driver/internal-errors.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import { type TraceContext, traceContextOf } from "../../model/trace-context.js";
@@ -20,12 +20,13 @@ import type { Logger } from "../../ports/logger.js";
 import type { AccessGuard, Caller } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import type { RequestQueue } from "../admission/request-queue.js";
-import { asCacheError, errorStatus } from "./error-status.js";
+import { errorStatus } from "./error-status.js";
 import { callerOf } from "./guarded.js";
 import { MalformedRequest } from "./malformed-request.js";
 
 export type CallContext = {
   readonly clock: Clock;
+  readonly errors: ErrorReporter;
   readonly logger: Logger;
   readonly guard: AccessGuard;
   /** Per-client rate limits. Unlimited by default. */
@@ -201,19 +202,5 @@ export function responseDeadline(remaining: number, now: Instant): Instant {
 }
 
 function statusOf(context: CallContext, path: string, error: unknown) {
-  return errorStatus(reportError(context, path, error));
-}
-
-/** The error for the caller. Unexpected errors are also logged here. */
-export function reportError(context: CallContext, path: string, error: unknown): CacheError {
-  if (error instanceof AssertionError) {
-    // grpc-js would swallow the error, but the process must not continue.
-    queueMicrotask(() => {
-      throw error;
-    });
-  } else if (!(error instanceof CacheError)) {
-    const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
-    context.logger.error("gRPC handler failed", { path, reason });
-  }
-  return asCacheError(error);
+  return errorStatus(context.errors.report(error, path));
 }

@@ -94,11 +94,11 @@ export class RestApi {
       if (this.#options.queue.isFree) run();
       else await this.#enqueue(response, { ...requested, encoded }, run);
     } catch (error) {
+      const isInvalid = error instanceof RequestError || error instanceof CommandError;
+      if (!isInvalid && !(error instanceof CacheError)) throw error;
       if (response.headersSent || response.destroyed) return;
-      if (error instanceof RequestError || error instanceof CommandError)
-        refuse(response, 400, error.message);
-      else if (error instanceof CacheError) refuseCaller(response, error);
-      else throw error;
+      if (error instanceof CacheError) refuseCaller(response, error);
+      else refuse(response, 400, error.message);
     }
   }
 

@@ -3,6 +3,7 @@
 
 import type { IncomingMessage, OutgoingHttpHeaders, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import type { ErrorReporter } from "../../driver/internal-errors.js";
 import type { Action, AllowedNamespaces, Permission } from "../../model/access.js";
 import type { CacheError } from "../../model/cache-error.js";
 import type { OnSocket } from "../../platform/tls-listener.js";
@@ -25,6 +26,8 @@ export type HttpSources = {
   readonly metricsType: string;
   /** Whether the cluster is running without this node. Defaults to false. */
   readonly isOutside?: () => boolean;
+  /** Absent in processes that hold no data. */
+  readonly errors?: ErrorReporter;
   /** Default: requires no credentials. */
   readonly guard?: AccessGuard;
   /** Default: none. */
@@ -109,7 +112,12 @@ export class HttpServer {
     };
     this.#server = createServer(timing, (request, response) => {
       respond(request, response, sources).catch((error: unknown) => {
-        sendResponse(response, 500, `${String(error)}\n`);
+        // A client that disconnects while sending its body is no error of the node.
+        if (error === request.errored) return;
+        const reported = sources.errors?.report(error, "HTTP request") ?? error;
+        if (response.writableEnded) return;
+        if (response.headersSent) response.destroy();
+        else sendResponse(response, 500, `${String(reported)}\n`);
       });
     });
     this.#server.on("clientError", (_error, socket) => socket.destroy());

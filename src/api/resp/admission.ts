@@ -2,8 +2,8 @@
 // rate limit) and turns failures into replies. Errors use Redis' own texts where clients match on
 // them.
 
+import type { ErrorReporter } from "../../driver/internal-errors.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { Logger } from "../../ports/logger.js";
 import { keysOf, syntaxProblem } from "../../redis/commands/command.js";
 import { type Args, CommandError, textOf, upper } from "../../redis/types/args.js";
 import { errorReply, type Reply } from "../../resp/reply.js";
@@ -81,10 +81,7 @@ export function rateLimitError(
 }
 
 /** Converts a command's exception to an error reply. */
-export function failureReply(error: unknown, command: string, logger: Logger): Reply {
+export function failureReply(error: unknown, command: string, errors: ErrorReporter): Reply {
   if (error instanceof CommandError) return errorReply(error.message);
-  if (error instanceof CacheError) return errorOf(error);
-  const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
-  logger.error("Redis command failed with an internal error", { command, reason });
-  return errorReply("ERR internal error; see the node's log for details");
+  return errorOf(errors.report(error, command));
 }

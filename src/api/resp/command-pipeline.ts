@@ -11,10 +11,10 @@
 // Hot path: bench:mix.
 
 import { emptyBytes } from "../../base/bytes.js";
+import type { ErrorReporter } from "../../driver/internal-errors.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import type { Logger } from "../../ports/logger.js";
 import { type ItemCommand, keysOf } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
 import { crossSlot, upper } from "../../redis/types/args.js";
@@ -40,7 +40,7 @@ import { groupBySlot, runPerSlot, type SlotKeys } from "./spread.js";
 
 /** The pipeline's interface to its connection. */
 export type ReplySink = {
-  readonly logger: Logger;
+  readonly errors: ErrorReporter;
   /** Reserves a reply queue entry for the current request. */
   readonly open: (bytes?: number) => ReplyEntry;
   readonly openBefore: (pending: ReplyEntry, call: Call | undefined) => ReplyEntry;
@@ -242,7 +242,7 @@ export class CommandPipeline {
     if (command.spread === "list" && this.#reserved.size > 0) return false;
     if (mayMove(this.#client, command, this.#meta())) return this.#move(command, args, groups);
     const { kind, namespace, tracker, services, isOrdered } = this.#client;
-    const { open, complete, logger } = this.#replies;
+    const { open, complete, errors } = this.#replies;
     const isTracked = tracker?.cachesReads;
     const parts: SlotCommand[] = [];
     let pending: ReplyEntry | undefined;
@@ -260,7 +260,7 @@ export class CommandPipeline {
         reply = runPerSlot(command, args, groups, runPart);
       }
     } catch (error) {
-      reply = failureReply(error, command.name, logger);
+      reply = failureReply(error, command.name, errors);
     }
     if (!(reply instanceof Promise)) {
       complete(undefined, reply);
@@ -279,10 +279,10 @@ export class CommandPipeline {
 
   #move(command: ItemCommand, args: Args, groups: readonly SlotKeys[]): boolean {
     if (groups.some(({ slot }) => this.#queues.isBusy(slot))) return false;
-    const { open, complete, logger } = this.#replies;
+    const { open, complete, errors } = this.#replies;
     const pending = open();
     const running = moveAcrossSlots(this.#client, command, args)
-      .catch((error: unknown) => failureReply(error, command.name, logger))
+      .catch((error: unknown) => failureReply(error, command.name, errors))
       .then((reply) => complete(pending, reply));
     for (const { slot } of groups) this.#hold(slot, running);
     return true;
@@ -387,7 +387,7 @@ export class CommandPipeline {
     try {
       reply = this.#execute(entry, this.#isLocal(slot), onApplied);
     } catch (error) {
-      reply = failureReply(error, command.name, this.#replies.logger);
+      reply = failureReply(error, command.name, this.#replies.errors);
     }
     if (!(reply instanceof Promise)) {
       this.#complete(entry, reply);
@@ -396,7 +396,7 @@ export class CommandPipeline {
     if (!entry.isPart) entry.replyEntry ??= this.#replies.open();
     const running = reply.then(
       (result) => this.#complete(entry, result),
-      (error) => this.#complete(entry, failureReply(error, command.name, this.#replies.logger)),
+      (error) => this.#complete(entry, failureReply(error, command.name, this.#replies.errors)),
     );
     // A write to an origin takes several requests.
     // ⚑ repeatable-holds-slot
@@ -486,7 +486,7 @@ export class CommandPipeline {
 
   /** After an internal error, it is unknown which commands have run. */
   readonly #abandon = (error: unknown): void => {
-    failureReply(error, this.#client.lastCommand, this.#replies.logger);
+    failureReply(error, this.#client.lastCommand, this.#replies.errors);
     this.#replies.destroy();
   };
 }

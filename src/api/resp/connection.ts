@@ -6,16 +6,12 @@ import type { Action, AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { ReadMode } from "../../model/namespace-config.js";
-import type { Logger } from "../../ports/logger.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
-import type { CommandIndex } from "../../redis/commands/command-index.js";
 import type { Args } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, ok, type Reply } from "../../resp/reply.js";
-import type { ReplyWriter } from "../../resp/reply-writer.js";
 import { ProtocolError, RequestParser } from "../../resp/request-parser.js";
-import type { AccessGuard, Caller } from "../admission/guard.js";
-import type { RateLimiter, RateLimiters } from "../admission/rate-limiter.js";
-import type { TurnBudget } from "../admission/turn-budget.js";
+import type { Caller } from "../admission/guard.js";
+import type { RateLimiter } from "../admission/rate-limiter.js";
 import { admissionError, failureReply, noAuthError, rateLimitError } from "./admission.js";
 import {
   type Client,
@@ -24,11 +20,12 @@ import {
   retainedBytes,
   type Services,
 } from "./client.js";
-import type { BufferOwner, ClientMemory } from "./client-memory.js";
+import type { BufferOwner } from "./client-memory.js";
 import { ClientState } from "./client-state.js";
 import { isVisible } from "./client-visibility.js";
-import { CommandPipeline, type PipelineDeps } from "./command-pipeline.js";
+import { CommandPipeline } from "./command-pipeline.js";
 import { type Call, callName } from "./command-stats.js";
+import type { ConnectionOptions, SharedDeps } from "./connection-options.js";
 import { errorOf } from "./data.js";
 import type { Viewer } from "./peers.js";
 import { checkPermission, readsAnyDatabase } from "./permissions.js";
@@ -38,36 +35,7 @@ import { mayQueue, ScriptPipeline } from "./script-pipeline.js";
 import { enqueue } from "./transaction-check.js";
 import { recordFailedWatch } from "./transaction-watch.js";
 import { BlockingState } from "./waiting.js";
-import {
-  authenticateSocket,
-  canReadAhead,
-  closeGracefully,
-  type TunneledClient,
-  type Wire,
-} from "./wire.js";
-
-/** The dependencies of one client connection. */
-export type ConnectionOptions = {
-  readonly id: number;
-  readonly kind: "cluster" | "proxy";
-  readonly localAddress: string;
-  readonly services: Services;
-  /** For a listener that has already authenticated its client. */
-  readonly tunnel?: TunneledClient | undefined;
-};
-
-/** Dependencies shared by all connections of a node. */
-export type SharedDeps = PipelineDeps & {
-  readonly guard: AccessGuard;
-  readonly limiters: RateLimiters;
-  readonly index: CommandIndex<Command>;
-  /** Shared by all connections, since only one of them writes at a time. */
-  readonly writer: ReplyWriter;
-  readonly traffic: { bytesIn: number; bytesOut: number };
-  readonly share: TurnBudget;
-  readonly memory: ClientMemory;
-  readonly logger: Logger;
-};
+import { authenticateSocket, canReadAhead, closeGracefully, type Wire } from "./wire.js";
 
 /** A turn's replies are sent in chunks of about this size. */
 const chunkBytes = 256 * 1024;
@@ -342,9 +310,10 @@ export class Connection extends ClientState implements Client, BufferOwner {
     try {
       this.#isStopped = !this.#runAll();
     } catch (error) {
-      if (!(error instanceof ProtocolError)) throw error;
       this.#isStopped = false;
-      this.#respond(errorReply(`ERR Protocol error: ${error.message}`));
+      if (error instanceof ProtocolError)
+        this.#respond(errorReply(`ERR Protocol error: ${error.message}`));
+      else this.#abandon(error);
       this.#isEnding = true;
     }
     this.#pipeline?.flush();
@@ -508,7 +477,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
     try {
       reply = command.serve(this, args);
     } catch (error) {
-      reply = failureReply(error, this.lastCommand, this.#options.logger);
+      reply = this.#failure(error);
     }
     this.queue = undefined;
     // CLIENT REPLY ON is answered even right after SKIP.
@@ -539,7 +508,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
 
   #getPipeline(): CommandPipeline {
     this.#pipeline ??= new CommandPipeline(this, this.#options, {
-      logger: this.#options.logger,
+      errors: this.#options.errors,
       open: (bytes) => this.#reserveReply(bytes),
       openBefore: (entry, call) => this.#output.openBefore(entry, call),
       complete: (entry, reply) => this.#complete(entry, reply),
@@ -562,7 +531,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
     try {
       ms = command.waitMs?.(args);
     } catch (error) {
-      this.#respond(failureReply(error, this.lastCommand, this.#options.logger));
+      this.#respond(this.#failure(error));
       return true;
     }
     if (ms === undefined) return this.#getPipeline().run(command, args);
@@ -598,13 +567,21 @@ export class Connection extends ClientState implements Client, BufferOwner {
       try {
         done();
         this.#complete(entry, value);
-      } catch {
-        this.destroy();
+      } catch (error) {
+        this.#abandon(error);
       }
     };
-    reply.then(finish, (error) =>
-      finish(failureReply(error, this.lastCommand, this.#options.logger)),
-    );
+    reply.then(finish, (error) => finish(this.#failure(error)));
+  }
+
+  /** After an exception outside a command, replies can no longer be matched to requests. */
+  #abandon(error: unknown): void {
+    this.#failure(error);
+    this.destroy();
+  }
+
+  #failure(error: unknown): Reply {
+    return failureReply(error, this.lastCommand, this.#options.errors);
   }
 
   /** Notifies a tracking client of its own changes, ahead of the reply. */

@@ -40,7 +40,8 @@ import { ClusterView } from "./cluster-view.js";
 import { CommandStats } from "./command-stats.js";
 import { clientInfoLine } from "./commands/client.js";
 import { Completion } from "./completion.js";
-import { Connection, type SharedDeps } from "./connection.js";
+import { Connection } from "./connection.js";
+import type { SharedDeps } from "./connection-options.js";
 import { Data } from "./data.js";
 import { type Database, Databases } from "./databases.js";
 import { directSocket } from "./direct-socket.js";
@@ -113,12 +114,13 @@ export class RedisListener {
     const random = new Random(options.node.options.seed);
     this.#lastId = random.between(1, 4095) * 2 ** 28;
     this.#options = options;
-    const executor = new BatchExecutor(plain, random, () => Date.now());
+    const executor = new BatchExecutor(plain, random, () => Date.now(), options.node.errors);
     forwarder.executor = executor;
     this.#shared = {
       limiters,
       guard,
       logger,
+      errors: options.node.errors,
       writer,
       forwarder,
       batch: new CommandBatch(executor, forwarder, writer),

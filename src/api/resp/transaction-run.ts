@@ -51,7 +51,10 @@ const scriptsPerStepMax = 256;
 /** Matches ITEM_TOO_LARGE errors about a single item rather than the size of a step. */
 const singleItemError = /^ERR (?:value has|the item's footprint)/;
 
-/** Before `introducedIn.scriptRollback`: matches errors of scripts that Redis would have run. Do not reword. */
+/**
+ * Before `introducedIn.scriptRollback`: matches errors of scripts that Redis would have run. Do not
+ * reword.
+ */
 const nonRedisError = /^CROSSSLOT |has had no effect/;
 
 /**

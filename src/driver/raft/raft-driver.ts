@@ -1,6 +1,7 @@
 // Connects the Raft core to disk, network and state machine, in the order that its Ready requires:
 // persist, then send messages that promise durability, then apply.
 
+import { CommitError } from "../../base/assert.js";
 import { distantPast, type Instant } from "../../base/time.js";
 import { versionNeeded } from "../../control/codec.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
@@ -151,7 +152,12 @@ export class RaftDriver {
     now: Instant,
     done: (outcome: ProposalOutcome, offset: number) => void,
   ): ProposeResult {
-    const result = this.#options.raft.propose(commands, now);
+    let result: ProposeResult;
+    try {
+      result = this.#options.raft.propose(commands, now);
+    } catch (error) {
+      throw new CommitError(error);
+    }
     if (!result.ok) return result;
     for (const [i, command] of commands.entries()) {
       this.#logVersion.onAppend(result.firstIndex + i, versionNeeded(command));

@@ -42,7 +42,9 @@ type Waiter = Source & { readonly primary: Primary };
 
 const checkMs = 20;
 const resumedPerTurn = 512;
-/** The share of its remaining time that a request may wait, so that its rejection arrives in time. */
+/**
+ * The share of its remaining time that a request may wait, so that its rejection arrives in time.
+ */
 const waitFraction = 0.7;
 
 export class KeyHolds {

@@ -37,6 +37,7 @@ import type { StepRunner } from "../../ports/step-runner.js";
 import type { Timer, Timers } from "../../ports/timers.js";
 import type { LogMemory } from "../../replication/log-memory.js";
 import type { Replica } from "../../replication/replica.js";
+import type { ErrorReporter } from "../internal-errors.js";
 import { type Commit, ReadSet } from "./read-set.js";
 import { overloaded } from "./refusals.js";
 import { deadlineOf, refuse, type ShardCall, type ShardResult } from "./shard-call.js";
@@ -50,6 +51,7 @@ type Primary = {
 };
 
 export type LongStepsOptions = {
+  readonly errors: ErrorReporter;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly stepRunner: StepRunner;
@@ -255,9 +257,7 @@ export class LongSteps {
   #attempt(running: RunningStep): void {
     const { primary, request, call } = running;
     const startedAt = primary.replica.shardTime(this.#options.clock.now());
-    const job = readOnPrimary(running, startedAt, (payload, items) =>
-      jobOf(request, payload, items),
-    );
+    const job = this.#read(running, startedAt, (payload, items) => jobOf(request, payload, items));
     if (job instanceof CacheError) {
       this.#end(running);
       refuse(call, job);
@@ -268,7 +268,7 @@ export class LongSteps {
     running.run = this.#options.stepRunner.start({
       job,
       fetch: (requested) => {
-        const found = readOnPrimary(running, startedAt, (_call, items) =>
+        const found = this.#read(running, startedAt, (_call, items) =>
           reads.serve(requested, items),
         );
         if (!(found instanceof CacheError)) return found;
@@ -286,9 +286,21 @@ export class LongSteps {
     });
   }
 
+  #read(running: RunningStep, now: ShardTime, program: StepProgram): Uint8Array | CacheError {
+    try {
+      return readOnPrimary(running, now, program);
+    } catch (error) {
+      return this.#options.errors.report(error, "long operation");
+    }
+  }
+
   /** Does the work that precedes the atomic commit. It yields only for large outcomes. */
   *#prepare(reads: ReadSet, bytes: Uint8Array | Error): Generator<void, Commit> {
-    if (bytes instanceof Error) return yield* reads.prepare(failure(bytes));
+    if (bytes instanceof Error) {
+      // Errors with a code are the runtime's, such as a thread that has exhausted its memory.
+      if (!("code" in bytes)) this.#options.errors.report(bytes, "long operation");
+      return yield* reads.prepare(failure(bytes));
+    }
     const isLarge = bytes.length > smallOutcomeBytes;
     if (isLarge) yield;
     const outcome = longOutcome.decode(bytes);

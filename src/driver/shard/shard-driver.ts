@@ -1,7 +1,7 @@
 // Drives one shard replica: its store and its replication. Requests run synchronously: evaluate,
 // append, then respond once replication and the lease allow it (shard-responses.ts).
 
-import { assert } from "../../base/assert.js";
+import { assert, CommitError } from "../../base/assert.js";
 import { distantPast, type Instant } from "../../base/time.js";
 import type { ControlState } from "../../control/state/control-state.js";
 import { splitSlotOf } from "../../control/state/operation.js";
@@ -297,7 +297,15 @@ export class ShardDriver {
    * serve now. Otherwise calls `respond` once, by the deadline at the latest.
    */
   execute(request: DataRequest, call: ShardCall): boolean {
-    if (!this.mayServe()) return false;
+    try {
+      return this.mayServe() && this.#execute(request, call);
+    } catch (error) {
+      // Forwarded and resumed requests have no listener that could catch this.
+      return refuse(call, this.#options.errors.report(error, request.kind));
+    }
+  }
+
+  #execute(request: DataRequest, call: ShardCall): boolean {
     const blocker = this.#gate.blocker(request, this.#record);
     if (blocker !== undefined) return blocker !== "wait" && refuse(call, blocker);
     if (request.kind === "get") return this.#get(request, call);
@@ -566,9 +574,13 @@ export class ShardDriver {
   }
 
   #append(records: readonly DataRecord[], now: Instant, cause?: WriteCause): Sequence {
-    const last = this.replica.append(this.#links.prependTo(records, cause), now);
-    this.#onAppended(records, now);
-    return last;
+    try {
+      const last = this.replica.append(this.#links.prependTo(records, cause), now);
+      this.#onAppended(records, now);
+      return last;
+    } catch (error) {
+      throw new CommitError(error);
+    }
   }
 
   #onAppended(records: readonly DataRecord[], now: Instant): void {
@@ -606,10 +618,18 @@ export class ShardDriver {
 
   /** Runs a read-only step on this replica, whatever its role. Returns undefined if rejected. */
   #readInStep(request: StepRequest, shardTime: ShardTime, now: Instant): StepReply | undefined {
-    const evaluation = this.store.evaluate(request, { now: shardTime, last: this.replica.last() });
-    if (evaluation.kind !== "answer") return undefined;
-    const reply = replyTo(request, evaluation, this.#replyContext(now, evaluation.dependsOn));
-    return reply.kind === "step" ? reply : undefined;
+    try {
+      const evaluation = this.store.evaluate(request, {
+        now: shardTime,
+        last: this.replica.last(),
+      });
+      if (evaluation.kind !== "answer") return undefined;
+      const reply = replyTo(request, evaluation, this.#replyContext(now, evaluation.dependsOn));
+      return reply.kind === "step" ? reply : undefined;
+    } catch (error) {
+      this.#options.errors.report(error, request.kind);
+      return undefined;
+    }
   }
 
   #resolveRefused(request: RejectedWritesRequest, call: ShardCall): boolean {

@@ -17,6 +17,7 @@ import type { Send } from "../../replication/ready.js";
 import type { MergedReplica } from "../../replication/replica.js";
 import type { RestoredReplica } from "../../replication/sealed-replica.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
+import type { ErrorReporter } from "../internal-errors.js";
 import type { Journals } from "../journal/journals.js";
 import type { SegmentAncestry } from "../journal/shard-journal.js";
 import type { KeyHolds } from "./key-holds.js";
@@ -34,6 +35,7 @@ export type ShardOptions<Driver> = {
   readonly self: Member;
   readonly store: ShardStore;
   readonly settings: Settings;
+  readonly errors: ErrorReporter;
   readonly metrics: Metrics;
   /** The replica that this one was split from. */
   readonly origin?: Driver | undefined;

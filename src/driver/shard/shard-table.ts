@@ -66,6 +66,7 @@ import { LoadWaiters } from "./shard-loads.js";
 import { WriteThrottles } from "./write-throttles.js";
 
 export type ShardTableOptions = ReplicaReportsOptions & {
+  readonly errors: ShardDriverOptions["errors"];
   readonly engine: CacheEngine;
   /** The node's memory for items. Its replication logs may use an additional fraction of it. */
   readonly memoryBytes: number;
@@ -630,6 +631,7 @@ export class ShardTable {
       contacts: this.#contacts,
       logMemory: this.#logMemory,
       trims: this.evictor.trims,
+      errors: this.#options.errors,
       holds: this.#holds,
       longSteps: this.longSteps,
       throttles: this.throttles,

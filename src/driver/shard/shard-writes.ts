@@ -1,6 +1,7 @@
 // Runs a write or atomic operation on a shard's primary: evaluates it, checks locks and replicas,
 // logs its records, and responds once replication and the lease allow it. Hot path: bench:mix.
 
+import { CommitError } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
@@ -162,8 +163,12 @@ export class ShardWrites {
     }
     if (evictions !== undefined && evictions.length > 0) this.#deps.evict(evictions, now);
     if (!(change instanceof PlainItem)) return this.#deps.append(change, now, source);
-    driver.replica.appendPlain(change, now);
-    if (driver.fastPath.mayHaveWaiters || !driver.isListed) this.#deps.onAppended([change], now);
+    try {
+      driver.replica.appendPlain(change, now);
+      if (driver.fastPath.mayHaveWaiters || !driver.isListed) this.#deps.onAppended([change], now);
+    } catch (error) {
+      throw new CommitError(error);
+    }
     return change.sequence;
   }
 

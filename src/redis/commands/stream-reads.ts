@@ -203,7 +203,9 @@ function readPending({ groups, group, options, wall, stream }: Reader, from: Str
   return replies;
 }
 
-/** Returns whether the consumer is new. A blocking read then returns null, and its node repeats it. */
+/**
+ * Returns whether the consumer is new. A blocking read then returns null, and its node repeats it.
+ */
 function registerConsumer({ groups, group, options, wall }: Reader): boolean {
   const name = options.consumer;
   if (groups.consumer(group.name, name) !== undefined) return false;

@@ -10,6 +10,8 @@ import type { WorkMeter } from "./work.js";
 const smallMax = 1000;
 /** Redis' lower limit on a count, below which the reply length would overflow. */
 const countMin = -(2 ** 62);
+/** The memory charged for each element of a sample with repeats, in addition to its contents. */
+const repeatBytes = 64;
 
 /** All indexes below `size` in random order, generated lazily. */
 function* shuffled(size: number, random: Random): Generator<number> {
@@ -40,6 +42,8 @@ export function sample<E>(
   const wanted = count < 0 && elements.size > 0 ? -count : Math.min(Math.abs(count), elements.size);
   if (wanted === 0) return [];
   work.spend(wanted, hint);
+  // The collection does not bound repeats, and one huge array would end the whole process.
+  if (count < 0) work.spendBytes(wanted * repeatBytes);
   const length = lengthOf(elements);
   const all = wanted > 1 && length <= smallMax ? [...elements.from(0, length)] : undefined;
   const chosen: E[] = [];

@@ -155,12 +155,13 @@ async function compose(
   const guard = createGuard(tls, node, { logger, metrics });
   const limiters = new RateLimiters(config.rates, systemClock);
   const startUp = new StartUp(node);
-  const redis = redisListener(config, services, { node, startUp, guard, limiters, tls, logger });
+  const common = { guard, limiters, logger };
+  const redis = redisListener(config, services, { ...common, node, startUp, tls });
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
   const local = { exports: new ShardExports(node), rejections: () => redis.rejections() };
   const grpc = new GrpcServer({
-    context: { clock: systemClock, logger, guard, limiters, queue: queueOf(backend.admin) },
+    context: { ...common, clock: systemClock, errors: node.errors, queue: queueOf(backend.admin) },
     transport,
     cache: { keys: data.keys, region: config.region, map: () => node.map() },
     services,
@@ -317,6 +318,7 @@ function httpServer(
   const exclusion = new ExclusionDetector(node);
   metrics.gauge("holdfast_build_info", 1, { version: releaseVersion(), node: node.self });
   return new HttpServer({
+    errors: node.errors,
     guard,
     console,
     commands,

@@ -13,10 +13,11 @@ import { limits } from "../../../src/model/limits.js";
 import type { StepProgram } from "../../../src/model/step.js";
 import { nodeTimers } from "../../../src/platform/node-timers.js";
 import { LogMemory } from "../../../src/replication/log-memory.js";
-import { backup, self, shard, standaloneDriver, state } from "./single-primary.js";
+import { backup, rethrow, self, shard, standaloneDriver, state } from "./single-primary.js";
 
 it("rejects only the waiting request whose client has disconnected", () => {
   const longSteps = new LongSteps({
+    errors: rethrow,
     logMemory: new LogMemory(),
     clock: { now: () => instant(0) } as never,
     timers: nodeTimers,

@@ -10,6 +10,7 @@ import {
   initialControlState,
 } from "../../../src/control/state/control-state.js";
 import { HotKeys } from "../../../src/driver/hot-keys/hot-keys.js";
+import type { ErrorReporter } from "../../../src/driver/internal-errors.js";
 import {
   type JournalEnvironment,
   ShardJournal,
@@ -98,6 +99,12 @@ export function shard(
   };
 }
 
+export const rethrow: ErrorReporter = {
+  report: (error) => {
+    throw error;
+  },
+};
+
 /** The driver of shard 0 on a node that has nothing else. */
 export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDriver {
   const driver: ShardDriver = new ShardDriver({
@@ -112,8 +119,10 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     throttles: new WriteThrottles(),
     retained: new RetainedResults(),
     roomWaits: new RoomWaits(),
+    errors: rethrow,
     holds: new KeyHolds({ clock: systemClock, timers: nodeTimers }),
     longSteps: new LongSteps({
+      errors: rethrow,
       logMemory: new LogMemory(),
       clock: systemClock,
       timers: nodeTimers,

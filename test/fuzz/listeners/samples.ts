@@ -54,7 +54,9 @@ function call(path: string, message: Uint8Array): Buffer {
   ]);
 }
 
-/** Calls of an unknown method that end at once: by RST_STREAM, by GOAWAY, or by an invalid frame. */
+/**
+ * Calls of an unknown method that end at once: by RST_STREAM, by GOAWAY, or by an invalid frame.
+ */
 export const abortedCalls: readonly Buffer[] = [
   frame(0x3, 0, 1, Buffer.of(0, 0, 0, 8)),
   frame(0x7, 0, 0, Buffer.of(0, 0, 0, 0, 0, 0, 0, 1)),

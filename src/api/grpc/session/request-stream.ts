@@ -38,7 +38,7 @@ import { type Invalidations, runInvalidation, writeReceipt } from "../invalidate
 import { batchResult } from "../reply-translation.js";
 import { keyField, namespaceName } from "../request-fields.js";
 import { batchItem } from "../request-translation.js";
-import { type CallContext, reportError, responseDeadline } from "../unary.js";
+import { type CallContext, responseDeadline } from "../unary.js";
 import { SessionFastPath } from "./fast-path.js";
 import {
   CachedString,
@@ -296,7 +296,7 @@ export class RequestStream {
       else this.#executeGeneric(tag, start, end);
     } catch (error) {
       this.#fastPath.end();
-      const refusal = reportError(this.#context, path, error);
+      const refusal = this.#context.errors.report(error, path);
       this.#refuse(tag, refusal);
       // The client reconnects with its current credentials.
       if (refusal.code === "UNAUTHENTICATED") this.finish();
@@ -590,7 +590,7 @@ export class RequestStream {
     const failure =
       error instanceof FrameError
         ? new CacheError("INVALID_ARGUMENT", `malformed request: ${error.message}`)
-        : reportError(this.#context, path, error);
+        : this.#context.errors.report(error, path);
     this.#abandon();
     this.#stream.end(errorCloseStatus(failure));
   }

@@ -2,14 +2,16 @@
 // its peers. It handles only success: an operation that fails, has to wait or needs more than a
 // batch's view offers is declined, and has had no effect. Hot path: bench:mix.
 
+import { CommitError } from "../../../base/assert.js";
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Random } from "../../../base/random.js";
+import type { ErrorReporter } from "../../../driver/internal-errors.js";
 import type { ShardFastPath } from "../../../driver/shard/fast-path.js";
 import type { Sequence, Slot } from "../../../model/ids.js";
 import { noClient } from "../../../model/plain-item.js";
 import { noSequence } from "../../../model/sequence.js";
 import { invoke } from "../../../redis/commands/invoke.js";
-import type { Args } from "../../../redis/types/args.js";
+import { type Args, CommandError } from "../../../redis/types/args.js";
 import { kindOf } from "../../../redis/types/collections.js";
 import { Items } from "../../../redis/types/items.js";
 import { isError, ok, queued, type Reply } from "../../../resp/reply.js";
@@ -39,10 +41,12 @@ export class BatchExecutor implements FrameExecutor {
   readonly #view: BatchView;
   readonly #random: Random;
   readonly #wall: () => number;
+  readonly #errors: ErrorReporter;
   #items: Items | undefined;
   #slices = 0;
 
-  constructor(batch: FastPath, random: Random, wall: () => number) {
+  constructor(batch: FastPath, random: Random, wall: () => number, errors: ErrorReporter) {
+    this.#errors = errors;
     this.batch = batch;
     this.#view = new BatchView(batch);
     this.#random = random;
@@ -92,12 +96,26 @@ export class BatchExecutor implements FrameExecutor {
   }
 
   serve(command: ReceivedCommand, replies: ReplyWriter): Sequence | undefined {
-    if (this.#slices > frameSlicesMax || !this.route.isBatchable) return undefined;
-    if (!this.decode(command.view, command.at, command.end)) return undefined;
-    if (this.locate("slot") === undefined || !this.shard?.servesAt(command.epoch)) return undefined;
-    // ⚑ forwarded-command-is-new
-    const isRepeated = !this.operation.isRead && !this.shard.store.isNew(command);
-    return isRepeated ? undefined : this.execute(replies, undefined, command);
+    const before = replies.length;
+    let last: Sequence | undefined;
+    try {
+      if (this.#slices > frameSlicesMax || !this.route.isBatchable) return undefined;
+      if (!this.decode(command.view, command.at, command.end)) return undefined;
+      if (this.locate("slot") === undefined || !this.shard?.servesAt(command.epoch))
+        return undefined;
+      // ⚑ forwarded-command-is-new
+      const isRepeated = !this.operation.isRead && !this.shard.store.isNew(command);
+      last = this.shard.replica.last();
+      return isRepeated ? undefined : this.execute(replies, undefined, command);
+    } catch (error) {
+      const isLogged = last !== undefined && last !== this.shard?.replica.last();
+      const failure = isLogged ? new CommitError(error) : error;
+      this.#errors.report(failure, "forwarded command");
+      // A declined write is repeated, so one that may have been logged gets no response.
+      if (failure instanceof CommitError) throw failure;
+      replies.truncate(before);
+      return undefined;
+    }
   }
 
   /**
@@ -189,8 +207,10 @@ export class BatchExecutor implements FrameExecutor {
         ? client && runBatchedScript(client, this.#items, args)
         : invoke(this.#items, command, args);
       return reply === undefined || isError(reply) ? undefined : reply;
-    } catch {
-      // If it is a real error, the request that repeats the operation reports it.
+    } catch (error) {
+      if (error instanceof CommitError) throw error;
+      if (!(error instanceof CommandError)) this.#errors.report(error, command.name);
+      // The request that repeats the operation returns the error to the client.
       return undefined;
     }
   }

@@ -167,6 +167,8 @@ export class CommandBatch {
 
   #begin(client: Client, earlier: PendingCommands | undefined): boolean {
     if (!this.#executor.begin(client.namespace)) return false;
+    // An exception may have interrupted the previous batch.
+    this.#run = undefined;
     this.#earlier = earlier;
     this.#firstOperationId = this.#operationId;
     this.#mayRead = false;

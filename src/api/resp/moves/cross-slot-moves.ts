@@ -1,5 +1,6 @@
 // RENAME, RENAMENX and COPY between slots (PROTOCOL §16): repeats attempts that had no effect, and
-// reports those that stopped halfway. Nothing is rolled back, since the destination may have been read.
+// reports those that stopped halfway. Nothing is rolled back, since the destination may have been
+// read.
 
 import { CacheError } from "../../../model/cache-error.js";
 import { introducedIn } from "../../../model/feature-versions.js";

@@ -1,6 +1,6 @@
 // Reports expired keys to the nodes that have a client with BCAST tracking. Replicas free expired
-// keys by themselves, so the change feed has no record of them. Like keyspace notifications, reports
-// are not retried.
+// keys by themselves, so the change feed has no record of them. Like keyspace notifications,
+// reports are not retried.
 
 import type { NodeId } from "../../../model/ids.js";
 

@@ -180,8 +180,8 @@ export class Tracking {
           const isStale = isOverwritten || (mayBeMissed && this.#changes !== changesBefore);
           this.#recordRead(tracker, name, one, isStale ? undefined : response?.record);
         }
-        // A report of the key's expiry may be late or lost, so a timer covers it too. A client that is
-        // not notified of its own writes may cache the values that it has written.
+        // A report of the key's expiry may be late or lost, so a timer covers it too. A client that
+        // is not notified of its own writes may cache the values that it has written.
         const isCached = tracker.mode === "bcast" && (isRead || tracker.isNoLoop);
         if (isCached && one.ttlMs >= 0) this.#record(tracker, name, 0 as Sequence);
         this.#scheduleExpiry(tracker, name, one.ttlMs);
