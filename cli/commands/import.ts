@@ -18,6 +18,7 @@ import {
   importFile,
   importServer,
   listImports,
+  slotWarning,
 } from "../../src/importer/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
@@ -119,6 +120,8 @@ async function run(context: Context, source: string, flags: FromOptions): Promis
   const password = context.terminal.env["REDISCLI_AUTH"] || undefined;
   const options = { ...rest, url: source, password, namespace: context.options.namespace };
   const cluster = clusterOf(await context.connected());
+  const warning = isServer ? await slotWarning(context.client, options) : undefined;
+  if (warning !== undefined) context.note(`warning: ${warning}`);
   if (follow) {
     const importer = await Importer.start(options, { ...cluster, isExplicit: true });
     const warned = warnIfNotDurable(context, options, importer.namespaces);

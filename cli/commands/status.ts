@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import { itemsFraction, poolFraction } from "../../src/model/memory/room.js";
 import { remedyFor } from "../../src/model/redis-rejections.js";
 import { slowNodeProblems } from "../../src/model/slow-nodes.js";
-import { CacheError, type ClusterStatus } from "../../src/sdk/index.js";
+import { CacheError, type ClusterStatus, type NamespaceView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
 import { clusterHealth, stalenessWarning } from "../output/health.js";
@@ -23,7 +23,8 @@ export function addStatus(program: Command, register: RegisterVerb): void {
   register<{ watch?: boolean }>(status, async (context, call) => {
     if (call.options.watch) return watchStatus(context);
     const report = await context.withProgress("fetching status", context.client.admin.status());
-    return context.emit(statusRecord(report), () => statusText(context, report));
+    const namespaces = await namespacesForAdvice(context, report);
+    return context.emit(statusRecord(report), () => statusText(context, report, namespaces));
   });
   const health = program
     .command("health")
@@ -31,16 +32,32 @@ export function addStatus(program: Command, register: RegisterVerb): void {
   register(health, showHealth);
 }
 
+/** The advice for cross-slot requests names an unused database. */
+async function namespacesForAdvice(
+  context: Context,
+  status: ClusterStatus,
+): Promise<readonly NamespaceView[] | undefined> {
+  if (status.redisRejections?.["cross_slot"] === undefined) return undefined;
+  return await context.client.admin.namespaces().catch(() => undefined);
+}
+
 function watchStatus(context: Context): Promise<ExitCode> {
   let previous = "";
-  const poll = (signal: AbortSignal) => context.client.admin.status({ signal });
-  return watch(context, poll, (status) => {
+  const poll = async (signal: AbortSignal) => {
+    const status = await context.client.admin.status({ signal });
+    return { status, namespaces: await namespacesForAdvice(context, status) };
+  };
+  return watch(context, poll, ({ status, namespaces }) => {
     const record = statusRecord(status);
     // Without a leader, `asOf` differs in every response.
     const current = JSON.stringify({ ...record, asOf: status.asOf?.confirmed });
     if (current === previous) return;
     previous = current;
-    emitNext(context, record, () => `${timeText(Date.now())}\n${statusText(context, status)}\n`);
+    emitNext(
+      context,
+      record,
+      () => `${timeText(Date.now())}\n${statusText(context, status, namespaces)}\n`,
+    );
   });
 }
 
@@ -129,7 +146,11 @@ function setAsideTexts({ disks = [] }: ClusterStatus): string[] {
   );
 }
 
-function statusText(context: Context, status: ClusterStatus): string {
+function statusText(
+  context: Context,
+  status: ClusterStatus,
+  namespaces: readonly NamespaceView[] | undefined,
+): string {
   const { green, red, yellow } = context.colours;
   const { total, serving, underReplicated } = status.shards;
   const { isHealthy, isFlawless, summary: headline } = clusterHealth(status);
@@ -155,7 +176,7 @@ function statusText(context: Context, status: ClusterStatus): string {
   ];
   for (const [reason, count] of Object.entries(status.redisRejections ?? {})) {
     const rejected = `Redis requests rejected in the last hour (${reason}): ${count}`;
-    text.push(`${yellow(rejected)}\n  ${remedyFor(reason)}`);
+    text.push(`${yellow(rejected)}\n  ${remedyFor(reason, namespaces)}`);
   }
   if (warning !== undefined) text.unshift(warning);
   if (!isFlawless) text.unshift((isHealthy ? yellow : red)(`${headline}.`));

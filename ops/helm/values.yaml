@@ -17,6 +17,10 @@ replicas: 3
 # Initial shard count: at least four per pod at the largest expected size. 16 shards are faster.
 shards: 64
 
+# Makes all Redis databases single-slot, for applications written for a standalone Redis. Each is
+# then served by one pod. It applies only when the cluster is first installed.
+oneSlot: false
+
 # Maximum time for a pod to drain on scale-down.
 leaveSeconds: 600
 

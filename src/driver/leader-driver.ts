@@ -9,6 +9,7 @@ import { missingHistoryRow } from "../control/commands/note-change.js";
 import { Coordinator } from "../control/leader/coordinator.js";
 import type { LeaseMessage } from "../control/lease/message.js";
 import type { ControlState } from "../control/state/control-state.js";
+import { introducedIn } from "../model/feature-versions.js";
 import type { LogIndex, NodeId, ShardId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
@@ -187,10 +188,16 @@ export class LeaderDriver {
   #bootstrapOnce(now: Instant): void {
     const { machine, bootstrap, upgrade } = this.#options;
     if (machine.state.clusterId !== undefined || this.#isBootstrapping) return;
-    const version = upgrade.firstVersion(now);
-    if (version === undefined) return;
+    const first = upgrade.firstVersion(now);
+    if (first === undefined) return;
+    const command = bootstrap();
+    // An earlier version could not store the setting, and it cannot be added later.
+    const version = Math.max(
+      first,
+      command.settings.oneSlotDatabases ? introducedIn.oneSlotDatabases : 1,
+    );
     this.#isBootstrapping = true;
-    this.#propose(version === 1 ? bootstrap() : { ...bootstrap(), version }, now, () => {
+    this.#propose(version === 1 ? command : { ...command, version }, now, () => {
       this.#isBootstrapping = false;
     });
   }

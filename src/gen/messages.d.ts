@@ -5904,6 +5904,9 @@ export namespace cache {
             /** cluster or node: whose keys a Redis Cluster port announces in keyspace notifications. */
             redisEvents: string;
 
+            /** Whether Redis databases are created with one_slot; chosen when the cluster is created. */
+            oneSlotDatabases: boolean;
+
             /** ClusterSettings asOf. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -5983,6 +5986,9 @@ export namespace cache {
 
                 /** cluster or node: whose keys a Redis Cluster port announces in keyspace notifications. */
                 redisEvents?: (string|null)|undefined;
+
+                /** Whether Redis databases are created with one_slot; chosen when the cluster is created. */
+                oneSlotDatabases?: (boolean|null)|undefined;
 
                 /** ClusterSettings asOf */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;

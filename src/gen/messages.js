@@ -8951,6 +8951,7 @@ export const cache = $root.cache = (() => {
             ClusterSettings.prototype.recoveryTimeout = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             ClusterSettings.prototype.links = $util.emptyArray;
             ClusterSettings.prototype.redisEvents = "";
+            ClusterSettings.prototype.oneSlotDatabases = false;
             ClusterSettings.prototype.asOf = null;
 
             let $oneOfFields;
@@ -9006,6 +9007,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(168).uint64(message.recoveryTimeout);
                 if (message.redisEvents != null && $Object.hasOwnProperty.call(message, "redisEvents") && message.redisEvents !== "")
                     writer.uint32(178).string(message.redisEvents);
+                if (message.oneSlotDatabases != null && $Object.hasOwnProperty.call(message, "oneSlotDatabases") && message.oneSlotDatabases !== false)
+                    writer.uint32(184).bool(message.oneSlotDatabases);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -9165,6 +9168,15 @@ export const cache = $root.cache = (() => {
                                 message.redisEvents = value;
                             else
                                 delete message.redisEvents;
+                            continue;
+                        }
+                    case 23: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.oneSlotDatabases = value;
+                            else
+                                delete message.oneSlotDatabases;
                             continue;
                         }
                     case 15: {

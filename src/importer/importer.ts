@@ -21,6 +21,7 @@ import {
   requireSource,
 } from "./enrollment.js";
 import { ImportStateStore, type ImportStatus, type PhaseRequest } from "./import-state-store.js";
+import { slotWarning } from "./slot-warning.js";
 import { type OldServerOptions, sourceAddressOf } from "./source-address.js";
 
 export type ImportOptions = OldServerOptions & DatabaseChoice;
@@ -77,7 +78,10 @@ export class Importer implements AsyncDisposable {
   static async start(options: ImportOptions, deps: ImporterDeps): Promise<Importer> {
     const enrollment = new Enrollment(sourceAddressOf(options), options, deps);
     try {
+      const warning = deps.logger && (await slotWarning(deps.cache, options));
       await enrollment.start();
+      if (warning)
+        deps.logger?.warn("the import may need single-slot databases", { reason: warning });
       return new Importer(deps, enrollment);
     } catch (error) {
       await enrollment.close();

@@ -7,4 +7,5 @@ export { Importer, type ImportOptions } from "./importer.js";
 export type { DatabaseReport } from "./key-loader.js";
 export { changeImportPhase, finishImport, type ImportView, listImports } from "./operations.js";
 export { importFile, importServer } from "./single-import.js";
+export { slotWarning } from "./slot-warning.js";
 export { sourceAddressOf } from "./source-address.js";

@@ -52,6 +52,15 @@ export class SourceCatalog {
     });
   }
 
+  /** The commands that a standalone server has run since it started; none for a Redis Cluster. */
+  standaloneCommands(): Promise<string[]> {
+    return this.#withConnection(async (connection) => {
+      if (/^cluster_enabled:1/m.test(textOf(await connection.send(["INFO"])))) return [];
+      const stats = textOf(await connection.send(["INFO", "commandstats"]));
+      return Array.from(stats.matchAll(/^cmdstat_(\w+):calls=[1-9]/gm), ([, name = ""]) => name);
+    });
+  }
+
   close(): void {
     this.#connection?.close();
   }

@@ -105,6 +105,7 @@ export const introducedIn = {
   expiryReports: 6,
   /** Moves between slots hold both keys. */
   keyHolds: 6,
+  oneSlotDatabases: 6,
   /** Primaries decide whether cleanup may remove an item, and mark the copies of clients. */
   copyRules: 6,
   /** Write-behind keeps unflushed columns and deletes, and starts with an empty cache. */

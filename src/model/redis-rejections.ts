@@ -2,7 +2,7 @@
 // nodes count them, and `cachectl status` and the console show them with these remedies.
 
 export const rejectionRemedies = {
-  cross_slot: "give the keys a common {tag}, or set one_slot=true on the namespace",
+  cross_slot: "give the keys a common {tag}, or use a single-slot database; see cachectl status",
   limit: "split the request, or raise the namespace setting that the node's log names",
   timeout: "a long script or command timed out; make it smaller, or run fewer at once",
   unsupported: "see the node's log for the command, and docs/reference/redis-compatibility.md",
@@ -10,8 +10,35 @@ export const rejectionRemedies = {
 
 export type RejectionReason = keyof typeof rejectionRemedies;
 
-/** A newer node may report other reasons. */
-export function remedyFor(reason: string): string {
+type Namespaces = readonly {
+  readonly name: string;
+  readonly config: { readonly redisDb: number };
+}[];
+
+/** The lowest database whose number and default name are both unused. */
+export function freeDatabase(namespaces: Namespaces): number {
+  const taken = new Set(namespaces.flatMap(({ name, config }) => [name, `db${config.redisDb}`]));
+  let database = 1;
+  while (taken.has(`db${database}`)) database++;
+  return database;
+}
+
+/**
+ * How to get a single-slot database. It is a new one, since `one_slot` cannot change in a database
+ * that has keys.
+ * @param baseUrl the client's URL without a database number
+ */
+export function oneSlotAdvice(database: number, baseUrl = "redis://HOST:PORT"): string {
+  const command = `cachectl namespace create db${database} redis_db=${database} one_slot=true`;
+  const use = `connect to the new, empty database at ${baseUrl}/${database}`;
+  return `run \`${command}\` (add --queue only for a job queue), and ${use}`;
+}
+
+/** A newer node may report other reasons. @param namespaces undefined if they are unknown */
+export function remedyFor(reason: string, namespaces?: Namespaces): string {
+  if (reason === "cross_slot" && namespaces !== undefined) {
+    return `give the keys a common {tag}, or ${oneSlotAdvice(freeDatabase(namespaces))}`;
+  }
   return Object.hasOwn(rejectionRemedies, reason)
     ? rejectionRemedies[reason as RejectionReason]
     : "see the node's log";

@@ -7,6 +7,7 @@ import {
   enumOf,
   flag,
   list,
+  omittable,
   optional,
   since,
   struct,
@@ -107,6 +108,8 @@ export const settings = struct({
   /** The links that operators have removed, latest last. A policy does not add them again. */
   removedLinks: since(5, list(text()), []),
   incomingLinks: since(5, list(incomingLink), []),
+  /** Whether Redis databases are created with `one_slot`. It is chosen at bootstrap. */
+  oneSlotDatabases: omittable(since(6, optional(flag), undefined), undefined),
 });
 export type Settings = ValueOf<typeof settings>;
 

@@ -46,6 +46,9 @@ const flagSpecs: FlagSpecs = {
     help: "run one single-node cluster per region, such as eu,us,ap, sharing invalidations",
   },
   shards: { value: "N", help: shardCountHelp },
+  "one-slot": {
+    help: "create a cluster whose Redis databases are single-slot, like a standalone Redis",
+  },
   data: { value: "DIR", help: "data directory (default: ./.holdfast)" },
   "base-port": { value: "PORT", help: `gRPC port of n1 (default: ${defaultBasePort})` },
   memory: { value: "SIZE", help: "memory per node (default: 1gb, less on a small machine)" },
@@ -133,6 +136,7 @@ function optionsOf(flags: Flags): ClusterSpec {
     nodes,
     regions,
     shards: flags.has("shards") ? number("shards", 0, 1, limits.shardsMax) : undefined,
+    oneSlot: flags.has("one-slot") || undefined,
     data,
     // A cluster that has been secured stays secure.
     secure: flags.has("secure") || isSecured(data),

@@ -23,6 +23,7 @@ export const plainManifest = join(repoRoot, "ops/kubernetes/holdfast.yaml");
 /** Enables every feature of the chart. */
 export const allFeatures: Installation = {
   set: [
+    "oneSlot=true",
     "redis=true,storageClass=fast,priorityClassName=high,extraArgs={--client-rate=20000}",
     "prometheus.podMonitor=true,prometheus.tokenSecret=scraper,prometheus.labels.release=stack",
     "networkPolicy.enabled=true,networkPolicy.monitoring[0].namespaceSelector.matchLabels.a=b",

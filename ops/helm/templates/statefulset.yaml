@@ -104,6 +104,9 @@ spec:
             - --data=/var/lib/holdfast
             - --rejoin
             - --shards={{ .Values.shards }}
+            {{- if .Values.oneSlot }}
+            - --one-slot
+            {{- end }}
             - --memory={{ $memory }}mb
             {{- if not (contains "--stop-timeout" (join " " .Values.extraArgs)) }}
             - --stop-timeout={{ $stop }}s

@@ -80,7 +80,7 @@ export class RedisActivity {
       rejections: Object.entries(await counts).map(([reason, count]) => ({
         reason,
         count,
-        remedy: remedyFor(reason),
+        remedy: remedyFor(reason, [...state.namespaces.values()]),
       })),
       silentNodes,
     };

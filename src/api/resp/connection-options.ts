@@ -33,5 +33,6 @@ export type SharedDeps = PipelineDeps & {
   readonly share: TurnBudget;
   readonly memory: ClientMemory;
   readonly errors: ErrorReporter;
+  readonly isSecure: boolean;
   readonly logger: Logger;
 };

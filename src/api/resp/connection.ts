@@ -26,7 +26,9 @@ import { isVisible } from "./client-visibility.js";
 import { CommandPipeline } from "./command-pipeline.js";
 import { type Call, callName } from "./command-stats.js";
 import type { ConnectionOptions, SharedDeps } from "./connection-options.js";
+import { withCrossSlotAdvice } from "./cross-slot-advice.js";
 import { errorOf } from "./data.js";
+import { FirstUse, notCreatedError } from "./database/first-use.js";
 import type { Viewer } from "./peers.js";
 import { checkPermission, readsAnyDatabase } from "./permissions.js";
 import { applyCaching } from "./push/tracking.js";
@@ -71,6 +73,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
   readonly #options: SharedDeps;
   readonly #socket: Wire;
   #rateLimiter: RateLimiter | undefined;
+  readonly #firstUse = new FirstUse(() => this.#wake());
   readonly #parser = new RequestParser();
   readonly #output = new ReplyQueue(() => this.#wake());
   /** Created for the first data command that cannot reply immediately. */
@@ -425,6 +428,9 @@ export class Connection extends ClientState implements Client, BufferOwner {
       this.#reject(command, denied.text);
       return true;
     }
+    const creation = this.#firstUse.check(this.services.databases, namespace, command, args);
+    if (creation === "failed") this.#reject(command, notCreatedError);
+    if (creation !== "ready") return creation === "failed";
     if (queue === undefined && this.#scripts?.mustDelay(this, command, args)) return false;
     this.lastCommand = callName(command, args);
     const { database } = queue?.selected ?? this;
@@ -615,7 +621,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
     }
     if (entry.call !== undefined) this.services.completion.end(entry.call, reply);
     entry.call = undefined;
-    this.#output.complete(entry, reply);
+    this.#output.complete(entry, withCrossSlotAdvice(reply, this, this.#options.isSecure));
     this.#wake();
   }
 
@@ -626,8 +632,9 @@ export class Connection extends ClientState implements Client, BufferOwner {
   #respond(reply: Reply): void {
     this.#endCall(reply);
     if (this.#isSuppressed()) return;
-    if (this.#output.length > 0) this.#output.push(reply, this.version);
-    else this.#options.writer.reply(reply);
+    const sent = withCrossSlotAdvice(reply, this, this.#options.isSecure);
+    if (this.#output.length > 0) this.#output.push(sent, this.version);
+    else this.#options.writer.reply(sent);
   }
 
   /** Sends ready replies and resumes reading, at most once per turn. */

@@ -15,13 +15,14 @@ import {
   newNamespaceConfigAt,
 } from "../../model/namespace-config.js";
 import { parseNamespaceAssignments } from "../../model/namespace-schema.js";
+import { freeDatabase } from "../../model/redis-rejections.js";
 import type { Clock } from "../../ports/clock.js";
 import { CommandError, integerOf } from "../../redis/types/args.js";
 import type { AdminService } from "../../service/admin/admin-service.js";
 
 export type DatabasesOptions = {
   readonly node: Pick<NodeDriver, "state">;
-  readonly admin: Pick<AdminService, "change">;
+  readonly admin: Pick<AdminService, "change" | "read">;
   readonly clock: Clock;
 };
 
@@ -80,6 +81,16 @@ export class Databases {
       .filter(({ config }) => config.redisDb > 0)
       .map(({ config, name }) => [config.redisDb, name] as const);
     return [[0, defaultNamespaceName] as const, ...others].sort(([a], [b]) => a - b);
+  }
+
+  /** Whether databases are created with `one_slot`. */
+  get areSingleSlot(): boolean {
+    return this.#options.node.state.settings.oneSlotDatabases === true;
+  }
+
+  /** A database number that no namespace has. */
+  freeNumber(): number {
+    return freeDatabase([...this.#options.node.state.namespaces.values()]);
   }
 
   /** The namespaces of all databases, including those that are not created yet. */
@@ -150,12 +161,13 @@ export class Databases {
   #create(name: string): Promise<boolean> {
     const config = this.#initialConfig(name);
     return new Promise((resolve) => {
-      // Another node may have created it first.
       this.#options.admin.change(
         { kind: "create-namespace", name, config },
         this.#changeOptions(),
         (changed) => {
-          resolve(changed.ok || changed.error.code === "NAMESPACE_EXISTS");
+          if (changed.ok || changed.error.code !== "NAMESPACE_EXISTS") resolve(changed.ok);
+          // Another node has created it first, and this one may not have applied that yet.
+          else this.#options.admin.read(this.#changeOptions().deadline, () => resolve(true));
         },
       );
     });
@@ -169,7 +181,8 @@ export class Databases {
     const { keyspaceEvents, eviction } = db0Config ?? defaults;
     const redisDb = numberInName(name) ?? 0;
     const maxBytesPct = clusterVersion >= introducedIn.grants ? 100 : fixedSharePct;
-    return { ...defaults, maxBytesPct, redisDb, keyspaceEvents, eviction };
+    const oneSlot = this.areSingleSlot;
+    return { ...defaults, maxBytesPct, redisDb, keyspaceEvents, eviction, oneSlot };
   }
 
   #changeOptions(): Parameters<AdminService["change"]>[1] {

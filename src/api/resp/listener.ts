@@ -71,7 +71,7 @@ export type RedisListenerOptions = {
   readonly imports: ImportGate;
   readonly slots: OneSlots;
   readonly statistics: Pick<NamespaceStatistics, "query">;
-  readonly admin: Pick<AdminService, "change">;
+  readonly admin: Pick<AdminService, "change" | "read">;
   readonly guard: AccessGuard;
   readonly limiters: RateLimiters;
   /** Wraps connections in TLS. If absent, they are plaintext. */
@@ -120,6 +120,7 @@ export class RedisListener {
       limiters,
       guard,
       logger,
+      isSecure: options.secured !== undefined,
       errors: options.node.errors,
       writer,
       forwarder,

@@ -42,8 +42,9 @@ export function applyBootstrap(draft: Draft, command: Bootstrap): CommandResult 
     }),
   );
   draft.bootstrapCluster({ clusterId, settings, shards });
+  const config = { ...initialNamespaceConfig, oneSlot: settings.oneSlotDatabases === true };
   // No budget check: no node is registered yet (see clampDefaultNamespace).
-  draft.putNamespace(newNamespace(draft.index, defaultNamespaceName, initialNamespaceConfig));
+  draft.putNamespace(newNamespace(draft.index, defaultNamespaceName, config));
   draft.record({ kind: "bootstrap", reason: `${shardCount} shards, ${settings.copies} copies` });
   migrate(draft, command.version ?? 1, { isNew: true });
   return done(draft);

@@ -55,6 +55,8 @@ export type ClusterSettingsView = VersionView & {
   readonly recoveryTimeoutMs: number;
   /** If absent, Redis Cluster ports publish the keyspace events of all nodes. */
   readonly redisEvents?: "node";
+  /** Present if the cluster was created with `--one-slot`. */
+  readonly oneSlotDatabases?: true;
   /** The linked clusters that `wait: "all"` waits for. Absent if there are none. */
   readonly links?: readonly string[];
   /** The multi-region settings; null without a home region. */
@@ -94,6 +96,7 @@ export function clusterSettingsOf(reply: cache.v1.ClusterSettings): ClusterSetti
     ...durability,
     ...links,
     ...events,
+    ...(reply.oneSlotDatabases && { oneSlotDatabases: true }),
     regions,
   };
 }

@@ -59,6 +59,8 @@ export type NodeConfig = {
   readonly zone: string;
   /** Only for a new cluster. */
   readonly shards: number;
+  /** Only for a new cluster. */
+  readonly oneSlot: boolean;
   /** The number of nodes that the initial shard placement waits for. */
   readonly nodes: number;
   /** Absolute path; undefined means standard output. */
@@ -202,8 +204,7 @@ function validate(given: RawFields): NodeConfig {
   const insecureListen = text("insecureListen") === "true" || text("insecure") === "true";
   const tls = tlsOf(text);
   const http = optional("http");
-  const redis = optional("redis");
-  const redisProxy = optional("redisProxy");
+  const [redis, redisProxy] = [optional("redis"), optional("redisProxy")];
   const allowsRemote = insecureListen || tls !== undefined;
   for (const one of [listen, http, redis, redisProxy]) if (!allowsRemote) requireLoopback(one);
   const memoryBytes = parseMemory(text("memory") ?? defaultMemory(), origin("memory"));
@@ -229,6 +230,7 @@ function validate(given: RawFields): NodeConfig {
     region: orDefault("region"),
     zone: text("zone") ?? id,
     shards: number("shards", defaultShardCount(nodes), 1, limits.shardsMax),
+    oneSlot: text("oneSlot") === "true",
     nodes,
     splitAbove: text("splitAbove") === undefined ? undefined : number("splitAbove", 2, 2, 1000),
     autoUpgrade: parseOnOff(orDefault("autoUpgrade"), origin("autoUpgrade")),

@@ -100,6 +100,10 @@ export const nodeFields: Readonly<Record<string, NodeField>> = {
   region: { ...name, default: "local", help: "region of this node" },
   zone: { ...name, help: "failure domain within the region (default: the node ID)" },
   shards: { ...count, help: shardCountHelp },
+  oneSlot: {
+    ...toggle,
+    help: "create a cluster whose Redis databases are single-slot, like a standalone Redis",
+  },
   nodes: { ...count, help: "nodes that a new cluster waits for (default: the number of voters)" },
   splitAbove: {
     value: "TIMES",

@@ -27,6 +27,8 @@ export type ClusterSpec = {
   readonly memory: string | undefined;
   /** Like `shards`. */
   readonly leaseMs: number | undefined;
+  /** Like `shards`. */
+  readonly oneSlot?: true | undefined;
   /** Whether nodes use TLS and require credentials. Default: false. */
   readonly secure?: boolean;
 };
@@ -115,6 +117,7 @@ function configsOf(
 const immutableSettings = [
   { flag: "--shards", field: "shards" },
   { flag: "--lease-ms", field: "leaseMs" },
+  { flag: "--one-slot", field: "oneSlot" },
 ] as const;
 
 function fixedSettingsIn(from: { readonly [field: string]: unknown }): ConfigFile {
@@ -126,9 +129,12 @@ function ignoredOptions(options: ClusterSpec, existing: ConfigFile): string[] {
   const lines: string[] = [];
   for (const { flag, field } of immutableSettings) {
     const [wanted, current] = [options[field], existing[field]];
-    if (wanted === undefined || current === undefined || wanted === current) continue;
+    if (wanted === undefined || wanted === current) continue;
+    if (current === undefined && wanted !== true) continue;
+    const [given, made] =
+      wanted === true ? [flag, "without it"] : [`${flag} ${wanted}`, `with ${current}`];
     lines.push(
-      `${flag} ${wanted} is ignored: the cluster in ${options.data} was made with ${current}; ` +
+      `${given} is ignored: the cluster in ${options.data} was made ${made}; ` +
         "to create a new cluster, use another --data",
     );
   }

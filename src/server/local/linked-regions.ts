@@ -88,6 +88,7 @@ function startCluster({ name, spec }: Region, children: ChildProcess[]): Promise
   const args = Object.entries({ ...given, "base-port": basePort, "lease-ms": leaseMs })
     .filter(([, value]) => value !== undefined)
     .map(([flag, value]) => `--${flag}=${value}`);
+  if (spec.oneSlot) args.push("--one-slot");
   const child = start(["dev", ...args, ...(secure ? ["--secure"] : [])], "pipe", children);
   child.stderr?.pipe(process.stderr);
   return new Promise((resolve, reject) => {

@@ -426,7 +426,10 @@ function nodeOptions(
       [...config.voters, ...config.founders].map(({ id, address }) => [id, address]),
     ),
     expectedNodes: config.nodes,
-    settings: settingsForLease(config.leaseMs),
+    settings: {
+      ...settingsForLease(config.leaseMs),
+      ...(config.oneSlot && { oneSlotDatabases: true }),
+    },
     shardCount: config.shards,
     raftConfig: { ...defaultRaftConfig, ...timingForLease(config.leaseMs) },
     seed: randomBytes(4).readUInt32LE(),

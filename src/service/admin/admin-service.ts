@@ -236,8 +236,14 @@ export class AdminService {
     respond: (changed: ChangeResult) => void,
   ): void {
     const problem = namespaceNameProblem(request.name);
-    const defaults = newNamespaceConfigAt(this.#node.state.clusterVersion);
-    const parsed = this.#configOf(request.config, defaults);
+    const { clusterVersion, settings } = this.#node.state;
+    const defaults = newNamespaceConfigAt(clusterVersion);
+    let parsed = this.#configOf(request.config, defaults);
+    if (settings.oneSlotDatabases && parsed.ok && parsed.config.redisDb > 0) {
+      // This is only a default, and a namespace with an origin cannot have it.
+      const inOneSlot = this.#configOf(request.config, { ...defaults, oneSlot: true });
+      if (inOneSlot.ok) parsed = inOneSlot;
+    }
     if (problem !== undefined) respond(refusedChange("INVALID_ARGUMENT", problem));
     else if (!parsed.ok) respond(parsed);
     else {

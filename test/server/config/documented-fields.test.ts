@@ -118,7 +118,7 @@ function nodeFlagsOf(data: string, base: number) {
   const joiner: Flags = {
     ...{ id: "n2", data: join(data, "n2"), listen: local(base + 1), http: "none" },
     ...{ join: local(base), rejoin: true, witness: true, "stop-timeout": "3s" },
-    ...{ insecure: true, "insecure-listen": true, ...certificate("n2") },
+    ...{ insecure: true, "insecure-listen": true, "one-slot": true, ...certificate("n2") },
   };
   return { voter: initialVoter, joiner };
 }
@@ -198,7 +198,7 @@ describe("with a local cluster", () => {
     ports = await PortBlock.reserve(2);
     flags = {
       ...{ nodes: "2", regions: "eu:2", shards: "4", data, "base-port": `${ports.base}` },
-      ...{ memory: "1gb", "lease-ms": "10000", secure: true },
+      ...{ memory: "1gb", "lease-ms": "10000", secure: true, "one-slot": true },
     };
     cluster = launch(programs.node, ["dev", ...argsOf(flags)], folder);
     await untilOrExit(cluster, () =>

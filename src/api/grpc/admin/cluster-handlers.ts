@@ -69,6 +69,7 @@ function settingsMessage(
     returnWait: settings.returnWaitMs,
     journal: settings.journal,
     recoveryTimeout: settings.recoveryTimeoutMs,
+    oneSlotDatabases: settings.oneSlotDatabases === true,
     redisEvents: settings.redisEvents,
     links: linksOf(settings),
     regions: settings.home === "" ? null : regionSettingsMessage(settings),
