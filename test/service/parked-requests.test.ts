@@ -146,3 +146,11 @@ it("does not forward a request whose caller left while there was no owner", asyn
   expect(link.calls).toBe(0);
   expect(results).toHaveLength(1);
 });
+
+it("does not forward a request that was cancelled before its turn", () => {
+  const { link, results, get } = setUp();
+  link.isUp = true;
+  get("k", { isAwaited: () => false });
+  expect(link.calls).toBe(0);
+  expect(results).toMatchObject([{ error: { outcome: "refused" } }]);
+});
