@@ -38,7 +38,13 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
       "client-ignores-overflow",
       "failover-notes-overflow",
       dropped,
-      "an overflow bypasses the namespace",
+      "an overflow degrades the namespace",
+    ],
+    [
+      "client-reads-any-key",
+      "only-renewed-keys-are-read",
+      valued("[]"),
+      "a degraded namespace serves only renewed keys",
     ],
   ],
   "client-fails-back": [
@@ -73,9 +79,36 @@ const byScenario: Readonly<Record<string, readonly Row[]>> = {
   ],
 };
 
-export const regionFailoverMutants: readonly Mutant[] = Object.entries(byScenario).flatMap(
-  ([scenario, rows]) =>
-    rows.map(([name, at, change, rule]) => {
-      return { name, rule: `§20 ${rule}`, at, change, scenarios: [scenario], seedsMax: 4 };
-    }),
+const byTest: readonly Row[] = [
+  [
+    "client-trusts-old-renewal",
+    "renewal-follows-the-overflow",
+    alwaysTrue,
+    "a renewal counts only if it is newer than the forgotten changes",
+  ],
+  [
+    "client-keeps-renewals",
+    "renewals-end-at-a-switch",
+    dropped,
+    "a renewal counts only in its own cluster",
+  ],
+  [
+    "client-returns-to-empty-cluster",
+    "rebuilt-cluster-is-awaited",
+    valued("[]"),
+    "a client returns to a rebuilt cluster only once its namespaces are linked",
+  ],
+];
+
+const simulated: readonly Mutant[] = Object.entries(byScenario).flatMap(([scenario, rows]) =>
+  rows.map(([name, at, change, rule]) => {
+    return { name, rule: `§20 ${rule}`, at, change, scenarios: [scenario], seedsMax: 4 };
+  }),
 );
+
+export const regionFailoverMutants: readonly Mutant[] = [
+  ...simulated,
+  ...byTest.map(([name, at, change, rule]) => {
+    return { name, rule: `§20 ${rule}`, at, change, test: "test/sdk/region-failover.test.ts" };
+  }),
+];

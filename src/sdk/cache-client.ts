@@ -249,10 +249,16 @@ export class CacheClient implements AsyncDisposable {
       for (const [at, client] of this.#fallbacks.entries()) client.#near?.pause(at + 1 !== active);
     };
     use(0);
-    return new RegionFailover(clusters, ({ from, to, reason }) => {
-      use(to);
-      telemetry?.recordFailover(to, reason);
-      this.#events.emit("failover", { from, to, reason });
+    return new RegionFailover(clusters, {
+      onSwitch: ({ from, to, reason }) => {
+        use(to);
+        telemetry?.recordFailover(to, reason);
+        this.#events.emit("failover", { from, to, reason });
+      },
+      onDegraded: (event) => {
+        telemetry?.recordDegraded(event.namespace, event.isDegraded);
+        this.#events.emit("degraded", event);
+      },
     });
   }
 

@@ -19,6 +19,16 @@ export type ClientEvents = {
     readonly to: number;
     readonly reason: "unavailable" | "recovered";
   };
+  /**
+   * After a `failover`, the client had too many changes to repeat in this namespace. While
+   * `isDegraded`, it reads only the keys that it has set or loaded since. This ends within
+   * `remainingMs` unless it switches again, and the event is then emitted once more.
+   */
+  readonly degraded: {
+    readonly namespace: string;
+    readonly isDegraded: boolean;
+    readonly remainingMs: number;
+  };
   /** An application call has finished, successfully or not. */
   readonly call: {
     readonly operation: string;
@@ -87,6 +97,7 @@ export class Events {
     hotKey: new Set(),
     loadTrouble: new Set(),
     failover: new Set(),
+    degraded: new Set(),
   };
 
   /** Calls `listener` for every event of this name until the returned function is called. */

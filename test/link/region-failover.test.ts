@@ -19,6 +19,16 @@ afterAll(() => pair[Symbol.asyncDispose]());
 const itemsOf = (cache: Pick<Cache, "namespace">, name = "pages") =>
   cache.namespace(name, { codec: text });
 
+function recordCounters() {
+  const counters: string[] = [];
+  const meter = {
+    createHistogram: () => ({ record: () => undefined }),
+    createCounter: (name: string) => ({ add: () => void counters.push(name) }),
+  };
+  const telemetry = { trace: api.trace, context: api.context, metrics: { getMeter: () => meter } };
+  return { counters, telemetry };
+}
+
 /** A client in `eu`, which reaches its cluster through a proxy. */
 async function application(kind: "open" | "cut", overrides: ConnectOptions = {}) {
   const port = await freePort();
@@ -35,13 +45,14 @@ async function application(kind: "open" | "cut", overrides: ConnectOptions = {})
 }
 
 it("fails over linked namespaces and in-flight calls, and fails back without stale reads", async () => {
-  const { cache, proxy } = await application("open", { near: { maxBytes: "1mb" } });
+  const { counters, telemetry } = recordCounters();
+  const { cache, proxy } = await application("open", { near: { maxBytes: "1mb" }, telemetry });
   const reasons: string[] = [];
   cache.on("failover", ({ to, reason }) => reasons.push(`${to} ${reason}`));
   const session = cache.session();
   const [pages, crowded, remote] = [itemsOf(cache), itemsOf(cache, "crowded"), itemsOf(pair.us)];
   for (const key of ["warm", "replaced", "deleted"]) await remote.set(key, "old", { tags: [key] });
-  await itemsOf(pair.us, "crowded").set("first", "old");
+  for (const key of ["first", "untouched"]) await itemsOf(pair.us, "crowded").set(key, "old");
   await itemsOf(pair.eu).set("warm", "old");
   await pages.get("warm");
   const { version } = await itemsOf(session).set("replaced", "new");
@@ -66,6 +77,19 @@ it("fails over linked namespaces and in-flight calls, and fails back without sta
   expect([...read, session.token]).toEqual(["old", undefined, undefined, "one", token]);
   expect(await crowded.get("first")).toBeUndefined();
   expect(await crowded.getOrLoad("first", () => "loaded")).toBe("loaded");
+  expect(await crowded.getOrLoad("first", () => "again", { strict: true })).toBe("loaded");
+  await crowded.setMany([["own", "new"]]);
+  expect((await crowded.set("untouched", "new", { ifAbsent: true })).stored).toBe(false);
+  expect(await crowded.getMany(["untouched", "own", "first"])).toEqual([
+    undefined,
+    "new",
+    "loaded",
+  ]);
+  expect(await itemsOf(pair.us, "crowded").get("untouched")).toBe("old");
+  await expect(crowded.increment("count")).rejects.toThrow("is bypassed");
+  await crowded.delete("count");
+  expect(await crowded.increment("count")).toMatchObject({ value: 1 });
+  expect(counters).toContain("holdfast.client.degradations");
   expect(await pages.set("late", "v", { loadStamp: version })).toMatchObject({ stored: false });
   const written = await pages.set("warm", "new");
   expect((await pages.set("warm", "newer", { ifVersion: written.version })).stored).toBe(true);
@@ -77,17 +101,19 @@ it("fails over linked namespaces and in-flight calls, and fails back without sta
   await new Promise((resolve) => cache.on("failover", resolve));
   expect(await pages.getMany(["warm", "replaced"])).toEqual([undefined, "new"]);
   expect(await crowded.getOrLoad("first", () => "loaded")).toBe("loaded");
-  expect(await itemsOf(pair.eu, "crowded").get("first")).toBe("new");
+  expect(await itemsOf(pair.eu, "crowded").get("first")).toBe("loaded");
   expect([loads, ...reasons]).toEqual([1, "1 unavailable", "0 recovered"]);
+
+  // A read-through read of an old value goes to the origin, which has no worker here.
+  await itemsOf(pair.eu, "crowded").set("row", "old");
+  await pair.eu.admin.setNamespace("crowded", { origin: "read_through" });
+  await eventually(() => expect(crowded.rules?.origin?.readThrough).toBe(true));
+  await expect(crowded.get("row")).rejects.toThrow(/worker/);
+  await pair.eu.admin.setNamespace("crowded", { origin: "none" });
 });
 
 it("starts in the fallback, and shares Next.js entries with that region's instances", async () => {
-  const counters: string[] = [];
-  const meter = {
-    createHistogram: () => ({ record: () => undefined }),
-    createCounter: (name: string) => ({ add: () => void counters.push(name) }),
-  };
-  const telemetry = { trace: api.trace, context: api.context, metrics: { getMeter: () => meter } };
+  const { counters, telemetry } = recordCounters();
   const { cache } = await application("cut", { telemetry });
   expect(counters).toEqual(["holdfast.client.failovers"]);
   expect(cache.activeCluster).toBe(1);

@@ -135,18 +135,29 @@ const scripts: readonly Directed[] = [
   },
   {
     name: "client-record-overflows",
-    rule: "§20 a client whose record overflows bypasses the namespace, and flushes nothing",
+    rule: "§20 a client whose record overflows reloads each key once, and flushes nothing",
     script(stage) {
       const fixture = setUp(stage, { bytesMax: tinyRecord });
       for (const key of keys) fixture.change(key, "set");
+      const requireHit = (key: string): void =>
+        stage.demand(typeof fixture.read(key) === "number", "I55", `${key} is not cached`);
+      const reloadAll = (): void => {
+        for (const key of keys) {
+          fixture.read(key);
+          requireHit(key);
+        }
+      };
       fixture.failOver();
-      for (const key of keys) fixture.read(key);
-      for (const key of keys) fixture.change(key, "set");
+      reloadAll();
+      for (const key of keys) {
+        fixture.change(key, "set");
+        requireHit(key);
+      }
       const home = fixture.links.region(0);
       fixture.links.setOther(home, "warm");
       fixture.client.unreachable.clear();
       fixture.movesTo(0, 15_000);
-      for (const key of keys) fixture.read(key);
+      reloadAll();
       stage.demand(fixture.links.statusOf(home, "warm") === "HIT", "I55", "the client has flushed");
       fixture.finish();
     },

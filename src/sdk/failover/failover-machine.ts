@@ -4,12 +4,13 @@
 
 import { ClusterHealth, type ProbeResult } from "./cluster-health.js";
 import { type Change, type ChangeReplay, MissingChanges } from "./missing-changes.js";
+import { RenewedKeys } from "./renewed-keys.js";
 
 export type FailoverOptions = {
   readonly clusters: number;
   /** A namespace's `ttl_max` in a cluster; 0 means it is not linked there. */
   readonly ttlMaxMs: (cluster: number, namespace: string) => number;
-  /** The memory limit for each cluster's backlog of missed changes. */
+  /** The memory limit for each cluster's backlog of missed changes, and for the renewed keys. */
   readonly bytesMax?: number | undefined;
 };
 
@@ -27,9 +28,25 @@ export type Switch = {
   readonly reason: "unavailable" | "recovered";
 };
 
+/** The keys of a call, as in {@link Change}. */
+export type KeyAccess = {
+  readonly namespace: string;
+  readonly keys: () => readonly string[];
+  /** Whether the call can get the values from their origin. */
+  readonly isLoad?: boolean | undefined;
+};
+
+/** Whether the client reads only the keys that it has renewed, and for how much longer at most. */
+export type Degradation = {
+  readonly namespace: string;
+  readonly isDegraded: boolean;
+  readonly remainingMs: number;
+};
+
 /** A task for the driver, which must report each request's completion exactly once. */
 export type FailoverTask =
   | ({ readonly kind: "switched" } & Switch)
+  | { readonly kind: "degraded"; readonly event: Degradation }
   | { readonly kind: "probe" | "measure"; readonly cluster: number }
   | { readonly kind: "repeat"; readonly cluster: number; readonly replay: ChangeReplay };
 
@@ -45,6 +62,7 @@ type Cluster = {
 
 /** The driver calls `dueTasks` at least this often. */
 export const failoverTickMs = 100;
+const noKeys: readonly string[] = [];
 const defaultBytesMax = 16 * 1024 * 1024;
 /** Milliseconds between requests to one cluster. */
 const intervals = { urgent: 250, normal: 1000, relaxed: 4000 };
@@ -52,10 +70,14 @@ const intervals = { urgent: 250, normal: 1000, relaxed: 4000 };
 export class FailoverMachine {
   readonly #ttlMaxMs: FailoverOptions["ttlMaxMs"];
   readonly #clusters: readonly Cluster[];
+  readonly #renewed: RenewedKeys;
   #active: Cluster;
+  /** The namespaces that were last reported as degraded. */
+  readonly #degraded = new Set<string>();
 
   constructor({ clusters, ttlMaxMs, bytesMax = defaultBytesMax }: FailoverOptions) {
     this.#ttlMaxMs = ttlMaxMs;
+    this.#renewed = new RenewedKeys(bytesMax);
     this.#clusters = Array.from({ length: clusters }, (_, number) => ({
       number,
       health: new ClusterHealth(),
@@ -71,18 +93,30 @@ export class FailoverMachine {
     return this.#active.number;
   }
 
-  /** How a call may use a cluster. With `bypass`, it may write but not read. */
-  access(
-    cluster: number,
-    namespace: string,
-    keys: () => readonly string[],
-    now: number,
-  ): "serve" | "wait" | "bypass" {
-    const { missing, number } = this.#clusterAt(cluster);
+  /**
+   * Returns `wait` while a call must wait for replays, and then the keys that it may write but not
+   * read, because they may hold a value that the client has replaced elsewhere.
+   */
+  access(cluster: number, call: KeyAccess, now: number): "wait" | readonly string[] {
+    const { namespace, keys } = call;
+    const { missing, health } = this.#clusterAt(cluster);
     // ⚑ failover-repeats-first
     if (missing.blocks(namespace, keys)) return "wait";
+    if (this.#degradedMs(cluster, namespace, now) <= 0) return noKeys;
+    if (cluster !== this.active) return keys();
     const droppedAt = missing.droppedAt(namespace);
-    return now < droppedAt + this.#ttlMaxMs(number, namespace) ? "bypass" : "serve";
+    // ⚑ only-renewed-keys-are-read
+    const names = keys().filter((key) => !this.#renewed.isRenewedAfter(namespace, key, droppedAt));
+    if (names.length === 0 || !call.isLoad || health.isSuspect) return names;
+    // Any of these may be among the forgotten changes, so they are replayed like the others.
+    missing.add({ namespace, kind: "keys", names, soft: false }, undefined, now);
+    return missing.blocks(namespace, keys) ? "wait" : names;
+  }
+
+  /** Records that a request has overwritten or removed these keys, so that they may be read. */
+  recordRenewal(cluster: number, { namespace, keys }: KeyAccess, sentAt: number): void {
+    if (cluster !== this.active || this.#degradedMs(cluster, namespace, sentAt) <= 0) return;
+    for (const key of keys()) this.#renewed.add(namespace, key, sentAt);
   }
 
   /**
@@ -120,11 +154,14 @@ export class FailoverMachine {
 
   onReplayDone(cluster: number, replay: ChangeReplay, isApplied: boolean, now: number): void {
     this.#clusterAt(cluster).missing.onReplayDone(replay, isApplied, now);
+    const { namespace, kind, names, soft } = replay.change;
+    if (!isApplied || kind !== "keys" || soft) return;
+    this.recordRenewal(cluster, { namespace, keys: () => names }, replay.sentAt);
   }
 
   /** The work that is due. Call it after every report, and after `access` has returned `wait`. */
   dueTasks(now: number): FailoverTask[] {
-    const tasks = this.#switch();
+    const tasks = [...this.#switch(), ...this.#reportDegraded(now)];
     for (const one of this.#clusters) {
       const { health, number: cluster } = one;
       if (!health.isProbing && now >= health.probedAt + this.#probeMs(cluster)) {
@@ -152,8 +189,30 @@ export class FailoverMachine {
     });
     if (next === undefined) return [];
     this.#active = next;
+    // ⚑ renewals-end-at-a-switch
+    this.#renewed.clear();
     const reason = health.isDown ? "unavailable" : "recovered";
     return [{ kind: "switched", from, to: next.number, reason }];
+  }
+
+  /** How much longer a cluster may hold values whose replacement the client has forgotten. */
+  #degradedMs(cluster: number, namespace: string, now: number): number {
+    const droppedAt = this.#clusterAt(cluster).missing.droppedAt(namespace);
+    return Math.max(0, droppedAt + this.#ttlMaxMs(cluster, namespace) - now);
+  }
+
+  #reportDegraded(now: number): FailoverTask[] {
+    const tasks: FailoverTask[] = [];
+    for (const namespace of [...this.#degraded, ...this.#active.missing.namespaces]) {
+      const remainingMs = Math.ceil(this.#degradedMs(this.active, namespace, now));
+      const isDegraded = remainingMs > 0;
+      if (isDegraded === this.#degraded.has(namespace)) continue;
+      if (isDegraded) this.#degraded.add(namespace);
+      else this.#degraded.delete(namespace);
+      tasks.push({ kind: "degraded", event: { namespace, isDegraded, remainingMs } });
+    }
+    if (this.#degraded.size === 0) this.#renewed.clear();
+    return tasks;
   }
 
   #mayReturnTo({ number, health, caughtUpTo }: Cluster): boolean {

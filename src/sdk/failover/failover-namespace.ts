@@ -46,6 +46,7 @@ import {
   encodeEntry,
   isChange,
   isForwardedSet,
+  isStored,
   markVersion,
   notStored,
   preEncodedCodec,
@@ -68,7 +69,7 @@ export function namespaceClient<Value>(
   return new FailoverNamespace(name, codec, { parts: deps, failover }, seen);
 }
 
-type Call<Result> = Pick<LinkedCall<Result>, "send" | "write" | "mayBypass"> & {
+type Call<Result> = Pick<LinkedCall<Result>, "send" | "write" | "isLoad" | "mayBypass"> & {
   readonly keys: readonly Key[];
   readonly isList?: boolean;
   readonly hits?: (result: Result) => number;
@@ -106,10 +107,10 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     if (!this.#isLinked()) return super.get(input, options);
     const key = copyKey(input);
     const send = (at: Placement) =>
-      at.isBypassed
+      isBypassed(at)
         ? Promise.resolve(undefined)
         : this.#clientAt(at).get(key, this.#readOptions(options, at));
-    return this.#run("get", options, { keys: [key], send, hits: hitCount });
+    return this.#read("get", options, { keys: [key], send, hits: hitCount });
   }
 
   override async lookup(input: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
@@ -117,12 +118,12 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const key = copyKey(input);
     const send = async (at: Placement): Promise<Lookup<Value>> => {
       const found = await this.#clientAt(at).lookup(key, this.#readOptions(options, at));
-      if (found.status === "HIT" && !at.isBypassed) return markVersion(found, at.cluster);
+      if (found.status === "HIT" && !isBypassed(at)) return markVersion(found, at.cluster);
       const stamp = found.status === "HIT" ? found.version : found.loadStamp;
       const loadStamp = addClusterMark(stamp || earliestStamp, at.cluster);
       return { status: "MISS", loadStamp, node: found.node };
     };
-    return this.#run("lookup", options, { keys: [key], send, hits: lookupHitCount });
+    return this.#read("lookup", options, { keys: [key], send, hits: lookupHitCount });
   }
 
   override async getMany(
@@ -131,11 +132,16 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   ): Promise<(Value | undefined)[]> {
     if (!this.#isLinked()) return super.getMany(input, options);
     const keys = checkedArray("keys", input).map(copyKey);
-    const send = async (at: Placement) =>
-      at.isBypassed
-        ? keys.map(() => undefined)
-        : this.#clientAt(at).getMany(keys, this.#readOptions(options, at));
-    return this.#run("getMany", options, { keys, isList: true, send, hits: hitTotal });
+    const send = async (at: Placement): Promise<(Value | undefined)[]> => {
+      const [client, readOptions] = [this.#clientAt(at), this.#readOptions(options, at)];
+      if (!isBypassed(at)) return client.getMany(keys, readOptions);
+      const bypassed = new Set(at.bypassed);
+      const isRead = keys.map((key) => !bypassed.has(latin1Key(key)));
+      const readable = keys.filter((_, index) => isRead[index]);
+      const values = (await client.getMany(readable, readOptions)).values();
+      return isRead.map((wasRead) => (wasRead ? values.next().value : undefined));
+    };
+    return this.#read("getMany", options, { keys, isList: true, send, hits: hitTotal });
   }
 
   override async getOrLoad(
@@ -204,6 +210,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const write: Call<SetResult | CacheError>["write"] = {
       change: (result) => this.#keyChange(isChange(options, result) ? [key] : []),
       isForwarded: (link, result) => link === "writes" && isForwardedSet(options, result),
+      renewed: (result) => (isStored(result) ? [latin1Key(key)] : []),
     };
     const call = { keys: [key], send, write };
     return this.#instrument("set", { keys: call.keys }, async () => {
@@ -235,6 +242,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
         this.#keyChange(keysOf(all.filter((_, at) => isChange(options, results?.[at])))),
       isForwarded: (link, results) =>
         link === "writes" && results.every((result) => isForwardedSet(options, result)),
+      renewed: (results) => keysOf(all.filter((_, at) => isStored(results[at]))).map(latin1Key),
     };
     const running = this.#run("setMany", options, { keys: keysOf(all), isList: true, send, write });
     return running.catch((error: CacheError) => pairs.map(() => error));
@@ -244,7 +252,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     if (!this.#isLinked()) return super.delete(input, options);
     const key = copyKey(input);
     const send = (at: Placement) => this.#clientAt(at).delete(key, withTimeout(options, at));
-    const write = { change: () => this.#keyChange([key]), isForwarded: () => true };
+    const write = this.#invalidation("keys", [latin1Key(key)], noOptions);
     return this.#run("delete", options, { keys: [key], send, write });
   }
 
@@ -253,7 +261,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const key = copyKey(input);
     // The bypass ends when the old values have expired, so it must not renew them.
     const send = async (at: Placement) =>
-      at.isBypassed
+      isBypassed(at)
         ? { touched: false, ttlMs: undefined }
         : this.#clientAt(at).touch(key, withTimeout(options, at));
     return this.#run("touch", options, { keys: [key], send });
@@ -267,7 +275,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     if (!this.#isLinked()) return super.increment(input, delta, options);
     const key = copyKey(input);
     const send = async (at: Placement): Promise<IncrementResult> => {
-      if (at.isBypassed) throw bypassError(this.name);
+      if (isBypassed(at)) throw bypassError(this.name);
       return markVersion(
         await this.#clientAt(at).increment(key, delta, withTimeout(options, at)),
         at.cluster,
@@ -331,7 +339,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
   }
 
   #clientForLoad(at: Placement, { strict, signal }: LoadOptions<Value>): NamespaceClient<Value> {
-    if (!at.isBypassed) return this.#clientAt(at);
+    if (!isBypassed(at)) return this.#clientAt(at);
     if (strict && !signal?.aborted) throw bypassError(this.name);
     return this.#clients.bypass;
   }
@@ -349,7 +357,16 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
 
   #invalidation(kind: Change["kind"], names: readonly string[], options: InvalidateOptions) {
     const change = (): Change => ({ namespace: this.name, kind, names, soft: !!options.soft });
-    return { change, isForwarded: () => options.local !== true };
+    const renewed = (): readonly string[] => (kind === "keys" && !options.soft ? names : []);
+    return { change, renewed, isForwarded: () => options.local !== true };
+  }
+
+  /** With read-through, a read is a load, and a miss would mean that the row does not exist. */
+  #read<Result>(operation: string, options: CallOptions, call: Call<Result>): Promise<Result> {
+    if (!this.rules?.origin?.readThrough) return this.#run(operation, options, call);
+    const send = (at: Placement): Promise<Result> =>
+      isBypassed(at) ? Promise.reject(bypassError(this.name)) : call.send(at);
+    return this.#run(operation, options, { isLoad: true, ...call, send });
   }
 
   #load<Result>(
@@ -361,7 +378,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     return this.#run(
       operation,
       { timeoutMs, signal: options.signal },
-      { mayBypass: true, ...call },
+      { isLoad: true, mayBypass: true, ...call },
     );
   }
 
@@ -384,7 +401,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     checkCallOptions(options);
     const { settings, inFlight } = this.#deps;
     const { timeoutMs = settings.timeoutMs, signal } = options;
-    const { send, write, mayBypass } = call;
+    const { send, write, isLoad, mayBypass } = call;
     let names: readonly string[] | undefined;
     const keys = (): readonly string[] => {
       names ??= call.keys.map(latin1Key);
@@ -398,11 +415,16 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       signal,
       send,
       write,
+      isLoad,
       mayBypass,
     });
     if (write !== undefined) void inFlight?.add(running);
     return running;
   }
+}
+
+function isBypassed({ bypassed }: Placement): boolean {
+  return bypassed.length > 0;
 }
 
 function latin1Key(key: Key): string {
@@ -424,6 +446,6 @@ function pin(at: Placement): void {
 }
 
 function bypassError(namespace: string): CacheError {
-  const text = `namespace ${namespace} is bypassed after a region failover`;
-  return new CacheError("NO_PRIMARY", `${text}: it may have values that this client has changed`);
+  const text = `a key of namespace ${namespace} is bypassed after a region failover`;
+  return new CacheError("NO_PRIMARY", `${text}: it may have a value that this client has changed`);
 }

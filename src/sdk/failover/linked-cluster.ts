@@ -36,11 +36,14 @@ export class LinkedCluster {
   abandonedWrites = 0;
   /** The node that the last probe found ready. */
   #lastReadyNode: string | undefined;
+  /** The last map before the cluster was rebuilt, until the client uses it again. */
+  #accepted: ClusterMap;
   #failedOpens = 0;
   #hasWarned = false;
 
   constructor(access: ClusterAccess) {
     this.access = access;
+    this.#accepted = this.map;
   }
 
   get map(): ClusterMap {
@@ -53,6 +56,26 @@ export class LinkedCluster {
 
   isLinked(namespace: string): boolean {
     return this.map.rules.get(namespace)?.link !== undefined;
+  }
+
+  /**
+   * Follows changes to the cluster's settings.
+   * @param isAwaited whether the client has failed over from this cluster
+   */
+  acceptMap(isAwaited: boolean): void {
+    if (!isAwaited || this.map.clusterId === this.#accepted.clusterId) this.#accepted = this.map;
+  }
+
+  /** Whether the namespace may be unlinked only because the cluster is unknown or being rebuilt. */
+  isYetToLink(namespace: string): boolean {
+    const { clusterId, rules } = this.map;
+    if (this.isLinked(namespace)) return false;
+    const before = this.#accepted;
+    if (before.clusterId !== "") {
+      return clusterId !== before.clusterId && before.rules.get(namespace)?.link !== undefined;
+    }
+    // A client that started during the outage has no earlier cluster id to compare.
+    return !rules.has(namespace) || ![...rules.keys()].some((name) => this.isLinked(name));
   }
 
   /** Looks for one node that is ready. Never rejects. */

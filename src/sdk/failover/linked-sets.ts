@@ -69,6 +69,10 @@ export function isChange(options: SetOptions, result?: SetResult | CacheError): 
   return result?.stored !== false || Boolean(options.ifPresent);
 }
 
+export function isStored(result: SetResult | CacheError | undefined): boolean {
+  return !(result instanceof CacheError) && result?.stored === true;
+}
+
 /** Whether `link=writes` leaves nothing for the client to replay. */
 export function isForwardedSet(options: SetOptions, result: SetResult | CacheError): boolean {
   if (result instanceof CacheError || options.loadStamp) return false;

@@ -31,6 +31,7 @@ export type ChangeReplay = {
   readonly change: Change;
   readonly group: Group;
   readonly times: ReadonlyMap<string, number>;
+  readonly sentAt: number;
 };
 
 const distantPast = Number.NEGATIVE_INFINITY;
@@ -52,6 +53,10 @@ export class MissingChanges {
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
+  }
+
+  get namespaces(): string[] {
+    return [...this.#groups.keys()];
   }
 
   get isFilling(): boolean {
@@ -139,7 +144,7 @@ export class MissingChanges {
     }
     const { namespace, kind, soft } = group;
     const change = { namespace, kind, soft, names: [...times.keys()] };
-    const replay = { change, group, times };
+    const replay = { change, group, times, sentAt: now };
     this.#replaying.add(replay);
     return replay;
   }

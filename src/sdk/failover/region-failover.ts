@@ -7,9 +7,11 @@ import { whenAborted } from "../call-options.js";
 import { nextTick } from "../next-tick.js";
 import type { ProbeResult } from "./cluster-health.js";
 import {
+  type Degradation,
   FailoverMachine,
   type FailoverTask,
   failoverTickMs,
+  type KeyAccess,
   type LinkLag,
   type Switch,
 } from "./failover-machine.js";
@@ -19,18 +21,15 @@ import type { Change, ChangeReplay } from "./missing-changes.js";
 /** Where and how one attempt of a call runs. */
 export type Placement = {
   readonly cluster: number;
-  /** Whether the cluster may have values that this client has changed, and must not be read. */
-  readonly isBypassed: boolean;
+  /** The keys that may have values which this client has changed, and must not be read. */
+  readonly bypassed: readonly string[];
   /** The call's remaining timeout; undefined means the full timeout. */
   readonly timeoutMs: number | undefined;
   /** Pins the call to this cluster. Returns false if it has already failed over. */
   readonly pin: () => boolean;
 };
 
-export type LinkedCall<Result> = {
-  readonly namespace: string;
-  /** As in {@link Change}. */
-  readonly keys: () => readonly string[];
+export type LinkedCall<Result> = KeyAccess & {
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
   readonly send: (placement: Placement) => Promise<Result>;
@@ -44,6 +43,13 @@ type Write<Result> = {
   readonly change: (result?: Result) => Change;
   /** Whether this `link` setting forwards the whole change. */
   readonly isForwarded: (link: string | undefined, result: Result) => boolean;
+  /** Returns the keys whose previous values are certainly gone. */
+  readonly renewed?: (result: Result) => readonly string[];
+};
+
+type FailoverListener = {
+  readonly onSwitch: (event: Switch) => void;
+  readonly onDegraded: (event: Degradation) => void;
 };
 
 const moved = Symbol("moved");
@@ -54,7 +60,7 @@ const now = (): number => performance.now();
 export class RegionFailover {
   readonly #clusters: readonly LinkedCluster[];
   readonly #machine: FailoverMachine;
-  readonly #onSwitch: (event: Switch) => void;
+  readonly #listener: FailoverListener;
   /** The linked namespaces that the application has used. */
   readonly #usedNamespaces = new Set<string>();
   /** Calls that wait for a replay or a switch. */
@@ -70,9 +76,9 @@ export class RegionFailover {
   switches = 0;
   changes = 0;
 
-  constructor(clusters: readonly ClusterAccess[], onSwitch: (event: Switch) => void) {
+  constructor(clusters: readonly ClusterAccess[], listener: FailoverListener) {
     this.#clusters = clusters.map((one) => new LinkedCluster(one));
-    this.#onSwitch = onSwitch;
+    this.#listener = listener;
     this.#machine = new FailoverMachine({
       clusters: clusters.length,
       ttlMaxMs: (number, name) => this.cluster(number).map.rules.get(name)?.ttlMaxMs ?? 0,
@@ -85,7 +91,8 @@ export class RegionFailover {
 
   /** The namespaces that fail over. */
   get linkedNamespaces(): string[] {
-    return [...this.#configCluster().map.rules.keys()].filter((name) => this.isLinked(name));
+    const names = [0, this.active].flatMap((number) => [...this.cluster(number).map.rules.keys()]);
+    return [...new Set(names)].filter((name) => this.isLinked(name));
   }
 
   cluster(number: number): LinkedCluster {
@@ -93,7 +100,7 @@ export class RegionFailover {
   }
 
   isLinked(namespace: string): boolean {
-    return this.#configCluster().isLinked(namespace);
+    return this.cluster(0).isLinked(namespace) || this.#awaitsLink(0, namespace);
   }
 
   /** The cluster that serves a namespace now. */
@@ -115,7 +122,8 @@ export class RegionFailover {
     try {
       await Promise.race([opening, switched]);
     } catch (error) {
-      const isOpen = (): boolean => this.#configCluster().map.clusterId !== "";
+      const isOpen = (): boolean =>
+        [0, this.active].some((number) => this.cluster(number).map.clusterId !== "");
       while (!isOpen() && !isPermanent(error) && now() < deadline) await this.#wait(failoverTickMs);
       if (!isOpen()) throw error;
     }
@@ -142,10 +150,13 @@ export class RegionFailover {
           await this.#wait(deadline - now(), call.signal);
           continue;
         }
-        const result = await this.#attempt(call, cluster, access === "bypass", remainingMs);
+        const sentAt = now();
+        const result = await this.#attempt(call, cluster, access, remainingMs);
         hasMoved ||= result === moved;
         if (result === moved) continue;
         if (write === undefined) return result;
+        const keys = (): readonly string[] => write.renewed?.(result) ?? [];
+        this.#machine.recordRenewal(cluster, { namespace, keys }, sentAt);
         const { link } = this.cluster(cluster).map.rules.get(namespace) ?? {};
         this.#record(cluster, write.change(result), write.isForwarded(link, result));
         // Whatever the result, the abandoned attempt may take effect, even after a delivery.
@@ -169,24 +180,29 @@ export class RegionFailover {
     this.#record(0, { namespace, kind: "whole", names: [], soft: false }, true);
   }
 
-  /**
-   * The cluster whose settings apply. A client that starts in an outage lacks its own cluster's.
-   */
-  #configCluster(): LinkedCluster {
-    return this.cluster(this.cluster(0).map.clusterId === "" ? this.active : 0);
+  /** Whether the active cluster serves a namespace until a preferred one has linked it. */
+  #awaitsLink(number: number, namespace: string): boolean {
+    if (number >= this.active || !this.cluster(this.active).isLinked(namespace)) return false;
+    return this.cluster(number).isYetToLink(namespace);
+  }
+
+  /** The namespaces in use that keep the client from returning to a rebuilt cluster. */
+  #lackedBy(number: number): string[] {
+    // ⚑ rebuilt-cluster-is-awaited
+    return [...this.#usedNamespaces].filter((name) => this.#awaitsLink(number, name));
   }
 
   /** @throws {CacheError} if the call would have to wait, and cannot */
   #access<Result>(call: LinkedCall<Result>, cluster: number, deadline: number) {
     const { namespace, keys, signal } = call;
-    const access = this.#machine.access(cluster, namespace, keys, now());
+    const access = this.#machine.access(cluster, call, now());
     if (access !== "wait") return access;
     const cause = this.#errors.get(namespace);
     if (!this.#isClosed && !signal?.aborted && !isPermanent(cause) && now() < deadline) {
       this.#scheduleWork();
       return access;
     }
-    if (call.mayBypass) return "bypass";
+    if (call.mayBypass) return keys();
     if (this.#isClosed) throw new CacheError("SHUTTING_DOWN", "this client is closed");
     if (signal?.aborted) throw abortedBeforeStartError(signal);
     if (isPermanent(cause)) throw cause;
@@ -197,7 +213,7 @@ export class RegionFailover {
   #attempt<Result>(
     call: LinkedCall<Result>,
     cluster: number,
-    isBypassed: boolean,
+    bypassed: readonly string[],
     timeoutMs: number | undefined,
   ): Promise<Result | typeof moved> {
     return new Promise((resolve, reject) => {
@@ -217,7 +233,7 @@ export class RegionFailover {
       const onSettled = (): void => {
         if (!pin() && call.write) this.cluster(cluster).abandonedWrites--;
       };
-      const sent = call.send({ cluster, isBypassed, timeoutMs, pin });
+      const sent = call.send({ cluster, bypassed, timeoutMs, pin });
       this.#abandonCallbacks.add(abandon);
       sent.then(onSettled, onSettled);
       sent.then(resolve, reject);
@@ -257,12 +273,14 @@ export class RegionFailover {
   #runDueTasks(): void {
     this.#isWorkDue = false;
     if (this.#isClosed) return;
+    for (const [number, one] of this.#clusters.entries()) one.acceptMap(number < this.active);
     this.#machine.recordContact(this.active, this.cluster(this.active).access.health.respondedAt);
     for (const task of this.#machine.dueTasks(now())) void this.#perform(task);
   }
 
   async #perform(task: FailoverTask): Promise<void> {
     if (task.kind === "switched") return this.#onSwitched(task);
+    if (task.kind === "degraded") return this.#listener.onDegraded(task.event);
     const { cluster } = task;
     if (task.kind === "repeat") await this.#replay(cluster, task.replay);
     else if (task.kind === "measure")
@@ -278,15 +296,20 @@ export class RegionFailover {
     this.cluster(event.to).access.parts.fallback.recordSuccess();
     if (event.reason === "unavailable") for (const abandon of this.#abandonCallbacks) abandon();
     this.#wake();
-    this.#onSwitch(event);
+    this.#listener.onSwitch(event);
   }
 
   async #probe(number: number): Promise<ProbeResult> {
     const cluster = this.cluster(number);
     const result = await cluster.probe();
     const first = this.#clusters.findIndex(({ map }) => map.clusterId === cluster.map.clusterId);
-    if (result !== "serving" || first === number) return result;
-    cluster.warn(new CacheError("INVALID_ARGUMENT", "an earlier entry names the same cluster"));
+    const lacked = this.#lackedBy(number).join(", ");
+    if (result !== "serving" || (first === number && lacked === "")) return result;
+    const reason =
+      first === number
+        ? `it has not linked these namespaces yet: ${lacked}`
+        : "an earlier entry names the same cluster";
+    cluster.warn(new CacheError("INVALID_ARGUMENT", reason));
     return "unready";
   }
 
@@ -294,7 +317,7 @@ export class RegionFailover {
     const target = this.cluster(number);
     if (target.map.clusterId === "") return undefined;
     const lagOf = await target.lags().catch((error: unknown) => void target.warn(error));
-    if (lagOf === undefined) return undefined;
+    if (lagOf === undefined || this.#lackedBy(number).length > 0) return undefined;
     return this.#clusters.flatMap((from, source) =>
       [...this.#usedNamespaces]
         .filter((name) => from !== target && from.isLinked(name) && target.isLinked(name))

@@ -74,6 +74,7 @@ export class Telemetry {
   readonly #durations: { record(value: number, attributes?: Attributes): void };
   readonly #reads: { add(value: number, attributes?: Attributes): void };
   readonly #switches: { add(value: number, attributes?: Attributes): void };
+  readonly #degradations: { add(value: number, attributes?: Attributes): void };
 
   constructor(api: OpenTelemetry) {
     this.#api = api;
@@ -92,6 +93,14 @@ export class Telemetry {
       description: "Switches between linked clusters, by destination and reason.",
       unit: "{switch}",
     });
+    this.#degradations = meter.createCounter("holdfast.client.degradations", {
+      description: "Namespaces that became, or ceased to be, degraded after a region failover.",
+      unit: "{change}",
+    });
+  }
+
+  recordDegraded(namespace: string, isDegraded: boolean): void {
+    this.#degradations.add(1, { "db.namespace": namespace, "holdfast.degraded": isDegraded });
   }
 
   recordFailover(to: number, reason: string): void {

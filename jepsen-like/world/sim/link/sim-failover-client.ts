@@ -9,6 +9,7 @@ import {
   FailoverMachine,
   type FailoverTask,
   failoverTickMs,
+  type KeyAccess,
   type LinkLag,
   type Switch,
 } from "../../../../src/sdk/failover/failover-machine.js";
@@ -67,11 +68,14 @@ export class SimFailoverClient {
       names: [key],
       soft: false,
     };
-    this.#admit(key, (cluster) => {
+    const call = { namespace, keys: () => [key] };
+    this.#admit(call, (cluster) => {
+      const sentAt = this.#world.scheduler.now;
       const onDone = (result: unknown): void => {
         const isOk = result !== undefined;
         const isForwarded = isOk && (by !== "set" || this.#plan.link === "writes");
         this.#machine.recordChange(cluster, change, isForwarded, this.#world.scheduler.now);
+        if (isOk && change.kind === "keys") this.#machine.recordRenewal(cluster, call, sentAt);
         if (isOk) this.#lastWritten.set(key, row);
         done(isOk);
       };
@@ -85,7 +89,7 @@ export class SimFailoverClient {
 
   read(key: string, done: (result: ReadResult) => void): void {
     const own = this.#lastWritten.get(key) ?? 0;
-    this.#admit(key, (cluster, isBypassed) => {
+    this.#admit({ namespace, keys: () => [key], isLoad: true }, (cluster, isBypassed) => {
       const onDone = (result: ReadResult = "failed"): void => {
         if (typeof result === "number" && result < own) {
           this.#plan.onStale(
@@ -113,11 +117,11 @@ export class SimFailoverClient {
     });
   }
 
-  #admit(key: string, send: (cluster: number, isBypassed: boolean) => void): void {
+  #admit(call: KeyAccess, send: (cluster: number, isBypassed: boolean) => void): void {
     const { scheduler } = this.#world;
-    const access = this.#machine.access(this.active, namespace, () => [key], scheduler.now);
-    if (access !== "wait") send(this.active, access === "bypass");
-    else if (!this.isStopped) scheduler.after(10, () => this.#admit(key, send));
+    const access = this.#machine.access(this.active, call, scheduler.now);
+    if (access !== "wait") send(this.active, access.length > 0);
+    else if (!this.isStopped) scheduler.after(10, () => this.#admit(call, send));
   }
 
   #tick(): void {
@@ -138,7 +142,7 @@ export class SimFailoverClient {
     } else if (task.kind === "measure") {
       const onDone = (lags?: LinkLag[]) => machine.onLagMeasured(task.cluster, lags);
       this.#call<LinkLag[]>(task.cluster, (at, reply) => this.#measure(at, reply), onDone);
-    } else {
+    } else if (task.kind === "probe") {
       const onDone = (result: ProbeResult = "silent") =>
         machine.onProbeResult(task.cluster, result, scheduler.now);
       this.#call<ProbeResult>(task.cluster, probe, onDone, probeTimeoutMs);
