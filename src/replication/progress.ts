@@ -154,7 +154,7 @@ export class ReplicaProgress {
     const hasAdvanced =
       ack.sequence > this.acked ||
       ack.cursor > this.cursor ||
-      (received > this.received && !this.#awaitsJournal(received));
+      (received > this.received && !this.#awaitsJournal());
     this.recordContact(now, hasAdvanced);
     if (ack.sequence > this.acked) this.acked = ack.sequence;
     if (ack.sequence > this.resumesFrom) this.resumesFrom = ack.sequence;
@@ -172,13 +172,13 @@ export class ReplicaProgress {
 
   /** Records that more of a large record has arrived, which is acked only as a whole. */
   recordPartReceived(now: Instant): void {
-    this.recordContact(now, !this.#awaitsJournal(this.received));
+    this.recordContact(now, !this.#awaitsJournal());
   }
 
   /** Whether the replica's disk holds back its acks. Receiving more is then not progress. */
-  #awaitsJournal(received: Sequence): boolean {
+  #awaitsJournal(): boolean {
     // ⚑ receiving-is-not-progress
-    return !this.isJournalReady || (this.state === "streaming" && this.acked < received);
+    return !this.isJournalReady || (this.state === "streaming" && this.acked < this.received);
   }
 
   get sentAt(): Instant {
