@@ -32,7 +32,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
     .option("--soft", "mark as stale; items can still be served during their grace period")
     .option(
       "--wait <for>",
-      "primary, in-sync (default), region, or all (every replica and near cache)",
+      "primary (a failover can undo it), in-sync (default), region, or all (with near caches)",
       choiceOption(waitLevels),
     )
     .option("--key-file", keyFileHelp);

@@ -13478,7 +13478,7 @@ export namespace cache {
                 /** The same as IN_SYNC. */
                 WAIT_UNSPECIFIED = 0,
 
-                /** The primary of every affected shard. */
+                /** The primary of every affected shard. A failover can then undo the invalidation. */
                 PRIMARY = 1,
 
                 /** Every in-sync replica. */

@@ -58,7 +58,7 @@ export type InvalidateOptions = CallOptions & {
   readonly soft?: boolean | undefined;
   /**
    * Who must apply the invalidation before the call resolves:
-   * - `primary`: the primary of each affected shard
+   * - `primary`: the primary of each affected shard. A failover can then undo the invalidation
    * - `in-sync` (default): every in-sync replica
    * - `region`: every replica in the client's region, and a link to its database replicas
    * - `all`: every replica, near cache and linked cluster
