@@ -11,7 +11,7 @@ type StoredCookie = {
   readonly expires?: Date | string | boolean | null | undefined;
   /** The session's lifetime after each request, in milliseconds. */
   readonly originalMaxAge?: number | null | undefined;
-  /** In an origin: the end of a session whose cookie has no expiry. */
+  /** In an origin: the end of the session. Stores up to release 0.5.0 omit it. */
   readonly storeExpires?: string | undefined;
 };
 export type SessionHit = Extract<Lookup<StoredSession>, { status: "HIT" }>;
@@ -40,7 +40,8 @@ export function sessionTtl(session: StoredSession, fallback: Ttl): Ttl | undefin
 export function cachedSession({ value, ttlMs }: SessionHit): StoredSession {
   const expiresAt = timeOf(value.cookie?.expires);
   if (expiresAt === undefined || ttlMs === undefined) return value;
-  return withExpiry(value, Math.max(expiresAt, Date.now() + ttlMs));
+  const expires = new Date(Math.max(expiresAt, Date.now() + ttlMs)).toISOString();
+  return { ...value, cookie: { ...value.cookie, expires } };
 }
 
 /** Returns a session that may have been loaded from an origin, unless it has ended. */
@@ -52,7 +53,7 @@ export function originSession(
   const { storeExpires, ...cookie } = hit.value.cookie ?? {};
   const value = storeExpires === undefined ? hit.value : { ...hit.value, cookie };
   const lifetimeMs = cookie.originalMaxAge ?? lifetimeOf(fallback, origin);
-  if (isRenewed(hit, origin, lifetimeMs)) return cachedSession({ ...hit, value });
+  if (storeExpires === undefined && isRenewed(hit, origin, lifetimeMs)) return cachedSession(hit);
   const expiresAt = storedExpiry(hit.value);
   if (expiresAt !== undefined) return expiresAt > Date.now() ? value : undefined;
   // A row that an earlier release wrote without an expiry may be of any age.
@@ -65,8 +66,15 @@ export function originSession(
  * Whether a store chose the item's TTL. Stores up to release 0.5.0 renew nothing else. A TTL that
  * a load could have assigned proves nothing, and neither does one beyond the session's lifetime.
  */
-function isRenewed({ ttlMs, ageMs }: SessionHit, origin: OriginRules, lifetimeMs: number): boolean {
+function isRenewed(
+  { value, ttlMs, ageMs }: SessionHit,
+  origin: OriginRules,
+  lifetimeMs: number,
+): boolean {
   if (ttlMs === undefined || lifetimeMs <= 0 || ttlMs > lifetimeMs + roundingMs) return false;
+  // An item that was stored after the session's end was loaded, unless it got exactly a lifetime.
+  const isLate = Date.now() - ageMs >= (storedExpiry(value) ?? Number.POSITIVE_INFINITY);
+  if (isLate && Math.abs(ageMs + ttlMs - lifetimeMs) > roundingMs) return false;
   return (
     ageMs + ttlMs + roundingMs < origin.loadTtlMinMs ||
     ageMs * (1 - ageError) + ttlMs - roundingMs > origin.loadTtlMaxMs
@@ -89,8 +97,9 @@ export function withExpiry(session: StoredSession, at: number): StoredSession {
   if (at === Number.POSITIVE_INFINITY) return session;
   // The cookie of a request has accessors, which only its `toJSON` exposes.
   const cookie: StoredCookie = JSON.parse(JSON.stringify(session.cookie ?? {}));
-  const field = timeOf(cookie.expires) === undefined ? "storeExpires" : "expires";
-  return { ...session, cookie: { ...cookie, [field]: new Date(at).toISOString() } };
+  const storeExpires = new Date(at).toISOString();
+  const expires = timeOf(cookie.expires) === undefined ? cookie.expires : storeExpires;
+  return { ...session, cookie: { ...cookie, expires, storeExpires } };
 }
 
 function timeOf(expires: StoredCookie["expires"]): number | undefined {

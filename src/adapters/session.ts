@@ -53,8 +53,8 @@ class Sessions {
   readonly #source: ItemSource<StoredSession>;
   readonly #prefix: string;
   readonly #ttl: Ttl;
-  /** The versions of loaded sessions, keyed by session object. */
-  readonly #versions = new WeakMap<object, number>();
+  /** The versions of loaded and saved sessions, keyed by session object. */
+  readonly #versions = new WeakMap<object, { readonly id: string; readonly version: number }>();
 
   constructor(cache: CacheSource, options: SessionStoreOptions) {
     const { namespace = "default", prefix = "sess:", ttl = "1d" } = options;
@@ -69,7 +69,7 @@ class Sessions {
     const lookup = await items.lookup(`${this.#prefix}${id}`);
     const session = this.#sessionOf(items, lookup);
     if (session !== undefined && lookup.status === "HIT")
-      this.#versions.set(session, lookup.version);
+      this.#versions.set(session, { id, version: lookup.version });
     return session;
   }
 
@@ -95,9 +95,11 @@ class Sessions {
     const key = `${this.#prefix}${id}`;
     const origin = items.rules?.origin;
     const value = origin ? withExpiry(data, Date.now() + lifetimeOf(ttl, origin)) : data;
-    const version = this.#versions.get(data);
-    if (version === undefined) {
-      await items.set(key, value, { ttl });
+    const known = this.#versions.get(data);
+    if (known?.id !== id) {
+      const { version } = await items.set(key, value, { ttl });
+      // A request may save its new session again. Other callers may reuse data after `clear()`.
+      if (origin !== undefined || "save" in data) this.#versions.set(data, { id, version });
       return;
     }
     // If the user has logged out in the meantime, a slow request must not restore the session.
@@ -105,7 +107,7 @@ class Sessions {
       const { stored } = await items.set(key, value, { ttl, ifPresent: true });
       // An item may merely have expired or been evicted, but a missing row was deleted.
       if (stored || (origin !== undefined && origin.writePolicy !== "cache")) return;
-      await items.set(key, value, { ttl, loadStamp: version });
+      await items.set(key, value, { ttl, loadStamp: known.version });
     } catch (error) {
       // Nodes and workers up to release 0.5.0 have no conditional write-through.
       if (!isUnsupported(error)) throw error;
@@ -143,11 +145,13 @@ class Sessions {
       // A row that could not be cached has no version.
       const condition =
         current.version === 0 ? { ifPresent: true } : { ifVersion: current.version };
+      const renewed = withExpiry(current.value, expiresAt);
       try {
-        const renewed = withExpiry(current.value, expiresAt);
         if ((await items.set(key, renewed, { ttl, ...condition })).stored) return;
       } catch (error) {
         if (!isUnsupported(error)) throw error;
+        // An older worker has no conditions, so write as rarely as keeps an active session alive.
+        if (gainMs > lifetimeMs / 2) await items.set(key, renewed, { ttl });
         break;
       }
     }

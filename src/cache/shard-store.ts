@@ -63,6 +63,7 @@ import {
   pagesOfPlain,
 } from "./fast-path.js";
 import { countStale, dropEvictableCollections, scanClass } from "./item-classes.js";
+import { readItem } from "./item-reads.js";
 import { hashOf } from "./key-hash.js";
 import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
@@ -178,7 +179,7 @@ export class CacheShardStore implements ShardStore {
       return false;
     }
     namespace.countHit(item, hash >>> 0, now);
-    state.items.readInto(item, out);
+    readItem(state, namespace, item, out);
     return true;
   }
 

@@ -403,8 +403,8 @@ export const dataReply = union({
     hot: transient<HotHint>(),
     /** With LOADING: the value is not being loaded, since the origin's budget is used up. */
     originBusy: omittable(since(2, optional(flag), undefined), undefined),
-    /** For loads: set if the value is a part of a row; see pending-changes.ts. */
-    partialId: omittable(since(6, optional(counter()), undefined), undefined),
+    /** For loads: set if the value is a part of a row; see ReadResult. */
+    partialId: omittable(since(6, optional(text()), undefined), undefined),
   }),
   set: struct({
     fence,

@@ -52,12 +52,11 @@ export function pendingBytes({ columns }: PendingChanges = noPendingChanges): nu
   return columns.reduce((sum, { name, json }) => sum + 16 + name.length + (json?.length ?? 0), 0);
 }
 
-/** The partial id, if a reader can complete the value with the origin's current row. */
-export function readablePartialId(pending: PendingChanges): number | undefined {
-  if (pending.partialId === 0) return undefined;
+/** Whether a reader can complete the value with the origin's current row. */
+export function isCompletable(pending: PendingChanges): boolean {
   // ⚑ deleted-row-is-no-base
-  if (pending.deletedAt !== 0) return undefined;
-  return pending.columns.some(({ json }) => json !== undefined) ? undefined : pending.partialId;
+  if (pending.deletedAt !== 0) return false;
+  return pending.columns.every(({ json }) => json === undefined);
 }
 
 /** The JSON of these columns, given the item's value. */

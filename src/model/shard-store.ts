@@ -60,6 +60,11 @@ export class ReadResult {
    * if in-sync, or the delete or invalidation that caused a miss; otherwise 0.
    */
   dependsOn = 0 as Sequence;
+  /**
+   * Set on a hit whose value is a part of a row. The origin's row completes it, if that was loaded
+   * after an earlier read with the same id.
+   */
+  partialId: string | undefined = undefined;
 
   /** A view of the value, valid as long as `bytes` is. */
   get value(): Uint8Array {

@@ -134,12 +134,6 @@ function createOriginServices<Worker extends WorkerView>(node: NodeDriver, cache
       if (problem === undefined) logger.info("write-behind flush resumed", { namespace });
       else logger.warn("write-behind flush stalled", { namespace, reason: problem });
     },
-    onDeleteSkipped: (namespace, reason) => {
-      logger.warn("write-behind delete rejected; a later set updates the row", {
-        namespace,
-        reason,
-      });
-    },
   });
   // Inverted, because the driver's generator uses the same seed.
   const random = new Random(~node.options.seed);

@@ -273,8 +273,25 @@ describe("a partial row", () => {
     shard.log({ kind: "clean", namespace: id, items, isDropped: false });
     expect(flushed(shard)).toBe('{"y":2}');
     shard.send(deleteRequest("a"));
+    expect(shard.valueAt("a")).toBe('{"y":2}');
     shard.send(patch('{"x":3}'));
     expect(shard.valueAt("a")).toBe('{"y":2,"x":3}');
+  });
+
+  it("hides its cached columns, and outdates loaded ones, at every invalidation", () => {
+    const all = invalidateRequest([]);
+    for (const request of [deleteRequest("a"), all, { ...all, soft: true }]) {
+      const shard = shardWithRow('{"x":0,"y":0}');
+      shard.send(patch('{"x":1}'));
+      const ids = [1, 2].map(() => {
+        const result = emptyResult();
+        shard.send(request);
+        shard.store.read(id, utf8("a"), shardTime(shard.now), result);
+        expect(fromUtf8(result.value)).toBe('{"x":1}');
+        return result.partialId;
+      });
+      expect(new Set([undefined, ...ids]).size).toBe(3);
+    }
   });
 
   it("keeps its columns through a value that is no row", () => {

@@ -49,7 +49,7 @@ export function sessionCases(name: string, context: Context): void {
 
   it("accepts a session that a released store renewed, while it is cached", async () => {
     const call = newStore();
-    await insert("old", expired);
+    await insert("old", login(null));
     await eventually(async () => {
       await items().get("sess:old");
       await items().touch("sess:old", { ttl: hour });
@@ -93,10 +93,11 @@ export function sessionCases(name: string, context: Context): void {
 
   it("keeps a logout against slow requests of this and of released stores", async () => {
     const call = newStore();
-    await call("set", "out", login());
+    const created = login();
+    await call("set", "out", created);
     const [slow, read] = [await call("get", "out"), await items().lookup("sess:out")];
     await call("destroy", "out");
-    await call("set", "out", slow);
+    for (const data of [slow, created]) await call("set", "out", data);
     await call("touch", "out", slow);
     const loadStamp = read.status === "HIT" ? read.version : expect.unreachable();
     for (const options of [{ ifPresent: true }, { loadStamp }]) {

@@ -343,7 +343,7 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
       row(2, "Grace", "Oslo", "1"),
       row(3, "Grace", "Rome", "null"),
       row(4, "Grace", "London", "1"),
-      row(5, "Grace", "London", "0"),
+      row(5, "Grace", "Rome", "null"),
     ];
     await items.get("2");
     const other = await postgres.connect();
@@ -362,8 +362,19 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     const near = nearClient.namespace("customers", { codec: text });
     // A near cache stores nothing until it has subscribed.
     for (let reads = 0; reads < 30; reads++) await near.get("3", { timeoutMs: 60_000 });
-    await other.query("COMMIT");
+    // The rows stay locked, so these reads precede the flush.
+    for (const city of ["Bern", "Oslo"]) {
+      await other.query(`UPDATE customers SET city = '${city}' WHERE id = 2;
+        COMMIT; BEGIN; SELECT FROM customers FOR UPDATE`);
+      await items.invalidateKeys(["2"]);
+      expect(await items.get("2")).toBe(row(2, "Grace", city, "1"));
+    }
     await other.end();
+    await eventually(async () => {
+      expect(await cache.admin.failedWrites("customers")).toMatchObject([{ key: "5" }]);
+    });
+    await postgres.sql("DELETE FROM invoices");
+    await cachectl(["origin", "retry", "customers", "5", "--endpoints", first.address]);
     await eventually(async () => {
       const rows = "SELECT row_to_json(c)::text AS json FROM customers c WHERE id < 6 ORDER BY id";
       expect(await postgres.sql(rows)).toEqual(expected.map((one) => ({ json: one })));

@@ -8,6 +8,7 @@ import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { StepItem } from "../../model/step.js";
 import { none } from "../eviction/item-access.js";
 import { type Extras, noExtras } from "../item/item-extras.js";
+import { unflushedRow } from "../item-reads.js";
 import type { Decision, Target } from "./decision.js";
 import { renewedStamp } from "./renewal.js";
 import type { DraftPages } from "./step-pages.js";
@@ -53,7 +54,10 @@ export class Draft implements StepItem {
   /** Writes get a copy, since the value may become part of a record and eviction moves items. */
   get value(): Uint8Array {
     if (this.#value !== undefined) return this.#value;
-    const { items } = this.#decision.state;
+    const { state, namespace } = this.#decision;
+    if (!state.dirty.isEmpty) this.#value = unflushedRow(state, namespace, this.target.live)?.value;
+    if (this.#value !== undefined) return this.#value;
+    const { items } = state;
     items.locate(this.target.live);
     const { source, start, length } = items;
     // A large value has just been assembled from its pieces.

@@ -152,8 +152,7 @@ export class ShardFlushes {
       if (row === undefined) continue;
       bytes += flushBytesOf(row);
       if (rows.length > 0 && bytes > limits.flushBytesMax) break;
-      const version = item.pending?.deletedAt || item.version;
-      items.push({ key: item.key, version, isDelete: row.value === undefined });
+      items.push({ key: item.key, version: item.version, isDelete: row.value === undefined });
       rows.push(row);
     }
     if (rows.length === 0 && isFenced) return;
@@ -170,6 +169,7 @@ export class ShardFlushes {
   }
 
   /**
+   * A delete does not flush the set that waits for it.
    * Nothing was inserted since the batch deleted a row, so it also stands for later deletes.
    * Otherwise a key that is deleted and set all the time would never get its row.
    */

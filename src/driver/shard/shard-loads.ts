@@ -14,7 +14,6 @@ import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { FillRequest, GetReply, LoadRequest, LoadResult } from "../../model/data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import { readablePartialId } from "../../model/pending-changes.js";
 import type { Settings } from "../../model/settings.js";
 import type { ReadResult, ShardStore } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
@@ -269,7 +268,7 @@ export class ShardLoads {
         (outcome === "hit" && store.isRefreshDue(name, time, expiresAt)));
     const pending = store.hasDirty() ? store.dirtyItem(name)?.pending : undefined;
     if (pending?.needsReload) {
-      const partialId = readablePartialId(pending);
+      const { partialId } = read;
       // No invalidation would tell a near cache that the rest of the row has become available.
       const near = reply.near && { ...reply.near, ttlMs: 0 };
       return { kind: "answer", reply: { ...reply, partialId, near }, requiredSequence };

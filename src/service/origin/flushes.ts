@@ -4,7 +4,7 @@
 import { after, distantPast, type Instant } from "../../base/time.js";
 import type { FlushOutcome } from "../../control/origin/flush-queue.js";
 import type { FlushStats, ReadyFlush } from "../../driver/shard/shard-flushes.js";
-import { flushBytesOf, type RefusedRow } from "../../model/flush.js";
+import { flushBytesOf } from "../../model/flush.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
@@ -34,8 +34,6 @@ export type FlushesDeps = {
    * Called with the reason why a namespace's writes are stalled; undefined means that they resumed.
    */
   readonly onProblem?: (namespace: string, problem: string | undefined) => void;
-  /** Called when the origin rejects a delete, and a later set therefore updates the old row. */
-  readonly onDeleteSkipped: (namespace: string, reason: string) => void;
 };
 
 /** The batches of one namespace. */
@@ -134,24 +132,9 @@ export class Flushes {
       queue.problem = problem;
       const awaitsInserts = parts.some(({ rows }) => rows.some((row) => row.precedesSet));
       if (awaitsInserts && problem === undefined) queue.nextAt = after(clock.now(), reinsertMs);
-      const settled = this.#skipRefusedDeletes(namespace, parts, outcome);
       for (const [at, part] of parts.entries())
-        part.onComplete(outcomeOf(settled, at, awaitsInserts), clock.now());
+        part.onComplete(outcomeOf(outcome, at, awaitsInserts), clock.now());
     });
-  }
-
-  /** With write-through, such a delete would fail too, and the set after it would succeed. */
-  #skipRefusedDeletes(
-    namespace: string,
-    parts: readonly ReadyFlush[],
-    outcome: TaskOutcome,
-  ): TaskOutcome {
-    if (outcome.kind !== "flushed") return outcome;
-    const isSkipped = ({ part, row }: RefusedRow): boolean =>
-      parts[part]?.rows[row]?.precedesSet === true;
-    const skipped = outcome.refused.find(isSkipped);
-    if (skipped !== undefined) this.#deps.onDeleteSkipped(namespace, skipped.message);
-    return { ...outcome, refused: outcome.refused.filter((one) => !isSkipped(one)) };
   }
 }
 

@@ -11,7 +11,7 @@ import type { ExecuteOptions } from "../request-context.js";
 import type { OriginDeps, ReadThrough } from "./read-through.js";
 
 /** The origin's row for one partial id. It has no value if it is absent or could not be loaded. */
-type Base = { readonly partialId: number; readonly value: Uint8Array | undefined };
+type Base = { readonly partialId: string; readonly value: Uint8Array | undefined };
 
 type Read = {
   readonly request: GetRequest | LoadRequest;
@@ -79,7 +79,7 @@ export class PartialRows {
   }
 
   /** Loads the row, and then reads again. Returns false if the reader cannot wait for that. */
-  #load(read: Read, partialId: number): boolean {
+  #load(read: Read, partialId: string): boolean {
     const { workers, clock } = this.#deps;
     const { namespace, key } = read.request;
     if (clock.now() >= read.until || !workers.canLoadRows(namespace)) return false;
