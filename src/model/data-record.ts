@@ -35,7 +35,7 @@ import { pendingChanges } from "./pending-changes.js";
 
 const namespace = counter<NamespaceId>();
 const stamp = counter<Sequence>();
-export const recordTime = finite<ShardTime>();
+const recordTime = finite<ShardTime>();
 export const itemKey = sized(bytes, 1, limits.keyBytesMax);
 export const itemValue = sized(bytes, 0, limits.valueBytesMax);
 const tag = sized(text(), 1, limits.tagBytesMax);
