@@ -10508,13 +10508,19 @@ export namespace cache {
             /** SetRequest writeConcern. */
             writeConcern: cache.v1.WriteConcern;
 
-            /** The load_stamp of the miss that led to this write; 0 = none. */
+            /**
+             * The load_stamp of the miss that led to this write; 0 = none.
+             * Without `condition` or `ignore_deletes`, the write does not replace a newer value.
+             */
             loadStamp: number;
 
             /** A random client id of 1 to 64 characters. With request_seq, it makes retries idempotent. */
             clientId: string;
 
-            /** Numbers the client's mutations from 1. A repeated number returns the first result. */
+            /**
+             * Numbers the client's mutations from 1. A retry returns the first result. From cluster version
+             * 6, a different write with the same number fails with INVALID_ARGUMENT, except on a Session.
+             */
             requestSeq: number;
 
             /** The client has received the results of all its mutations up to this request_seq. */
@@ -10600,13 +10606,19 @@ export namespace cache {
                 /** SetRequest writeConcern */
                 writeConcern?: (cache.v1.WriteConcern|null)|undefined;
 
-                /** The load_stamp of the miss that led to this write; 0 = none. */
+                /**
+                 * The load_stamp of the miss that led to this write; 0 = none.
+                 * Without `condition` or `ignore_deletes`, the write does not replace a newer value.
+                 */
                 loadStamp?: (number|null)|undefined;
 
                 /** A random client id of 1 to 64 characters. With request_seq, it makes retries idempotent. */
                 clientId?: (string|null)|undefined;
 
-                /** Numbers the client's mutations from 1. A repeated number returns the first result. */
+                /**
+                 * Numbers the client's mutations from 1. A retry returns the first result. From cluster version
+                 * 6, a different write with the same number fails with INVALID_ARGUMENT, except on a Session.
+                 */
                 requestSeq?: (number|null)|undefined;
 
                 /** The client has received the results of all its mutations up to this request_seq. */
