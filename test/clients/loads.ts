@@ -64,6 +64,32 @@ async function checkOutcomes(
   return { how: "outcomes", client: app.name, passed: cases.length };
 }
 
+/** Neither rejected fills nor a failed early refresh may fail a caller. */
+async function checkFailures(
+  origin: Origin,
+  items: NamespaceClient<string>,
+  app: ExampleApp,
+): Promise<void> {
+  // The key is also the tag, and too long for one.
+  const callers = Array.from({ length: concurrency }, () =>
+    app.getOrLoad(app.name.padEnd(300, "x")),
+  );
+  deepStrictEqual([app.name, new Set(await Promise.all(callers))], [app.name, new Set(["fresh"])]);
+  const [key, ttl] = [`${app.name}-refresh`, 1000];
+  // Slow loads make early refreshes likely.
+  await items.getOrLoad(key, () => delay(4 * ttl, "slow"));
+  origin.firstLoads.set(key, () => Promise.reject(new Error("down")));
+  for (let attempt = 0; attempt < 500; attempt++) {
+    const startedAt = performance.now();
+    await items.set(key, "cached", { ttl, ttlJitterPct: 0 });
+    const result = await app.getOrLoad(key);
+    if (origin.loads.delete(key) && performance.now() - startedAt < ttl) {
+      return deepStrictEqual([key, result], [key, "cached"]);
+    }
+  }
+  throw new Error(`${key} was never refreshed early`);
+}
+
 /** Alternates misses and hits until the fault has ended. */
 async function callDuring(fault: Promise<void>, how: string, app: ExampleApp): Promise<Row> {
   let isOver = false;
@@ -135,6 +161,7 @@ export async function checkLoads(basePort: number): Promise<Row[]> {
     rows.push(
       await checkStampede(origin, "all", Array(concurrency).fill(apps).flat().slice(0, 50)),
     );
+    await Promise.all(apps.map((app) => checkFailures(origin, items, app)));
     return [...rows, ...(await checkRestarts(cluster, apps))];
   } finally {
     for (const app of apps) app.stop();

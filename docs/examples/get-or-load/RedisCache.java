@@ -24,7 +24,7 @@ public final class RedisCache {
   private final String host;
   private final int port;
   private final String password;
-  private SSLSocket socket;
+  private final ThreadLocal<SSLSocket> sockets = new ThreadLocal<>();
 
   public RedisCache(String host, int port, String password) {
     this.host = host;
@@ -41,6 +41,10 @@ public final class RedisCache {
       String value = load.call();
       result = value == null ? List.of("NOTFOUND") : List.of("VALUE", value, "EX", "600");
       return value;
+    } catch (Exception error) {
+      // After a failed early refresh, the cached value is still fresh.
+      if (reply.get(1) instanceof String cached) return cached;
+      throw error;
     } finally {
       var fill = new ArrayList<>(List.of("HOLDFAST.FILL", key, token));
       List.of(result, List.of("TAGS"), tags).forEach(fill::addAll);
@@ -56,13 +60,12 @@ public final class RedisCache {
     }
   }
 
-  /** Polls, because WAIT would block the shared connection and delay the loader's fill. */
   private List<?> get(String key) throws IOException, InterruptedException {
     IOException cause = null;
     // The timeout outlasts the lease of a loader that has crashed.
     for (long start = System.nanoTime(); System.nanoTime() - start < 15e9; Thread.sleep(50)) {
       try {
-        var reply = (List<?>) call(List.of("HOLDFAST.LOAD", key));
+        var reply = (List<?>) call(List.of("HOLDFAST.LOAD", key, "WAIT", "5000"));
         if (!reply.get(0).equals("LOADING")) return reply;
       } catch (IOException error) {
         if (String.valueOf(error.getMessage()).matches(PERMANENT)) throw error;
@@ -72,10 +75,11 @@ public final class RedisCache {
     throw new IOException("timed out waiting for " + key, cause);
   }
 
-  /** All threads share one connection, which the next command reopens after a failure. */
-  private synchronized Object call(List<String> command) throws IOException {
+  /** WAIT blocks a connection, so each thread has its own. It reconnects after a failure. */
+  private Object call(List<String> command) throws IOException {
     try {
-      if (socket == null || socket.isClosed()) connect();
+      if (sockets.get() == null || sockets.get().isClosed()) connect();
+      SSLSocket socket = sockets.get();
       var request = new StringBuilder("*" + command.size() + "\r\n");
       for (String arg : command) {
         request.append("$" + arg.getBytes(UTF_8).length + "\r\n" + arg + "\r\n");
@@ -83,17 +87,18 @@ public final class RedisCache {
       socket.getOutputStream().write(request.toString().getBytes(UTF_8));
       return read(new DataInputStream(socket.getInputStream()));
     } catch (IOException error) {
-      if (socket != null) socket.close();
+      if (sockets.get() != null) sockets.get().close();
       throw error;
     }
   }
 
   private void connect() throws IOException {
-    socket = (SSLSocket) SSLSocketFactory.getDefault().createSocket();
+    var socket = (SSLSocket) SSLSocketFactory.getDefault().createSocket();
+    sockets.set(socket);
     var tls = socket.getSSLParameters();
     tls.setEndpointIdentificationAlgorithm("HTTPS"); // Verifies the host name.
     socket.setSSLParameters(tls);
-    socket.setSoTimeout(6000);
+    socket.setSoTimeout(10_000);
     socket.connect(new InetSocketAddress(host, port), 2000);
     call(List.of("AUTH", password));
   }

@@ -30,6 +30,9 @@ final class RedisCache
             $value = $load();
             $result = $value === null ? ['NOTFOUND'] : ['VALUE', $value, 'EX', 600];
             return $value;
+        } catch (Exception $error) {
+            // After a failed early refresh, the cached value is still fresh.
+            return $status === 'HIT' ? $value : throw $error;
         } finally {
             // A lost fill would make other callers wait for the lease to expire, so try twice.
             for ($attempt = 0; $attempt < 2; $attempt++) {
@@ -48,7 +51,7 @@ final class RedisCache
         $deadline = hrtime(true) + 15e9; // Outlasts the lease of a loader that has crashed.
         for ($cause = null; hrtime(true) < $deadline; usleep(50_000)) {
             try {
-                $reply = $this->call(['HOLDFAST.LOAD', $key, 'WAIT', 200]);
+                $reply = $this->call(['HOLDFAST.LOAD', $key, 'WAIT', 5000]);
                 if ($reply[0] !== 'LOADING') {
                     return $reply;
                 }
@@ -68,7 +71,7 @@ final class RedisCache
         if ($redis === null) {
             $redis = new Redis();
             $context = ['stream' => ['cafile' => $this->caFile]];
-            @$redis->connect("tls://$this->host", $this->port, 2, null, 0, 6, $context);
+            @$redis->connect("tls://$this->host", $this->port, 2, null, 0, 10, $context);
             @$redis->auth($this->password);
         }
         $reply = @$redis->rawCommand(...$command);

@@ -58,7 +58,7 @@ func Connect(nodes []string, serverName, caFile, token string) (*grpc.ClientConn
 func GetOrLoad(ctx context.Context, cache cachev1.CacheServiceClient, key string, tags []string,
 	load func(context.Context) ([]byte, error)) ([]byte, error) {
 	get := &cachev1.GetRequest{
-		Namespace: "default", Key: []byte(key), Lease: cachev1.GetRequest_IF_MISS, WaitMs: 1000,
+		Namespace: "default", Key: []byte(key), Lease: cachev1.GetRequest_IF_MISS, WaitMs: 5000,
 	}
 	// The timeout outlasts the lease of a loader that has crashed.
 	getCtx, cancelGet := context.WithTimeout(ctx, 15*time.Second)
@@ -91,12 +91,19 @@ func GetOrLoad(ctx context.Context, cache cachev1.CacheServiceClient, key string
 		fill.Loaded = &cachev1.FillRequest_NotFound{NotFound: true}
 	default:
 		fill.Loaded = &cachev1.FillRequest_Failed{Failed: true}
+		if found.Status == cachev1.GetResponse_HIT {
+			// An early refresh has failed, but the cached value is still fresh.
+			value, err = found.Value, nil
+		}
 	}
 	// Other callers wait for the fill, so it is sent even if ctx was cancelled.
 	fillCtx, cancelFill := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancelFill()
 	if _, err := cache.Fill(fillCtx, fill); err != nil {
 		log.Printf("%q was not cached: %v", key, err)
+		// End the lease, so that other callers need not wait.
+		fill.Loaded, fill.Unused, fill.Tags = &cachev1.FillRequest_Failed{Failed: true}, true, nil
+		_, _ = cache.Fill(fillCtx, fill)
 	}
 	return value, err
 }

@@ -31,7 +31,7 @@ def connect(target, server_name, ca_file, token):
 def get_or_load(cache, key, tags, load):
     """Returns the cached value, or that of `load`: bytes, or None if there is no such row."""
     item = {"namespace": "default", "key": key}
-    found = _get(cache, api.GetRequest(lease=api.GetRequest.IF_MISS, wait_ms=1000, **item))
+    found = _get(cache, api.GetRequest(lease=api.GetRequest.IF_MISS, wait_ms=5000, **item))
     if not found.HasField("lease"):
         if found.status == api.GetResponse.MISS:
             return load()
@@ -41,12 +41,18 @@ def get_or_load(cache, key, tags, load):
         value = load()
         result = {"not_found": True} if value is None else {"value": value, "ttl_ms": 600_000}
         return value
+    except Exception:
+        if found.status != api.GetResponse.HIT:
+            raise
+        return found.value  # An early refresh has failed, but the cached value is still fresh.
     finally:
-        try:
-            fill = api.FillRequest(token=found.lease.token, tags=tags, **item, **result)
-            cache.Fill(fill, timeout=5)
-        except grpc.RpcError as error:
-            logging.warning("%r was not cached: %s", key, error.details())
+        # If the result is rejected, end the lease so that other callers need not wait.
+        for fields in ({"tags": tags, **result}, {"failed": True, "unused": True}):
+            try:
+                cache.Fill(api.FillRequest(token=found.lease.token, **item, **fields), timeout=5)
+                break
+            except grpc.RpcError as error:
+                logging.warning("cannot cache %r: %s", key, error.details())
 
 
 def _get(cache, request):

@@ -17,19 +17,23 @@ TRANSIENT_PREFIXES = ("CLUSTERDOWN", "TRYAGAIN", "TIMEOUT", "BUSY", "INDETERMINA
 def connect(host, port, ca_file, token):
     """Returns a thread-safe client, whose pool replaces broken connections."""
     tls = {"ssl": True, "ssl_ca_certs": ca_file, "ssl_check_hostname": True}
-    return redis.Redis(host, port, password=token, socket_timeout=6, **tls)
+    return redis.Redis(host, port, password=token, socket_timeout=10, **tls)
 
 
 def get_or_load(cache, key, tags, load):
     """Returns the cached value, or that of `load`: bytes, or None if there is no such row."""
-    value, token = _get(cache, key)
+    cached, token = _get(cache, key)
     if token is None:
-        return value
+        return cached
     result = ["FAILED"]
     try:
         value = load()
         result = ["NOTFOUND"] if value is None else ["VALUE", value, "EX", 600]
         return value
+    except Exception:
+        if cached is None:
+            raise
+        return cached  # An early refresh has failed, but the cached value is still fresh.
     finally:
         # A lost fill would make other callers wait for the lease to expire, so try twice.
         for _ in range(2):
@@ -45,7 +49,7 @@ def _get(cache, key):
     cause = None
     while time.monotonic() < deadline:
         try:
-            status, value, token = cache.execute_command("HOLDFAST.LOAD", key, "WAIT", 200)
+            status, value, token = cache.execute_command("HOLDFAST.LOAD", key, "WAIT", 5000)
             if status != b"LOADING":
                 return value, token
         except redis.AuthenticationError:

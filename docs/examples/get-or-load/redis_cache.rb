@@ -10,32 +10,35 @@ class RedisCache
   TRANSIENT = /\A(CLUSTERDOWN|TRYAGAIN|TIMEOUT|BUSY|INDETERMINATE|NOREPLICAS)/
   DISCONNECTED = [Redis::BaseConnectionError, OpenSSL::SSL::SSLError, SystemCallError].freeze
 
-  # All threads share one connection, which the next command reopens after a failure.
   def initialize(host, port, ca_file, token)
-    @redis = Redis.new(host:, port:, password: token, timeout: 6, ssl: true, ssl_params: { ca_file: })
+    @options = { host:, port:, password: token, timeout: 10, ssl: true, ssl_params: { ca_file: } }
   end
 
   # Returns the cached value, or that of the block: a string, or nil if there is no such row.
   def get_or_load(key, tags)
-    value, token = get(key)
-    return value unless token
+    cached, token = get(key)
+    return cached unless token
 
     result = ["FAILED"]
     value = yield
     result = value.nil? ? ["NOTFOUND"] : ["VALUE", value, "EX", 600]
     value
+  rescue StandardError
+    cached || raise # After a failed early refresh, the cached value is still fresh.
   ensure
     fill(key, token, *result, "TAGS", *tags) if token
   end
 
   private
 
-  # Polls, because WAIT would block the shared connection and delay the loader's fill.
+  # WAIT blocks a connection, so each thread has its own. It reconnects after a failure.
+  def redis = Thread.current[:"redis_cache_#{object_id}"] ||= Redis.new(**@options)
+
   def get(key)
     deadline = now + 15 # Outlasts the lease of a loader that has crashed.
     while now < deadline
       begin
-        status, value, token = @redis.call("HOLDFAST.LOAD", key)
+        status, value, token = redis.call("HOLDFAST.LOAD", key, "WAIT", 5000)
         return value, token unless status == "LOADING"
       rescue Redis::CommandError, *DISCONNECTED => cause
         raise if cause.is_a?(Redis::CommandError) && !TRANSIENT.match?(cause.message)
@@ -46,7 +49,7 @@ class RedisCache
   end
 
   def fill(key, *args)
-    @redis.call("HOLDFAST.FILL", key, *args)
+    redis.call("HOLDFAST.FILL", key, *args)
   rescue Redis::BaseError, *DISCONNECTED => error
     warn "#{key} was not cached: #{error.message}"
   end

@@ -18,7 +18,7 @@ import {
 import type { Clock } from "../../ports/clock.js";
 import type { Timers } from "../../ports/timers.js";
 import type { ClientCache } from "../client-cache.js";
-import type { OriginWorkers, TaskOutcome } from "../origin/origin-workers.js";
+import type { OriginWorkers, TaskOutcome, TaskScope } from "../origin/origin-workers.js";
 
 type Namespaces = ReadonlyMap<
   string,
@@ -34,11 +34,7 @@ export type ImportGateDeps = {
   readonly timers: Timers;
 };
 
-export type RelayOptions = {
-  readonly namespace: string;
-  readonly deadline: Instant;
-  readonly isRead: boolean;
-};
+export type RelayOptions = TaskScope & { readonly isRead: boolean };
 
 /** The source server's reply. */
 export type RelayedReply = Extract<RelayResponse, { kind: "replies" | "item" | "keys" }>;
@@ -130,8 +126,7 @@ export class ImportGate {
     const task = { kind: "relay", payload: relayRequest.encode(request), isRead } as const;
     const attempt = (): void => {
       if (!this.relays(namespace)) respond(undefined);
-      else
-        workers.submit(task, { namespace, deadline }, (outcome) => onResponse(responseOf(outcome)));
+      else workers.submit(task, options, (outcome) => onResponse(responseOf(outcome)));
     };
     const onResponse = (response: RelayResponse): void => {
       if (response.kind === "failed") respond(new CacheError(response.code, response.message));
@@ -140,7 +135,8 @@ export class ImportGate {
         // A rollback may have started since the importer's response.
         else timers.after(pauseMs, attempt);
       } else if (response.kind !== "again") respond(response);
-      else if (deadline - clock.now() >= resendMsMin) timers.after(pauseMs, attempt);
+      else if (deadline - clock.now() >= resendMsMin && options.isAwaited?.() !== false)
+        timers.after(pauseMs, attempt);
       else {
         const what = `namespace ${namespace} is being imported, and ${response.reason}`;
         respond(new CacheError("ORIGIN_FAILED", `${what}; see cachectl import status`));

@@ -85,8 +85,13 @@ export class ImportedCache implements ClientCache {
 
   #relay(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
     const { gate, clock, timers } = this.#deps;
-    const { deadline } = options;
-    const callOptions = { namespace: request.namespace, deadline, isRead: isRead(request) };
+    const { deadline, isAwaited } = options;
+    const callOptions = {
+      namespace: request.namespace,
+      deadline,
+      isAwaited,
+      isRead: isRead(request),
+    };
     const waitUntil = Math.min(clock.now() + waitMsOf(request), deadline - 2 * loadPauseMs);
     // An importer rejects every load stamp that it has not issued.
     const isUnconditional = request.kind === "set" && request.loadStamp === unconditionalStamp;
@@ -152,7 +157,7 @@ export function importedInvalidations(service: Invalidations, gate: ImportGate):
       }
       // No item of the source server has tags.
       if (!isRelayed || !result.ok || tags.length > 0) return respond(result);
-      const options = { namespace, deadline, isRead: false };
+      const options = { namespace, deadline, isRead: false, isAwaited: invalidation.isAwaited };
       gate.relay({ kind: "delete", keys }, options, (response) => {
         // The importer may have copied the items again before the switch.
         if (response === undefined) invalidate(invalidation, respond);

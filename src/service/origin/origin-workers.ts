@@ -75,11 +75,16 @@ export type AssignedTask = {
   readonly waitMs: number;
 };
 
-type PendingTask = {
-  readonly id: number;
+export type TaskScope = {
   readonly namespace: string;
-  readonly task: OriginTask;
   readonly deadline: Instant;
+  /** Whether the caller still waits; otherwise the task is not sent to a worker. */
+  readonly isAwaited?: (() => boolean) | undefined;
+};
+
+type PendingTask = TaskScope & {
+  readonly id: number;
+  readonly task: OriginTask;
   /** The deadline for finding a worker. */
   readonly assignDeadline: Instant;
   readonly done: (outcome: TaskOutcome) => void;
@@ -214,11 +219,19 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   /** Assigns a task to a worker. Calls `done` once, by the deadline at the latest. */
   submit(
     task: OriginTask,
-    { namespace, deadline }: { readonly namespace: string; readonly deadline: Instant },
+    { namespace, deadline, isAwaited }: TaskScope,
     done: (outcome: TaskOutcome) => void,
   ): void {
     const assignDeadline = earlier(deadline, after(this.#clock.now(), limits.ownerWaitMs));
-    this.#assign({ id: ++this.#lastId, namespace, task, deadline, assignDeadline, done });
+    this.#assign({
+      id: ++this.#lastId,
+      namespace,
+      task,
+      deadline,
+      assignDeadline,
+      isAwaited,
+      done,
+    });
   }
 
   #assign(pending: PendingTask): void {
@@ -226,7 +239,10 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     const ability = task.kind === "write" && task.condition ? "update" : task.kind;
     const worker = this.#workerFor(ability, namespace);
     const now = this.#clock.now();
-    if (worker === undefined && now < pending.assignDeadline) {
+    if (pending.isAwaited?.() === false) {
+      const error = new CacheError("DEADLINE_EXCEEDED", "the caller cancelled the request");
+      pending.done(unassigned(error));
+    } else if (worker === undefined && now < pending.assignDeadline) {
       if (this.#waiting.length < limits.originTasksMax) this.#waiting.push(pending);
       else pending.done(unassigned(new CacheError("OVERLOADED", queueFullText)));
     } else if (worker === undefined) {

@@ -145,7 +145,7 @@ export class WriteThrough {
     const { request, options, respond, condition } = write;
     const { namespace, key } = request;
     const value = request.kind === "set" ? request.value : undefined;
-    const scope = { namespace, deadline: options.deadline };
+    const scope = { namespace, deadline: options.deadline, isAwaited: options.isAwaited };
     const giveUp = (result: ShardResult): void => {
       if (lease !== undefined) this.#sendFill(fillRequest(request, lease, "unused"));
       respond(result);

@@ -154,8 +154,8 @@ it("works over HTTP, and emits the events of a SET", async () => {
   await eventually(() => expect(events).toEqual(["set", "expire"]));
 });
 
-it("rejects bad arguments, transactions and scripts without ending the lease", async () => {
-  const token = await lease("bad");
+it("rejects bad arguments, transactions and scripts, and frees the lease of a bad fill", async () => {
+  let token = await lease("bad");
   const errors = {
     "LOAD bad WAIT 60001": "WAIT is 60001; expected 0 to 60000",
     "LOAD bad LEASE 0": "LEASE is 0; expected 1 to 60000",
@@ -172,6 +172,8 @@ it("rejects bad arguments, transactions and scripts without ending the lease", a
   for (const [line, error] of Object.entries(errors)) {
     const [name, ...args] = line.replace("?", token).split(" ");
     await expect(redis.call(`HOLDFAST.${name}`, args)).rejects.toThrow(error);
+    if (line.includes("?")) token = await lease("bad");
+    expect(token).toEqual(someToken);
   }
   for (const [name = "", ...args] of [
     ["HOLDFAST.LOAD", "bad"],
@@ -185,7 +187,11 @@ it("rejects bad arguments, transactions and scripts without ending the lease", a
 });
 
 it("does not mistake a value or a tag for an option", () => {
-  const parse = (line: string) => parseFill("n", `FILL k 7 ${line}`.split(" ").map(bytesOf));
+  const parse = (line: string) =>
+    parseFill(
+      { namespace: "n", key: bytesOf("k"), lease: 7 },
+      `FILL k 7 ${line}`.split(" ").map(bytesOf),
+    );
   expect(parse("VALUE TAGS derived TAGS EX")).toMatchObject({ derived: true, tags: ["EX"] });
   expect(parse("NOTFOUND TAGS DERIVED")).toMatchObject({ derived: undefined, tags: ["DERIVED"] });
 });

@@ -1,23 +1,25 @@
 import java.net.URI;
 import java.util.List;
 import java.util.Scanner;
+import java.util.concurrent.Executors;
 
 /** Drives the Java example; see ../example-apps.ts. */
 public final class Load {
   public static void main(String[] args) {
     int port = Integer.parseInt(System.getenv("PROXY_PORT"));
     var cache = new RedisCache("localhost", port, System.getenv("HOLDFAST_TOKEN"));
+    var threads = Executors.newCachedThreadPool();
     for (var input = new Scanner(System.in); input.hasNext(); ) {
       String call = input.next();
       String key = input.next();
-      new Thread(() -> {
+      threads.execute(() -> {
         try {
           String value = cache.getOrLoad(key, List.of(key), () -> load(key));
           System.out.printf("%s %.20s%n", call, value == null ? "none" : value);
         } catch (Exception error) {
           System.out.println(call + " error " + error);
         }
-      }).start();
+      });
     }
   }
 

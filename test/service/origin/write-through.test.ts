@@ -3,6 +3,8 @@ import { expect, it } from "vitest";
 import { after, type Instant, instant } from "../../../src/base/time.js";
 import type { DataRequest, SetRequest } from "../../../src/model/data-request.js";
 import type { ClientCache } from "../../../src/service/client-cache.js";
+import { ImportGate } from "../../../src/service/import/import-gate.js";
+import { ImportedCache } from "../../../src/service/import/imported-cache.js";
 import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import { WriteThrough } from "../../../src/service/origin/write-through.js";
 import { isCancelled } from "../../../src/service/request-context.js";
@@ -99,4 +101,42 @@ it("invalidates the item after the origin was written, even if the caller has ca
     () => undefined,
   );
   expect(events).toEqual(["delete", "load", "origin", "delete"]);
+});
+
+it.each([
+  ["origin", true],
+  ["origin", false],
+  ["source", true],
+  ["source", false],
+])("sends a waiting write to its %s only if it is still awaited (%s)", (target, staysAwaited) => {
+  const clock = { now: () => instant(0), wall: () => 0 };
+  const workers = new OriginWorkers(clock, () => undefined);
+  let sent = 0;
+  const worker = workers.join(() => void sent++);
+  const view = { name: "w", loadsFor: [], writesFor: ["users"], flushesFor: [] };
+  worker.updateView(view);
+  const parked: (() => void)[] = [];
+  const cache: ClientCache = {
+    execute: ({ kind }, _options, respond) =>
+      void parked.push(() => respond({ ok: true, reply: { kind, fence: {} } as never })),
+  };
+  let isAwaited = true;
+  const options = {
+    deadline: instant(5000),
+    mayForward: true,
+    epoch: 0,
+    isAwaited: () => isAwaited,
+  };
+  const request = { kind: "delete", namespace: "users", key: Uint8Array.of(1) } as const;
+  if (target === "origin")
+    new WriteThrough({ cache, clock, workers }).write(request, options, () => undefined);
+  else {
+    const gate = new ImportGate({ workers, clock } as never);
+    gate.phaseOf = () => "following";
+    new ImportedCache(cache, { gate, clock } as never).execute(request, options, () => undefined);
+  }
+  isAwaited = staysAwaited;
+  for (const resume of parked) resume();
+  worker.updateView({ ...view, relaysFor: { users: 1 } });
+  expect(sent).toBe(Number(staysAwaited));
 });

@@ -17,6 +17,7 @@ import {
   textOf,
   upper,
 } from "../../../redis/types/args.js";
+import type { HeldLease } from "../../../service/release-lease.js";
 
 const loadUsage = "HOLDFAST.LOAD key [LEASE ms] [WAIT ms] [STALE]";
 const fillUsage =
@@ -41,18 +42,21 @@ export function parseLoad(namespace: string, args: Args): LoadRequest {
 }
 
 /** @throws {CommandError} @throws {CacheError} when an argument is invalid */
-export function parseFill(namespace: string, args: Args): FillRequest {
+export function parseLease(namespace: string, args: Args): HeldLease {
+  return { namespace, key: keyOf(args), lease: tokenOf(args[2]) };
+}
+
+/** Parses the arguments after the token. @throws {CommandError} @throws {CacheError} */
+export function parseFill(lease: HeldLease, args: Args): FillRequest {
   const loaded = resultOf(args);
   const options = fillOptions(args.slice(loaded.kind === "value" ? 5 : 4));
   return {
     kind: "fill",
-    namespace,
-    key: keyOf(args),
-    lease: tokenOf(args[2]),
     loaded,
     ttlJitterPct: undefined,
     writeConcern: undefined,
     identity: undefined,
+    ...lease,
     ...options,
   };
 }

@@ -16,7 +16,7 @@ import { releaseLease } from "../../../service/release-lease.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 import { andThen, type MaybeAsync } from "../maybe-async.js";
-import { parseFill, parseLoad } from "./load-requests.js";
+import { parseFill, parseLease, parseLoad } from "./load-requests.js";
 
 type Response = DataReply | CacheError;
 
@@ -102,9 +102,17 @@ function release({ services }: Client, request: LoadRequest, response: Response)
 function fill(client: Client, args: Args): MaybeAsync<Reply> {
   const { namespace, services, readYourWrites } = client;
   const { data } = services;
-  const request = parseFill(namespace, args);
-  const moved = data.checkRedirect(client, request.key);
+  const held = parseLease(namespace, args);
+  const moved = data.checkRedirect(client, held.key);
   if (moved !== undefined) return moved;
+  let request: FillRequest;
+  try {
+    request = parseFill(held, args);
+  } catch (error) {
+    // The client will not correct its fill, so other callers must not wait for one.
+    releaseLease(data.options.cache, data.options.clock, held);
+    throw error;
+  }
   // During an import the value would be written to the source server, even after the cutover.
   if (request.lease === noLease || data.options.meta.of(namespace).isImported) return 0;
   return andThen(data.execute(request, { readYourWrites }), (response): Reply => {
