@@ -80,7 +80,11 @@ describe.each(["eu", ""])("a client that knew its home as %j", (homeId) => {
 
   it("returns to a rebuilt one once the namespaces in use are linked and caught up", async () => {
     const { failover, setHome } = await failedOver();
-    for (const map of [mapOf("new", []), mapOf("new", [], ["pages"]), mapOf("new", ["users"])]) {
+    for (const map of [
+      mapOf("new", []),
+      mapOf("new", [], ["pages"]),
+      mapOf("new", ["users"], ["pages"]),
+    ]) {
       expect(await setHome({ isUp: true, map })).toBe(1);
       expect(failover.clusterFor("pages")).toBe(1);
       expect(failover.linkedNamespaces).toContain("pages");
@@ -103,9 +107,11 @@ describe.each(["eu", ""])("a client that knew its home as %j", (homeId) => {
     expect(await setHome({ isUp: true, map: mapOf("new", []) })).toBe(1);
   });
 
-  it("returns to the same cluster although it has unlinked a namespace", async () => {
+  it("accepts an unlinked namespace only in a cluster that it recognizes", async () => {
     const { setHome } = await failedOver();
-    expect(await setHome({ isUp: true, map: mapOf("eu", ["pages"], ["users"]) })).toBe(0);
+    expect(await setHome({ isUp: true, map: mapOf("eu", ["pages"], ["users"]) })).toBe(
+      homeId === "eu" ? 0 : 1,
+    );
   });
 });
 

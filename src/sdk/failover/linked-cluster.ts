@@ -68,14 +68,11 @@ export class LinkedCluster {
 
   /** Whether the namespace may be unlinked only because the cluster is unknown or being rebuilt. */
   isYetToLink(namespace: string): boolean {
-    const { clusterId, rules } = this.map;
     if (this.isLinked(namespace)) return false;
-    const before = this.#accepted;
-    if (before.clusterId !== "") {
-      return clusterId !== before.clusterId && before.rules.get(namespace)?.link !== undefined;
-    }
+    const { clusterId, rules } = this.#accepted;
     // A client that started during the outage has no earlier cluster id to compare.
-    return !rules.has(namespace) || ![...rules.keys()].some((name) => this.isLinked(name));
+    if (clusterId === "") return true;
+    return clusterId !== this.map.clusterId && rules.get(namespace)?.link !== undefined;
   }
 
   /** Looks for one node that is ready. Never rejects. */
