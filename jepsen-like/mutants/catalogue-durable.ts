@@ -476,4 +476,12 @@ export const durableMutants: readonly Mutant[] = [
     scenarios: ["storage-stalls-on-both-replicas"],
     seedsMax: 3,
   },
+  {
+    name: "unserved-shard-blocks-failover",
+    rule: "§21 a hung node without a lease gives up the shards that have a successor",
+    at: "unserved-shards-fail-over",
+    change: dropped,
+    scenarios: ["disk-hangs-beside-a-last-replica"],
+    seedsMax: 3,
+  },
 ];

@@ -19,6 +19,7 @@ export type DiskFailoverOptions = Pick<NodePorts, "logger" | "transport"> & {
   readonly disk: DiskWatch;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
+  readonly holdsLease: () => boolean;
   readonly voters: () => readonly NodeId[];
 };
 
@@ -73,11 +74,12 @@ export class DiskFailover {
         // ⚑ successor-needs-a-disk
         return isEligible(nodes, member) && this.#isWorkingPeer(member.node);
       });
-    const enablesFailover = own.some(
-      (shard) => sameMember(shard.primary, self) && hasSuccessor(shard),
-    );
+    const led = own.filter(({ primary }) => sameMember(primary, self));
+    // A node that cannot apply a newer shard map has no lease, and so serves no shard anyway.
+    // ⚑ unserved-shards-fail-over
+    if (!this.#options.holdsLease() && led.some(hasSuccessor)) return true;
     // ⚑ last-replica-outlasts-its-disk
-    return enablesFailover || own.every(hasSuccessor);
+    return (led.length > 0 ? led : own).every(hasSuccessor);
   }
 
   #isWorkingPeer(node: NodeId): boolean {

@@ -92,7 +92,8 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   });
   const { disk } = node;
   disk.journals = shards.journals;
-  const failover = new DiskFailover({ ...options.ports, self: member, disk, calls, state, voters });
+  const own = { self: member, disk, holdsLease: (): boolean => leases.isHeld() };
+  const failover = new DiskFailover({ ...options.ports, ...own, calls, state, voters });
   const leases: LeaseDriver = new LeaseDriver({
     isMuted: (now) => failover.withholdsHeartbeats(now),
     self: member,

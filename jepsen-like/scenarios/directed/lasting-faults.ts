@@ -7,8 +7,16 @@ import { memberText } from "../../../src/model/shard-map.js";
 import { checkAvailability, type TimedRequest } from "../../invariants/lasting-fault.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
-import { jobs, knobsWith, prepare } from "./durable-parts.js";
-import { getRequest, isInSync, rolesOfShard, setRequest, statusText, waitFor } from "./parts.js";
+import { beginPut, jobs, knobsWith, prepare } from "./durable-parts.js";
+import {
+  aboutShard,
+  getRequest,
+  isInSync,
+  rolesOfShard,
+  setRequest,
+  statusText,
+  waitFor,
+} from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const intervalMs = 200;
@@ -129,6 +137,32 @@ function stall(name: string, nodes: number, choose: (stage: Stage) => SimNode[])
 
 const backupOf = (stage: Stage): SimNode => rolesOfShard(stage, 0).backups[0];
 
+const besideLastReplica: Directed = {
+  name: "disk-hangs-beside-a-last-replica",
+  rule: "§21 a shard without a successor delays the failover of others only while it is served",
+  knobs: { ...knobsWith(2), shards: 9 },
+  script(stage) {
+    prepare(stage, { journal: "synced" });
+    // Balancing primaries would change the shard map during the hang.
+    stage.runFor(5000);
+    const last = stage.shardOffLeader().id;
+    const node = stage.primary(last);
+    const other = stage.shardWhere(({ id, primary }) => id !== last && primary?.node === node.id);
+    const rule = stage.drop({ from: node, replication: aboutShard(last) }, "strip");
+    stage.set(stage.keyIn(last));
+    stage.until("a last replica", () => stage.shard(last).inSync.length === 1);
+    node.disk.journal.hangsUntil = stage.now + 14_000;
+    beginPut(stage, node, stage.keyIn(other.id), "stuck");
+    stage.runFor(5000);
+    stage.demand(stage.serves(node, last), "availability", "the last replica has stopped serving");
+    node.disk.hang(9000);
+    rule.discard();
+    // The node cannot write this entry, and so applies none after it.
+    stage.changeSettings({ returnWaitMs: 60_000 });
+    stage.eventually("a failover", () => stage.primary(other.id) !== node, 6000);
+  },
+};
+
 const staysOut: Directed = {
   name: "low-disk-rejoins-only-with-room",
   rule: "§21 a backup stays out of the in-sync set until its disk has room, also after a restart",
@@ -179,6 +213,7 @@ export const lastingFaultScenarios: readonly Directed[] = [
   stall("everywhere", 3, (stage) => stage.others()),
   stall("on-a-quorum", 3, (stage) => stage.others(backupOf(stage))),
   stall("on-both-replicas", 5, (stage) => [stage.primary(0), backupOf(stage)]),
+  besideLastReplica,
   staysOut,
   avoided,
 ];
