@@ -252,4 +252,12 @@ export const nestedLoadMutants: readonly Mutant[] = [
     scenarios: ["nested-closed-round"],
     seedsMax: 3,
   },
+  {
+    name: "waiters-load-in-open-round",
+    rule: "PROTOCOL §C4 waiters pause while derived fills are rejected",
+    at: "open-round-pauses-waiters",
+    change: alwaysFalse,
+    scenarios: ["nested-waiters"],
+    seedsMax: 3,
+  },
 ];

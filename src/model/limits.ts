@@ -47,8 +47,8 @@ export const limits = {
   invalidateConcurrency: 32,
   /** Milliseconds after which a round of tag invalidations expires and must be repeated. */
   roundMsMax: 30_000,
-  /** The tags of open rounds that a node tracks. Further ones stay open until they expire. */
-  openRoundTagsMax: 32_768,
+  /** Open rounds that a node tracks, one per namespace. Others stay open until they expire. */
+  openRoundsMax: 4096,
   /** Milliseconds for which a new primary rejects derived loads. All nodes must agree on it. */
   derivedPauseMs: 500,
   /** Bytes of one gRPC message, with room for the largest value and its envelope. */

@@ -9,8 +9,8 @@ import type {
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { beginInvalidation } from "./fan-outs.js";
-import { fillRequest, lease } from "./load-leases.js";
-import { awaitSuccessor, call, getRequest, handTo, setRequest, statusText } from "./parts.js";
+import { fillRequest, lease, loadRequest } from "./load-leases.js";
+import { awaitSuccessor, call, getRequest, handTo, send, setRequest, statusText } from "./parts.js";
 import { keyOf, namespace, SkipStage } from "./skip-stage.js";
 import { NotReached, type Stage } from "./stage.js";
 import type { Rule } from "./wire.js";
@@ -246,6 +246,25 @@ export const nestedLoadScenarios: readonly Directed[] = [
       shop.race();
     },
   },
+  scenario("waiters", "waiters do not load in vain, nor wait without a bound", (shop, stage) => {
+    const queueBehindLoad = (name: string, waitMs: number): (() => number) => {
+      const fill = shop.beginLoad(name);
+      const request = loadRequest({ namespace, key: keyOf(name) }, { waitMs });
+      const wait = () => send(stage, shop.pages.primary, { kind: "data", request, epoch: 0 });
+      const waiters = Array.from({ length: 5 }, wait);
+      stage.runFor(5);
+      fill();
+      return () => waiters.filter(({ response }) => statusText(response) === "MISS").length;
+    };
+    shop.begin();
+    const [loads, urgentLoads] = [queueBehindLoad("a", 2000), queueBehindLoad("b", 300)];
+    stage.runFor(300);
+    stage.demand(loads() === 0, "load", "a waiter loads a value that cannot be stored");
+    stage.demand(urgentLoads() === 1, "I22", "a waiter is held until its timeout");
+    shop.acknowledge();
+    stage.runFor(400);
+    stage.demand(loads() === 1, "I22", `${loads()} waiters load after the round`);
+  }),
   scenario("progress", "derived values are stored once their own rounds end", (shop, stage) => {
     const invalidate = (name: string): void =>
       void shop.pages.invalidate(name, {}, shop.coordinator);

@@ -34,10 +34,15 @@ export class DerivedFills {
     this.#firstLeaseAt = now;
   }
 
+  /** The time after which a load with these tags must begin. A notice may make it earlier. */
+  closedAt(fill: Pick<FillRequest, "namespace" | "tags">): Instant {
+    return later(this.#rounds.closedAt(fill), this.#inheritedUntil);
+  }
+
   /** Adds the shard time after which the load must have begun. @param time that of `now` */
   withCutoff(fill: FillRequest, now: Instant, time: ShardTime): FillRequest {
     if (fill.tags.length === 0) return fill;
-    const closedAt = later(this.#rounds.closedAt(fill), this.#inheritedUntil);
+    const closedAt = this.closedAt(fill);
     // ⚑ only-later-leases-pass
     const isLater = fill.lease >= this.#firstLease && this.#firstLeaseAt > closedAt;
     return { ...fill, cutoff: isLater ? undefined : time + Math.ceil(closedAt - now) };

@@ -11,7 +11,11 @@ import type { InvalidateShardRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 
 type Tagged = Pick<InvalidateShardRequest, "namespace" | "tags">;
-type OpenRound = { readonly hashes: readonly number[]; readonly until: Instant };
+type OpenRound = {
+  readonly namespace: string;
+  readonly hashes: readonly number[];
+  readonly until: Instant;
+};
 
 /** Each half of a tag's hash selects a cell in its own row. */
 const rowLength = 2 ** 16;
@@ -22,7 +26,6 @@ export class OpenRounds {
   /** When a notice last closed a round. */
   lastClosedAt: Instant = distantPast;
   readonly #open = new Map<number, OpenRound>();
-  #openTags = 0;
   /** Closing times. A tag's is the earlier of its two cells, so collisions can only delay it. */
   #cells: Float64Array | undefined;
   /** Marks the tags that derived fills have had. */
@@ -37,13 +40,12 @@ export class OpenRounds {
     if (round === undefined || this.#open.has(round.id)) return false;
     const hashes = hashesOf(request);
     const until = after(now, round.lifetimeMs);
-    if (this.#openTags + hashes.length > limits.openRoundTagsMax) {
+    if (this.#open.size >= limits.openRoundsMax) {
       // ⚑ untracked-round-stays-open
       this.#record(hashes, until);
       return false;
     }
-    this.#open.set(round.id, { hashes, until });
-    this.#openTags += hashes.length;
+    this.#open.set(round.id, { namespace: request.namespace, hashes, until });
     const derived = this.#derivedTags;
     return derived !== undefined && hashes.some((hash) => derived[firstCell(hash)] === 1);
   }
@@ -52,7 +54,6 @@ export class OpenRounds {
     const round = this.#open.get(id);
     if (round === undefined) return;
     this.#open.delete(id);
-    this.#openTags -= round.hashes.length;
     this.lastClosedAt = now;
     // ⚑ closed-round-is-remembered
     this.#record(round.hashes, earlier(now, round.until));
@@ -73,9 +74,9 @@ export class OpenRounds {
       this.#derivedTags[firstCell(hash)] = 1;
       const first = cells?.[firstCell(hash)] ?? distantPast;
       latest = Math.max(latest, Math.min(first, cells?.[secondCell(hash)] ?? distantPast));
-      for (const { hashes, until } of this.#open.values()) {
+      for (const { namespace, hashes, until } of this.#open.values()) {
         // ⚑ open-round-rejects
-        if (until > latest && hashes.includes(hash)) latest = until;
+        if (until > latest && namespace === fill.namespace && hashes.includes(hash)) latest = until;
       }
     }
     return latest as Instant;

@@ -318,7 +318,7 @@ export class ShardDriver {
       if (this.#loads.hasWaiters) this.#options.markDirty(this);
       return isAccepted;
     }
-    if (request.kind === "fill") this.#loads.onLoadDone(request);
+    if (request.kind === "fill") this.#loads.onLoadDone(request, call.now);
     // ⚑ retried-part-opens-round
     if (request.kind === "invalidate") this.#options.openRounds.open(request, call.now);
     // Replicas cannot advance their load stamps, so the next load would be rejected as well.

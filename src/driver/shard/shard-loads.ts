@@ -52,7 +52,7 @@ export type ShardLoadsOptions = {
   /** The budgets of the namespaces' origins, shared by all shards of the process. */
   readonly origins: Origins;
   readonly loadEnds: Pick<LoadEnds, "report">;
-  readonly derived: Pick<DerivedFills, "onLease">;
+  readonly derived: Pick<DerivedFills, "onLease" | "closedAt">;
   readonly store: ShardStore;
   readonly replica: Replica;
   /** Shared by all shards of the process. */
@@ -108,12 +108,20 @@ const unfilledMin = 2;
 /** The count assumed for a value that can never be stored: sixteen callers then load at once. */
 const unfilledIfUnstorable = unfilledMin + 2;
 
+/** The longest time for which waiters are held back because their loads could not be stored. */
+const pauseMsMax = 1000;
+
+/** The tags of a rejected derived fill, and when its key's waiters load regardless. */
+type Pause = Pick<FillRequest, "namespace" | "tags"> & { until: Instant };
+
 export class ShardLoads {
   readonly #options: ShardLoadsOptions;
   /** Waiters by key hash, in arrival order. */
   readonly #queues = new Map<number, LoadWaiter[]>();
   /** For hashes with a queue: the number of leases in a row that ended without a value. */
   readonly #unfilled = new Map<number, number>();
+  /** For hashes with a queue, which is paused at most once. */
+  readonly #pauses = new Map<number, Pause>();
   /** The key hashes whose waiters must be retried. */
   readonly #woken = new Set<number>();
   /** Leases that could not be delivered to their callers. */
@@ -135,10 +143,14 @@ export class ShardLoads {
   }
 
   /** Handles the completion of a load, whether or not its value can be stored. */
-  onLoadDone(fill: FillRequest): void {
+  onLoadDone(fill: FillRequest, now: Instant): void {
     const { store, origins, loadEnds } = this.#options;
     const namespace = store.resolve(fill.namespace)?.id;
-    if (namespace === undefined || origins.get(namespace) === undefined) return;
+    if (namespace === undefined || origins.get(namespace) === undefined) {
+      // ⚑ open-round-pauses-waiters
+      if (fill.derived && fill.tags.length > 0) this.#pause(fill, now);
+      return;
+    }
     const ended = {
       namespace,
       load: this.#loadIdOf(fill, fill.lease),
@@ -159,6 +171,28 @@ export class ShardLoads {
       this.#unfilled.set(hash, unfilledIfUnstorable);
   }
 
+  /** While derived fills are rejected, every waiter would load in vain, and ever more at once. */
+  #pause(fill: FillRequest, now: Instant): void {
+    const hash = this.#hashOf(fill);
+    const queue = this.#queues.get(hash);
+    if (queue === undefined || this.#pauses.has(hash)) return;
+    if (this.#options.derived.closedAt(fill) < now) return;
+    const { namespace, tags } = fill;
+    this.#pauses.set(hash, { namespace, tags, until: after(now, pauseMsMax) });
+    for (const { until } of queue) this.#limitPause(hash, until, now);
+  }
+
+  /** Leaves a waiter half of its time, so that the pause does not make it time out. */
+  #limitPause(hash: number, waitsUntil: Instant, now: Instant): void {
+    const pause = this.#pauses.get(hash);
+    if (pause !== undefined) pause.until = earlier(pause.until, after(now, (waitsUntil - now) / 2));
+  }
+
+  #isPaused(hash: number, now: Instant): boolean {
+    const pause = this.#pauses.get(hash);
+    return pause !== undefined && now < pause.until && now <= this.#options.derived.closedAt(pause);
+  }
+
   admit(hash: number): void {
     this.#wake(hash);
   }
@@ -171,6 +205,7 @@ export class ShardLoads {
       switch (record.kind) {
         case "set":
           this.#unfilled.delete(this.#options.store.hashOf(record));
+          this.#pauses.delete(this.#options.store.hashOf(record));
           this.#wake(this.#options.store.hashOf(record));
           break;
         case "delete":
@@ -238,6 +273,7 @@ export class ShardLoads {
     const queues = [...this.#queues.values()];
     this.#queues.clear();
     this.#unfilled.clear();
+    this.#pauses.clear();
     this.#woken.clear();
     for (const { call } of queues.flat()) {
       this.#options.waiters.release();
@@ -388,11 +424,12 @@ export class ShardLoads {
     }
     queue.push({ request, call, until });
     this.#queues.set(hash, queue);
+    this.#limitPause(hash, until, call.now);
     return true;
   }
 
   #recordUnfilled(hash: number): void {
-    if (!this.#queues.has(hash)) return;
+    if (!this.#queues.has(hash) || this.#isPaused(hash, this.#now)) return;
     this.#unfilled.set(hash, (this.#unfilled.get(hash) ?? 0) + 1);
   }
 
@@ -415,6 +452,8 @@ export class ShardLoads {
   #serve(hash: number, now: Instant): void {
     const queue = this.#queues.get(hash);
     if (queue !== undefined) this.#remove(hash, queue, queue.filter(isDisconnected));
+    // Every tick wakes a queue whose key has no lease.
+    if (this.#isPaused(hash, now)) return;
     let extraLoaders = this.#extraLoadersMax(hash);
     for (let first = queue?.[0]; queue && first !== undefined; first = queue[0]) {
       const { request } = first;
@@ -465,6 +504,7 @@ export class ShardLoads {
     if (rest.length === 0) {
       this.#queues.delete(hash);
       this.#unfilled.delete(hash);
+      this.#pauses.delete(hash);
     }
     for (const _ of gone) this.#options.waiters.release();
   }

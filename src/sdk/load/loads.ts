@@ -155,7 +155,7 @@ export class Loads<Value> {
     };
     if (outer === undefined) return flight.result.then(onResult);
     return flight.result.then(onResult, (error: unknown) => {
-      if (flight.mayBeStale) outer.recordStaleInput();
+      if (flight.mayBeStale || !flight.isValidFor(ticket)) outer.recordStaleInput();
       throw error;
     });
   }

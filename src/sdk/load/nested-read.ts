@@ -1,9 +1,11 @@
 // Plain reads (`get`, `lookup` and `getMany`) by a loader. A near cache or replica may not have an
-// acknowledged invalidation yet, so they go to the primary if the loaded value may have tags.
+// acknowledged invalidation yet, so they go to the primary if the loaded value may have tags,
+// unless the call itself accepts an old value.
 
 import type { RunParts } from "../call/run-parts.js";
 import { type CallOptions, checkCallOptions, notAnInput, timeoutOf } from "../call-options.js";
 import { copyKey, type Key, slotOfKey } from "../item-fields.js";
+import type { Freshness } from "../near/near-reader.js";
 import type { RunningLoader } from "./running-loads.js";
 
 type Read<Options, Result> = {
@@ -12,35 +14,33 @@ type Read<Options, Result> = {
   readonly read: (key: Key, options: Options) => Promise<Result>;
 };
 
-const fromPrimary = { readMode: "linearizable", maxStalenessMs: undefined } as const;
-
 /** @param mayLag whether a near cache or replica would serve the read as it was requested */
-export async function readForLoader<Options extends CallOptions, Result>(
+export async function readForLoader<Options extends CallOptions & Freshness, Result>(
   loader: RunningLoader,
-  { settings, reachability, now }: RunParts,
+  { settings, reachability }: RunParts,
   { key: given, options, read }: Read<Options, Result>,
   mayLag: () => boolean,
 ): Promise<Result> {
   checkCallOptions(options);
-  if (notAnInput in options) return read(given, options);
+  const { readMode, maxStalenessMs } = options;
+  const acceptsLag = readMode === "any" || readMode === "bounded" || maxStalenessMs !== undefined;
+  if (acceptsLag || notAnInput in options) return read(given, options);
   const freshMs = loader.beginRead();
   if (!mayLag()) return read(given, options);
   // Validates the key, which the caller may modify before the second read.
   slotOfKey(given);
   const key = copyKey(given);
-  let timeoutMs = timeoutOf(options) ?? settings.timeoutMs;
   // ⚑ nested-get-reads-primary
   if (freshMs > 0 && !reachability.isDown) {
-    const deadline = now() + timeoutMs;
+    const timeoutMs = Math.min(freshMs, timeoutOf(options) ?? settings.timeoutMs);
+    const fromPrimary = () => read(key, { ...options, readMode: "linearizable", timeoutMs });
     try {
-      const limitMs = Math.min(freshMs, Math.ceil(timeoutMs / 2));
-      return await read(key, { ...options, ...fromPrimary, timeoutMs: limitMs });
+      return await loader.track({ names: [], needsFresh: true }, fromPrimary);
     } catch {
       // The second read reports the error, if it is affected too.
-      timeoutMs = Math.max(1, Math.ceil(deadline - now()));
     }
   }
   // ⚑ weak-get-is-stale-input
   loader.recordStaleInput();
-  return read(key, { ...options, timeoutMs });
+  return read(key, options);
 }

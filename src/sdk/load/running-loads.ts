@@ -50,12 +50,17 @@ export class RunningLoader {
   readonly #loads: readonly string[];
   readonly #deadline: number;
   readonly #waitMsMax: number;
+  /** The time left for all reads that need fresh values. Concurrent ones count once. */
+  #freshBudgetMs: number;
+  #freshReads = 0;
+  #chargedAt = 0;
 
   constructor(loads: readonly string[], { hardMs, mayHaveTags, isRefresh }: LoaderTerms) {
     this.#loads = loads;
     this.isRefresh = isRefresh;
     this.#mayHaveTags = mayHaveTags;
     this.#deadline = performance.now() + hardMs;
+    this.#freshBudgetMs = hardMs / 3;
     this.#waitMsMax = isRefresh ? hardMs : missWaitMsMax;
     // The enclosing loader cannot go on without a missing value, so its deadline applies too.
     const outer = isRefresh ? undefined : currentLoader();
@@ -92,7 +97,8 @@ export class RunningLoader {
     if (this.inputs === "none") this.inputs = "fresh";
     if (!this.#mayHaveTags || this.inputs === "stale") return 0;
     // The loader needs time to finish with a stale value.
-    const waitMs = Math.min(this.#waitMsMax, (this.#deadline - performance.now()) / 3);
+    const remainingMs = this.#deadline - this.#charge(0);
+    const waitMs = Math.min(this.#waitMsMax, this.#freshBudgetMs, remainingMs / 3);
     // Rounded, because only callers with equal timeouts share a request.
     return waitMs < 1 ? 0 : 2 ** Math.floor(Math.log2(waitMs));
   }
@@ -110,11 +116,22 @@ export class RunningLoader {
   /** Records that this loader waits for some keys until `start`'s promise settles. */
   async track<Result>(wait: Wait, start: () => Promise<Result>): Promise<Result> {
     this.awaits.add(wait);
+    if (wait.needsFresh) this.#charge(1);
     try {
       return await start();
     } finally {
       this.awaits.delete(wait);
+      if (wait.needsFresh) this.#charge(-1);
     }
+  }
+
+  /** Updates the budget and the number of reads that use it. Returns the current time. */
+  #charge(addedReads: number): number {
+    const now = performance.now();
+    if (this.#freshReads > 0) this.#freshBudgetMs -= now - this.#chargedAt;
+    this.#freshReads += addedReads;
+    this.#chargedAt = now;
+    return now;
   }
 
   /** Whether a running load of the key waits for this loader, even if only briefly. */

@@ -34,10 +34,20 @@ it("agrees with a model, for overlapping rounds and lost notices", () => {
 
 it("keeps a round that does not fit open until it expires", () => {
   const rounds = new OpenRounds();
-  rounds.open(part(1, names("tag", limits.openRoundTagsMax)), instant(0));
-  rounds.open(part(2, ["extra"]), instant(0));
+  for (let id = 1; id <= limits.openRoundsMax; id++) rounds.open(part(id, ["tag"]), instant(0));
+  rounds.open(part(0, ["extra"]), instant(0));
   expect(rounds.closedAt({ namespace, tags: ["extra"] })).toBe(50);
   expect(rounds.closedAt({ namespace, tags: ["other"] })).toBeLessThan(0);
+});
+
+it("lets notices close an invalidation of many tags in many namespaces", () => {
+  const rounds = new OpenRounds();
+  const tags = names("tag", 1000);
+  const all = names("namespace", 100).map((name, id) => ({ ...part(id, tags), namespace: name }));
+  for (const one of all) rounds.open(one, instant(0));
+  expect(rounds.closedAt({ namespace, tags })).toBeLessThan(0);
+  for (const { round } of all) rounds.close(round.id, instant(1));
+  expect(rounds.closedAt({ namespace: "namespace99", tags })).toBe(1);
 });
 
 it("affects under 3% of other tags when 10,000 are invalidated during a load", () => {

@@ -58,7 +58,7 @@ function makeNearCachesLag(): void {
 
 const reads = Object.entries<(items: Items) => Promise<string | undefined>>({
   get: (items) => items.get("product"),
-  "get with a read mode": (items) => items.get("product", { maxStalenessMs: 500 }),
+  "get with a timeout": (items) => items.get("product", { timeoutMs: 4000 }),
   getMany: async (items) => (await items.getMany(["product"]))[0],
   lookup: (items) => items.lookup("product").then((it) => (it.status === "HIT" ? it.value : "")),
   getOrLoad: (items) => one(items, "product", down),
@@ -175,6 +175,17 @@ describe("with a stale input", () => {
     expect(await items.getMany(["a", "b"])).toEqual([undefined, undefined]);
   });
 
+  it("stores nothing after the error of a load that began before an invalidation", async () => {
+    const { items } = await withStale();
+    const list = () => one(items, "list", () => delay(20).then(down));
+    const page = (key: string) => one(items, key, () => list().catch(() => "sold out"));
+    const first = page("a");
+    await delay(5);
+    await items.invalidateTags(options.tags);
+    await Promise.all([first, page("b")]);
+    expect(await items.getMany(["a", "b"])).toEqual([undefined, undefined]);
+  });
+
   it("does not change reads that outlive their loader", async () => {
     const { items } = await withStale("product");
     let later: Promise<unknown> | undefined;
@@ -238,9 +249,16 @@ describe("with a near cache that lags", () => {
     expect(await one(items, name, () => read(items))).toBe("new");
     expect(await items.get(name)).toBe("new");
   });
+
+  it.each([{ readMode: "any" }, { maxStalenessMs: 500 }] as const)("%o opts out", async (mode) => {
+    const items = client.namespace("default", { codec: text });
+    makeNearCachesLag();
+    await one(items, JSON.stringify(mode), () => items.get("product", mode));
+    expect(await items.get(JSON.stringify(mode))).toBe("old");
+  });
 });
 
-describe("with a primary that does not respond", () => {
+describe("with a slow primary", () => {
   onVirtualTime();
 
   it.each(reads)("%s uses the near cache, and the page is not stored", async (_, read) => {
@@ -250,7 +268,25 @@ describe("with a primary that does not respond", () => {
     makeNearCachesLag();
     for (const node of cluster.nodes) node.hung = true;
     const product = () => read(client.namespace("default", { codec: text }));
-    expect(await one(pages, "page", product, { ...options, hardTimeout: 100 })).toBe("old");
+    const page = one(pages, "page", product, { ...options, hardTimeout: 100 });
+    expect(await page.catch(String)).toBe("old");
     expect(await pages.get("page")).toBeUndefined();
+  });
+
+  it.each(reads)("%s leaves a loader with many slow reads time to finish", async (_, read) => {
+    await using cluster = await FakeCluster.start({ nodes: 1 });
+    await using client = await connect({ endpoints: cluster.endpoints, near: { maxBytes: "1mb" } });
+    const products = client.namespace("default", { codec: text });
+    await products.set("product", "new");
+    const { items: pages } = await withStale();
+    makeNearCachesLag();
+    const render = async (): Promise<string> => {
+      for (let count = 0; count < 100; count++) {
+        for (const node of cluster.nodes) node.gate = delay(5);
+        await read(products);
+      }
+      return delay(150, "page");
+    };
+    expect(await one(pages, "page", render, { ...options, hardTimeout: 300 })).toBe("page");
   });
 });
