@@ -1,8 +1,6 @@
 // The logger of one simulated node: keeps the last lines in memory, for the report of a failure.
 
-import { AssertionError } from "../../../src/base/assert.js";
 import { RingBuffer } from "../../../src/base/ring-buffer.js";
-import { internalErrorMessage } from "../../../src/driver/internal-errors.js";
 import type { LogFields, Logger } from "../../../src/ports/logger.js";
 import type { Scheduler } from "./scheduler.js";
 
@@ -38,11 +36,6 @@ export class SimLogger implements Logger {
 
   error(message: string, fields?: LogFields): void {
     this.#add("error", message, fields);
-    if (message !== internalErrorMessage) return;
-    // The node continues, but the run has found a bug.
-    this.#scheduler.after(0, () => {
-      throw new AssertionError(String(fields?.["reason"]));
-    });
   }
 
   /** Logs a simulator message about this node. */

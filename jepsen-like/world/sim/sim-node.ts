@@ -36,6 +36,7 @@ import { type SimNetwork, thisRelease } from "./sim-network.js";
 import { type ProcessObserver, SimProcess } from "./sim-process.js";
 import { simSlice, simStepRunner } from "./sim-step-runner.js";
 import { SimTimers } from "./sim-timers.js";
+import { withStrictErrors } from "./strict-errors.js";
 
 /** The parts that all nodes of a cluster share. */
 export type SharedNodeOptions = Pick<
@@ -483,7 +484,7 @@ export class SimNode {
   /** Returns undefined if the process must not start on this disk, and so ends at once. */
   #startDriver(process: SimProcess, options: NodeOptions, disk: SimDisk): NodeDriver | undefined {
     try {
-      const driver = new NodeDriver(options);
+      const driver = withStrictErrors(new NodeDriver(options));
       demand(!disk.isCorrupt, "corruption", () => `${this.id} starts on a damaged store`);
       return driver;
     } catch (error) {
