@@ -6,8 +6,11 @@ import { CacheError } from "./cache-error.js";
 export const keyHold = struct({
   /** Unique in the cluster, and never used again after a hold was lost. */
   owner: text(),
-  /** With `require`, the operation renews the hold, or is rejected if the hold is lost. */
-  action: enumOf(["acquire", "require", "release"]),
+  /**
+   * With `require`, the operation renews the hold, or is rejected if the hold is lost. With
+   * `prepare-delete`, it is also rejected if the shard lacks the replicas that a delete needs.
+   */
+  action: enumOf(["acquire", "require", "release", "prepare-delete"]),
 });
 export type KeyHold = ValueOf<typeof keyHold>;
 

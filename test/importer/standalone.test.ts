@@ -61,6 +61,8 @@ it.each(["on", "off"])(
     expect(replies?.[1]).toEqual([null, "x"]);
     await node.client({ db: 4 }).hset("h", "f", 1);
     expect(await node.client({ db: 4 }).keys("*")).toEqual(["h"]);
+    expect(await node.client({ db: 6 }).mget("a", "b")).toEqual([null, null]);
+    expect(node.running.node.state.namespaces.has("db6")).toBe(false);
     const sharded = [...node.running.node.state.namespaces.values()].filter(
       (one) => !one.config.oneSlot,
     );

@@ -14,6 +14,9 @@ type Race = {
   readonly calls: Call[];
 };
 
+/** Longer than it takes an abandoned hold to expire. */
+const stuckMs = 4000;
+
 export const renames: Workload = async (round) => {
   const races: Race[] = [];
   round.atRate(4, async (random, turn) => {
@@ -37,25 +40,34 @@ export const renames: Workload = async (round) => {
       isOpposite ? ["RENAME", first, source] : ["RENAMENX", source, second],
       ["RPUSHX", source, "new"],
     ];
+    const spreadMs = random.pick([0, 8]);
     const calls = racers.map(async (command) => {
-      await sleep(round.clock, random.pick([0, 8]) * random.float());
+      await sleep(round.clock, spreadMs * random.float());
       return nth(await send(command), 0);
     });
     races.push({ namespace, keys, isOpposite, calls: await Promise.all(calls) });
   });
-  return async ({ losesMemory }) =>
-    losesMemory ? [] : (await Promise.all(races.map((race) => check(round, race)))).flat();
+  return async ({ losesMemory, errorsForMs }) =>
+    losesMemory
+      ? []
+      : (await Promise.all(races.map((race) => check(round, race, errorsForMs === 0)))).flat();
 };
 
 async function check(
   round: Round,
   { namespace, keys, isOpposite, calls }: Race,
+  isHarmless: boolean,
 ): Promise<Finding[]> {
   countCheck("order");
   const reads = await Promise.all(
     keys.map((key) => round.reliably(namespace, "LRANGE", key, 0, -1)),
   );
   const fail = (text: string): Finding[] => [finding("order/rename", text, [...calls, ...reads])];
+  const isStuck = (call: Call): boolean =>
+    call.endedAt - call.sentAt > stuckMs &&
+    !succeeded(call) &&
+    errorOf(call.reply) !== "ERR no such key";
+  if (isHarmless && calls.some(isStuck)) return fail("the renames waited for each other");
   const expected = namespace === "default" && nth(calls, 2).reply === 2 ? "old,new" : "old";
   const holders = [0, 1, 2].filter((at) => String(nth(reads, at).reply) !== "");
   const has = (at: number): boolean => String(nth(reads, at).reply).startsWith(expected);

@@ -149,6 +149,13 @@ export class Databases {
     return this.namespaceOf(database) === namespace;
   }
 
+  /** Waits until this node knows the databases that others have created, or for a timeout. */
+  refresh(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#options.admin.read(this.#changeOptions().deadline, () => resolve());
+    });
+  }
+
   /** Creates the namespace of an unused database. Resolves with whether it exists. */
   create(namespace: string): Promise<boolean> {
     const pending = this.#creating.get(namespace);
@@ -167,7 +174,7 @@ export class Databases {
         (changed) => {
           if (changed.ok || changed.error.code !== "NAMESPACE_EXISTS") resolve(changed.ok);
           // Another node has created it first, and this one may not have applied that yet.
-          else this.#options.admin.read(this.#changeOptions().deadline, () => resolve(true));
+          else void this.refresh().then(() => resolve(true));
         },
       );
     });

@@ -1,6 +1,7 @@
 // EXEC: validates the whole transaction, then runs the stages of its plan. A rejected step has no
 // effect, and no later command on its slot runs. Other slots may still commit.
 
+import { createHash } from "node:crypto";
 import { CacheError } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";
@@ -289,6 +290,20 @@ class TransactionRun {
     });
   }
 
+  /**
+   * Checks that a script can run in the slot of a key, before anything commits. The trial has no
+   * effect, because it ends with a second script that belongs to the watched slot.
+   */
+  #dryRun(step: SlotStep, piece: Piece, key: Uint8Array): MaybeAsync<StepResponse> {
+    const { data } = this.#client.services;
+    if (data.checkRedirect(this.#client, key) !== undefined) return errorReply(crossSlot);
+    const source = bytesOf("redis.call('EXISTS', ARGV[1])");
+    const sha = createHash("sha1").update(source).digest("hex");
+    const script = { source, sha, keys: [], args: [step.key], isRead: false };
+    const undo = { ...piece, script, args: [bytesOf("EVAL"), source, bytesOf("0"), step.key] };
+    return this.#send({ ...step, key }, [piece, undo], [], true);
+  }
+
   /** Moves a script to the slot of a key, where it cannot write a watched key. */
   #displace(step: SlotStep, at: number, key: Uint8Array): void {
     const { namespace } = step;
@@ -322,11 +337,11 @@ class TransactionRun {
     return andThen(this.#send(step, pieces, watched, watched.length > 0), (response) => {
       if (!("kind" in response) && response.misplaced !== undefined) {
         const { at, key } = response.misplaced;
-        if (this.#client.services.data.checkRedirect(this.#client, key) !== undefined) {
-          return this.#storeReplies(step, pieces, errorReply(crossSlot));
-        }
-        this.#displace(step, at, key);
-        return this.#runStep(step, watched);
+        return andThen(this.#dryRun(step, pieces[at] as Piece, key), (trial) => {
+          if ("kind" in trial) return this.#storeReplies(step, pieces, trial);
+          this.#displace(step, at, key);
+          return this.#runStep(step, watched);
+        });
       }
       if (isOneUnit) return this.#storeUnit(step, pieces, response);
       const isDivided = isDivisible && "kind" in response && this.#mayDivide(step, response);

@@ -5,7 +5,7 @@
 //
 //   free ── acquire ──→ held ── release, deadline or end of the epoch ──→ free
 
-import { byteText } from "../../base/bytes.js";
+import { byteText, emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
@@ -36,7 +36,14 @@ type Primary = {
 
 export type KeyHoldsOptions = { readonly clock: Clock; readonly timers: Timers };
 
-type Hold = { readonly primary: Primary; readonly owner: string; until: Instant };
+type Hold = {
+  readonly primary: Primary;
+  readonly owner: string;
+  until: Instant;
+  /** Whether its namespace was flushed, so that its owner may carry an invalidated value. */
+  isFlushed: boolean;
+};
+type Change = PlainItem | readonly DataRecord[];
 type Source = { readonly request: MutationRequest; readonly call: ShardCall };
 type Waiter = Source & { readonly primary: Primary };
 
@@ -76,12 +83,13 @@ export class KeyHolds {
       return true;
     }
     // A write is checked when it commits, so that a repeated one still gets its first result.
-    if (action === "require" && request.isRead) refuse(call, holdLostError());
+    const isRequired = action === "require" || action === "prepare-delete";
+    if (isRequired && request.isRead) refuse(call, holdLostError());
     else if (action !== "acquire") return true;
     else if (hold !== undefined) this.#wait(name, { primary, request, call });
     else if (this.#holds.size >= limits.parkedRequestsMax) refuse(call, overloaded());
     else {
-      this.#holds.set(name, { primary, owner, until });
+      this.#holds.set(name, { primary, owner, until, isFlushed: false });
       this.#watchDeadlines();
       return true;
     }
@@ -89,19 +97,27 @@ export class KeyHolds {
   }
 
   /** Whether a write needs a hold that its owner does not have. */
-  isLost(primary: Primary, request: MutationRequest): boolean {
+  isLost(primary: Primary, request: MutationRequest, change: Change): boolean {
     if (request.kind !== "step" || request.hold === undefined) return false;
-    return this.#holds.get(targetOf(primary, request))?.owner !== request.hold.owner;
+    const hold = this.#holds.get(targetOf(primary, request));
+    if (hold?.owner !== request.hold.owner) return true;
+    return hold.isFlushed && recordsOf(change).some(({ kind }) => kind === "set");
   }
 
   /** Whether a write changes a key that another owner holds. With a `source`, it then waits. */
-  blocks(primary: Primary, change: PlainItem | readonly DataRecord[], source?: Source): boolean {
+  blocks(primary: Primary, change: Change, source?: Source): boolean {
     if (this.#holds.size === 0) return false;
     // The native delete is how applications and links invalidate a key.
     // ⚑ invalidation-ignores-hold
     if (source?.request.kind === "delete") return false;
     const owner = source && holdOf(source)?.owner;
-    for (const record of change instanceof PlainItem ? [change] : change.flatMap(flattenRecord)) {
+    for (const record of recordsOf(change)) {
+      if (
+        record.kind === "invalidate-namespace" ||
+        (record.kind === "soften" && record.tag === "")
+      ) {
+        this.#markFlushed(record.namespace);
+      }
       if (record.kind !== "set" && record.kind !== "delete" && record.kind !== "touch") continue;
       const name = nameOf(record.namespace, record.key);
       const hold = this.#holds.get(name);
@@ -126,6 +142,11 @@ export class KeyHolds {
       request.identity?.clientId === clientId &&
       request.identity.requestSeq === requestSeq;
     this.#reject(matches, primaryChanged);
+  }
+
+  #markFlushed(namespace: NamespaceId): void {
+    const prefix = nameOf(namespace, emptyBytes);
+    for (const [name, hold] of this.#holds) hold.isFlushed ||= name.startsWith(prefix);
   }
 
   #wait(name: string, waiter: Waiter): void {
@@ -170,6 +191,10 @@ export class KeyHolds {
       if (!isAccepted) refuse(call, primaryChanged());
     }
   }
+}
+
+function recordsOf(change: Change): readonly DataRecord[] {
+  return change instanceof PlainItem ? [change] : change.flatMap(flattenRecord);
 }
 
 function nameOf(namespace: NamespaceId | undefined, key: Uint8Array): string {

@@ -93,6 +93,10 @@ export class ShardWrites {
     const { retained } = node;
     if (request.kind === "step" && request.hold !== undefined) {
       if (!node.holds.admit(driver, request, request.hold, call)) return true;
+      const blocker =
+        request.hold.action === "prepare-delete" &&
+        this.#blocker(this.#deps.requirements.replicasFor(request));
+      if (blocker) return refuse(call, blocker);
     }
     uses.write(request);
     const now = replica.shardTime(call.now);
@@ -151,7 +155,8 @@ export class ShardWrites {
         : longSteps.blocks(driver, source.request, change, source.call);
     if (isLocked) return undefined;
     // ⚑ write-needs-its-hold
-    if (source !== undefined && holds.isLost(driver, source.request)) return holdLostError();
+    if (source !== undefined && holds.isLost(driver, source.request, change))
+      return holdLostError();
     // A long operation has left the background thread by now. The owner may need that thread.
     // ⚑ held-key-blocks-writes
     if (holds.blocks(driver, change, source)) return undefined;

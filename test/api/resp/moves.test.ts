@@ -3,6 +3,9 @@ import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
 import { Data } from "../../../src/api/resp/data.js";
 import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
+import { ReplicaRequirements } from "../../../src/driver/shard/replica-requirements.js";
+import { CacheError } from "../../../src/model/cache-error.js";
+import { slotOf } from "../../../src/model/slot.js";
 import { eventually } from "../../eventually.js";
 import { PlainClient, type PlainReply, type Request } from "../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
@@ -99,6 +102,36 @@ it.each<[string, Request, unknown, PlainReply]>([
 it("succeeds if its source is invalidated while it is held", async () => {
   expect(await renameWith("rename_from", () => other.call("FLUSHDB"))).toBe("OK");
   expect(await values()).toEqual([null, null]);
+});
+
+it("does not restore a value that was flushed in transit", async () => {
+  expect(await renameWith("rename_to", () => other.call("FLUSHDB"))).toBe("-ERR no such key");
+  expect(await values()).toEqual([null, null]);
+});
+
+it("writes nothing if the source cannot be deleted, and retries a refused delete", async () => {
+  const refusal = new CacheError("NOT_ENOUGH_REPLICAS", "too few replicas");
+  const blocker = vi.spyOn(ReplicaRequirements.prototype, "blocker");
+  blocker.mockImplementation((minInSync) => (minInSync > 0 ? refusal : undefined));
+  expect(await client.call("RENAME", "from", "to")).toContain("too few replicas");
+  expect(await values()).toEqual(["1", null]);
+  blocker.mockReset();
+  expect(await renameWith("rename_from", async () => blocker.mockReturnValueOnce(refusal))).toBe(
+    "OK",
+  );
+  expect(await values()).toEqual([null, "1"]);
+});
+
+it("starts again if only the source's hold is lost while its write waits", async () => {
+  const reply = await renameWith("rename_to", async () => {
+    const driver = node.running.node;
+    const shard = driver.map().slotTable[slotOf(Buffer.from("from"))];
+    for (const replica of driver.copies()) if (replica.shard === shard) replica.stop();
+    await other.call("INCR", "from");
+    // This waits until the rename has noticed, and released the destination.
+    await other.call("SET", "to", 5);
+  });
+  expect([reply, await values()]).toEqual(["OK", [null, "2"]]);
 });
 
 it("serves a client that is blocked on the destination first", async () => {

@@ -46,6 +46,7 @@ it.each<[string, Request[]]>([
   ["a stored result after a barrier", [other, ["DBSIZE"], ["SORT", "{a}none", "STORE", key]]],
   ["only a script on another slot", [["EVAL", "return redis.call('SET', KEYS[1], 1)", 1, "{b}"]]],
   ["a script without keys that uses two slots", [other, ["EVAL", setBoth, 0, key, "{b}"]]],
+  ["a script without keys that returns to the slot", [other, ["EVAL", setBoth, 0, "{b}", key]]],
   ["more scripts than one operation holds", new Array(300).fill(keyless(key))],
 ])("rejects a transaction with %s, without effect", async (_name, commands) => {
   using client = open();
@@ -90,10 +91,6 @@ it.each<[Request[], unknown[]]>([
   [
     [["DBSIZE"], incr("{b}"), incr(key), ["DBSIZE"]],
     [0, 1, 1, 2],
-  ],
-  [
-    [["EVAL", setBoth, 0, "{b}", key], incr(key)],
-    [expect.stringMatching(/^-CROSSSLOT/), 1],
   ],
 ])(
   "runs the scripts of %j on other slots once, and only after the check",

@@ -3,7 +3,7 @@
 
 import { keysOf } from "../../../redis/commands/command.js";
 import type { Args } from "../../../redis/types/args.js";
-import type { Command } from "../client.js";
+import { type Command, isClientCommand } from "../client.js";
 import { isScript } from "../commands/scripting.js";
 import type { Databases } from "../databases.js";
 
@@ -28,10 +28,17 @@ export class FirstUse {
     const hasTried = this.#creation === "ended";
     this.#creation = "none";
     if (!databases.areSingleSlot || !databases.isUnused(namespace)) return "ready";
-    if (!isScript(command) && keysOf(command, args).length === 0) return "ready";
-    if (hasTried) return "failed";
+    const keys = keysOf(command, args).length;
+    if (!isScript(command) && keys === 0) return "ready";
+    // Its reply does not depend on slots, so it only has to know that the database is still unused.
+    const isPlainRead =
+      !isClientCommand(command) &&
+      command.writes !== true &&
+      command.waitMs === undefined &&
+      (keys === 1 || command.spread !== undefined);
+    if (hasTried) return isPlainRead ? "ready" : "failed";
     this.#creation = "running";
-    void databases.create(namespace).then(() => {
+    void (isPlainRead ? databases.refresh() : databases.create(namespace)).then(() => {
       this.#creation = "ended";
       this.#wake();
     });
