@@ -253,19 +253,18 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await holdfast.config("SET", "notify-keyspace-events", "");
   });
 
-  it("never writes a HOLDFAST.FILL to the source", async () => {
+  it("grants load leases, whose fills replace nothing on the source", async () => {
     await using source = await RedisProcess.start();
-    await source.client().set("there", "v");
-    const [, , early = ""] = (await holdfast.call("HOLDFAST.LOAD", "k")) as string[];
+    const redis = source.client();
     await using _importer = await follow(source.url);
     await untilCopied();
-    for (const next of ["switch", "back"]) {
-      expect(await holdfast.call("HOLDFAST.LOAD", "there")).toEqual(["HIT", "v", null]);
-      expect(await holdfast.call("HOLDFAST.LOAD", "k")).toEqual(["MISS", null, "0"]);
-      expect(await holdfast.call("HOLDFAST.FILL", "k", early, "VALUE", "v")).toBe(0);
-      await runPhase(next, "--force");
-    }
-    expect(await source.client().exists("k")).toBe(0);
+    const load = (key: string) => holdfast.call("HOLDFAST.LOAD", key) as Promise<string[]>;
+    const [[, , first = ""], [, , second = ""]] = [await load("a"), await load("b")];
+    expect(await load("a")).toEqual(["LOADING", null, null]);
+    await redis.set("b", "written");
+    expect(await holdfast.call("HOLDFAST.FILL", "a", first, "VALUE", "loaded")).toBe(1);
+    expect(await holdfast.call("HOLDFAST.FILL", "b", second, "VALUE", "loaded")).toBe(0);
+    expect(await redis.mget("a", "b")).toEqual(["loaded", "written"]);
   });
 
   it("aborts a transaction whose watched key was changed on the old server", async () => {

@@ -32,9 +32,9 @@ function load(client: Client, args: Args): MaybeAsync<Reply> {
   const parsed = parseLoad(namespace, args);
   const moved = data.checkRedirect(client, parsed.key);
   if (moved !== undefined) return moved;
-  const { isImported, isUnused } = data.options.meta.of(namespace);
+  const { isUnused } = data.options.meta.of(namespace);
   // ⚑ redis-lease-needs-write
-  const mayFill = !isImported && client.may("write", namespace);
+  const mayFill = client.may("write", namespace);
   // The request would create the database.
   if (isUnused && !mayFill) return unleasedMiss;
   // ⚑ redis-load-takes-lease
@@ -113,8 +113,7 @@ function fill(client: Client, args: Args): MaybeAsync<Reply> {
     releaseLease(data.options.cache, data.options.clock, held);
     throw error;
   }
-  // During an import the value would be written to the source server, even after the cutover.
-  if (request.lease === noLease || data.options.meta.of(namespace).isImported) return 0;
+  if (request.lease === noLease) return 0;
   return andThen(data.execute(request, { readYourWrites }), (response): Reply => {
     if (response instanceof CacheError) return errorOf(response);
     if (response.kind !== "fill") return unexpected;
