@@ -111,6 +111,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
  */
 export const unlabeledCounters: readonly string[] = [
   "holdfast_forwards_total",
+  "holdfast_internal_errors_total",
   "holdfast_invalid_items_dropped_total",
   "holdfast_journal_errors_total",
   "holdfast_log_lines_lost_total",

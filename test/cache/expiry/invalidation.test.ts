@@ -77,7 +77,7 @@ describe("a late fill", () => {
     primary.send(invalidateRequest(["t"]));
     const invalidated = primary.last;
     expect(fill(primary, "b", loadStart, ["t"])).toBe("CONDITION_NOT_MET");
-    expect(fill(primary, "b", loadStart, ["u"])).toBe("apply");
+    expect(fill(primary, "other", loadStart, ["u"])).toBe("apply");
     expect(fill(primary, "b", invalidated, ["t"])).toBe("apply");
     primary.send(deleteRequest("c"));
     expect(fill(primary, "c", invalidated)).toBe("CONDITION_NOT_MET");
