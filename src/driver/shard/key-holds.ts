@@ -42,6 +42,8 @@ type Hold = {
   until: Instant;
   /** Whether its namespace was flushed, so that its owner may carry an invalidated value. */
   isFlushed: boolean;
+  /** Of its namespace. An operator's flush raises it instead of committing a write. */
+  readonly generation: number | undefined;
 };
 type Change = PlainItem | readonly DataRecord[];
 type Source = { readonly request: MutationRequest; readonly call: ShardCall };
@@ -89,7 +91,8 @@ export class KeyHolds {
     else if (hold !== undefined) this.#wait(name, { primary, request, call });
     else if (this.#holds.size >= limits.parkedRequestsMax) refuse(call, overloaded());
     else {
-      this.#holds.set(name, { primary, owner, until, isFlushed: false });
+      const generation = generationOf(primary, request);
+      this.#holds.set(name, { primary, owner, until, generation, isFlushed: false });
       this.#watchDeadlines();
       return true;
     }
@@ -101,7 +104,8 @@ export class KeyHolds {
     if (request.kind !== "step" || request.hold === undefined) return false;
     const hold = this.#holds.get(targetOf(primary, request));
     if (hold?.owner !== request.hold.owner) return true;
-    return hold.isFlushed && recordsOf(change).some(({ kind }) => kind === "set");
+    const isFlushed = hold.isFlushed || hold.generation !== generationOf(primary, request);
+    return isFlushed && recordsOf(change).some(({ kind }) => kind === "set");
   }
 
   /** Whether a write changes a key that another owner holds. With a `source`, it then waits. */
@@ -114,6 +118,7 @@ export class KeyHolds {
     for (const record of recordsOf(change)) {
       if (
         record.kind === "invalidate-namespace" ||
+        record.kind === "link-gap" ||
         (record.kind === "soften" && record.tag === "")
       ) {
         this.#markFlushed(record.namespace);
@@ -203,6 +208,10 @@ function nameOf(namespace: NamespaceId | undefined, key: Uint8Array): string {
 
 function targetOf({ store }: Primary, { namespace, key }: StepRequest): string {
   return nameOf(store.resolve(namespace)?.id, key);
+}
+
+function generationOf({ store }: Primary, { namespace }: StepRequest): number | undefined {
+  return store.resolve(namespace)?.generation;
 }
 
 function holdOf({ request }: Source): KeyHold | undefined {

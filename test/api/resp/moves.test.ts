@@ -6,6 +6,7 @@ import { KeyHolds } from "../../../src/driver/shard/key-holds.js";
 import { ReplicaRequirements } from "../../../src/driver/shard/replica-requirements.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { slotOf } from "../../../src/model/slot.js";
+import { cachectl } from "../../cli/run-cachectl.js";
 import { eventually } from "../../eventually.js";
 import { PlainClient, type PlainReply, type Request } from "../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
@@ -104,8 +105,11 @@ it("succeeds if its source is invalidated while it is held", async () => {
   expect(await values()).toEqual([null, null]);
 });
 
-it("does not restore a value that was flushed in transit", async () => {
-  expect(await renameWith("rename_to", () => other.call("FLUSHDB"))).toBe("-ERR no such key");
+it.each<[string, () => Promise<unknown>]>([
+  ["FLUSHDB", () => other.call("FLUSHDB")],
+  ["cachectl", () => cachectl(["namespace", "flush", "default", "--endpoints", node.endpoint])],
+])("does not restore a value that %s flushed in transit", async (_, flush) => {
+  expect(await renameWith("rename_to", flush)).toBe("-ERR no such key");
   expect(await values()).toEqual([null, null]);
 });
 
