@@ -13,7 +13,7 @@ import {
 } from "./naive-shard.js";
 
 /** The parts of a model that the rules query. */
-export type ModelView = Pick<NaiveShard, "dedupe" | "countOf" | "items" | "live" | "tooLate"> & {
+export type ModelView = Pick<NaiveShard, "dedupe" | "countOf" | "find" | "items" | "live" | "tooLate"> & {
   readonly named: (name: string) => NamespaceState | undefined;
 };
 type NamespaceState = Omit<NaiveNamespace, "order">;
@@ -22,6 +22,8 @@ type EvaluationPoint = {
   readonly now: number;
   readonly last: number;
   readonly clusterVersion: number;
+  /** Finds a dead item that the store still has, for a model that does not track those. */
+  readonly unfreed?: (namespace: number, key: string) => NaiveItem | undefined;
 };
 type Context = {
   readonly model: ModelView;
@@ -84,11 +86,19 @@ function expectedSet(
   const late =
     request.loadStamp !== undefined &&
     model.tooLate(namespace.id, key, request.tags, request.loadStamp);
-  if (late || !isMet(request.condition, live)) {
+  const present = model.find(namespace.id, key) ?? at.unfreed?.(namespace.id, key);
+  const isOvertaken =
+    at.clusterVersion >= 4 &&
+    request.condition.kind === "none" &&
+    (present?.version ?? 0) > (request.loadStamp ?? at.last);
+  if (late || isOvertaken || !isMet(request.condition, live)) {
     return { kind: "answer", status: "CONDITION_NOT_MET", version: live?.version ?? 0 };
   }
   const { condition } = request;
-  const marksLoads = namespace.config.eviction === "none" && at.clusterVersion >= 4;
+  const marksLoads =
+    namespace.config.eviction === "none"
+      ? at.clusterVersion >= 4
+      : at.clusterVersion >= 6 && request.tags.length === 0;
   const expiresAt = expiry(context, request.ttl);
   return expectedStore(
     context,
@@ -132,7 +142,7 @@ function expectedIncrement(
       tags: live?.tags ?? [],
       graceMs: live?.graceMs ?? namespace.config.ttlGraceMs,
       sourceVersion: live?.sourceVersion ?? 0,
-      isLoaded: live?.isLoaded,
+      isLoaded: namespace.config.eviction === "none" ? live?.isLoaded : undefined,
       insync: isInsync(context, request.writeConcern, live !== undefined),
     },
   );

@@ -90,6 +90,16 @@ it.each([
   }
 });
 
+it("restores a loaded counter that has been incremented since", async () => {
+  await create("items", "eviction=lru");
+  await itemsOf("items").getOrLoad("views", () => "0");
+  await itemsOf("items").increment("views");
+  await run(`export rdb ${file} -n items`);
+  await run("namespace flush items");
+  await restoreAfter(hour);
+  expect(await itemsOf("items").get("views")).toBe("1");
+});
+
 it("treats an export of release 0.5.0 as old", async () => {
   const released = join(import.meta.dirname, "../compat/5f0366c/export.rdb");
   expect(await run(`import ${released}`)).toMatch(/default: omitted 1 key older.*unknown age/s);

@@ -148,6 +148,8 @@ export function decideIncrement(
     value: utf8(String(sum)),
     expiresAt: expiry,
     stamp: item?.stamp ?? decision.last,
+    // A restore must not omit the count. Without eviction, an outage still outdates its base.
+    isLoaded: namespace.evicts ? undefined : item?.isLoaded,
     insync: decision.isInsync(item !== undefined),
     dedupe: decision.dedupe(outcome),
   });

@@ -66,6 +66,10 @@ export class FuzzModel implements ModelView {
     return this.alive.get(nameOf(namespace, key));
   }
 
+  findDead(namespace: number, key: string): DeadItem | undefined {
+    return this.dead.get(nameOf(namespace, key));
+  }
+
   live(namespace: number, key: string, now: number): NaiveItem | undefined {
     const item = this.find(namespace, key);
     return item === undefined || isExpired(item, now) ? undefined : item;

@@ -139,9 +139,12 @@ export class FuzzShard {
     this.lastRequest = request;
     const moment = { now: replicas.now as ShardTime, last: replicas.last as Sequence };
     const { clusterVersion } = replicas;
-    const expected = expectedOf(model, request, { ...moment, clusterVersion });
     const fastRecords = decideOnFastPath(replicas.primary, request, moment);
     const evaluation = replicas.primary.evaluate(request, moment);
+    // A dead item rejects an older stamped set only until it is freed, so both results are right.
+    const isRejected = "outcome" in evaluation && evaluation.outcome.status === "CONDITION_NOT_MET";
+    const unfreed = (id: number, key: string) => (isRejected ? model.findDead(id, key) : undefined);
+    const expected = expectedOf(model, request, { ...moment, clusterVersion, unfreed });
     if (fastRecords !== undefined) {
       const records = evaluation.kind === "apply" ? evaluation.records : [];
       const lastOf = (all: readonly DataRecord[]) => all.slice(-1).map(recordHash).join();
