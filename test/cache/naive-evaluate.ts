@@ -13,7 +13,10 @@ import {
 } from "./naive-shard.js";
 
 /** The parts of a model that the rules query. */
-export type ModelView = Pick<NaiveShard, "dedupe" | "countOf" | "find" | "items" | "live" | "tooLate"> & {
+export type ModelView = Pick<
+  NaiveShard,
+  "dedupe" | "countOf" | "find" | "items" | "live" | "tooLate"
+> & {
   readonly named: (name: string) => NamespaceState | undefined;
 };
 type NamespaceState = Omit<NaiveNamespace, "order">;
