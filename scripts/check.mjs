@@ -3,7 +3,7 @@
 // and `--list` lists them.
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { performance } from "node:perf_hooks";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -83,17 +83,13 @@ function run([name, what, [command, ...args], applies = () => true]) {
     console.log(`- ${name.padEnd(8)} nothing to check yet`);
     return true;
   }
-  const binaries = join(root, "node_modules", ".bin");
   const started = performance.now();
-  const result = spawnSync(command, args, {
+  // On Windows, npm and the packages' commands are batch files, which only a shell can run.
+  const result = spawnSync([command, ...args].join(" "), {
+    shell: true,
     cwd: root,
     encoding: "utf8",
-    env: {
-      ...process.env,
-      PATH: `${binaries}:${process.env.PATH}`,
-      NO_COLOR: "1",
-      FORCE_COLOR: "0",
-    },
+    env: { ...process.env, NO_COLOR: "1", FORCE_COLOR: "0" },
     maxBuffer: 1 << 28,
     stdio: name === "tests" ? "inherit" : "pipe",
   });
@@ -113,6 +109,7 @@ function main() {
     for (const [name, what] of steps) console.log(`${name.padEnd(8)} ${what}`);
     return;
   }
+  process.env.PATH = join(root, "node_modules", ".bin") + delimiter + process.env.PATH;
   const failed = chosen().filter((step) => !run(step));
   if (failed.length === 0) return;
   console.log(`failed: ${failed.map(([name]) => name).join(", ")}`);
