@@ -1,12 +1,9 @@
 // One node: connects the Raft core, control state, leases, coordinator and shard replicas to the
 // clock, disk and network interfaces. It runs unchanged in the simulator.
 
-import { DecodeError } from "../base/binary.js";
 import { Random } from "../base/random.js";
 import { after, type Duration, earlier, type Instant } from "../base/time.js";
 import type { Command } from "../control/commands/command.js";
-import type { Confirmation, LeaseMessage } from "../control/lease/message.js";
-import { decodeLeaseMessage, encodeLeaseMessage } from "../control/lease/message.js";
 import type { Origin } from "../control/origin/origin.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { isCurrent } from "../control/state/registry.js";
@@ -14,7 +11,6 @@ import { shardMapOf } from "../control/state/shard-map-view.js";
 import type { LogIndex, NodeId, Sequence, ShardId } from "../model/ids.js";
 import { noSequence } from "../model/sequence.js";
 import type { Member, ShardMap } from "../model/shard-map.js";
-import type { PeerMessage } from "../ports/peer-transport.js";
 import type { LogEntry } from "../raft/log-entry.js";
 import { isValidVoter } from "../raft/membership.js";
 import { Raft } from "../raft/raft.js";
@@ -28,6 +24,7 @@ import { DuplicateNodeIds } from "./duplicate-node-id.js";
 import { HotKeys } from "./hot-keys/hot-keys.js";
 import { InternalErrors } from "./internal-errors.js";
 import { LeaderDriver } from "./leader-driver.js";
+import { MessageRouter } from "./message-router.js";
 import type { NodeOptions } from "./node-options.js";
 import { Pacing, type TickListener } from "./pacing.js";
 import { PeerCalls } from "./peer-calls.js";
@@ -40,7 +37,7 @@ import { RaftDriver } from "./raft/raft-driver.js";
 import { recoverLog } from "./raft/recover-log.js";
 import { type SubmitResult, Submitter } from "./raft/submitter.js";
 import { VoterChanges } from "./raft/voter-changes.js";
-import { openProcess, positionResponse, type RegisteredProcess } from "./registered-process.js";
+import { openProcess, type RegisteredProcess } from "./registered-process.js";
 import { bootstrapCommand, Registration } from "./registration.js";
 import { WarmRestart } from "./restart.js";
 import { OpenRounds } from "./shard/open-rounds.js";
@@ -74,6 +71,7 @@ export class NodeDriver {
   readonly #bootstrap: BootstrapDriver;
   readonly #lostVotes: LostVotes;
   readonly #duplicates: DuplicateNodeIds;
+  readonly #router: MessageRouter;
   readonly #ticker: Ticker;
   readonly #progressListeners: (() => void)[] = [];
   readonly #stopListeners: (() => void)[] = [];
@@ -155,6 +153,7 @@ export class NodeDriver {
       knowsLeader: () => this.leader !== undefined,
       sealed: () => this.#restart.replicasOf(this.state.clusterId),
     });
+    this.#router = this.#newRouter();
     this.#resume(now);
   }
 
@@ -190,9 +189,22 @@ export class NodeDriver {
       clock,
       logger,
       expectedNodes: options.expectedNodes,
-      send: (to, message) => this.#sendLease(to, message),
+      send: (to, message) => this.#router.sendLease(to, message),
       isQuiet: () => this.#ticker.pace === "quiet",
       bootstrap: () => bootstrapCommand(options),
+    });
+  }
+
+  #newRouter(): MessageRouter {
+    return new MessageRouter(this, this.options.ports, {
+      raft: this.#raftDriver,
+      leader: this.#leaderDriver,
+      bootstrap: this.#bootstrap,
+      duplicates: this.#duplicates,
+      ticker: this.#ticker,
+      process: () => this.#process,
+      schedule: () => this.#schedule(),
+      wake: () => this.#wake(),
     });
   }
 
@@ -204,7 +216,7 @@ export class NodeDriver {
     this.options.ports.transport.onMessage((from, message, process) => {
       // Before bootstrap, a node accepts messages only from peers that it has dialed (R10).
       const isKnown = !this.#isBootstrappingWith(from) || this.#duplicates.hasDialed(from, process);
-      if (isKnown) this.#receive(from, message);
+      if (isKnown) this.#router.receive(from, message);
     });
   }
 
@@ -514,105 +526,6 @@ export class NodeDriver {
     return true;
   }
 
-  #receive(from: NodeId, message: PeerMessage): void {
-    if (this.#stopped) return;
-    const now = this.options.ports.clock.now();
-    this.#process?.regions.recordContact(from);
-    try {
-      this.#dispatch(from, message, now);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      const { metrics, logger } = this.options.ports;
-      const fields = { from, kind: message.kind, reason: error.message };
-      metrics.count("holdfast_malformed_messages_total", 1, { from });
-      logger.warn("dropped a malformed message", fields);
-    }
-  }
-
-  #dispatch(from: NodeId, { kind, payload: borrowed }: PeerMessage, now: Instant): void {
-    // The buffer is borrowed, and only replication avoids retaining it.
-    const payload = kind === "replication" ? borrowed : new Uint8Array(borrowed);
-    switch (kind) {
-      case "raft":
-        if (this.#duplicates.isSuspected || this.#bootstrap.isPremature(payload)) return;
-        this.#raftDriver.receive(payload, now);
-        return;
-      case "lease":
-        this.#receiveLease(from, decodeLeaseMessage(payload), now);
-        return;
-      case "replication":
-        this.#process?.shards.receive(from, payload, now);
-        return;
-      case "memory":
-        this.#process?.shards.memory.receive(from, payload, now);
-        return;
-      case "call":
-        this.calls.receiveCall(from, payload);
-        return;
-      case "answer":
-        this.calls.receiveResponse(from, payload);
-        return;
-    }
-  }
-
-  #receiveLease(from: NodeId, message: LeaseMessage, now: Instant): void {
-    switch (message.kind) {
-      case "heartbeat":
-        this.#leaderDriver.receive(from, message, now);
-        this.#schedule();
-        return;
-      case "position-answer":
-      case "hearing-answer":
-        this.#leaderDriver.receive(from, message, now);
-        break;
-      case "confirmation":
-        this.#confirm(message, now);
-        return;
-      case "position-query":
-        if (this.#process) this.#sendLease(from, positionResponse(this.#process, message));
-        break;
-      case "hearing-query":
-        this.#process?.probe.respond(from, message, now);
-        break;
-      case "release-request":
-      case "drop-request":
-        this.#process?.requests.receive(message, now);
-        break;
-    }
-    this.#wake();
-  }
-
-  #confirm(confirmation: Confirmation, now: Instant): void {
-    const process = this.#process;
-    if (process === undefined) return;
-    const { serveAfter, origins = [] } = confirmation;
-    // Nothing waits for a confirmation that only prolongs the lease of an idle node.
-    const isRenewalOnly = serveAfter.length + origins.length === 0;
-    const isRoutine = this.#ticker.pace !== "busy" && isRenewalOnly && process.leases.isHeld();
-    const isRenewed = process.leases.confirm(confirmation, now);
-    if (isRoutine) return;
-    if (isRenewed) process.shards.onLeaseRenewed();
-    this.#wake();
-  }
-
-  #sendLease(to: NodeId, message: LeaseMessage): void {
-    if (to === this.self && message.kind === "heartbeat") {
-      // Deliver immediately, so that its ReadIndex round starts in this turn.
-      this.#leaderDriver.receive(to, message, this.options.ports.clock.now());
-      this.#schedule();
-      return;
-    }
-    if (to === this.self) {
-      // Handled like all other messages, but without the network.
-      this.options.ports.timers.soon(() => {
-        if (!this.#stopped) this.#receiveLease(this.self, message, this.options.ports.clock.now());
-      });
-      return;
-    }
-    const payload = encodeLeaseMessage(message, this.state.clusterVersion);
-    this.options.ports.transport.send(to, "control", { kind: "lease", payload });
-  }
-
   #changeRole(role: RoleState): void {
     const now = this.options.ports.clock.now();
     const leaderChanged = role.leader !== this.#role.leader;
@@ -661,7 +574,7 @@ export class NodeDriver {
       raftTerm: () => this.#raft.term,
       voters: () => this.#raft.membership().voters.map(({ id }) => id),
       submit: (command, retry) => this.#submitInternal(command, retry),
-      send: (to, message) => this.#sendLease(to, message),
+      send: (to, message) => this.#router.sendLease(to, message),
       wake: () => this.#wake(),
     });
     if (this.#leaving) this.#process.leases.leave();
