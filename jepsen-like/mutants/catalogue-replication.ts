@@ -87,7 +87,7 @@ const acknowledgements: readonly Mutant[] = [
     name: "miss-without-its-dependency",
     rule: "§5 dependencies: the invalidation that made it a miss counts too",
     at: "miss-waits-for-replicas",
-    change: valued("noSequence"),
+    change: valued("0"),
     scenarios: ["replication-unacked-delete"],
     seedsMax: 5,
   },

@@ -225,7 +225,7 @@ export const writeBehindMutants: readonly Mutant[] = [
     name: "halves-flush-for-each-other",
     rule: "PROTOCOL §14 each half of a split shard has its own dirty items",
     at: "halves-know-dirty-items",
-    change: dropped,
+    change: replaced(".within(slots)", ""),
     test: items,
   },
 ];

@@ -24,11 +24,12 @@ import { KeyStamps } from "./expiry/stamps.js";
 import { HashIndex } from "./index/hash-index.js";
 import { type ItemContent, removalTimeOf } from "./item/item-extras.js";
 import type { ItemLayout } from "./item/item-layout.js";
+import { countPersistent, countResize, persistentBytes } from "./item-accounting.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
 import { LinkLog } from "./link-log.js";
 import { LoadLeases } from "./load-leases.js";
 import { MergeHistory } from "./merge-history.js";
-import { Namespace } from "./namespace.js";
+import type { Namespace } from "./namespace.js";
 import { NamespaceTable } from "./namespace-table.js";
 import type { NodeMemory } from "./node-memory.js";
 import { PageGroups } from "./page-groups.js";
@@ -304,7 +305,7 @@ export class ShardState {
     if (hasExpiry) this.notifyRemoval(present, undefined, time);
     items.overwriteSame(present, plain);
     if (hasExpiry !== (expiresAt !== 0))
-      this.#countPersistent(namespace, (hasExpiry ? 1 : -1) * items.bytes(present));
+      countPersistent(this, namespace, (hasExpiry ? 1 : -1) * items.bytes(present));
     if (hasExpiry || expiresAt !== 0) this.index.setExpiry(plain.hash, present, expiresAt);
     namespace.recordUse(present);
     namespace.sampler?.recordWrite(namespace, plain.hash >>> 0, present, time);
@@ -334,9 +335,9 @@ export class ShardState {
   }
 
   touch(namespace: Namespace, item: Handle, expiresAt: ShardTime): void {
-    const persistent = this.#persistentBytes(item);
+    const persistent = persistentBytes(this, item);
     this.items.setExpiresAt(item, expiresAt);
-    this.#countPersistent(namespace, this.#persistentBytes(item) - persistent);
+    countPersistent(this, namespace, persistentBytes(this, item) - persistent);
     const hash = this.items.keyHash(item);
     this.index.setExpiry(hash, item, this.items.endsAt(item));
     namespace.order.hit(item);
@@ -449,33 +450,6 @@ export class ShardState {
 
   #isOwnerRemoved(page: Handle): boolean {
     return this.pages.of(this.items.key(page))?.removedAt !== undefined;
-  }
-
-  /** Takes over all state of another shard, except its items. */
-  inherit(from: ShardState): void {
-    this.namespaces.inherit(from.namespaces);
-    for (const { id, settings, stamps, soft, loadMs, droppedAt } of from.namespaces.values()) {
-      if (droppedAt !== 0) continue;
-      const namespace = new Namespace(id, settings, this);
-      namespace.loadMs = loadMs;
-      this.addNamespace(namespace);
-      // ⚑ halves-know-stamps
-      namespace.stamps.load(stamps);
-      namespace.soft.load(soft);
-    }
-    this.rebuildNames();
-    this.expirations.load(from.expirations.through, from.expirations.passedAt);
-    this.keyStamps.copy(from.keyStamps);
-    this.tags.inherit(from.tags);
-    // ⚑ halves-know-requests
-    this.dedupe = from.dedupe.copy();
-    this.leases = from.leases.copy();
-    // ⚑ halves-know-link-log
-    this.links = new LinkLog(from.links.tables());
-    this.dirty = from.dirty;
-    this.durable = from.durable;
-    // ⚑ halves-know-merges
-    this.mergeHistory = new MergeHistory(from.mergeHistory.tables);
   }
 
   /** Adds a used namespace. */
@@ -613,8 +587,8 @@ export class ShardState {
       this.pages.addPage(namespace, this.items.key(item), removedAt);
       return;
     }
-    this.#account(namespace, hash, 0, this.items.bytes(item));
-    this.#countPersistent(namespace, this.#persistentBytes(item));
+    countResize(this, namespace, hash, 0, this.items.bytes(item));
+    countPersistent(this, namespace, persistentBytes(this, item));
   }
 
   #unlink(namespace: Namespace, item: Handle): void {
@@ -626,8 +600,8 @@ export class ShardState {
     }
     const pages = this.#pagesOf(item);
     if (pages !== undefined) this.pages.release(pages, this.items.key(item), this.last);
-    this.#account(namespace, hash, this.items.bytes(item), 0);
-    this.#countPersistent(namespace, -this.#persistentBytes(item));
+    countResize(this, namespace, hash, this.items.bytes(item), 0);
+    countPersistent(this, namespace, -persistentBytes(this, item));
   }
 
   #pagesOf(item: Handle): PageRef | undefined {
@@ -648,7 +622,7 @@ export class ShardState {
     const isPage = this.isPage(namespace, present);
     const pages = this.#pagesOf(present);
     const before = items.bytes(present);
-    const persistent = this.#persistentBytes(present);
+    const persistent = persistentBytes(this, present);
     const end = removalTimeOf(fields);
     const expires = end !== 0 || items.endsAt(present) !== 0;
     let item = present;
@@ -672,37 +646,8 @@ export class ShardState {
     }
     const grown = items.bytes(item) - before;
     if (grown !== 0) namespace.order.onResized(item, grown);
-    this.#account(namespace, hash, before, before + grown);
-    this.#countPersistent(namespace, this.#persistentBytes(item) - persistent);
+    countResize(this, namespace, hash, before, before + grown);
+    countPersistent(this, namespace, persistentBytes(this, item) - persistent);
     return item;
-  }
-
-  /** Records a change in an item's footprint. 0 means that the item is absent. */
-  #account(namespace: Namespace, hash: number, before: number, after: number): void {
-    const bytes = after - before;
-    namespace.grow(Math.sign(after) - Math.sign(before), bytes);
-    namespace.large.change(hash, before, after);
-    const { budget, large } = namespace;
-    if (large.bound > budget.largestBound) budget.largestBound = large.bound;
-    if (after > 0 && budget.isShared) budget.usedAt = this.memory.budgets.grow(bytes);
-    this.memory.bytes += bytes;
-    this.memory.heat.onResized(namespace, hash, before, after);
-    const { accounts } = this;
-    const pinned = budget.weight > 0 && !namespace.evicts ? bytes : 0;
-    for (let at = 0; at < accounts.length; at++) {
-      accounts[at]!.grown += bytes;
-      accounts[at]!.pinned += pinned;
-    }
-    if (bytes > 0) this.watchlist.add(namespace);
-  }
-
-  #persistentBytes(item: Handle): number {
-    return this.items.expiresAt(item) === 0 ? this.items.bytes(item) : 0;
-  }
-
-  #countPersistent(namespace: Namespace, bytes: number): void {
-    namespace.persistentBytes += bytes;
-    if (namespace.budget.weight === 0 || !namespace.isVolatile) return;
-    for (const account of this.accounts) account.pinned += bytes;
   }
 }

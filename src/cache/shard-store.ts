@@ -53,7 +53,7 @@ import type { Amount } from "./budget/shared-budget.js";
 import { isClientCopy } from "./copies.js";
 import { digestOf } from "./digest.js";
 import { type Handle, none } from "./eviction/item-access.js";
-import { isRefreshDue, refreshLoadsMax, staleness } from "./expiry/stale.js";
+import { isRefreshDue, refreshLoadsMax } from "./expiry/stale.js";
 import { Sweeper } from "./expiry/sweeper.js";
 import {
   applyInPlace,
@@ -63,15 +63,16 @@ import {
   pagesOfPlain,
 } from "./fast-path.js";
 import { countStale, dropEvictableCollections, scanClass } from "./item-classes.js";
-import { readItem } from "./item-reads.js";
+import { fillResult, readStale, recordReads } from "./item-reads.js";
 import { hashOf } from "./key-hash.js";
 import { mergeInto } from "./merged-items.js";
 import type { Namespace } from "./namespace.js";
 import type { RetiredCounters } from "./retired-counters.js";
 import { sampleItems } from "./sample-items.js";
 import { copyItem, hottestHashes, pickItems, scanItems, scanKeys, scanSummaries } from "./scan.js";
-import { checkState, itemsAt } from "./shard-queries.js";
+import { checkState } from "./shard-queries.js";
 import { ShardState, type StateOptions } from "./shard-state.js";
+import { inheritState } from "./split-state.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
 import { WaitingItems } from "./waiting-items.js";
 import { evaluate } from "./write/evaluate.js";
@@ -134,7 +135,7 @@ export class CacheShardStore implements ShardStore {
     }
     const hash = hash32(key, namespace.seed);
     const item = this.#state.find(namespace, key, hash);
-    const isHit = this.#fillResult(namespace, item, hash, now, out);
+    const isHit = fillResult(this.#state, namespace, item, hash, now, out);
     if (isHit) out.writtenAt = this.#state.writtenAt(item);
     return isHit;
   }
@@ -143,7 +144,7 @@ export class CacheShardStore implements ShardStore {
     const namespace = namespaceOfPlain(this.#state, plain);
     if (namespace === undefined) return false;
     const item = findPlain(this.#state, namespace, plain);
-    out.isHit = this.#fillResult(namespace, item, plain.hash, plain.time, out);
+    out.isHit = fillResult(this.#state, namespace, item, plain.hash, plain.time, out);
     return true;
   }
 
@@ -163,38 +164,8 @@ export class CacheShardStore implements ShardStore {
     return this.#state.writtenAtOf(item, version);
   }
 
-  /** Builds the result of a read that found this item, or none. */
-  #fillResult(
-    namespace: Namespace,
-    item: Handle,
-    hash: number,
-    now: ShardTime,
-    out: ReadResult,
-  ): boolean {
-    const state = this.#state;
-    if (item === none || !state.isLive(namespace, item, now)) {
-      // ⚑ miss-waits-for-replicas
-      out.dependsOn = state.missDependency(namespace, hash >>> 0, item);
-      namespace.countMiss(hash >>> 0, now);
-      return false;
-    }
-    namespace.countHit(item, hash >>> 0, now);
-    readItem(state, namespace, item, out);
-    return true;
-  }
-
   recordReads(hashes: readonly number[]): void {
-    const state = this.#state;
-    const found: Handle[] = [];
-    for (const hash of hashes) {
-      itemsAt(state, hash, found);
-      for (const item of found) {
-        const namespace = state.ownerOf(item);
-        if (state.isPage(namespace, item)) continue;
-        namespace.order.hit(item);
-        state.memory.heat.read(namespace, hash, state.items.bytes(item));
-      }
-    }
+    recordReads(this.#state, hashes);
   }
 
   uncount(id: NamespaceId, isHit: boolean): void {
@@ -218,23 +189,7 @@ export class CacheShardStore implements ShardStore {
     out: ReadResult,
     acceptsStale: boolean,
   ): "stale" | "negative" | "miss" {
-    const namespace = this.#state.namespace(id);
-    if (namespace === undefined) return "miss";
-    const item = this.#state.find(namespace, key);
-    const freshness = staleness(this.#state, namespace, item, now);
-    if (freshness === "miss" || (freshness === "stale" && !acceptsStale)) return "miss";
-    namespace.counts.misses--;
-    namespace.counts[freshness]++;
-    namespace.order.hit(item);
-    this.#state.items.recordRead(item);
-    // A stale value is loaded again, so it stays a miss for the miss ratio curve.
-    if (freshness === "negative") {
-      namespace.sampler?.uncount(false);
-      namespace.sampler?.read(namespace, this.#state.items.keyHash(item), item, now);
-    }
-    this.#state.items.readInto(item, out);
-    out.writtenAt = this.#state.writtenAt(item);
-    return freshness;
+    return readStale(this.#state, id, key, now, out, acceptsStale);
   }
 
   hasLeases(): boolean {
@@ -585,14 +540,7 @@ export class CacheShardStore implements ShardStore {
     this.#sweeper = new Sweeper(this.#state);
     const children = [{ store: this, slots: retained }, ...parts];
     for (const { store, slots } of children) {
-      store.#state.inherit(previous);
-      // ⚑ halves-know-dirty-items
-      store.#state.dirty = previous.dirty.within(slots);
-      store.#state.counts = previous.counts;
-      store.#state.isPrimary = previous.isPrimary;
-      store.#state.accounts = previous.accounts;
-      store.#state.isReleased = previous.isReleased;
-      store.#state.primarySince = previous.primarySince;
+      inheritState(store.#state, previous, slots);
       store.#sweeper.restart();
     }
     // The new shards check unmigrated items against their own tag stamps.
