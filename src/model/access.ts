@@ -83,7 +83,8 @@ function userDenialReason(
 export type AllowedNamespaces = { has(namespace: string): boolean };
 
 /**
- * Returns undefined if all namespaces are allowed. Lookups do not depend on the namespace count.
+ * Returns undefined if all namespaces are allowed. The cost of a lookup does not depend on the
+ * number of namespaces.
  */
 export function allowedNamespacesOf(
   principal: Principal,

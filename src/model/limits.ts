@@ -5,7 +5,7 @@ const kib = 1024;
 const mib = 1024 * kib;
 
 export const limits = {
-  /** Bytes of a key: the hash index stores lengths in 16 bits. */
+  /** Bytes of a key: an item's head stores the length in 16 bits. */
   keyBytesMax: 64 * kib,
   /** Bytes of a value: it must fit into a replication frame and a gRPC message. */
   valueBytesMax: 8 * mib,
@@ -84,7 +84,7 @@ export const limits = {
   /** The largest step result that is stored for retries. */
   stepResultBytesMax: 4 * kib,
   /** The maximum arguments per Redis request. More would delay other clients for too long. */
-  respWordsMax: 128 * 1024,
+  respArgsMax: 128 * 1024,
   /** Commands of one transaction. */
   respQueuedCommandsMax: 128 * 1024,
   /** Bytes of one argument: a value, with a little more for scripts. */
@@ -96,7 +96,7 @@ export const limits = {
   respLineBytesMax: 64 * kib,
   /** The limit for unauthenticated clients: the arguments of HELLO and AUTH are short. */
   respUnauthenticatedArgsMax: 10,
-  respBulkBytesOfStrangersMax: 16 * kib,
+  respUnauthenticatedBulkBytesMax: 16 * kib,
   /** Bytes of one reply of a step: it must fit into a message to the requesting node. */
   respReplyBytesMax: 15 * mib,
   /** The reply limit for a long operation, and for a collection that is read in parts. */
@@ -115,7 +115,7 @@ export const limits = {
   /** Keys that a client may request in one Scan. */
   scanKeysMax: 10_000,
   /** Keys that one scan examines, which takes a fraction of a millisecond. */
-  scanLooksMax: 1024,
+  scanVisitsMax: 1024,
   /** Items that one write may evict. If it needs more, they are evicted incrementally first. */
   evictionsPerWriteMax: 2048,
   /** Tags whose stamps a shard keeps while the cluster has version 1. */
@@ -160,7 +160,7 @@ export const limits = {
   /** The callers and users that a node tracks for rate limiting. */
   boundedCallersMax: 10_000,
   /** Keys of one origin on a node that are tracked for backoff after failed loads. */
-  restingKeysMax: 10_000,
+  backoffKeysMax: 10_000,
   /** Records a replica keeps in its replication log for resume and rewind. */
   replicationLogRecordsMax: 65_536,
   /** Bytes in the replication logs of all replicas on a node. A small node keeps less. */
@@ -203,7 +203,7 @@ export const limits = {
    * The wait for Redis clients, which do not retry, and for callers already waiting for a load. It
    * outlasts most failovers.
    */
-  ownerWaitOfLoadsMs: 3000,
+  longOwnerWaitMs: 3000,
   /** The wait for unary gRPC calls. Deduplication assumes that retries end within a minute. */
   failoverWaitMs: 30_000,
   /** Milliseconds for a request without a deadline. */

@@ -218,7 +218,7 @@ export class RequestParser {
     if (this.#buffer[this.#at] !== star) return this.#readInline();
     const args = this.#readNumber(star, "invalid multibulk length", "too big mbulk count string");
     if (args === undefined) return false;
-    if (args > limits.respWordsMax) throw new ProtocolError("invalid multibulk length");
+    if (args > limits.respArgsMax) throw new ProtocolError("invalid multibulk length");
     if (args > limits.respUnauthenticatedArgsMax && !this.isAuthenticated) {
       throw new ProtocolError("unauthenticated multibulk length");
     }
@@ -236,7 +236,7 @@ export class RequestParser {
       const length = this.#readNumber(dollar, "invalid bulk length", "too big bulk count string");
       if (length === undefined) return false;
       if (length < 0 || length >= discardBytesMax) throw new ProtocolError("invalid bulk length");
-      if (length > limits.respBulkBytesOfStrangersMax && !this.isAuthenticated) {
+      if (length > limits.respUnauthenticatedBulkBytesMax && !this.isAuthenticated) {
         throw new ProtocolError("unauthenticated bulk length");
       }
       if (length > bulkBytesMax) {

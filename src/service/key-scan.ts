@@ -178,7 +178,7 @@ class Page {
     this.#options = options;
     this.#call = call;
     this.#startedAt = options.clock.now();
-    this.#visits = Math.min(limits.scanLooksMax, Math.max(count, visitsMin));
+    this.#visits = Math.min(limits.scanVisitsMax, Math.max(count, visitsMin));
     this.#slot = Math.floor((cursor % positionEnd) / scanEnd);
     this.#mark = Math.floor(cursor / positionEnd);
     this.#hash = cursor % scanEnd;

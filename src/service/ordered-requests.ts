@@ -21,7 +21,7 @@ import type { Timers } from "../ports/timers.js";
 import type { ClientCache } from "./client-cache.js";
 import type { DataNode } from "./data-node.js";
 import { type CallFormat, formatAt, forwardFormatOf } from "./forward.js";
-import type { ExecuteOptions, QueuedRequest, RequestQueue } from "./request-context.js";
+import type { ConnectionQueue, ExecuteOptions, QueuedRequest } from "./request-context.js";
 import { shardOf } from "./request-shard.js";
 import { EarlierAttempts, hasPrimaryFailed, resendTimer } from "./resends.js";
 
@@ -88,7 +88,7 @@ export class OrderedRequests implements ClientCache {
   }
 
   /** @param since when this thread last yielded */
-  #runFirst(queue: RequestQueue, options: ExecuteOptions, since: Instant): void {
+  #runFirst(queue: ConnectionQueue, options: ExecuteOptions, since: Instant): void {
     const first = queue.waiting.shift();
     if (first === undefined) return;
     this.#run(first.request, options, (executed) => {
@@ -117,7 +117,7 @@ export class OrderedRequests implements ClientCache {
     else this.#timers.soon(() => next(clock.now()));
   }
 
-  #advance(queue: RequestQueue, since: Instant): void {
+  #advance(queue: ConnectionQueue, since: Instant): void {
     if (queue.isClosed) {
       const error = new CacheError("INDETERMINATE", "the client has disconnected");
       for (const one of queue.waiting.splice(0)) this.#respond(one, { ok: false, error });
@@ -133,7 +133,7 @@ export class OrderedRequests implements ClientCache {
   }
 
   /** Starts the first waiting request, in a batch if possible. */
-  #start(queue: RequestQueue, since: Instant): void {
+  #start(queue: ConnectionQueue, since: Instant): void {
     const [first] = queue.waiting;
     if (first === undefined) return;
     const to = this.#remotePrimaryOf(first);
@@ -182,7 +182,7 @@ export class OrderedRequests implements ClientCache {
     return waiting.slice(0, end < 0 ? undefined : end);
   }
 
-  #send(to: NodeId, batch: readonly QueuedRequest[], queue: RequestQueue): void {
+  #send(to: NodeId, batch: readonly QueuedRequest[], queue: ConnectionQueue): void {
     const { calls, clock, metrics } = this.#node;
     for (const one of batch) {
       if (one.request.kind !== "step" || one.request.identity !== undefined) continue;
@@ -229,7 +229,7 @@ export class OrderedRequests implements ClientCache {
     );
   }
 
-  #timeOut(count: number, queue: RequestQueue): void {
+  #timeOut(count: number, queue: ConnectionQueue): void {
     const text = "the primary did not respond in time; the write may have taken effect";
     const error = new CacheError("INDETERMINATE", text);
     for (const one of queue.waiting.splice(0, count)) this.#respond(one, { ok: false, error });
@@ -238,7 +238,7 @@ export class OrderedRequests implements ClientCache {
 
   #completeBatch(
     batch: readonly QueuedRequest[],
-    queue: RequestQueue,
+    queue: ConnectionQueue,
     outcome: CallOutcome<ShardResult[]>,
   ): void {
     const responses = outcome.kind === "answered" ? outcome.answer : [];

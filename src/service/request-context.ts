@@ -11,7 +11,7 @@ import type { ReadYourWrites } from "./read-your-writes.js";
 import type { EarlierAttempts } from "./resends.js";
 
 /** Tracks whether the caller of a blocked request has disconnected. */
-export class Caller {
+export class DisconnectSignal {
   isDisconnected = false;
   /** Set by code that must be notified immediately. */
   onDisconnect: () => void = () => undefined;
@@ -31,7 +31,7 @@ export type QueuedRequest = {
 };
 
 /** A connection's requests that must take effect in order. The caller bounds their number. */
-export class RequestQueue {
+export class ConnectionQueue {
   readonly waiting: QueuedRequest[] = [];
   isRunning = false;
   /** Set when the client disconnects. Requests that have not started are then dropped. */
@@ -69,11 +69,11 @@ export type ExecuteOptions = {
   /** Whether the deadline is extended if the request is a long operation or waits for one. */
   readonly mayTakeLong?: boolean;
   /** Requests with the same queue take effect in order; see ordered-requests.ts. */
-  readonly queue?: RequestQueue | undefined;
+  readonly queue?: ConnectionQueue | undefined;
   /** Called once a write has taken effect on a primary of this node, before its response. */
   readonly onApplied?: (() => void) | undefined;
   /** The caller of a step that may block. */
-  readonly caller?: Caller | undefined;
+  readonly caller?: DisconnectSignal | undefined;
   /**
    * Whether the caller still waits; otherwise the request does not start. Omit it from follow-up
    * requests that must run regardless.
@@ -179,7 +179,7 @@ function ownerWaitMs(request: DataRequest, options: ExecuteOptions, now: Instant
   // A blocking request can also wait that long for a primary.
   if (request.kind === "step" && waitMs > 0)
     return mayForward ? remainingMs : remainingMs * forwardedWaitShare;
-  const max = Math.max(requested, Math.min(waitMs, limits.ownerWaitOfLoadsMs));
+  const max = Math.max(requested, Math.min(waitMs, limits.longOwnerWaitMs));
   return Math.min(max, mayForward ? remainingMs : remainingMs * forwardedWaitShare);
 }
 

@@ -182,8 +182,8 @@ it("accepts only writes that replicas and the checkpoint reader can decode", asy
 });
 
 it("rejects invalid tags of HOLDFAST.SET with their cause, and keeps the old value", async () => {
-  await using listener = await startRedisNode();
-  const redis = listener.client();
+  await using node = await startRedisNode();
+  const redis = node.client();
   const set = (tags: string[]) => redis.call("HOLDFAST.SET", "key", "new", "TAGS", ...tags);
   await redis.set("key", "old");
   await expect(set(numberedTags(17))).rejects.toThrow("tags has 17 entries; at most 16");

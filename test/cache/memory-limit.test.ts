@@ -1,5 +1,6 @@
-// A node's memory limit: shards whose budgets exceed it share the available memory without
-// rejecting writes.
+// The engine at its memory limit. The cases with allowances are compatibility tests: below cluster
+// version 4, a node scales its shards' budgets down until they fit. Later versions use memory
+// grants, which test/cache/budget covers.
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -12,7 +13,7 @@ import { SingleShard } from "./single-shard.js";
 
 const mib = 1024 ** 2;
 
-describe("allowanceFor", () => {
+describe("allowanceFor (below cluster version 4)", () => {
   const full = (shareBytes: number): NamespaceUsage => ({
     bytes: shareBytes,
     shareBytes,
@@ -56,8 +57,8 @@ function apply(shard: SingleShard, records: readonly DataRecord[]): void {
   }
 }
 
-/** Runs many writes, and returns the rejections. */
-function fill(shard: SingleShard, count: number, bytesMax: number): string[] {
+/** Runs many writes under allowances, and returns the rejections. */
+function fillWithAllowances(shard: SingleShard, count: number, bytesMax: number): string[] {
   const refusals: string[] = [];
   for (let i = 0; i < count; i++) {
     if (i % 250 === 0) shard.store.setAllowance(shard.engine.allowance(false));
@@ -69,35 +70,13 @@ function fill(shard: SingleShard, count: number, bytesMax: number): string[] {
   return refusals;
 }
 
-describe("an engine with a memory limit", () => {
+describe("an engine limited by allowances (below cluster version 4)", () => {
   it("accepts every write and stays within the limit despite a larger budget", () => {
     const memory = { bytesMax: 8 * mib, pageBytes: 16_384 };
     const shard = new SingleShard({ config: { shareBytes: 24 * mib }, memory });
-    expect(fill(shard, 60_000, 700)).toEqual([]);
+    expect(fillWithAllowances(shard, 60_000, 700)).toEqual([]);
     expect(shard.engine.bytesHeld()).toBeLessThanOrEqual(memory.bytesMax);
     expect(shard.engine.bytesUsed()).toBeGreaterThan(memory.bytesMax / 2);
-  });
-
-  it("compacts only as much as a write needs", () => {
-    const memory = { bytesMax: 4 * mib, pageBytes: 16_384 };
-    const shard = new SingleShard({ config: { shareBytes: 4 * mib }, memory });
-    const put = (key: string, bytes: number) => {
-      const evaluation = shard.evaluate(setRequest(key, "v".repeat(bytes)));
-      expect(evaluation.kind).toBe("apply");
-      if (evaluation.kind === "apply") apply(shard, evaluation.records);
-    };
-    for (let i = 0; i < 36_000; i++) put(`key-${i}`, 50);
-    const deletion = (i: number): DataRecord => {
-      return { kind: "delete", namespace: namespaceId(7), key: utf8(`key-${i}`) };
-    };
-    for (let i = 0; i < 36_000; i++) if (i % 3 > 0) apply(shard, [deletion(i)]);
-    const max = memory.bytesMax - memory.pageBytes;
-    for (let i = 0; i < 1000 && shard.engine.bytesHeld() <= max; i++) put(`large-${i}`, 1000);
-    for (let i = 0; i < 20; i++) put(`late-${i}`, 1000);
-    let steps = 0;
-    while (shard.engine.maintain()) steps++;
-    expect(steps).toBeGreaterThan(50);
-    shard.store.checkInvariants();
   });
 
   it("evicts nothing while compaction can reclaim fragmented memory", () => {
@@ -125,19 +104,41 @@ describe("an engine with a memory limit", () => {
   it("lets a shard use memory that another does not need", () => {
     const memory = { bytesMax: 2 * mib, pageBytes: 16_384 };
     const shard = new SingleShard({ config: { shareBytes: 2 * mib }, memory });
-    fill(shard, 2000, 700);
+    fillWithAllowances(shard, 2000, 700);
     const other = shard.engine.open(shardId(9));
     other.importTables(shard.store.exportTables());
     other.seed(shard.store.walk(0, mib).items);
-    fill(shard, 5000, 700);
+    fillWithAllowances(shard, 5000, 700);
     const shared = shard.engine.allowance(false);
     const usedBefore = shard.store.stats()[0]?.bytes ?? 0;
     shard.engine.drop(shardId(9));
     while (shard.engine.maintain());
-    fill(shard, 30_000, 700);
+    fillWithAllowances(shard, 30_000, 700);
     expect(shared).toBeLessThan(0.8);
     expect(shard.store.stats()[0]?.bytes).toBeGreaterThan(usedBefore * 1.05);
   });
+});
+
+it("compacts only as much as a write needs", () => {
+  const memory = { bytesMax: 4 * mib, pageBytes: 16_384 };
+  const shard = new SingleShard({ config: { shareBytes: 4 * mib }, memory });
+  const put = (key: string, bytes: number) => {
+    const evaluation = shard.evaluate(setRequest(key, "v".repeat(bytes)));
+    expect(evaluation.kind).toBe("apply");
+    if (evaluation.kind === "apply") apply(shard, evaluation.records);
+  };
+  for (let i = 0; i < 36_000; i++) put(`key-${i}`, 50);
+  const deletion = (i: number): DataRecord => {
+    return { kind: "delete", namespace: namespaceId(7), key: utf8(`key-${i}`) };
+  };
+  for (let i = 0; i < 36_000; i++) if (i % 3 > 0) apply(shard, [deletion(i)]);
+  const max = memory.bytesMax - memory.pageBytes;
+  for (let i = 0; i < 1000 && shard.engine.bytesHeld() <= max; i++) put(`large-${i}`, 1000);
+  for (let i = 0; i < 20; i++) put(`late-${i}`, 1000);
+  let steps = 0;
+  while (shard.engine.maintain()) steps++;
+  expect(steps).toBeGreaterThan(50);
+  shard.store.checkInvariants();
 });
 
 it("keeps its capacity when the replica that exhausted the memory is dropped", () => {
@@ -151,10 +152,10 @@ it("keeps its capacity when the replica that exhausted the memory is dropped", (
   for (const ms of [0, 250]) expect(shard.engine.capacity(ms, mib)).toBeGreaterThan(0.7 * mib);
 });
 
-it("lowers budgets, down to a quarter, to fit an incoming replica", () => {
+it("lowers allowances to a quarter for an incoming replica (below cluster version 4)", () => {
   const memory = { bytesMax: 8 * mib, pageBytes: 65_536 };
   const shard = new SingleShard({ config: { shareBytes: 2 * mib }, memory });
-  fill(shard, 1000, 700);
+  fillWithAllowances(shard, 1000, 700);
   expect(shard.engine.allowance(false)).toBe(1);
   const parts = Array.from({ length: 100 }, () => shard.engine.allowance(true));
   expect(parts[0]).toBeGreaterThan(0.9);
@@ -162,12 +163,12 @@ it("lowers budgets, down to a quarter, to fit an incoming replica", () => {
   expect(shard.engine.allowance(false)).toBeGreaterThan(0.25);
 });
 
-describe("a reduced shard budget", () => {
+describe("a reduced shard budget with allowances (below cluster version 4)", () => {
   const shrunk = (shareBytes: number) => ({ shareBytes, version: 11 });
 
   it("retains new writes, even after a large item waited for eviction", () => {
     const shard = new SingleShard({ config: { shareBytes: 400_000 } });
-    fill(shard, 6000, 40);
+    fillWithAllowances(shard, 6000, 40);
     expect(shard.refusal(setRequest("large", "v".repeat(380_000)))).toMatch(/^OVERLOADED/);
     shard.configure(shrunk(200_000));
     const tick = () => apply(shard, shard.store.dueEvictions(10_000));
@@ -181,7 +182,7 @@ describe("a reduced shard budget", () => {
 
   it("accepts writes immediately, and no single write evicts the whole excess", () => {
     const shard = new SingleShard({ config: { shareBytes: 8 * mib } });
-    fill(shard, 20_000, 400);
+    fillWithAllowances(shard, 20_000, 400);
     shard.configure(shrunk(mib));
     shard.log({ kind: "invalidate-tag", namespace: namespaceId(7), tag: "t" });
     shard.store.sweep(sequence(shard.last), 0);

@@ -13,11 +13,10 @@ import { hasRedis7, RedisProcess } from "../support/redis-server.js";
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
 describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", () => {
-  let listener: RedisNode;
+  let node: RedisNode;
   let cache: CacheClient;
   let holdfast: Redis;
-  const run = (...args: string[]) =>
-    cachectl(["import", ...args, "--endpoints", listener.endpoint]);
+  const run = (...args: string[]) => cachectl(["import", ...args, "--endpoints", node.endpoint]);
   const cluster = () => clusterOf(cache);
   const follow = (url: string) => Importer.start({ url }, { ...cluster(), isExplicit: true });
   /** On a busy machine a phase change may be refused, since requests cannot wait for it. */
@@ -28,9 +27,9 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     eventually(async () => expect(await status()).toMatchObject({ isComplete: true, pending: 0 }));
 
   beforeAll(async () => {
-    listener = await startRedisNode();
-    cache = await connect({ endpoints: [listener.endpoint] });
-    holdfast = listener.client({ protocol: 2 });
+    node = await startRedisNode();
+    cache = await connect({ endpoints: [node.endpoint] });
+    holdfast = node.client({ protocol: 2 });
   });
   afterEach(async () => {
     await run("finish", "--force");
@@ -41,7 +40,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
   });
   afterAll(async () => {
     await cache.close();
-    await listener[Symbol.asyncDispose]();
+    await node[Symbol.asyncDispose]();
   });
 
   it("makes each side's writes immediately visible to the other, and loses none", async () => {
@@ -61,7 +60,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
       expect(await writer.incr("count")).toBe(round + 1);
     }
     await holdfast.eval("redis.call('HSET', KEYS[1] .. ':unnamed', 'a', 1)", 1, "{job}");
-    expect(await listener.client({ protocol: 3 }).hgetall("{job}:unnamed")).toEqual({ a: "1" });
+    expect(await node.client({ protocol: 3 }).hgetall("{job}:unnamed")).toEqual({ a: "1" });
     expect(await holdfast.scan(0, "COUNT", 1000, "TYPE", "zset")).toEqual([
       "0",
       expect.toSatisfy((keys: string[]) => keys.sort().join() === "zset:large,zset:small"),
@@ -73,7 +72,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await runPhase("switch", "--force");
     await source[Symbol.asyncDispose]();
     expect(await contentsOf(holdfast)).toEqual(before);
-    expect(await listener.client({ db: 5 }).get("k")).toBe("five");
+    expect(await node.client({ db: 5 }).get("k")).toBe("five");
     expect((await run("status")).out).toMatch(/is no longer read since 20\d\d-/);
   });
 
@@ -83,7 +82,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await untilCopied();
     const state = { isOver: false, counted: 0, unknown: 0 };
     const load = [0, 1, 2].map(async () => {
-      const client = listener.client();
+      const client = node.client();
       while (!state.isOver) {
         const count = await client.incr("count").catch(() => void state.unknown++);
         if (count === undefined) continue;
@@ -93,7 +92,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
         );
       }
     });
-    const waiting = listener.client().blpop("jobs", 0);
+    const waiting = node.client().blpop("jobs", 0);
     for (const args of [["switch"], ["back"], ["switch"], ["back"]]) await runPhase(...args);
     state.isOver = true;
     await Promise.all(load);
@@ -133,7 +132,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await redis.set("warm", "from Redis", "EX", 100);
     await using _importer = await follow(source.url);
     await untilCopied();
-    await using second = await connect({ endpoints: [listener.endpoint] });
+    await using second = await connect({ endpoints: [node.endpoint] });
     const items = cache.namespace("default", { codec: text });
     const others = second.namespace("default", { codec: text });
     const warm = await items.lookup("warm");
@@ -169,7 +168,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
       await using source = await RedisProcess.start();
       await using _importer = await follow(source.url);
       await untilCopied();
-      const [relayed, direct] = [listener.client({ protocol }), source.client({ protocol })];
+      const [relayed, direct] = [node.client({ protocol }), source.client({ protocol })];
       for (const script of [
         "-- nothing",
         "return false",
@@ -187,7 +186,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
         expect(await reply(relayed), script).toEqual(await reply(direct));
       }
       const messages: string[] = [];
-      const subscriber = listener.client().on("message", (_channel, one) => messages.push(one));
+      const subscriber = node.client().on("message", (_channel, one) => messages.push(one));
       await subscriber.subscribe("released");
       const publish = "redis.call('publish', 'released', tonumber(ARGV[1]) or ARGV[1])";
       const expected = ["1700000000000001", "long".repeat(1000)] as const;
@@ -225,12 +224,12 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await using source = await RedisProcess.start();
     await using _importer = await follow(source.url);
     await eventually(() => holdfast.set("k", 0));
-    expect(await eventually(() => listener.client({ db: 1 }).setnx("lock", "moved"))).toBe(1);
+    expect(await eventually(() => node.client({ db: 1 }).setnx("lock", "moved"))).toBe(1);
     expect(await source.client({ db: 1 }).setnx("lock", "direct")).toBe(0);
     await source.client({ db: 2 }).set("k", 2);
     await runPhase("switch", "--force");
-    expect(await listener.client({ db: 2 }).get("k")).toBe("2");
-    await listener.client({ db: 3 }).set("k", 3);
+    expect(await node.client({ db: 2 }).get("k")).toBe("2");
+    await node.client({ db: 3 }).set("k", 3);
     await runPhase("back");
     expect(await source.client({ db: 3 }).get("k")).toBe("3");
   });
@@ -240,7 +239,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
     await source.client().hset("session", "user", "ada");
     await holdfast.config("SET", "notify-keyspace-events", "KA");
     const events: string[] = [];
-    const subscriber = listener.client().on("message", (_channel, event) => events.push(event));
+    const subscriber = node.client().on("message", (_channel, event) => events.push(event));
     await subscriber.subscribe("__keyspace@0__:session");
     await using _importer = await follow(source.url);
     await untilCopied();
@@ -312,7 +311,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
       await holdfast.eval(script, 1, "index");
       await expectRefusal(cause);
     }
-    await cachectl(["delete", "-n", "imports", "script:default", "--endpoints", listener.endpoint]);
+    await cachectl(["delete", "-n", "imports", "script:default", "--endpoints", node.endpoint]);
     await runPhase("switch");
     await cache.admin.createNamespace("small", { max_bytes: "64kb" });
     const filler = source.client({ db: 1 });
@@ -353,7 +352,7 @@ describe.skipIf(!hasRedis7())("a live import (needs redis-server 7 or newer)", (
       flags: disabled.flatMap((one) => ["--rename-command", one, ""]),
     });
     await cache.admin.setNamespace("default", { import: "none" });
-    const options = { cache: listener.endpoint, import: source.url };
+    const options = { cache: node.endpoint, import: source.url };
     const first = await OriginWorker.start(options);
     await untilCopied();
     expect(first.status().imports).toMatchObject([{ deafness: expect.any(String) }]);

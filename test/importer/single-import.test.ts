@@ -13,18 +13,18 @@ import { hasRedis7, RedisProcess, redisPrograms } from "../support/redis-server.
 import { contentsOf, writeSamples } from "./sample-keys.js";
 
 describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)", () => {
-  let listener: RedisNode;
-  const args = (...more: string[]) => ["import", ...more, "--endpoints", listener.endpoint];
+  let node: RedisNode;
+  const args = (...more: string[]) => ["import", ...more, "--endpoints", node.endpoint];
   const run = (...more: string[]) => cachectl(args(...more));
   const saveRdb = async (server: RedisProcess): Promise<string> => {
     await server.client({ protocol: 2 }).save();
     return join(server.folder, "dump.rdb");
   };
   beforeAll(async () => {
-    listener = await startRedisNode();
+    node = await startRedisNode();
   });
-  beforeEach(() => listener.client().flushall());
-  afterAll(() => listener[Symbol.asyncDispose]());
+  beforeEach(() => node.client().flushall());
+  afterAll(() => node[Symbol.asyncDispose]());
 
   it.each(redisPrograms())(
     "copies every type from $name, and from its file",
@@ -46,9 +46,9 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
           { database: 3, namespace: "db3", copied: 1 },
         ]);
         expect(code).toBe(0);
-        expect(await contentsOf(listener.client({ protocol: 2 }))).toEqual(expected);
-        expect(await listener.client({ db: 3 }).get("elsewhere")).toBe("three");
-        await listener.client().flushall();
+        expect(await contentsOf(node.client({ protocol: 2 }))).toEqual(expected);
+        expect(await node.client({ db: 3 }).get("elsewhere")).toBe("three");
+        await node.client().flushall();
       }
     },
   );
@@ -99,7 +99,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       gzipSync(Buffer.from(`REDIS0012${values.join("")}\xff${"\0".repeat(8)}`, "latin1")),
     );
     expect(await run(file)).toMatchObject({ code: 0 });
-    const holdfast = listener.client();
+    const holdfast = node.client();
     expect(await holdfast.hgetall("zipmap")).toEqual({ a: "1", b: long });
     for (const key of ["table", "packed"]) {
       expect(await holdfast.hgetall(key)).toEqual({ a: "1", b: "2" });
@@ -123,9 +123,9 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       code: 1,
       err: expect.stringMatching(/base of an append-only file.*--allow-incomplete/),
     });
-    expect(await listener.client().get("in-base")).toBeNull();
+    expect(await node.client().get("in-base")).toBeNull();
     expect(await run(join(folder, base), "--allow-incomplete")).toMatchObject({ code: 0 });
-    expect(await listener.client().mget("in-base", "later")).toEqual(["1", null]);
+    expect(await node.client().mget("in-base", "later")).toEqual(["1", null]);
   });
 
   it.each(["+dump", "-dump"])(
@@ -144,9 +144,9 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       });
       while (!isDone) await redis.rpoplpush("jobs", "jobs");
       expect(await imported).toMatchObject({ code: 0 });
-      const copy = await listener.client().lrange("jobs", 0, -1);
+      const copy = await node.client().lrange("jobs", 0, -1);
       expect(copy.map(Number).sort((a, b) => a - b)).toEqual(jobs);
-      expect(await listener.client({ db: 3 }).mget("text", "empty")).toEqual(["three", ""]);
+      expect(await node.client({ db: 3 }).mget("text", "empty")).toEqual(["three", ""]);
       await redis.call("ACL", "SETUSER", "reader", "-select");
       expect(await run(url)).toMatchObject({
         code: 1,
@@ -167,7 +167,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       "small",
       "max_bytes=64kb",
       "--endpoints",
-      listener.endpoint,
+      node.endpoint,
     ]);
     for (const source of [server.url, await saveRdb(server)]) {
       const { code, out, err } = await run(source, "-n", "small");
@@ -182,7 +182,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
 
   it("keeps existing keys by default and skips expired ones", async () => {
     await using server = await RedisProcess.start();
-    const [redis, holdfast] = [server.client(), listener.client()];
+    const [redis, holdfast] = [server.client(), node.client()];
     await redis.multi().set("text", "old").rpush("list", "old").set("brief", 1, "PX", 1000).exec();
     await holdfast.multi().set("text", "new").rpush("list", "new").exec();
     const file = await saveRdb(server);
@@ -206,8 +206,8 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     for (const source of [server.url, await saveRdb(server)]) {
       const { code, out } = await run(source, "--replace");
       expect(out).toContain('skipped "huge": the value exceeds 8 MiB');
-      expect([code, (await listener.client().keys("*")).sort()]).toEqual([1, ["", "fine"]]);
-      expect(await listener.client().getdel("")).toBe("1");
+      expect([code, (await node.client().keys("*")).sort()]).toEqual([1, ["", "fine"]]);
+      expect(await node.client().getdel("")).toBe("1");
     }
   });
 
@@ -216,10 +216,10 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     const elements = Array.from({ length: 9000 }, (_, at) => `${at}`.padEnd(200));
     await server.client().rpush("queue", ...elements);
     const create = ["namespace", "create", "tight", "max_bytes=1mb", "redis_db=40"];
-    await cachectl([...create, "--endpoints", listener.endpoint]);
+    await cachectl([...create, "--endpoints", node.endpoint]);
     const { code, out } = await run(server.url, "-n", "tight");
     expect(out).toContain('skipped "queue"');
-    expect([code, await listener.client({ db: 40 }).keys("*")]).toEqual([1, []]);
+    expect([code, await node.client({ db: 40 }).keys("*")]).toEqual([1, []]);
   });
 
   it("skips a module value and continues", async () => {
@@ -235,7 +235,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     writeFileSync(file, Buffer.concat([Buffer.from("REDIS0011"), ...value, rest]));
     const { code, out } = await run(file);
     expect(out).toContain('skipped "doc": module type ReJSON-RL is not supported');
-    expect([code, await listener.client().get("k")]).toEqual([1, "v"]);
+    expect([code, await node.client().get("k")]).toEqual([1, "v"]);
   });
 
   it("imports nothing from a corrupt file, and reports the problem", async () => {
@@ -266,7 +266,7 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
       expect(await run(file)).toMatchObject({ code: 1, err: expect.stringContaining(cause) });
     }
     expect((await run(join(server.folder, "absent.rdb"))).err).toContain("no such file");
-    expect(await listener.client().dbsize()).toBe(0);
+    expect(await node.client().dbsize()).toBe(0);
     for (let at = 0; at < intact.length; at++) {
       writeFileSync(file, intact.with(at, (intact[at] ?? 0) ^ 0xc5));
       await expect(RdbFile.open(file), `byte ${at}`).rejects.toThrow(/^cannot read /);
@@ -302,6 +302,6 @@ describe.skipIf(!hasRedis7())("a one-time import (needs redis-server 7 or newer)
     expect((await run(url(":s3%2Fcr%23t"), ...identity)).code).toBe(0);
     const env = { REDISCLI_AUTH: "s3/cr#t" };
     expect((await cachectl(args(url(""), ...identity), { env })).code).toBe(0);
-    expect(await listener.client().get("k")).toBe("v");
+    expect(await node.client().get("k")).toBe("v");
   });
 });

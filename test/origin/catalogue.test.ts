@@ -92,8 +92,8 @@ describe.skipIf(isPostgresMissing)("a schema snapshot", () => {
     }
   });
 
-  it("differs after a schema was out of the publication for a moment", async () => {
-    if (!isVersion15) return;
+  it("differs after a schema was out of the publication for a moment", async ({ skip }) => {
+    skip(!isVersion15, "publishing a schema needs PostgreSQL 15");
     await postgres.sql("CREATE PUBLICATION holdfast FOR TABLES IN SCHEMA public, shop");
     const { text } = await snapshot();
     expect((await snapshot()).text).toBe(text);

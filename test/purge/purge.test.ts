@@ -23,7 +23,7 @@ import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { freePort } from "../support/port-block.js";
 import { RealCluster } from "../support/real-cluster.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 let cache: CacheClient;
 let folder = "";
 /** An application whose pages show what is in the cache. */
@@ -34,8 +34,8 @@ const programs: ChildProcess[] = [];
 const workers: PurgeWorker[] = [];
 
 beforeAll(async () => {
-  listener = await startRedisNode();
-  cache = await connect({ endpoints: [listener.endpoint], shared: false });
+  node = await startRedisNode();
+  cache = await connect({ endpoints: [node.endpoint], shared: false });
   folder = mkdtempSync(join(tmpdir(), "holdfast-purge-"));
   // Varnish runs as another user.
   chmodSync(folder, 0o755);
@@ -64,13 +64,13 @@ afterAll(async () => {
   pages.closeAllConnections();
   pages.close();
   await cache.close();
-  await listener[Symbol.asyncDispose]();
+  await node[Symbol.asyncDispose]();
   rmSync(folder, { recursive: true, force: true });
 });
 
 async function startWorker(target: TargetOptions, overrides: Partial<PurgeOptions> = {}) {
   const lines: string[] = [];
-  const options = { cache: listener.endpoint, purge: [target], again: 0, ...overrides };
+  const options = { cache: node.endpoint, purge: [target], again: 0, ...overrides };
   const worker = await PurgeWorker.start(options, {
     onFullPurge: (reason) => lines.push(`all: ${reason}`),
     onFailure: (_name, error) => lines.push(`failed: ${String(error)}`),
@@ -183,7 +183,7 @@ it("runs as a process that reports readiness", async () => {
   const config = join(folder, "purge.yaml");
   const cacheDir = join(folder, "no-pages-yet");
   mkdirSync(cacheDir);
-  const lines = [`cache: ${listener.endpoint}`, `http: 127.0.0.1:${port}`, "purge:"];
+  const lines = [`cache: ${node.endpoint}`, `http: 127.0.0.1:${port}`, "purge:"];
   writeFileSync(config, [...lines, `  - nginx: ${cacheDir}`].join("\n"));
   build();
   const program = ["dist/src/server/main.js", "purge", "--config", config];

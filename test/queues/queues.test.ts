@@ -11,17 +11,17 @@ import { allPrograms, createQueueDatabase, queueDatabase } from "./all-programs.
 import { JobLedger } from "./job-ledger.js";
 import type { RedisAddress } from "./program.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 let redis: Redis;
 let connection: RedisAddress;
 beforeAll(async () => {
-  listener = await startRedisNode();
-  await using sdk = await connect({ endpoints: [listener.endpoint], shared: false });
+  node = await startRedisNode();
+  await using sdk = await connect({ endpoints: [node.endpoint], shared: false });
   await createQueueDatabase(sdk);
-  connection = { host: "127.0.0.1", port: listener.proxy, db: queueDatabase };
-  redis = listener.client({ db: queueDatabase });
+  connection = { host: "127.0.0.1", port: node.proxy, db: queueDatabase };
+  redis = node.client({ db: queueDatabase });
 });
-afterAll(() => listener[Symbol.asyncDispose]());
+afterAll(() => node[Symbol.asyncDispose]());
 
 describe.concurrent("each program", () => {
   for (const program of allPrograms) {
@@ -66,9 +66,7 @@ describe("scripts in a transaction", () => {
   const push = "return redis.call('RPUSH', KEYS[1], ARGV[1])";
 
   it("are atomic, so that a blocked worker sees all their jobs or none", async () => {
-    const popped = listener
-      .client({ db: queueDatabase })
-      .call("BLMPOP", 0, 1, "l", "LEFT", "COUNT", 9);
+    const popped = node.client({ db: queueDatabase }).call("BLMPOP", 0, 1, "l", "LEFT", "COUNT", 9);
     await eventually(async () => expect(await redis.info()).toContain("blocked_clients:1\r"));
     const transaction = redis.multi().eval(push, 1, "l", "a").ping().rpush("l", "b");
     const replies = await transaction.eval(push, 1, "l", "c").exec();
@@ -95,7 +93,7 @@ describe("scripts in a transaction", () => {
     await redis.watch("w");
     expect(await redis.multi().eval(push, 1, "n", "a").exec()).toEqual([[null, 1]]);
     await redis.watch("w");
-    await listener.client({ db: queueDatabase }).set("w", "changed");
+    await node.client({ db: queueDatabase }).set("w", "changed");
     expect(await redis.multi().eval(push, 1, "n", "b").exec()).toBeNull();
     expect(await redis.llen("n")).toBe(1);
   });
@@ -129,5 +127,5 @@ it("keeps BullMQ working after its scripts are flushed", async () => {
 
 it("reports noeviction to queue libraries", async () => {
   expect(await redis.info("memory")).toContain("maxmemory_policy:noeviction\r");
-  expect(await listener.client().info("memory")).toContain("maxmemory_policy:allkeys-lfu\r");
+  expect(await node.client().info("memory")).toContain("maxmemory_policy:allkeys-lfu\r");
 });

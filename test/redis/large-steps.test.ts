@@ -4,14 +4,14 @@ import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { type RedisNode, startRedisNode } from "./redis-node.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  listener = await startRedisNode();
-  redis = listener.client();
+  node = await startRedisNode();
+  redis = node.client();
 });
 beforeEach(() => redis.flushdb());
-afterAll(() => listener[Symbol.asyncDispose]());
+afterAll(() => node[Symbol.asyncDispose]());
 
 const large = "x".repeat(100_000);
 const times = <T>(length: number, one: (at: number) => T) =>

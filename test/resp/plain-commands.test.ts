@@ -47,11 +47,13 @@ it.each([
 
 it("agrees with the parser on corrupt input", () => {
   const samples = [command("GET", "key"), command("set", "key", "0123456789", "EX", "25")];
+  let compared = 0;
   fc.assert(
     fc.property(fc.constantFrom(...samples), fc.nat(), fc.nat(127), (sample, at, byte) => {
       const bytes = sample.with(at % sample.length, byte);
       const decoded = decodeFast(bytes);
       if (decoded === undefined) return;
+      compared++;
       const parser = new RequestParser();
       parser.push(bytes);
       expect([parser.next(), parser.unreadStart]).toEqual([true, decoded.end]);
@@ -67,6 +69,8 @@ it("agrees with the parser on corrupt input", () => {
     }),
     { numRuns: 5000 },
   );
+  // A changed byte in a key or value, about one case in six, leaves the command valid.
+  expect(compared).toBeGreaterThan(250);
 });
 
 it("copies the unread bytes of a borrowed buffer", () => {

@@ -24,7 +24,7 @@ import type { PeerMessage } from "../../src/ports/peer-transport.js";
 import { CacheService } from "../../src/service/cache-service.js";
 import type { DataNode } from "../../src/service/data-node.js";
 import { forwardResponse } from "../../src/service/forward.js";
-import { Caller, type ExecuteOptions } from "../../src/service/request-context.js";
+import { DisconnectSignal, type ExecuteOptions } from "../../src/service/request-context.js";
 
 const owner = { node: nodeId("n2"), incarnation: incarnation(2) };
 const shard: Shard = {
@@ -136,7 +136,7 @@ it("bounds the wait for a failover in time, and to half of the queue", async () 
 
 it("does not forward a request whose caller left while there was no owner", async () => {
   const { link, results, get, ticks } = setUp();
-  const caller = new Caller();
+  const caller = new DisconnectSignal();
   get("k", { caller });
   await ticks(2);
   caller.disconnect();

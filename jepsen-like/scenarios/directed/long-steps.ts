@@ -8,7 +8,7 @@ import type { DataRequest } from "../../../src/model/data-request.js";
 import { clientId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import { slotOf } from "../../../src/model/slot.js";
-import { RequestQueue } from "../../../src/service/request-context.js";
+import { ConnectionQueue } from "../../../src/service/request-context.js";
 import { repliesText } from "../../world/sim/redis-requests.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { simSlice } from "../../world/sim/sim-step-runner.js";
@@ -22,7 +22,7 @@ export function start(
   stage: Stage,
   node: SimNode,
   requests: readonly DataRequest[],
-  queue?: RequestQueue,
+  queue?: ConnectionQueue,
 ): () => string {
   const replies: string[] = [];
   const { process, clock, cache } = stage.running(node);
@@ -182,10 +182,15 @@ const ordered: Directed = {
     const [proxy = primary] = stage.others(primary);
     awaitOldLeases(stage);
     const short = Array.from({ length: 4 }, () => step(`INCR ${key}`));
-    const mixed = start(stage, proxy, [...short, longIncrement(key), ...short], new RequestQueue());
+    const mixed = start(
+      stage,
+      proxy,
+      [...short, longIncrement(key), ...short],
+      new ConnectionQueue(),
+    );
     stage.demand(mixed() === "1 2 3 4 5 0 6 7 8 9", "I16", `a pipeline gave ${mixed()}`);
 
-    const queue = new RequestQueue();
+    const queue = new ConnectionQueue();
     const first = start(stage, proxy, short.slice(0, 1), queue);
     const batch = start(stage, proxy, short, queue);
     first();
@@ -209,7 +214,7 @@ const large: Directed = {
       step(commands, { writeConcern: "async" }),
     );
     awaitOldLeases(stage);
-    const seen = start(stage, primary, requests, new RequestQueue())();
+    const seen = start(stage, primary, requests, new ConnectionQueue())();
     stage.demand(seen === "OK 2 1 1 2", "I29", `a large write and what followed gave ${seen}`);
     awaitOldLeases(stage);
     stage.kill(primary);

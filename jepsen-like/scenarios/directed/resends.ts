@@ -2,7 +2,7 @@
 
 import type { DataRequest } from "../../../src/model/data-request.js";
 import { limits } from "../../../src/model/limits.js";
-import { RequestQueue } from "../../../src/service/request-context.js";
+import { ConnectionQueue } from "../../../src/service/request-context.js";
 import { thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
@@ -38,7 +38,7 @@ function popDuring(stage: Stage, path: (typeof paths)[number], fault: Fault): nu
   const [from, to] = fault.kind === "call" ? [proxy, primary] : [primary, proxy];
   const forwards = (): number => stage.cluster.metrics.value("holdfast_forwards_total");
   const before = forwards();
-  const queue = path === "queued" ? new RequestQueue() : undefined;
+  const queue = path === "queued" ? new ConnectionQueue() : undefined;
   // A queue sends its first request alone, and those that queue up behind it as a batch.
   if (queue !== undefined) start(stage, proxy, [step(`LLEN ${key}`)], queue);
   const requests = jobs.map(() => pop);

@@ -13,7 +13,7 @@ export class RequestError extends Error {
 const turnBytes = 1024 * 1024;
 const turnValues = 8192;
 /** The limit on arguments across all commands of a request. */
-const valuesMax = 8 * limits.respWordsMax;
+const valuesMax = 8 * limits.respArgsMax;
 
 const [quote, backslash, comma, open, close] = [0x22, 0x5c, 0x2c, 0x5b, 0x5d];
 const isSpace = (byte: number | undefined): boolean =>
@@ -59,8 +59,8 @@ class Parser {
     if (!this.#beginArray(noCommand)) throw new RequestError(noCommand);
     const args: string[] = [];
     do {
-      if (args.push(this.#arg()) > limits.respWordsMax) {
-        throw new RequestError(`ERR a command may have at most ${limits.respWordsMax} arguments`);
+      if (args.push(this.#arg()) > limits.respArgsMax) {
+        throw new RequestError(`ERR a command may have at most ${limits.respArgsMax} arguments`);
       }
       if (++this.#values > valuesMax) {
         throw new RequestError(`ERR a request may have at most ${valuesMax} arguments in total`);

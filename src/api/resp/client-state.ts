@@ -3,7 +3,7 @@
 import type { Slot } from "../../model/ids.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";
-import type { RequestQueue } from "../../service/request-context.js";
+import type { ConnectionQueue } from "../../service/request-context.js";
 import type { Client, Transaction, WatchedKey } from "./client.js";
 import { type Followed, noSubscriptions } from "./push/pubsub.js";
 import type { Tracker } from "./push/tracking.js";
@@ -16,7 +16,7 @@ export class ClientState {
   readsReplicas = false;
   transaction: Transaction | undefined;
   isExecuting = false;
-  queue: RequestQueue | undefined;
+  queue: ConnectionQueue | undefined;
   watched: WatchedKey[] = [];
   tracker: Tracker | undefined;
   readonly readYourWrites = new ReadYourWrites();

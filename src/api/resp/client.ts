@@ -15,7 +15,7 @@ import type { Args } from "../../redis/types/args.js";
 import type { ErrorReply, Reply } from "../../resp/reply.js";
 import type { RespVersion } from "../../resp/reply-writer.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
-import type { RequestQueue } from "../../service/request-context.js";
+import type { ConnectionQueue } from "../../service/request-context.js";
 import type { Caller } from "../admission/guard.js";
 import type { ClusterView } from "./cluster-view.js";
 import type { CommandStats } from "./command-stats.js";
@@ -101,7 +101,7 @@ export type Client = Subscriber & {
   /** Whether the client's transaction is executing. */
   isExecuting: boolean;
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
-  readonly queue: RequestQueue | undefined;
+  readonly queue: ConnectionQueue | undefined;
   watched: WatchedKey[];
   /** Client-side caching state; undefined if the client has not enabled tracking. */
   tracker: Tracker | undefined;

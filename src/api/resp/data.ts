@@ -39,7 +39,11 @@ import type { CacheService } from "../../service/cache-service.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
-import type { Caller, ExecuteOptions, RequestQueue } from "../../service/request-context.js";
+import type {
+  ConnectionQueue,
+  DisconnectSignal,
+  ExecuteOptions,
+} from "../../service/request-context.js";
 import type { Completion, SentRequest, Writer } from "./completion.js";
 import { readUnusedDatabase, type UnusedDatabaseParts } from "./database/unused-database.js";
 import type { Databases } from "./databases.js";
@@ -73,7 +77,7 @@ export type DataClient = Writer & {
    */
   readonly isImporter?: boolean;
   /** The queue of the steps that its current command starts; see script-pipeline.ts. */
-  readonly queue?: RequestQueue | undefined;
+  readonly queue?: ConnectionQueue | undefined;
 };
 
 export type DataOptions = {
@@ -106,7 +110,7 @@ export type BlockingAttempt = {
   readonly waitMs: number;
   readonly waitedMs: number;
   readonly identity: RequestIdentity;
-  readonly caller: Caller;
+  readonly caller: DisconnectSignal;
 };
 
 type RunOptions = Pick<StepOptions, "turn" | "repeats" | "onApplied"> & {
@@ -404,7 +408,7 @@ export class Data {
       mayForward: true,
       epoch: 0,
       // Most Redis clients do not retry errors, so their requests wait out a failover here.
-      ownerWaitMs: limits.ownerWaitOfLoadsMs,
+      ownerWaitMs: limits.longOwnerWaitMs,
       mayTakeLong: true,
       readYourWrites: routing.readYourWrites,
       caller: routing.caller,

@@ -6,11 +6,11 @@ import type { Socket } from "node:net";
 import { idleDescriptor, tryWrite } from "../../stream/descriptor.js";
 import { borrowedEvent } from "../../stream/frame-stream.js";
 import { takeOver } from "../../stream/read-buffer.js";
-import type { DeferredWrites, WriteTarget } from "./batch/deferred-writes.js";
+import type { DeferredReplies, WriteTarget } from "./batch/deferred-replies.js";
 import type { Wire } from "./wire.js";
 
 /** Takes over a connection that has not been read from. If that fails, it is left unchanged. */
-export function directSocket(accepted: Socket, deferred: DeferredWrites): Wire {
+export function directSocket(accepted: Socket, deferred: DeferredReplies): Wire {
   const descriptor = idleDescriptor(accepted);
   const socket = descriptor < 0 ? undefined : takeOver(accepted, true);
   return socket === undefined ? accepted.resume() : new DirectSocket(socket, descriptor, deferred);
@@ -19,12 +19,12 @@ export function directSocket(accepted: Socket, deferred: DeferredWrites): Wire {
 class DirectSocket implements Wire, WriteTarget {
   readonly #socket: Socket;
   readonly #descriptor: number;
-  readonly #deferred: DeferredWrites;
+  readonly #deferred: DeferredReplies;
   /** Whether the socket has queued writes, which a direct write must not overtake. */
   #isBusy = false;
   destroyed = false;
 
-  constructor(socket: Socket, descriptor: number, deferred: DeferredWrites) {
+  constructor(socket: Socket, descriptor: number, deferred: DeferredReplies) {
     this.#deferred = deferred;
     this.#descriptor = descriptor;
     this.#socket = socket;

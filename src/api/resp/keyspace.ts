@@ -126,7 +126,7 @@ export class Keyspace {
     let cursor = 0;
     let bytes = 0;
     do {
-      const part = await this.scan(client, cursor, limits.scanLooksMax, filter);
+      const part = await this.scan(client, cursor, limits.scanVisitsMax, filter);
       if (part instanceof CacheError) return part;
       for (const key of part.keys) bytes += key.length;
       keys.push(...part.keys);

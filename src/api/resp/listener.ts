@@ -31,7 +31,7 @@ import { TurnBudget } from "../admission/turn-budget.js";
 import { allCommands } from "./all-commands.js";
 import { BatchExecutor } from "./batch/batch-executor.js";
 import { CommandBatch } from "./batch/command-batch.js";
-import { DeferredWrites } from "./batch/deferred-writes.js";
+import { DeferredReplies } from "./batch/deferred-replies.js";
 import { JoinedWrites } from "./batch/joined-writes.js";
 import type { Client, Services } from "./client.js";
 import { ClientMemory } from "./client-memory.js";
@@ -101,7 +101,7 @@ export class RedisListener {
   readonly #clientsMax: number;
   readonly #servers: Server[] = [];
   readonly #openPorts = new Set<PortKind>();
-  readonly #deferred = new DeferredWrites();
+  readonly #deferred = new DeferredReplies();
   readonly #shared: SharedDeps;
   readonly #connections = { accepted: 0, rejected: 0 };
   /** Starts at a random value, since CLIENT LIST on the proxy port merges all nodes' clients. */

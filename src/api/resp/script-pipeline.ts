@@ -4,7 +4,7 @@
 
 import { keysOf } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
-import { RequestQueue } from "../../service/request-context.js";
+import { ConnectionQueue } from "../../service/request-context.js";
 import { type Client, type Command, isClientCommand, type QueuedCommand } from "./client.js";
 import { isScript } from "./commands/scripting.js";
 import { bulkCommandsMin } from "./transaction-plan.js";
@@ -12,7 +12,7 @@ import { bulkCommandsMin } from "./transaction-plan.js";
 const inFlightMax = 64;
 
 export class ScriptPipeline {
-  readonly queue = new RequestQueue();
+  readonly queue = new ConnectionQueue();
   inFlight = 0;
 
   constructor(isCongested: () => boolean) {

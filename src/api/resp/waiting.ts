@@ -9,7 +9,7 @@ import { itemCommand } from "../../redis/commands/item-commands.js";
 import { lastIdIndexes } from "../../redis/commands/stream-reads.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
 import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
-import { Caller } from "../../service/request-context.js";
+import { DisconnectSignal } from "../../service/request-context.js";
 import type { BlockingAttempt, Data, DataClient } from "./data.js";
 
 /** The interval at which a blocked request is resent to the primary. */
@@ -27,7 +27,9 @@ const unblockReplies = {
 export class BlockingState {
   readonly #id: ClientId;
   #lastSeq = 0;
-  #current: { readonly caller: Pick<Caller, "disconnect">; reply: Reply | undefined } | undefined;
+  #current:
+    | { readonly caller: Pick<DisconnectSignal, "disconnect">; reply: Reply | undefined }
+    | undefined;
 
   /** The command that is currently blocked. */
   awaited: { readonly command: ItemCommand; readonly args: Args } | undefined;
@@ -69,7 +71,7 @@ export class BlockingState {
     requested: { readonly command: ItemCommand; readonly args: Args; readonly ms: number },
   ): Promise<Reply> {
     const { command, ms } = requested;
-    const caller = new Caller();
+    const caller = new DisconnectSignal();
     let abort: ((reply: null) => void) | undefined;
     const cancel = (): void => {
       // A read consumes nothing, so it need not wait for a remote primary to cancel it.

@@ -66,8 +66,13 @@ export function decideWriteBehind(
   const outcome: MutationOutcome = { status, value: sum ?? 0, expiresAt };
   const value = change.kind === "set" ? change.value : isGone ? emptyBytes : utf8(String(sum));
   const record: DirtyRecord = {
-    ...{ kind: "dirty", namespace: decision.namespace.id, key, value },
-    ...{ isGone, expiresAt, dedupe: decision.dedupe(outcome) },
+    kind: "dirty",
+    namespace: decision.namespace.id,
+    key,
+    value,
+    isGone,
+    expiresAt,
+    dedupe: decision.dedupe(outcome),
   };
   const records =
     isGone || decision.state.rules.clusterVersion < introducedIn.pendingChanges

@@ -275,7 +275,7 @@ class DetachedView implements StepItems {
     let entry = this.#entries.get(name);
     if (entry !== undefined) return entry;
     if (key.length > 0) assertValid(checkKey(key));
-    if (this.#entries.size === limits.respWordsMax) throw tooManyKeys(limits.respWordsMax);
+    if (this.#entries.size === limits.respArgsMax) throw tooManyKeys(limits.respArgsMax);
     entry = new Entry(key, this.#fetch);
     this.#entries.set(name, entry);
     return entry;

@@ -59,8 +59,8 @@ const shardsPerTick = 4096;
  * The leader's state machine. The driver:
  *
  * - calls `onApplied` after every applied batch, as leader or not, with a state whose
- * `appliedIndex`
- *   counts every log entry (no-ops too), before `readIndexDone` and `proposalDone` of the batch;
+ *   `appliedIndex` counts every log entry (no-ops too), before `readIndexDone` and `proposalDone`
+ *   of the batch;
  * - calls `becomeLeader` for every term this node leads, even directly after another one, and
  *   `stepDown` when it no longer leads; tokens of earlier leaderships are ignored;
  * - passes on every lease message for the leader (heartbeats and position responses; others are

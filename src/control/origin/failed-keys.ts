@@ -32,7 +32,7 @@ export class FailedKeys {
   recordFailure(address: KeyAddress, backoffMs: Duration, now: Instant): void {
     const failures = (this.#backoffs.get(address)?.failures ?? 0) + 1;
     this.#backoffs.delete(address);
-    if (this.#backoffs.size >= limits.restingKeysMax) {
+    if (this.#backoffs.size >= limits.backoffKeysMax) {
       for (const oldest of this.#backoffs.keys()) {
         this.#backoffs.delete(oldest);
         break;

@@ -271,7 +271,7 @@ export class ShardDriver {
     this.#append([journaled], now);
   }
 
-  /** Whether this replica can serve requests as primary now. */
+  /** Whether it can serve as primary now. Side effect: the first success outdates tagged loads. */
   mayServe(): boolean {
     // ⚑ released-serves-no-more
     const serves = this.replica.isPrimary() && this.#configs.loggedIndex > 0 && this.hasLease();
@@ -609,7 +609,7 @@ export class ShardDriver {
   }
 
   #list(request: ScanRequest, id: NamespaceId, shardTime: ShardTime, now: Instant): ScanReply {
-    const looks = Math.min(request.looks, limits.scanLooksMax);
+    const looks = Math.min(request.looks, limits.scanVisitsMax);
     const query = { ...request, looks };
     const { entries, to, dependsOn } = this.store.keys(id, request.cursor, query, shardTime);
     const { fence, slots } = this.#replyContext(now, dependsOn);

@@ -63,7 +63,7 @@ function keysFrom(
   const keys: Uint8Array[] = [];
   let [cursor, left] = [from, Math.max(count, visitsMin)];
   do {
-    const visits = Math.min(left, limits.scanLooksMax);
+    const visits = Math.min(left, limits.scanVisitsMax);
     const page = items.keys(cursor, visits, pattern);
     for (const key of page.keys) keys.push(key);
     cursor = page.cursor;

@@ -14,8 +14,8 @@ export type BroadcastRequest<Reply> = {
 
 /**
  * Queries every node in `nodes`.
- * @param take called with each response
- * @param done called once, at the deadline at the latest, with the nodes that did not respond
+ * @param handlers.onResponse called with each response
+ * @param handlers.done called once, by the deadline, with the nodes that did not respond
  */
 export function queryNodes<Reply>(
   calls: PeerCalls,

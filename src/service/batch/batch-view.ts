@@ -46,7 +46,10 @@ export class BatchView implements StepItems, StepItem {
   key: Uint8Array = emptyBytes;
   value: Uint8Array = emptyBytes;
   version = 0 as Sequence;
-  /** The current key's primary. Undefined if it is remote, which makes the view unusable. */
+  /**
+   * The current key's primary. Undefined if it is remote, or local but not serving. The view is
+   * then unusable.
+   */
   primary: ShardFastPath | undefined = undefined;
   change: BatchChange | undefined = undefined;
   readonly #batch: FastPath;

@@ -5,15 +5,15 @@ import { build } from "esbuild";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 beforeAll(async () => {
-  listener = await startRedisNode();
+  node = await startRedisNode();
 });
-afterAll(async () => listener[Symbol.asyncDispose]());
+afterAll(async () => node[Symbol.asyncDispose]());
 
 /** Runs a program as an edge function, and returns what it exports as `result`. */
 async function runInEdgeRuntime(program: string): Promise<unknown> {
-  const url = JSON.stringify(listener.url);
+  const url = JSON.stringify(node.url);
   const { outputFiles } = await build({
     stdin: {
       contents: `const url = ${url};\n${program}\nglobalThis.result = main().then(JSON.stringify);`,

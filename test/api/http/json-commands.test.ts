@@ -17,6 +17,6 @@ it("reads lists of commands, and rejects each of their proper prefixes", () => {
 });
 
 it("yields during a long command, and rejects it before reading the rest", async () => {
-  const parsed = parseCommands(Buffer.from(`[${"1,".repeat(limits.respWordsMax + 1)}!`), false);
+  const parsed = parseCommands(Buffer.from(`[${"1,".repeat(limits.respArgsMax + 1)}!`), false);
   await expect(parsed).rejects.toThrow("at most 131072 arguments");
 });

@@ -7,20 +7,20 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { ClientMemory } from "../../../src/api/resp/client-memory.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  listener = await startRedisNode();
-  redis = new Redis({ url: listener.url, token: "any", enableTelemetry: false });
+  node = await startRedisNode();
+  redis = new Redis({ url: node.url, token: "any", enableTelemetry: false });
 });
-afterAll(async () => listener[Symbol.asyncDispose]());
+afterAll(async () => node[Symbol.asyncDispose]());
 
 const json = { "content-type": "application/json" };
 
 /** A plain request, with the token by default. */
 async function send(path: string, body?: unknown, headers: Record<string, string> = {}) {
   const isBytes = typeof body === "string" || body instanceof Uint8Array;
-  const response = await fetch(`${listener.url}${path}`, {
+  const response = await fetch(`${node.url}${path}`, {
     method: body === undefined ? "GET" : "POST",
     headers: { authorization: "Bearer any", ...headers },
     ...(body === undefined ? {} : { body: isBytes ? (body as string) : JSON.stringify(body) }),
@@ -66,7 +66,7 @@ describe("@upstash/redis", () => {
       { result: undefined, error: "ERR value is not an integer or out of range" },
       { result: "x", error: undefined },
     ]);
-    const auto = new Redis({ url: listener.url, token: "any", enableAutoPipelining: true });
+    const auto = new Redis({ url: node.url, token: "any", enableAutoPipelining: true });
     const many = Array.from({ length: 300 }, (_, at) => `auto:${at}`);
     await Promise.all(many.map((key) => auto.set(key, key)));
     expect(await Promise.all(many.map((key) => auto.get(key)))).toEqual(many);
@@ -95,14 +95,14 @@ describe("@upstash/redis", () => {
     const large = 'ü"\\\n'.repeat(700_000);
     await redis.set("large", large);
     expect(await redis.get("large")).toBe(large);
-    const plain = new Redis({ url: listener.url, token: "any", responseEncoding: false });
+    const plain = new Redis({ url: node.url, token: "any", responseEncoding: false });
     expect(await plain.get("large")).toBe(large);
   });
 
   it("does not collect the replies of several large MGETs at once", async () => {
     const value = "v".repeat(1_000_000);
     const lists = [..."abcdef"].map((name) => [..."0123456789"].map((at) => `big:${name}${at}`));
-    const client = listener.client();
+    const client = node.client();
     for (const key of lists.flat()) await client.set(key, value);
     using record = vi.spyOn(ClientMemory.prototype, "record");
     const { text } = await send(
@@ -136,7 +136,7 @@ describe("@upstash/redis", () => {
   });
 
   it("receives messages as text, although it requests base64", async () => {
-    const encoding = new Redis({ url: listener.url, token: "any", responseEncoding: "base64" });
+    const encoding = new Redis({ url: node.url, token: "any", responseEncoding: "base64" });
     const subscriber = encoding.subscribe("news");
     const received = new Promise((resolve) => subscriber.on("message", resolve));
     await new Promise((resolve) => subscriber.on("subscribe", resolve));
@@ -164,7 +164,7 @@ describe("plain requests", () => {
     const { text } = await send("/get/bytes", undefined, { "upstash-encoding": "base64" });
     const { result } = JSON.parse(text) as { result: string };
     expect(Buffer.from(result, "base64")).toEqual(Buffer.from(bytes));
-    const sendRaw = await fetch(`${listener.url}/get/bytes`, {
+    const sendRaw = await fetch(`${node.url}/get/bytes`, {
       headers: { authorization: "Bearer any", "upstash-response-format": "resp2" },
     });
     const response = Buffer.from(await sendRaw.arrayBuffer());
@@ -204,14 +204,14 @@ describe("plain requests", () => {
 
   it("does not affect other HTTP routes", async () => {
     expect((await send("/livez")).text).toBe("alive\n");
-    expect(await fetch(`${listener.url}/favicon.ico`)).toMatchObject({ status: 404 });
+    expect(await fetch(`${node.url}/favicon.ico`)).toMatchObject({ status: 404 });
   });
 });
 
 /** A request with exactly these headers; `fetch` would not send some of them. */
 function sendRaw(lines: readonly string[], body = ""): Promise<string> {
   return new Promise((resolve, reject) => {
-    const socket = connect(Number(new URL(listener.url).port), "127.0.0.1");
+    const socket = connect(Number(new URL(node.url).port), "127.0.0.1");
     const length = `content-length: ${Buffer.byteLength(body)}`;
     socket.write([...lines, length, "connection: close", "", body].join("\r\n"));
     let text = "";

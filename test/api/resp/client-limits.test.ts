@@ -9,20 +9,20 @@ import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
 const mib = 2 ** 20;
 
-let listener: RedisNode;
+let node: RedisNode;
 let redis: Redis;
 const sockets: Socket[] = [];
 beforeAll(async () => {
-  listener = await startRedisNode();
-  redis = listener.client();
+  node = await startRedisNode();
+  redis = node.client();
 });
 afterAll(async () => {
   for (const socket of sockets) socket.destroy();
-  await listener[Symbol.asyncDispose]();
+  await node[Symbol.asyncDispose]();
 });
 
 /** A raw connection and the data received on it. */
-async function rawClient(port = listener.proxy) {
+async function rawClient(port = node.proxy) {
   const socket = connect(port, "127.0.0.1");
   sockets.push(socket);
   const output = { text: "", isClosed: false };
@@ -72,7 +72,7 @@ it("disconnects a subscriber that does not read, without affecting the others", 
   socket.write("SUBSCRIBE news\r\n");
   await eventually(() => expect(output.text).toContain("subscribe"));
   socket.pause();
-  const reader = listener.client();
+  const reader = node.client();
   let received = 0;
   reader.on("message", () => {
     received++;

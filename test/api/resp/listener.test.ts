@@ -7,21 +7,17 @@ import { limits } from "../../../src/model/limits.js";
 import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 let redis: Redis;
 beforeAll(async () => {
-  listener = await startRedisNode();
-  redis = listener.client();
+  node = await startRedisNode();
+  redis = node.client();
 });
-afterAll(() => listener[Symbol.asyncDispose]());
+afterAll(() => node[Symbol.asyncDispose]());
 beforeEach(() => redis.flushall());
 
 /** Sends raw bytes, and returns the response up to the disconnect or the text `terminator`. */
-function sendRaw(
-  bytes: string | Buffer,
-  terminator = "\0",
-  port = listener.proxy,
-): Promise<string> {
+function sendRaw(bytes: string | Buffer, terminator = "\0", port = node.proxy): Promise<string> {
   return new Promise((resolve) => {
     let output = "";
     const socket = connect(port, "127.0.0.1", () => socket.write(bytes));
@@ -146,7 +142,7 @@ describe("transactions", () => {
       [null, 2],
       [null, "2"],
     ]);
-    const other = listener.client();
+    const other = node.client();
     await redis.watch("{t}a");
     await other.set("{t}a", "9");
     expect(await redis.multi().set("{t}a", "10").exec()).toBeNull();
@@ -159,7 +155,7 @@ describe("transactions", () => {
     await redis.sadd("{t}from", "a");
     await redis.sadd("{t}to", "a");
     await redis.watch("{t}to");
-    expect(await listener.client().smove("{t}from", "{t}to", "a")).toBe(1);
+    expect(await node.client().smove("{t}from", "{t}to", "a")).toBe(1);
     expect(await redis.multi().scard("{t}to").exec()).toEqual([[null, 1]]);
   });
 
@@ -210,7 +206,7 @@ describe("scripts", () => {
 
 describe("Pub/Sub messages", () => {
   it("reach subscribers of channels and patterns", async () => {
-    const subscriber = listener.client();
+    const subscriber = node.client();
     const received: string[] = [];
     subscriber.on("message", (channel, text) => received.push(`${channel}: ${text}`));
     subscriber.on("pmessage", (pattern, channel, text) =>
@@ -240,14 +236,14 @@ describe("the connection", () => {
     "runs all of %s received before the client closed",
     async (line) => {
       const args = line.split(" ").map((arg) => `$${arg.length}\r\n${arg}\r\n`);
-      const socket = connect(listener.proxy, "127.0.0.1");
+      const socket = connect(node.proxy, "127.0.0.1");
       socket.end(`*${args.length}\r\n${args.join("")}`.repeat(5000));
       expect((await text(socket)).split("\r\n")).toHaveLength(5001);
     },
   );
 
   it("does not block for a client that has closed", async () => {
-    const socket = connect(listener.proxy, "127.0.0.1");
+    const socket = connect(node.proxy, "127.0.0.1");
     socket.end(`${"INCR n\r\n".repeat(500)}BLPOP list 0\r\n`);
     expect(await text(socket)).toMatch(/:500\r\n$/);
     await redis.rpush("list", "kept");
@@ -294,7 +290,7 @@ describe("the connection", () => {
   it("lists the keys of a node over its cluster port", async () => {
     await redis.mset({ a: "1", b: "2" });
     // SCAN returns early on a busy machine, so one page may not be complete.
-    const direct = redis.duplicate({ port: listener.cluster });
+    const direct = redis.duplicate({ port: node.cluster });
     const pages = await direct.scanStream({ match: "a", count: 1000 }).toArray();
     direct.disconnect();
     expect(pages.flat()).toEqual(["a"]);

@@ -5,22 +5,22 @@ import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
 import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 let sdk: CacheClient;
 beforeAll(async () => {
-  listener = await startRedisNode();
-  sdk = await connect({ endpoints: [listener.endpoint], shared: false });
+  node = await startRedisNode();
+  sdk = await connect({ endpoints: [node.endpoint], shared: false });
   await eventually(() => sdk.admin.setNamespace("default", { one_slot: "true" }));
 });
 afterAll(async () => {
   await sdk.close();
-  await listener[Symbol.asyncDispose]();
+  await node[Symbol.asyncDispose]();
 });
-beforeEach(() => listener.client().flushall());
+beforeEach(() => node.client().flushall());
 
 describe("a single-slot database", () => {
   it("redirects cluster clients to the same node for any key", async () => {
-    const cluster = new Cluster([{ host: "127.0.0.1", port: listener.cluster }]);
+    const cluster = new Cluster([{ host: "127.0.0.1", port: node.cluster }]);
     try {
       await cluster.set("a", "1");
       const script = "redis.call('SET', KEYS[2], redis.call('GET', KEYS[1])) return KEYS[2]";
@@ -34,14 +34,14 @@ describe("a single-slot database", () => {
   });
 
   it("returns each of a few keys from RANDOMKEY", async () => {
-    const redis = listener.client();
+    const redis = node.client();
     await redis.mset("foo", 1, "bar", 2);
     const keys = await Promise.all(Array.from({ length: 100 }, () => redis.randomkey()));
     expect(new Set(keys)).toEqual(new Set(["foo", "bar"]));
   });
 
   it("shares its keys with the SDK in both directions", async () => {
-    const redis = listener.client();
+    const redis = node.client();
     const cache = sdk.namespace("default", { codec: json() });
     await redis.set("from-redis", '"one"');
     await cache.set("from-sdk", "two");
@@ -61,7 +61,7 @@ describe("a single-slot database", () => {
   });
 
   it("sends tracking invalidations with the client's key names", async () => {
-    const [reader, subscriber] = [listener.client(), listener.client({ protocol: 2 })];
+    const [reader, subscriber] = [node.client(), node.client({ protocol: 2 })];
     const messages: string[] = [];
     const id = await subscriber.client("ID");
     await reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", String(id));
@@ -69,14 +69,14 @@ describe("a single-slot database", () => {
     await subscriber.subscribe("__redis__:invalidate");
     await reader.set("seen", "1");
     await reader.get("seen");
-    await listener.client().set("seen", "2");
+    await node.client().set("seen", "2");
     await eventually(() => expect(messages).toEqual(["seen"]));
   });
 
   it("has the whole budget in its one shard", async () => {
     const limits = { one_slot: "true", redis_db: "30", eviction: "none", max_bytes: "1mb" };
     await sdk.admin.createNamespace("small", limits);
-    const redis = listener.client({ db: 30 });
+    const redis = node.client({ db: 30 });
     const value = "x".repeat(100_000);
     for (let at = 0; at < 8; at++) await redis.set(`key:${at}`, value);
     expect(await redis.dbsize()).toBe(8);
@@ -84,10 +84,10 @@ describe("a single-slot database", () => {
   });
 
   it("cannot be changed while it has keys", async () => {
-    await listener.client().set("a", "1");
+    await node.client().set("a", "1");
     const change = () => sdk.admin.setNamespace("default", { one_slot: "false" });
     await expect(change()).rejects.toThrow("has keys, which cannot move to other slots");
-    await listener.client().flushall();
+    await node.client().flushall();
     await change();
     await sdk.admin.setNamespace("default", { one_slot: "true" });
   });

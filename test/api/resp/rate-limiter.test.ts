@@ -14,9 +14,9 @@ async function flood(client: Redis, requests: number): Promise<string[]> {
 }
 
 it("rejects one client's requests above its rate limit and serves the others", async () => {
-  await using listener = await startRedisNode(flags);
+  await using node = await startRedisNode(flags);
   const options = { enableReadyCheck: false, disableClientInfo: true };
-  const [greedy, modest] = [listener.client(options), listener.client(options)];
+  const [greedy, modest] = [node.client(options), node.client(options)];
   const refused = await flood(greedy, 2000);
   expect(refused.length).toBeGreaterThan(0);
   expect(new Set(refused.map((text) => text.replace(/\d+/, "N")))).toEqual(

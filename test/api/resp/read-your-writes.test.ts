@@ -5,16 +5,16 @@ import { connect } from "../../../src/sdk/index.js";
 import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 beforeAll(async () => {
-  listener = await startRedisNode();
+  node = await startRedisNode();
 });
-afterAll(async () => listener[Symbol.asyncDispose]());
+afterAll(async () => node[Symbol.asyncDispose]());
 
 /** Runs a command on a new connection, and returns the sync token to pass to the next one. */
 async function tokenAfter(...args: readonly string[]): Promise<string | null> {
   const headers = { authorization: "Bearer any" };
-  const response = await fetch(listener.url, {
+  const response = await fetch(node.url, {
     method: "POST",
     headers,
     body: JSON.stringify(args),
@@ -25,11 +25,10 @@ async function tokenAfter(...args: readonly string[]): Promise<string | null> {
 
 it("tracks fast-path writes and session reads wherever replicas may serve reads", async () => {
   expect(await tokenAfter("SET", "key", "value")).toBeNull();
-  await using client = await connect({ endpoints: [listener.endpoint] });
+  await using client = await connect({ endpoints: [node.endpoint] });
   const setReadMode = async (mode: string): Promise<void> => {
     await client.admin.setNamespace("default", { read_mode: mode });
-    const expectConfig = () =>
-      expect(listener.running.node.state.namespaces.get("default")?.config);
+    const expectConfig = () => expect(node.running.node.state.namespaces.get("default")?.config);
     await eventually(() => expectConfig().toMatchObject({ readMode: mode }));
   };
   await setReadMode("bounded");

@@ -7,7 +7,7 @@ import { eventually } from "../../eventually.js";
 import { PlainClient, type Request } from "../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 let client: PlainClient;
 const open = (port: number) =>
   new PlainClient(connectTo({ port, host: "127.0.0.1", noDelay: true }));
@@ -77,13 +77,13 @@ const fill: Request[] = [
 const state = () => client.call("MGET", "{a}data", "{b}other");
 
 beforeAll(async () => {
-  listener = await startRedisNode();
-  client = open(listener.proxy);
-  await using sdk = await connect({ endpoints: [listener.endpoint], shared: false });
+  node = await startRedisNode();
+  client = open(node.proxy);
+  await using sdk = await connect({ endpoints: [node.endpoint], shared: false });
   await sdk.admin.setNamespace("default", { max_step_elements: "1000", max_item_bytes: "64kb" });
 });
 beforeEach(() => client.pipeline([...fill, ["SADD", "{a}set", ...many]]));
-afterAll(() => listener?.[Symbol.asyncDispose]());
+afterAll(() => node?.[Symbol.asyncDispose]());
 
 describe("a transaction", () => {
   it.each(Object.entries(atQueueTime))("is aborted as a whole by %s", async (_name, rejected) => {
@@ -203,7 +203,7 @@ describe("a transaction", () => {
   });
 
   it("sends its own messages and those of its scripts in order", async () => {
-    using subscriber = open(listener.proxy);
+    using subscriber = open(node.proxy);
     await subscriber.call("SUBSCRIBE", "c");
     const publishScript = (n: number, ...keys: string[]) =>
       script(`redis.call('PUBLISH', 'c', '${n}')`, ...keys);
@@ -257,7 +257,7 @@ it.each([
   ["/multi-exec", [["FLUSHDB"], atQueueTime["RENAME"]]],
 ])("runs no part of a rejected HTTP request: %s %j", async (path, body) => {
   const sent = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
-  const response = await fetch(listener.url + path, {
+  const response = await fetch(node.url + path, {
     headers: { authorization: "Bearer x" },
     ...sent,
   });

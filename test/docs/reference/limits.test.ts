@@ -36,7 +36,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Characters of a client ID", count(limits.clientIdMax)],
     ["Timeout of a request without a deadline", time(limits.defaultDeadlineMs)],
     ["Wait for a primary, before `NO_PRIMARY`", time(limits.ownerWaitMs)],
-    ["The same for `getOrLoad` and Redis clients", time(limits.ownerWaitOfLoadsMs)],
+    ["The same for `getOrLoad` and Redis clients", time(limits.longOwnerWaitMs)],
     ["The same for unary gRPC calls, within their deadline", time(limits.failoverWaitMs)],
     ["Requests waiting for a primary, per node", count(limits.parkedRequestsMax)],
     ["Total size of their values", size(limits.parkedBytesMax)],
@@ -45,7 +45,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
   ],
   "Redis protocol": [
     ["Connections per node; fewer with a low open-file limit", count(limits.respClientsMax)],
-    ["Arguments per command", count(limits.respWordsMax)],
+    ["Arguments per command", count(limits.respArgsMax)],
     ["Request size", size(limits.respRequestBytesMax)],
     ["Inline command size", size(limits.respLineBytesMax)],
     ["Lua script size", size(limits.respScriptBytesMax)],

@@ -53,17 +53,17 @@ const minor = /^7\.(\d+)/.exec(redisVersion() ?? "")?.[1];
 const redis8 = redisPrograms().find(({ name }) => name.startsWith("Redis 8"));
 
 describe.skipIf(minor === undefined)("compared with redis-server", () => {
-  let listener: RedisNode;
+  let node: RedisNode;
   let port = 0;
   let redis: RedisProcess;
   beforeAll(async () => {
     redis = await RedisProcess.start();
     port = redis.port;
-    listener = await startRedisNode();
+    node = await startRedisNode();
   });
   afterAll(async () => {
     await redis[Symbol.asyncDispose]();
-    await listener[Symbol.asyncDispose]();
+    await node[Symbol.asyncDispose]();
   });
 
   it.each(
@@ -78,7 +78,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
     const lines = text.trim().split(/\s*\n\s*/);
     const normalize = (reply: string) => withDoubles(withoutLocation(reply));
     const compare = async (): Promise<void> => {
-      const [theirs, ours] = [await send(port, lines), await send(listener.proxy, lines)];
+      const [theirs, ours] = [await send(port, lines), await send(node.proxy, lines)];
       expect(ours.map(normalize)).toEqual(theirs.map(normalize));
     };
     // SCAN returns early on a busy machine, and while a flush has not freed its items.
@@ -88,11 +88,11 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
   it.skipIf(redis8 === undefined)("matches Redis 8 on hash field expiry", async () => {
     await using redis8Server = await RedisProcess.start({ program: redis8?.program });
     const lines = fieldExpiryCase.trim().split(/\s*\n\s*/);
-    expect(await send(listener.proxy, lines)).toEqual(await send(redis8Server.port, lines));
+    expect(await send(node.proxy, lines)).toEqual(await send(redis8Server.port, lines));
   });
 
   it("exchanges HyperLogLogs of every size with Redis, as strings", async () => {
-    const [ours, theirs] = [listener.client(), new Redis(port, "127.0.0.1")];
+    const [ours, theirs] = [node.client(), new Redis(port, "127.0.0.1")];
     for (const size of [0, 1, 70, 1500, 30_000]) {
       const elements = Array.from({ length: size }, (_, at) => `${"x".repeat(at % 19)}${at}`);
       const counts: number[] = [];
@@ -128,7 +128,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
       lines.push(`GEOSEARCH g FROMLONLAT ${centre} ${area} km ASC WITHDIST WITHHASH`);
       lines.push(`MSET {s}a ${text()} {s}b ${text()}`, "LCS {s}a {s}b", "LCS {s}a {s}b IDX");
     }
-    expect(await send(listener.proxy, lines)).toEqual(await send(port, lines));
+    expect(await send(node.proxy, lines)).toEqual(await send(port, lines));
   });
 
   it("matches on random transactions across slots and databases", async () => {
@@ -150,7 +150,7 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
     }).flat();
     const normalize = (reply: string) =>
       reply.replace(/ script: [0-9a-f]{40}(?:, on @[^.]*\.)?/g, "");
-    const [theirs, ours] = [await send(port, lines), await send(listener.proxy, lines)];
+    const [theirs, ours] = [await send(port, lines), await send(node.proxy, lines)];
     expect(ours.map(normalize)).toEqual(theirs.map(normalize));
   });
 
@@ -182,17 +182,17 @@ describe.skipIf(minor === undefined)("compared with redis-server", () => {
       subscriber.disconnect();
       return events;
     };
-    expect(await eventsAt(listener.proxy)).toEqual(await eventsAt(port));
+    expect(await eventsAt(node.proxy)).toEqual(await eventsAt(port));
   });
 
   it.each(Object.entries(singleSlotCases))(
     "gives the same replies in a single-slot database: %s",
     async (_name, text) => {
-      await using client = await connect({ endpoints: [listener.endpoint], shared: false });
+      await using client = await connect({ endpoints: [node.endpoint], shared: false });
       const config = { one_slot: "true", redis_db: "9" };
       await client.admin.createNamespace("together", config).catch(() => undefined);
       const lines = ["SELECT 9", ...text.trim().split(/\s*\n\s*/)];
-      const [theirs, ours] = [await send(port, lines), await send(listener.proxy, lines)];
+      const [theirs, ours] = [await send(port, lines), await send(node.proxy, lines)];
       // The error includes the script location, and Redis adds the command called.
       expect(ours.map(withoutLocation)).toEqual(theirs.map(withoutLocation));
     },

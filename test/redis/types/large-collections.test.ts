@@ -92,14 +92,14 @@ describe("a collection", () => {
 });
 
 describe("a full read of a collection", () => {
-  let listener: RedisNode;
+  let node: RedisNode;
   beforeAll(async () => {
-    listener = await startRedisNode();
+    node = await startRedisNode();
   });
-  afterAll(() => listener[Symbol.asyncDispose]());
+  afterAll(() => node[Symbol.asyncDispose]());
 
   it("is chunked transparently, even under concurrent writes", async () => {
-    const redis = listener.client();
+    const redis = node.client();
     const all = Array.from({ length: 12_000 }, (_, at) => `member:${at}`);
     for (let from = 0; from < all.length; from += 1000) {
       const part = all.slice(from, from + 1000);
@@ -117,7 +117,7 @@ describe("a full read of a collection", () => {
     expect(scored).toHaveLength(11_002);
     expect(Object.keys(await redis.hgetall("h"))).toHaveLength(12_000);
     let isDone = false;
-    const writer = listener.client();
+    const writer = node.client();
     const writing = (async () => {
       for (let at = 0; !isDone; at++) await writer.rpush("l", `more:${at}`);
     })();
@@ -131,7 +131,7 @@ describe("a full read of a collection", () => {
   });
 
   it("scans page by page and misses no element that remains", async () => {
-    const redis = listener.client();
+    const redis = node.client();
     const scanned = new Set<string>();
     let cursor = "0";
     do {

@@ -8,14 +8,14 @@ import { eventually } from "../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 import { freePort } from "../../support/port-block.js";
 
-let listener: RedisNode;
+let node: RedisNode;
 beforeAll(async () => {
-  listener = await startRedisNode();
+  node = await startRedisNode();
 });
-afterAll(async () => listener[Symbol.asyncDispose]());
+afterAll(async () => node[Symbol.asyncDispose]());
 
 const localClient = (overrides: Partial<FetchOptions> = {}) =>
-  connect({ endpoints: [listener.url], ...overrides });
+  connect({ endpoints: [node.url], ...overrides });
 
 describe("conformance", () =>
   clientConformance(() => localClient({ timeoutMs: 60_000 }), { json, text }));
@@ -27,7 +27,7 @@ it("reads and writes what the SDK does", async () => {
   expect(await items.get("a")).toBe("grüße");
   expect(await items.set("a", "b", { ifAbsent: true })).toMatchObject({ stored: false });
   expect(await items.set("a", "c", { ifVersion: first.version })).toMatchObject({ stored: true });
-  await using full = await connectFully({ endpoints: [listener.endpoint], shared: false });
+  await using full = await connectFully({ endpoints: [node.endpoint], shared: false });
   expect(await full.namespace("default", { codec: text }).lookup("a")).toMatchObject({
     value: "c",
     version: expect.any(Number),
@@ -83,7 +83,7 @@ it("serves the stale value while reloading in the background", async () => {
 
 it("fails over to the next node, and to the origin when all are down", async () => {
   const deadEndpoint = `http://127.0.0.1:${await freePort()}`;
-  const items = connect({ endpoints: [deadEndpoint, listener.url] }).namespace("default", {
+  const items = connect({ endpoints: [deadEndpoint, node.url] }).namespace("default", {
     codec: text,
   });
   await items.set("b", "1");
@@ -118,10 +118,10 @@ it("never returns the value of a load that began before an invalidation", async 
 it("fails over from an endpoint that does not respond, and later clients avoid it", async () => {
   const hung: (() => void)[] = [];
   const send: typeof fetch = (url, request) =>
-    `${url}`.startsWith(listener.url)
+    `${url}`.startsWith(node.url)
       ? fetch(url, request)
       : new Promise((_, reject) => hung.push(reject));
-  const options = { endpoints: ["http://127.0.0.1/silent", listener.url], fetch: send };
+  const options = { endpoints: ["http://127.0.0.1/silent", node.url], fetch: send };
   const items = () =>
     connect({ ...options, timeoutMs: 60_000 }).namespace("default", { codec: text });
   await Promise.all([items().set("s1", "1"), items().getOrLoad("s2", () => "2", { strict: true })]);
@@ -154,9 +154,9 @@ it("releases the lease when the node rejects the loaded value", async () => {
 it("fails over from a proxy whose node is down, and rejects unrelated responses", async () => {
   const proxyReturning = (status: number): typeof fetch => {
     return async (url, request) =>
-      `${url}`.startsWith(listener.url) ? fetch(url, request) : new Response("<html>", { status });
+      `${url}`.startsWith(node.url) ? fetch(url, request) : new Response("<html>", { status });
   };
-  const endpoints = ["http://127.0.0.1/proxy", listener.url];
+  const endpoints = ["http://127.0.0.1/proxy", node.url];
   const get = (status: number) =>
     connect({ endpoints, fetch: proxyReturning(status) })
       .namespace("default")

@@ -36,11 +36,15 @@ export function spreadFollowers(
   const weight = nodes.reduce((sum, node) => sum + weightOf(node), 0);
   const shareOf = (node: NodeRecord): number => (total * weightOf(node)) / weight;
   const isWorthwhile = (from: Load, to: Load): boolean => {
-    const [maximum, min] = [shareOf(from.node), shareOf(to.node)];
+    const [sourceShare, targetShare] = [shareOf(from.node), shareOf(to.node)];
     const isNeeded =
-      from.count > Math.ceil(maximum * (1 + loadTolerance)) ||
-      to.count < Math.floor(min * (1 - loadTolerance));
-    return isNeeded && from.count - 1 >= Math.floor(maximum) && to.count + 1 <= Math.ceil(min);
+      from.count > Math.ceil(sourceShare * (1 + loadTolerance)) ||
+      to.count < Math.floor(targetShare * (1 - loadTolerance));
+    return (
+      isNeeded &&
+      from.count - 1 >= Math.floor(sourceShare) &&
+      to.count + 1 <= Math.ceil(targetShare)
+    );
   };
   const added = new Map<Shard, AddedFollower>();
   const moveOne = (): boolean => {

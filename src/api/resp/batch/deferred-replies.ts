@@ -14,7 +14,7 @@ const replyBytesMax = 4096;
 /** This bounds the delay of a reply. */
 const writesMax = 32;
 
-export class DeferredWrites {
+export class DeferredReplies {
   readonly #bytes = new Uint8Array(replyBytesMax * writesMax);
   readonly #ends = new Int32Array(writesMax);
   #targets: WriteTarget[] = [];

@@ -1,12 +1,12 @@
 // Deferring replies changes neither their bytes nor their order.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { DeferredWrites } from "../../../../src/api/resp/batch/deferred-writes.js";
+import { DeferredReplies } from "../../../../src/api/resp/batch/deferred-replies.js";
 import { Random } from "../../../../src/base/random.js";
 
 it("delivers each connection's replies in order, by the end of the iteration", async () => {
   const random = new Random(1);
-  const writes = new DeferredWrites();
+  const writes = new DeferredReplies();
   const shared = Buffer.alloc(8192);
   for (let round = 0; round < 30; round++) {
     const targets = Array.from({ length: 4 }, () => ({
