@@ -15,27 +15,57 @@ type Inflight = { readonly lastIndex: LogIndex; readonly bytes: number };
 
 /**
  * One follower's replication progress. `probe` sends one append and waits, `replicate` pipelines
- * appends, and `snapshot` sends chunks but no appends. Invariant: `match < next`; `countedMatch`
- * never decreases.
+ * appends, and `snapshot` sends chunks but no appends.
  */
 export class PeerProgress {
+  /**
+   * Invariant: its store ID never changes. A member with a new store gets a new `PeerProgress`,
+   * because the old disk's acknowledgements say nothing about the new one.
+   */
   member: GroupMember;
-  /** Used only for flow control. It decreases if the follower's store changes or loses entries. */
+  /**
+   * The highest index at which the responding store's log is known to match the leader's. It
+   * decreases if that store changes or loses entries, so that they are sent again. It therefore
+   * decides what to send, but never what is committed.
+   */
   match: LogIndex = logIndex(0);
+  /**
+   * The index of the next entry to send. In `replicate` it advances without waiting for responses.
+   * Invariant: `match < next`, since the follower already has everything up to `match`.
+   */
   next: LogIndex;
-  /** Acknowledged by the member's own store. Only this index counts for commits (R9). */
+  /**
+   * The highest index that the member's own store has acknowledged. Only this index counts for
+   * commits (R9): a process with the same ID and another disk is not the voter, and counting it
+   * would let two majorities have no disk in common. Invariant: it never decreases.
+   */
   countedMatch: LogIndex = logIndex(0);
-  /** When the member's own store last responded. */
+  /**
+   * When the member's own store last responded. Other stores do not count, or a leader that can no
+   * longer commit would still pass its quorum check.
+   */
   lastContactAt: Instant = distantPast;
-  /** The commit index in the last append. */
+  /** The commit index last sent. It avoids repeated commit messages, and proves no receipt. */
   sentCommit: LogIndex = logIndex(0);
   /** Send an append even without new entries, since earlier ones may be lost. */
   needsProbe = false;
   #flow: FlowState = "probe";
+  /**
+   * Whether a probe is unanswered. Invariant: true only in `probe`, where `next` is a guess, so
+   * further appends would probably be rejected too.
+   */
   #probing = false;
+  /** The store that responded last, which `match` and `next` describe. */
   #storeId: StoreId | undefined;
+  /** Invariant: set exactly in `snapshot`, where the follower could not accept appends yet. */
   #sender: SnapshotSender | undefined;
+  /**
+   * The unacknowledged appends. Invariants: they are in index order, so that an acknowledgement
+   * frees a prefix; and there are none outside `replicate`, so that lost appends cannot keep the
+   * window full after a probe.
+   */
   #inflights = new RingBuffer<Inflight>();
+  /** Invariant: the sum of the bytes in `#inflights`. */
   #inflightBytes = 0;
 
   constructor(member: GroupMember, next: LogIndex) {

@@ -21,7 +21,8 @@ import type { InSyncProposal } from "./ready.js";
 type Candidate = {
   readonly member: Member;
   /**
-   * The last sequence when it became a candidate. Acking it covers all earlier acknowledged writes.
+   * The last sequence when it became a candidate. Invariant: it is not proposed before it has acked
+   * this, because writes up to here may have been acknowledged without it.
    */
   readonly requiredSequence: Sequence;
 };
@@ -29,7 +30,10 @@ type Candidate = {
 /** A proposal with an unknown outcome: only a newer configVersion resolves it, never a timeout. */
 type PendingProposal = {
   readonly expect: ShardExpectation;
-  /** The union of all sets proposed at this configVersion. */
+  /**
+   * The union of all sets proposed at this configVersion. Invariant: it only grows, because any of
+   * those proposals may be the one that commits.
+   */
   readonly members: Member[];
   readonly sets: (readonly Member[])[];
   repeatAt: Instant;
@@ -53,11 +57,25 @@ export type InSyncView = {
 export class InSyncSet {
   readonly #self: Member;
   readonly #repeatMs: Duration;
+  /** The newest record applied here. The leader may already have committed a newer one. */
   #shard: Shard;
+  /**
+   * Invariant: a replica's acks are required before it is proposed. Otherwise it could miss a write
+   * that is acknowledged between its catching up and its joining the set.
+   */
   #candidates: Candidate[] = [];
+  /** Invariant: none of these is a candidate, or it would rejoin as soon as it was removed. */
   #excluded: readonly Excluded[] = [];
+  /**
+   * Invariant: only a newer configVersion clears it. A proposal that timed out may still commit,
+   * until the version that it expects has passed.
+   */
   #unresolved: PendingProposal | undefined;
-  /** The cached members whose acks are required; undefined if they must be recomputed. */
+  /**
+   * The members whose acks a write needs. Invariant: they include every backup that a failover
+   * could promote, so the successor has each acknowledged in-sync write (I10). This is a cache:
+   * every change to `#shard`, `#candidates` or `#unresolved` must reset it to undefined.
+   */
   #required: readonly Member[] | undefined;
 
   constructor(self: Member, shard: Shard, repeatMs: Duration) {

@@ -70,13 +70,32 @@ export class Primary {
   readonly #inSync: InSyncSet;
   readonly #contacts: Contacts;
   readonly #feeder: Feeder;
+  /**
+   * The sequence of this epoch's EPOCH record. Invariant: it exceeds every inherited sequence, so
+   * no sequence names two records (I9). Acks below it do not count, because they do not show that
+   * the replica follows this epoch.
+   */
   readonly #start: Sequence;
   readonly #earlyResumes = new EarlyResumes();
   /** Replicas dropped as too slow, each with a recent sequence that it must reach to rejoin. */
   readonly #droppedAsSlow = new WeakMap<ReplicaProgress, { last: Sequence; at: Instant }>();
   #shard: Shard;
+  /**
+   * Invariant: it never decreases, because clients have had replies up to here. A new candidate
+   * that is further behind only delays its next advance.
+   */
   #acked: Sequence = noSequence;
+  /**
+   * The handover in progress. Invariant: once it is set, no client write is appended and no replica
+   * is added to a proposal, so that the backups can reach the end of the log. It is never cleared:
+   * an aborted handover starts a new epoch.
+   */
   #releasing: number | undefined;
+  /**
+   * Invariant: it is set only when all required members have the whole log and no in-sync proposal
+   * is unresolved, so any in-sync successor has every write. Afterwards nothing is logged or
+   * acknowledged (I13), because the successor does not wait for this node's lease to expire.
+   */
   #released: Release | undefined;
   #tickedAt: Instant;
   #timeLoggedAt: Instant;

@@ -199,6 +199,14 @@ export class Leadership {
     return messages;
   }
 
+  /**
+   * Runs every planner against the same state. The order matters in three ways. Nodes are evaluated
+   * first, so that no planner assigns work to a newly suspected one. A proposal locks its shards
+   * and nodes, so earlier planners take precedence: restoring a primary comes before handovers,
+   * then replica repair, then moves and balancing. Finally, some planners use earlier results: cold
+   * starts need the probes and absences, promotions need the cold starts, and replica repair needs
+   * to know which nodes are still handing over.
+   */
   #planAll(before: LeaderView, proposals: ProposalTracker): readonly OutgoingMessage[] {
     const { state, time } = before;
     const isNewLeader = !time.hasPassed(after(this.#electedAt, maxLeaseDuration(state.settings)));

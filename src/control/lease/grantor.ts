@@ -10,15 +10,26 @@ import type { Confirmation, Heartbeat, OriginGrant, ServeAfter } from "./message
 
 type LeaseRecord = {
   readonly member: Member;
-  /** The newest heartbeat that arrived. */
+  /**
+   * The newest heartbeat that arrived. Invariant: its number only increases, so a reordered
+   * heartbeat cannot bring back an outdated report.
+   */
   heartbeat: Heartbeat;
-  /** The greatest heartbeat this leader confirmed, 0 if none. */
+  /**
+   * The greatest heartbeat this leader confirmed, 0 if none. Invariant: it never decreases. A lease
+   * counts as relinquished only if this is at most `gaveUpThrough`, because a later confirmation
+   * may have renewed it.
+   */
   confirmedSeq: number;
   /** The first confirmed heartbeat that the process has not acknowledged, 0 if none. */
   unackedSeq: number;
   /** Index of the entry that fenced it, 0 if none. Compared with the process's `appliedIndex`. */
   fenceIndex: number;
-  /** When every lease granted by this leader has ended. */
+  /**
+   * When every lease granted by this leader has ended, allowing for clock drift. Invariant: it
+   * advances before a confirmation is sent and never moves back, even if leases become shorter. A
+   * successor may serve from this time, so an underestimate would allow two primaries (I7).
+   */
   leaseEnd: Instant;
 };
 
@@ -39,9 +50,18 @@ export type GrantContext = {
 /** Grants leases during one leader term. */
 export class LeaseGrantor {
   readonly #records = new Map<string, LeaseRecord>();
+  /** The newest heartbeat of each process that no round covers yet. */
   readonly #awaiting = new Map<string, Heartbeat>();
-  /** Keyed by round token, or by the single heartbeat if it needed no token. */
+  /**
+   * Keyed by round token, or by the single heartbeat if it needed no token. Invariant: a round has
+   * only heartbeats that arrived before it began. It proves leadership at its start; by the time of
+   * a later heartbeat, another leader may already be waiting for the old leases to end.
+   */
   readonly #rounds = new Map<number | Heartbeat, Round>();
+  /**
+   * The processes about to be fenced. Invariant: they get no confirmation, even from a round that
+   * has begun. Their `leaseEnd` is therefore final while the failover is proposed.
+   */
   readonly #frozen = new Set<string>();
 
   /** Returns false if a newer heartbeat of that process arrived before. */

@@ -12,8 +12,17 @@ type SendTime = { readonly at: Instant; readonly wall: number };
 
 /** A confirmation, valid from `mapVersion` until either clock passes its expiry. */
 type Grant = {
+  /**
+   * The leader's map version. The grant counts only once this node's map is as new, because an
+   * older map may still list a shard that was taken from it.
+   */
   readonly mapVersion: MapVersion;
+  /**
+   * Invariant: measured from when the heartbeat was sent. The leader measures from its later
+   * confirmation, so the lease ends here first, however long the messages took (I7).
+   */
   readonly end: Instant;
+  /** The same by the wall clock, plus slack. A suspension stops only the monotonic clock. */
   readonly wallEnd: number;
 };
 
@@ -41,10 +50,21 @@ const lagFloorMs = 150;
 export class LeaseHolder {
   readonly #self: Member;
   #settings: Settings;
+  /** Send times by heartbeat number. Forgetting one is safe: it can then grant no lease. */
   readonly #sent = new Map<number, SendTime>();
+  /**
+   * Invariant: no grant covers another. There can be several, because an older grant must keep the
+   * node serving until it has applied the map that a newer one requires.
+   */
   #grants: Grant[] = [];
+  /** Invariant: it only increases, so a confirmation identifies exactly one send time. */
   #lastSeq = 0;
+  /**
+   * Invariant: no grant comes from a heartbeat up to this one. Once the leader knows that the lease
+   * was relinquished, it skips the wait for its end, so a late confirmation must not revive it.
+   */
   #gaveUpThrough = 0;
+  /** The highest confirmation received, even if unusable. It proves contact to the leader. */
   #confirmedSeq = 0;
   /** Whether the lease was relinquished, and no later heartbeat was confirmed. */
   #isRelinquished = false;

@@ -15,6 +15,12 @@ export type TakeoverShard = Pick<Shard, "id" | "epoch" | "ordinal" | "takeover">
 /** The takeover waits of one process. */
 export class TakeoverWaits {
   #settings: Settings;
+  /**
+   * Invariant: a shard is neither served nor released before the wait for exactly its epoch is
+   * over, because its previous primary may hold a lease until then (I7). Without an entry it must
+   * not serve. Within an epoch `until` only moves earlier: the local estimate and each of the
+   * leader's are all upper bounds, so the earliest is safe.
+   */
   readonly #waits = new Map<ShardId, Wait>();
 
   constructor(settings: Settings) {

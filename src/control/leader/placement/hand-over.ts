@@ -62,11 +62,23 @@ type HandOverInput = {
   readonly home: string | undefined;
 };
 
-/** Manages handovers for one leader term. */
+/**
+ * Manages handovers for one leader term. Its fields affect only timing, so a new leader can start
+ * without them. Safety rests on the Raft log and on the primary's release ({@link releaseOf}).
+ */
 export class HandOvers {
   readonly #failback = new Failback();
+  /**
+   * When this leader first saw each handover, by operation ID. Invariant: it is never renewed. The
+   * shard accepts no writes during a handover, so retries must not postpone the timeout.
+   */
   readonly #firstSeen = new Map<number, Instant>();
+  /** When each release was last requested. Requests may be lost, and repeating one is harmless. */
   readonly #requestedAt = new Map<number, Instant>();
+  /**
+   * Invariant: after an abort, this planner begins no handover of the shard before this time, so
+   * that the queued writes can run between attempts.
+   */
   readonly #pausedUntil = new Map<ShardId, Instant>();
   /** Nodes that are still handing shards over, as of the last planning pass. */
   #handingOver: ReadonlySet<NodeId> = new Set();
