@@ -3,7 +3,8 @@
 
 import { cpuMs } from "./cpu-time.js";
 import type { Plan, PlannedFault } from "./scenarios/plan.js";
-import { runPlan, type SeedReport } from "./scenarios/run-seed.js";
+import { runPlan } from "./scenarios/run-seed.js";
+import type { SeedReport } from "./scenarios/seed-report.js";
 
 export type ShrinkLimits = {
   readonly runsMax: number;

@@ -10,7 +10,7 @@ import { parseArgs } from "node:util";
 const { values: options } = parseArgs({ options: { root: { type: "string" } } });
 const home = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const root = resolve(options.root ?? home);
-const folders = ["src", "cli"].filter((name) => existsSync(join(root, name)));
+const folders = ["src", "cli", "jepsen-like"].filter((name) => existsSync(join(root, name)));
 
 function cruise() {
   const bin = join(home, "node_modules/dependency-cruiser/bin/dependency-cruise.mjs");

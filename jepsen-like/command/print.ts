@@ -2,7 +2,7 @@
 
 import { guaranteeOf, guarantees } from "../invariants/guarantees.js";
 import { type Quantiles, quantilesOf } from "../scenarios/live/availability.js";
-import type { SeedReport } from "../scenarios/run-seed.js";
+import type { SeedReport } from "../scenarios/seed-report.js";
 import type { Failure, Totals } from "./totals.js";
 
 /** The exit code of a run, and its object for `--json`. */

@@ -4,21 +4,29 @@
 
 import type { ControlState } from "../../src/control/state/control-state.js";
 import { isCurrent, isEligible } from "../../src/control/state/registry.js";
-import type { ShardId } from "../../src/model/ids.js";
+import type { NodeId, ShardId } from "../../src/model/ids.js";
 import type { Member, Shard } from "../../src/model/shard-map.js";
-import type { SimCluster } from "../world/sim/sim-cluster.js";
+import type { SimNetwork } from "../world/sim/sim-network.js";
 import type { SimNode } from "../world/sim/sim-node.js";
 import { countCheck, Violation } from "./violation.js";
+
+/** The parts of the simulated cluster that this checker reads. */
+type ObservedCluster = {
+  readonly now: number;
+  readonly nodes: ReadonlyMap<NodeId, SimNode>;
+  readonly network: SimNetwork;
+  leader(): SimNode | undefined;
+};
 
 /** A period in which a shard has no serving primary. */
 type Outage = { readonly since: number; isRegionLost: boolean };
 
 /** Watches the control state and checks each cold start. */
 export class ColdStartChecker {
-  readonly #cluster: SimCluster;
+  readonly #cluster: ObservedCluster;
   readonly #outages = new Map<ShardId, Outage>();
 
-  constructor(cluster: SimCluster) {
+  constructor(cluster: ObservedCluster) {
     this.#cluster = cluster;
   }
 
@@ -66,7 +74,11 @@ export class ColdStartChecker {
  * Whether all nodes in the regions of a shard's in-sync replicas are fenced, and down or
  * partitioned.
  */
-function isRegionLost(cluster: SimCluster, { inSync }: Shard, { nodes }: ControlState): boolean {
+function isRegionLost(
+  cluster: ObservedCluster,
+  { inSync }: Shard,
+  { nodes }: ControlState,
+): boolean {
   const leader = cluster.leader();
   const regions = new Set(inSync.map(({ node }) => nodes.get(node)?.region));
   if (leader === undefined) return false;
@@ -80,7 +92,7 @@ function isRegionLost(cluster: SimCluster, { inSync }: Shard, { nodes }: Control
 /** The maximum wall clock skew between machines. */
 const wallSkewMsMax = 60_000;
 
-function checkShard(cluster: SimCluster, shard: Shard, before: ControlState): void {
+function checkShard(cluster: ObservedCluster, shard: Shard, before: ControlState): void {
   const { settings } = before;
   const leader = cluster.leader();
   if (leader === undefined || settings.givenUp !== "") return;
@@ -121,7 +133,12 @@ function isProcess({ running }: SimNode, { incarnation }: Member): boolean {
 }
 
 /** Whether messages have passed both ways for the given time, and both processes were awake. */
-function reaches(cluster: SimCluster, one: SimNode, other: SimNode, minUptimeMs: number): boolean {
+function reaches(
+  cluster: ObservedCluster,
+  one: SimNode,
+  other: SimNode,
+  minUptimeMs: number,
+): boolean {
   const since = Math.max(
     cluster.network.openSince(one.id, other.id),
     cluster.network.openSince(other.id, one.id),

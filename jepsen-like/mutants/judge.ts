@@ -3,7 +3,8 @@
 import { AssertionError } from "../../src/base/assert.js";
 import { planOf } from "../scenarios/plan.js";
 import { runScenario } from "../scenarios/run-scenario.js";
-import { runPlan, type SeedReport } from "../scenarios/run-seed.js";
+import { runPlan } from "../scenarios/run-seed.js";
+import type { SeedReport } from "../scenarios/seed-report.js";
 import { swarm } from "./mutant.js";
 
 /** One run of one scenario. */

@@ -9,7 +9,7 @@ import type { CheckCounts } from "../invariants/violation.js";
 import { noAvailability } from "../scenarios/availability.js";
 import { noCoverage } from "../scenarios/coverage.js";
 import type { Plan } from "../scenarios/plan.js";
-import type { SeedReport } from "../scenarios/run-seed.js";
+import type { SeedReport } from "../scenarios/seed-report.js";
 import { workerProgram } from "./worker-program.js";
 
 /** A job for a worker: a seed of a scenario by its name, or a plan. */

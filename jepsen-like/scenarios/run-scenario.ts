@@ -5,8 +5,9 @@ import { runDirected } from "./directed/directed.js";
 import { redisClientScenarios } from "./redis-clients/faults.js";
 import { runRedisClients } from "./redis-clients/run.js";
 import { planOfScenario, simScenarios } from "./registry.js";
-import { type RunWatch, runPlan, type SeedReport } from "./run-seed.js";
+import { runPlan } from "./run-seed.js";
 import { scenarioOf } from "./scenarios.js";
+import type { RunWatch, SeedReport } from "./seed-report.js";
 
 /** @throws when there is no scenario of that name */
 export async function runScenario(

@@ -19,8 +19,8 @@ import type { Recording } from "../world/sim/recording.js";
 import type { Intent } from "../world/sim/sim-client.js";
 import { SimCluster } from "../world/sim/sim-cluster.js";
 import { SimTracker } from "../world/sim/sim-tracker.js";
-import { availabilityOf, type FaultSpan, type SeedAvailability } from "./availability.js";
-import { type Coverage, coverageOf } from "./coverage.js";
+import { availabilityOf, type FaultSpan } from "./availability.js";
+import { coverageOf } from "./coverage.js";
 import { DurableLoad, durableNamespace, isHazardous } from "./durable-workload.js";
 import { faults } from "./faults.js";
 import { Load } from "./load.js";
@@ -28,31 +28,8 @@ import { MemoryLoad, memoryNamespaces } from "./memory-workload.js";
 import { NestedLoad, nestedNamespaces } from "./nested-workload.js";
 import type { Plan } from "./plan.js";
 import { RedisLoad, redisNamespace, redisVersionNeeded } from "./redis-workload.js";
+import type { RunWatch, SeedReport } from "./seed-report.js";
 import { configOf, isInsync, MixedWorkload, workloadNamespaces } from "./workload.js";
-
-/** The result of a run. */
-export type SeedReport = {
-  readonly seed: number;
-  readonly failure: { readonly by: string; readonly message: string } | undefined;
-  /** Equal in every run of the seed by the same code. */
-  readonly traceHash: string;
-  readonly virtualMs: number;
-  readonly steps: number;
-  readonly operations: number;
-  readonly faults: Readonly<Record<string, number>>;
-  readonly coverage: Coverage;
-  readonly availability: SeedAvailability;
-  /** The last events, and the last log lines of each node, as text. */
-  readonly lastEvents: readonly string[];
-};
-
-/** Observers of a run. */
-export type RunWatch = {
-  /** Gets every event. */
-  readonly print?: ((line: string) => void) | undefined;
-  /** Filled with the data for a page about the run. */
-  readonly recording?: Recording | undefined;
-};
 
 /** Virtual milliseconds within which a new cluster serves, and a healed one is healthy again. */
 const bootMsMax = 15_000;

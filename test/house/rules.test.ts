@@ -123,6 +123,16 @@ describe("the layer rules", () => {
     }
   });
 
+  it("find an import cycle in the fault suite, even one of types", () => {
+    using tree = makeScratch();
+    tree.write({
+      "jepsen-like/a.ts": 'import type { B } from "./b.js";\nexport type A = B[];\n',
+      "jepsen-like/b.ts": 'import type { A } from "./a.js";\nexport type B = A[];\n',
+    });
+    const run = tree.node(join(repoRoot, "scripts/layers.mjs"), "--root", tree.root);
+    expect(run).toMatchObject({ status: 1, stderr: expect.stringContaining("no-circular") });
+  });
+
   it("pass a valid tree, and fail when a source file was not read", () => {
     using tree = makeScratch();
     tree.write({ ...valid, "src/base/circle.ts": exporting("c") });

@@ -10,7 +10,7 @@ import { Totals } from "../../jepsen-like/command/totals.js";
 import { noAvailability } from "../../jepsen-like/scenarios/availability.js";
 import { noCoverage } from "../../jepsen-like/scenarios/coverage.js";
 import { faultNames } from "../../jepsen-like/scenarios/faults.js";
-import type { SeedReport } from "../../jepsen-like/scenarios/run-seed.js";
+import type { SeedReport } from "../../jepsen-like/scenarios/seed-report.js";
 import { importTypeScript, optimizeLate } from "../support/node-options.js";
 
 const folder = mkdtempSync(join(tmpdir(), "chaos-"));

@@ -3,7 +3,8 @@
 import { expect } from "vitest";
 import type { FaultName } from "../../jepsen-like/scenarios/faults.js";
 import { type PlanOverrides, planOf } from "../../jepsen-like/scenarios/plan.js";
-import { runPlan, type SeedReport } from "../../jepsen-like/scenarios/run-seed.js";
+import { runPlan } from "../../jepsen-like/scenarios/run-seed.js";
+import type { SeedReport } from "../../jepsen-like/scenarios/seed-report.js";
 
 /** Families of faults. */
 export const families = {

@@ -2,7 +2,8 @@
 import { expect, it } from "vitest";
 import type { FaultName } from "../../jepsen-like/scenarios/faults.js";
 import { type Plan, planOf } from "../../jepsen-like/scenarios/plan.js";
-import { runPlan, type SeedReport } from "../../jepsen-like/scenarios/run-seed.js";
+import { runPlan } from "../../jepsen-like/scenarios/run-seed.js";
+import type { SeedReport } from "../../jepsen-like/scenarios/seed-report.js";
 import { shrinkPlan } from "../../jepsen-like/shrink.js";
 
 type Outcome = Pick<SeedReport, "failure">;

@@ -7,7 +7,7 @@ import { settingsForLease } from "../../../src/model/settings.js";
 import { defaultRaftConfig } from "../../../src/raft/config.js";
 import { Violation } from "../../invariants/violation.js";
 import type { ClusterKnobs } from "../../world/sim/sim-cluster.js";
-import type { RunWatch, SeedReport } from "../run-seed.js";
+import type { RunWatch, SeedReport } from "../seed-report.js";
 import { NotReached, Stage } from "./stage.js";
 
 /** A script that tests one rule of the protocol. */

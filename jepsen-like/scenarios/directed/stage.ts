@@ -22,7 +22,7 @@ import type { CutMode } from "../../world/sim/sim-network.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";
 import { availabilityOf } from "../availability.js";
 import { coverageOf } from "../coverage.js";
-import type { SeedReport } from "../run-seed.js";
+import type { SeedReport } from "../seed-report.js";
 import { configOf, isInsync, workloadNamespaces } from "../workload.js";
 import { type Match, type Rule, Wire } from "./wire.js";
 

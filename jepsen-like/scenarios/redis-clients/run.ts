@@ -23,7 +23,7 @@ import { Stage } from "../directed/stage.js";
 import { hashTagIn } from "../live/live-workloads.js";
 import { protocolPlanOf, type Settings } from "../live/protocols/plan.js";
 import { namespaceConfigs } from "../live/protocols/setup.js";
-import type { RunWatch, SeedReport } from "../run-seed.js";
+import type { RunWatch, SeedReport } from "../seed-report.js";
 import { faultNames, type SimFault, type SimFaultName, simFaults } from "./faults.js";
 
 const roundMsMax = 240_000;

@@ -4,7 +4,7 @@
 import type { ControlState } from "../../../src/control/state/control-state.js";
 import { History } from "../../history.js";
 import type { FaultEvent, RunEvent, ServingEvent } from "../../run-events.js";
-import type { SimCluster } from "./sim-cluster.js";
+import type { SimNode } from "./sim-node.js";
 
 /** How often the serving nodes are sampled, in virtual milliseconds. */
 export const sampleMs = 50;
@@ -45,7 +45,7 @@ export class Recording {
   }
 
   /** Samples the serving nodes. */
-  sample(cluster: SimCluster): void {
+  sample(cluster: { readonly now: number; readonly nodes: ReadonlyMap<string, SimNode> }): void {
     const { now } = cluster;
     const seen = new Set<string>();
     for (const { process, driver } of [...cluster.nodes.values()].flatMap((n) => n.processes())) {
