@@ -106,6 +106,7 @@ it("a mistyped store id is reported immediately by the affected node", async () 
     return lost;
   };
   expect(await lostVotesWith(wrong)).toEqual(["n5"]);
-  expect(warnings("n5")).toEqual(["n5"]);
+  // The log is written asynchronously.
+  await eventually(() => expect(warnings("n5")).toEqual(["n5"]));
   expect(await lostVotesWith(storeId)).toEqual([]);
 });
