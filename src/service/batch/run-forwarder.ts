@@ -43,6 +43,9 @@ export class RunForwarder {
   readonly #pending = new Set<Frame>();
   /** In-flight commands per node, so that a stalled node cannot exhaust the others' limit. */
   readonly #inFlight = new Map<NodeId, number>();
+  /** Whether the last batch was a single command, and no other was in flight. */
+  #isSerial = false;
+  #isSendingEarly = false;
   #lastMap: ShardMap | undefined;
 
   constructor(node: DataNode) {
@@ -71,6 +74,7 @@ export class RunForwarder {
 
   /** Calls the run's `ended` once, in a later callback. */
   send(run: Run): void {
+    const isFirst = this.#unsent.length === 0;
     run.awaited = run.commands.length;
     for (const command of run.commands) {
       const frame = this.#frameFor(command.shard.primary?.node as NodeId, run);
@@ -78,6 +82,13 @@ export class RunForwarder {
       frame.commands.push(command);
       frame.bytes += command.end - command.at;
     }
+    if (!isFirst) return;
+    // The transport waits for the end of the turn too, so batching here costs a second turn.
+    if (this.#isSerial && this.#pending.size === 0 && run.commands[0]?.isRead) {
+      this.#isSendingEarly = true;
+      this.#sendAll();
+      this.#isSendingEarly = false;
+    } else this.#node.timers.soon(this.#sendAll);
   }
 
   #frameFor(to: NodeId, run: Run): Frame {
@@ -94,13 +105,14 @@ export class RunForwarder {
       break;
     }
     const frame = { to, map: node.map(), startedAt: node.clock.now(), commands: [], bytes: 0 };
-    if (unsent.push(frame) === 1) node.timers.soon(this.#sendAll);
+    unsent.push(frame);
     return frame;
   }
 
   readonly #sendAll = (): void => {
     const frames = this.#unsent;
     this.#unsent = [];
+    this.#isSerial = this.#pending.size + frames.length === 1 && frames[0]?.commands.length === 1;
     for (const frame of frames) this.#call(frame);
   };
 
@@ -135,6 +147,10 @@ export class RunForwarder {
   }
 
   #completeFrame(frame: Frame, outcome: RemoteCommand["outcome"]): void {
+    if (this.#isSendingEarly) {
+      this.#node.timers.soon(() => this.#completeFrame(frame, outcome));
+      return;
+    }
     if (!this.#pending.delete(frame)) return;
     const { to, commands, startedAt } = frame;
     const ms = this.#node.clock.now() - startedAt;
