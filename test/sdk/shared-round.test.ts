@@ -67,6 +67,6 @@ it.each([{}, { keys: [Buffer.from("k")] }])("rejects a list without tags: %o", (
     namespaces: ["b"],
     ...targets,
   }).finish();
-  const parse = () => parseInvalidation(InvalidateRequest.decode(bytes), instant(0));
+  const parse = () => parseInvalidation(InvalidateRequest.decode(bytes), { deadline: instant(0) });
   expect(parse).toThrow("namespaces require scope TAGS");
 });

@@ -3,7 +3,6 @@
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import type {
-  Invalidation,
   InvalidationReceipt,
   InvalidationService,
 } from "../../service/invalidation/invalidation.js";
@@ -27,11 +26,10 @@ const emptyReceipt: InvalidationReceipt = {
 export function runInvalidation(
   invalidations: Invalidations,
   request: cache.v1.InvalidateRequest,
-  call: Pick<Invalidation, "deadline" | "trace" | "waitsForFailover" | "isAwaited">,
+  call: Parameters<typeof parseInvalidation>[1],
   done: (result: InvalidationReceipt | CacheError, parts: InvalidationReceipt["parts"]) => void,
 ): void {
-  const { deadline, trace, waitsForFailover, isAwaited } = call;
-  const requested = { trace, waitsForFailover, isAwaited, ...parseInvalidation(request, deadline) };
+  const requested = parseInvalidation(request, call);
   if (!requested.wholeNamespace && requested.keys.length + requested.tags.length === 0) {
     done(emptyReceipt, []);
     return;

@@ -1,7 +1,6 @@
 // Translates gRPC invalidation requests, receipts and traces. An incomplete receipt becomes an
 // error that lists the shards that did not confirm.
 
-import type { Instant } from "../../base/time.js";
 import { cache } from "../../gen/messages.js";
 import { assertValid, countProblem } from "../../model/argument-check.js";
 import { limits } from "../../model/limits.js";
@@ -20,7 +19,7 @@ const unreachedMax = 64;
 /** @throws {CacheError} when a field is out of range or not supported */
 export function parseInvalidation(
   message: cache.v1.InvalidateRequest,
-  deadline: Instant,
+  call: Pick<Invalidation, "deadline" | "trace" | "waitsForFailover" | "isAwaited">,
 ): Invalidation {
   const { keys, tags } = message;
   const soft = message.mode === Mode.SOFT;
@@ -43,7 +42,10 @@ export function parseInvalidation(
     wait: parseWait(message.wait),
     region: message.region,
     local: message.gap ? "gap" : message.local,
-    deadline,
+    deadline: call.deadline,
+    trace: call.trace,
+    waitsForFailover: call.waitsForFailover,
+    isAwaited: call.isAwaited,
   };
 }
 

@@ -44,6 +44,15 @@ export type FanOutRequest = {
   readonly closed?: readonly number[];
 };
 
+/** Spelled out for the usual request, since a spread copies its fields in the runtime. */
+export function inRound(
+  request: SharedRequest,
+  round: NonNullable<SharedRequest["round"]>,
+): SharedRequest {
+  const { kind, namespace, tags, wait, soft = false, local } = request;
+  return local ? { round, ...request } : { kind, namespace, tags, wait, soft, round };
+}
+
 const roundIds = list(counter());
 export const closedRounds = message(roundIds);
 
@@ -77,7 +86,7 @@ const fanOutRequest = encodedAs<FanOutRequest, ValueOf<typeof wireRequest>>(wire
     const maySkip = (flags & 8) !== 0;
     const isBarrier = (flags & 16) !== 0;
     if (round === undefined) return { request, maySkip, isBarrier, parts };
-    return { request: { round, ...request }, maySkip, isBarrier, parts, closed };
+    return { request: inRound(request, round), maySkip, isBarrier, parts, closed };
   },
 });
 

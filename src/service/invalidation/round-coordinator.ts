@@ -17,7 +17,7 @@ import { withClockDrift } from "../../model/settings.js";
 import type { AdminService } from "../admin/admin-service.js";
 import type { DataNode } from "../data-node.js";
 import type { FanOut, FanOutTerms } from "./fan-out.js";
-import type { SharedRequest } from "./fan-out-message.js";
+import { inRound, type SharedRequest } from "./fan-out-message.js";
 import { forEachNamespace, hasFailed } from "./namespace-lists.js";
 import type { ReceiptPart } from "./receipt-part.js";
 import type { Recipients, RoundNotices } from "./round-notices.js";
@@ -65,7 +65,7 @@ export class RoundCoordinator {
       const round = { id: ++this.#lastId, lifetimeMs };
       ids.push(round.id);
       // ⚑ round-closes-last
-      fanOut.execute({ round, ...request }, { waiting, isBarrier, recipients }, end);
+      fanOut.execute(inRound(request, round), { waiting, isBarrier, recipients }, end);
     };
     forEachNamespace(requests, start, (results) => {
       const now = clock.now();
