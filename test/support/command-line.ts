@@ -24,6 +24,10 @@ export type BenchOptions = {
   readonly idle: number;
   /** bench:reshard only: the megabytes of values to move. With 0, the run length decides. */
   readonly megabytes: number;
+  /** bench:latency only: the number of items. With 0, the run length decides. */
+  readonly items: number;
+  /** bench:latency only: the SVG file to write, if not empty. */
+  readonly plot: string;
 };
 
 /** The result of a benchmark: text for people and one object for programs. */
@@ -171,6 +175,8 @@ function benchOptions(parts: readonly string[]): BenchOptions {
     processes: "1",
     idle: "0",
     megabytes: "0",
+    items: 0,
+    plot: "",
   });
   return {
     ...flags,

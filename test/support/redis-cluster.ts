@@ -1,5 +1,5 @@
-// Redis Cluster as the baseline for resharding: three masters without replicas and without
-// persistence, which is when resharding is fastest, and the program that moves slots between them.
+// Redis Cluster as a baseline: three masters without persistence, and the program that moves slots
+// between them. By default they have no replicas, which is when resharding is fastest.
 
 import { execFile } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
@@ -16,9 +16,11 @@ const keysPerMigrate = 1000;
 export class RedisCluster implements AsyncDisposable {
   readonly client: Cluster;
   readonly masters: readonly RedisProcess[];
+  readonly replicas: readonly RedisProcess[];
   #ids: readonly string[] = [];
 
-  private constructor(masters: readonly RedisProcess[]) {
+  private constructor(masters: readonly RedisProcess[], replicas: readonly RedisProcess[]) {
+    this.replicas = replicas;
     this.masters = masters;
     this.client = new Cluster(
       masters.map(({ port }) => ({ host: "127.0.0.1", port })),
@@ -27,10 +29,17 @@ export class RedisCluster implements AsyncDisposable {
   }
 
   /** Starts it and waits until every slot is served. */
-  static async start(basePort: number): Promise<RedisCluster> {
-    const flags = ["--cluster-enabled", "yes"];
-    const start = (at: number) => RedisProcess.start({ port: basePort + at, flags });
-    const cluster = new RedisCluster(await Promise.all([0, 1, 2].map(start)));
+  static async start(
+    basePort: number,
+    { program, replicas }: { readonly program?: string; readonly replicas?: boolean } = {},
+  ): Promise<RedisCluster> {
+    const flags = ["--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"];
+    const start = (offsets: number[]) =>
+      Promise.all(offsets.map((at) => RedisProcess.start({ port: basePort + at, flags, program })));
+    const cluster = new RedisCluster(
+      await start([0, 1, 2]),
+      await start(replicas ? [3, 4, 5] : []),
+    );
     await cluster.#form();
     return cluster;
   }
@@ -45,13 +54,15 @@ export class RedisCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.client.disconnect();
-    await Promise.all(this.masters.map((master) => master[Symbol.asyncDispose]()));
+    await Promise.all([...this.masters, ...this.replicas].map((one) => one[Symbol.asyncDispose]()));
   }
 
   async #form(): Promise<void> {
     const deadline = performance.now() + startMsMax;
     const nodes = this.masters.map((master) => master.client());
-    await this.#runCli("create", ...this.masters.map(({ port }) => `127.0.0.1:${port}`));
+    const addresses = [...this.masters, ...this.replicas].map(({ port }) => `127.0.0.1:${port}`);
+    const replicasEach = this.replicas.length / this.masters.length;
+    await this.#runCli("create", ...addresses, "--cluster-replicas", `${replicasEach}`);
     for (const node of nodes) {
       while (!String(await node.cluster("INFO")).includes("cluster_state:ok")) {
         if (performance.now() > deadline) throw new Error("Redis Cluster did not come up");
