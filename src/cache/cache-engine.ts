@@ -115,6 +115,7 @@ function memoryControls(memory: NodeMemory, stores: Stores) {
     bytesHeld: () => memory.heldBytes,
     segmentsHeld: () => memory.segments.count - 1,
     unevictableRatio: () => memory.budgets.unevictableRatio(),
+    hasBudgetAbove: (fraction) => memory.budgets.hasAnyAbove(fraction),
     setPool: (weights) => memory.budgets.setPool(weights),
     capacity(passedMs, memoryBytes) {
       const capacity = Math.floor(Math.min(memory.bytesMax(true), memoryBytes * itemsFraction));

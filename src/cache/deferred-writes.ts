@@ -3,10 +3,12 @@
 // so the deferral is invisible to readers.
 
 import { CommitError } from "../base/assert.js";
-import { groupSlice } from "../model/data-record.js";
 import type { NamespaceId } from "../model/ids.js";
 import type { ItemAllocator } from "./item/item-allocator.js";
 import type { Reservations } from "./item/reservations.js";
+
+/** The limits of one slice, which is a step of background work. */
+const slice = { items: 64, bytes: 128 * 1024 };
 
 /** An upper bound on the deferred growth of a namespace that rejects writes when full. */
 export type DeferredGrowth = { readonly namespace: NamespaceId; readonly bytes: number };
@@ -64,7 +66,7 @@ export class DeferredWrites {
 
   /** Returns false once all items are stored, after which this object must not be used. */
   writeSlice(): boolean {
-    for (let items = 0, bytes = 0; items < groupSlice.items && bytes < groupSlice.bytes; items++) {
+    for (let items = 0, bytes = 0; items < slice.items && bytes < slice.bytes; items++) {
       const hash = this.#order.next().value;
       if (hash === undefined) {
         this.#deps.allocator.releaseDetached(this.#reserved);

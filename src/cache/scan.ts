@@ -30,8 +30,8 @@ const itemsPerCheck = 64;
 
 const fullRange: HeldRange = { to: scanEnd, isHeld: () => false };
 
-/** The maximum number of dead items that one chunk skips, since each must be checked. */
-const deadMax = 1024;
+/** The maximum number of dead or already held items that one chunk skips, since each takes time. */
+const skippedMax = 256;
 
 /** Encodes items into a run directly from their storage. */
 class RunWriter {
@@ -98,15 +98,15 @@ export function scanItems(
       else if (isHeld(hash, state.items.version(item), state.items.expiresAt(item))) {
         skipped.push(hash);
       } else run.add(namespace, item);
-      if (run.isFull || dead >= deadMax) last = hash;
+      if (run.isFull || dead + skipped.length >= skippedMax) last = hash;
     }
   }
   const to = last === undefined ? end : last + 1;
   return { items: run.finish(), skipped, to, done: to >= scanEnd };
 }
 
-/** The maximum number of items that one chunk of {@link scanMatching} examines. */
-const visitsMax = 16_384;
+/** One chunk of {@link scanMatching} examines an item per 16 bytes of its size, within limits. */
+const visitLimits = { perByte: 1 / 16, min: 1024, max: 16_384 };
 
 /** Like {@link scanItems} for the items that match a predicate. Skipping the others is cheap. */
 export function scanMatching(
@@ -120,6 +120,8 @@ export function scanMatching(
   const range: Handle[] = [];
   let last: number | undefined;
   let to = from;
+  const { perByte, min, max } = visitLimits;
+  const visitsMax = Math.min(max, Math.max(min, maxBytes * perByte));
   for (let visits = 0; to < scanEnd && last === undefined && visits < visitsMax; ) {
     to = state.range(to, range, itemsPerCheck);
     visits += range.length;
@@ -169,7 +171,7 @@ export function scanSummaries(
   let last = -1;
   let to = from;
   while (to < scanEnd && retained.length < max) {
-    to = state.range(to, range);
+    to = state.range(to, range, max - retained.length);
     for (const item of range) {
       const hash = state.items.computeHash(item);
       if (hash === last) {

@@ -291,6 +291,10 @@ export class CacheShardStore implements ShardStore {
     return this.#sweeper.sweep(acked, max);
   }
 
+  get isSweepOverdue(): boolean {
+    return this.#sweeper.isOverdue;
+  }
+
   hasDirty(): boolean {
     return !this.#state.dirty.isEmpty;
   }

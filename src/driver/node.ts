@@ -18,6 +18,7 @@ import type { RoleState } from "../raft/ready.js";
 import type { Snapshot } from "../raft/snapshot.js";
 import type { RaftStatus } from "../raft/status.js";
 import type { AgeDriver } from "./age-driver.js";
+import { Background } from "./background.js";
 import { type DepartureDeadlines, depart } from "./departure.js";
 import { DiskWatch } from "./disk-watch.js";
 import { DuplicateNodeIds } from "./duplicate-node-id.js";
@@ -61,6 +62,7 @@ export class NodeDriver {
   readonly openRounds = new OpenRounds();
   readonly errors: InternalErrors;
   readonly disk: DiskWatch;
+  readonly background: Background;
   readonly #raft: Raft;
   readonly #raftDriver: RaftDriver;
   readonly #leaderDriver: LeaderDriver;
@@ -87,6 +89,7 @@ export class NodeDriver {
   /** @throws {CacheError} CORRUPT when the stored log must not be used (see raft/recovery.ts) */
   constructor(options: NodeOptions) {
     this.options = options;
+    this.background = new Background(options.ports);
     this.disk = new DiskWatch(options.ports);
     this.hotKeys = new HotKeys(options.busyShare ?? (() => 0), options.requestsPerSecondMin);
     this.#directory = new PeerDirectory(options);
@@ -568,6 +571,7 @@ export class NodeDriver {
       openRounds: this.openRounds,
       errors: this.errors,
       disk: this.disk,
+      background: this.background,
       calls: this.calls,
       state: () => this.state,
       leader: () => this.leader,
@@ -581,7 +585,7 @@ export class NodeDriver {
     this.options.ports.logger.info("registered with the cluster", { incarnation });
     // This process is new, so it needs the whole state, not only the last change.
     const emptyState: ControlState = { ...before, shards: [], namespaces: new Map() };
-    this.#restart.read(this.#process.shards, state);
+    this.#restart.read(this.#process.shards, state, this.background);
     this.#process.leases.reconfigure(state, emptyState, now);
     this.#process.shards.reconfigure(state, emptyState, now);
   }

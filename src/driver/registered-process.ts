@@ -9,6 +9,7 @@ import type { ControlState } from "../control/state/control-state.js";
 import type { NodeId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import { AgeDriver } from "./age-driver.js";
+import type { Background } from "./background.js";
 import { DiskFailover } from "./disk-failover.js";
 import type { DiskWatch } from "./disk-watch.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
@@ -41,6 +42,7 @@ export type ProcessEnvironment = {
   readonly options: NodeOptions;
   readonly hotKeys: HotKeys;
   readonly openRounds: OpenRounds;
+  readonly background: Background;
   readonly disk: DiskWatch;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
@@ -61,6 +63,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const loadEnds = new LoadEnds({ self: member.node, calls, clock, origins, wake });
   const shards: ShardTable = new ShardTable({
     errors: node.errors,
+    background: node.background,
     origins,
     loadEnds,
     locks: new LockGuard({ clock, timers, logger, state, submit }),

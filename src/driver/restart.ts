@@ -9,8 +9,10 @@ import { introducedIn } from "../model/feature-versions.js";
 import type { ClusterId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { followersOf, hasMember, type Member, type Shard } from "../model/shard-map.js";
+import type { StoreError } from "../ports/log-store.js";
 import { CheckpointReader } from "../replication/checkpoint-reader.js";
 import type { RestoredReplica } from "../replication/sealed-replica.js";
+import type { Background } from "./background.js";
 import type { NodePorts } from "./node-options.js";
 import type { ShardTable } from "./shard/shard-table.js";
 
@@ -64,7 +66,7 @@ export class WarmRestart {
   }
 
   /** Loads the checkpointed replicas that this process registered into the shard table. */
-  read(shards: ShardTable, state: ControlState): void {
+  read(shards: ShardTable, state: ControlState, background: Background): void {
     const { checkpoints, clock, logger } = this.#ports;
     const previous = this.#previous;
     if (previous === undefined || checkpoints === undefined) return;
@@ -104,7 +106,7 @@ export class WarmRestart {
         return false;
       }
     };
-    checkpoints.read(onPart, (error) => {
+    const onEnd = (error: StoreError | undefined): void => {
       if (this.#reading !== reading) return;
       // Damage in the evictable section loses only evictable items.
       reader.finish();
@@ -124,7 +126,8 @@ export class WarmRestart {
       if (partial === 0) return;
       const cause = error?.message ?? reader.memoryError ?? "the checkpoint was cut short";
       logger.warn("some evictable items were not restored", { shards: partial, reason: cause });
-    });
+    };
+    checkpoints.read(onPart, onEnd, (step) => background.add({ priority: "urgent", step }));
   }
 
   /** Times out an unresponsive disk, since other nodes are waiting for these replicas. */

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { createCacheEngine } from "../cache/cache-engine.js";
 import type { ControlState } from "../control/state/control-state.js";
 import { durableIdsIn } from "../control/state/durable-namespaces.js";
+import { Background } from "../driver/background.js";
 import { Catalog, type Segment, slotsOf } from "../driver/journal/catalog.js";
 import { Replay } from "../driver/journal/replay.js";
 import { overlapOf, withoutRange } from "../driver/journal/slot-ranges.js";
@@ -22,6 +23,7 @@ import { openCheckpoints } from "../platform/checkpoint-file.js";
 import { JournalDirectory } from "../platform/journal-directory.js";
 import { openLogStore, requireUnlocked } from "../platform/level-log-store.js";
 import { nodeTimers } from "../platform/node-timers.js";
+import { systemClock } from "../platform/system-clock.js";
 import type { StoreError } from "../ports/log-store.js";
 import { CheckpointReader } from "../replication/checkpoint-reader.js";
 import { inferOneSlot, type RdbExport, type ShardImage } from "./rdb-export.js";
@@ -164,7 +166,8 @@ export class DataExport {
       ? new Map([[file, { ...scan, baseEndOffset: 0 }]])
       : scanner.scans;
     const parts = { engine: this.#engine, files, timers: nodeTimers, isFull: () => false };
-    const replay = new Replay({ ...parts, scratch: { opened: 0 } }, scans);
+    const background = new Background({ clock: systemClock, timers: nodeTimers });
+    const replay = new Replay({ ...parts, background, scratch: { opened: 0 } }, scans);
     const store = await runTask(replay.buildStore({ file, bytes: scan.bytes, slots: part.slots }));
     await this.#add({ store, ...part, ...scan.position });
   }

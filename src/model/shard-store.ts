@@ -377,6 +377,8 @@ export type ShardStore = {
    * items, and returns how many it freed.
    */
   sweep(acked: Sequence, max: number): number;
+  /** Whether the tag table is nearly full, and cannot shrink until more items have been swept. */
+  readonly isSweepOverdue: boolean;
 
   /** Whether there are dirty items of any namespace. */
   hasDirty(): boolean;
@@ -564,6 +566,8 @@ export type CacheEngine = {
   segmentsHeld(): number;
   /** Whether a shared budget is exceeded, or a write is waiting for space in one. */
   readonly needsEviction: boolean;
+  /** Whether the primaries of some namespace use more than this fraction of one of its limits. */
+  hasBudgetAbove(fraction: number): boolean;
   /**
    * Call this when {@link ShardStore.dueEvictions} has nothing more to evict in any local shard.
    */

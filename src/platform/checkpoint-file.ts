@@ -4,7 +4,7 @@
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
-import type { Checkpoints } from "../ports/checkpoints.js";
+import type { Checkpoints, StepScheduler } from "../ports/checkpoints.js";
 import type { StoreError } from "../ports/log-store.js";
 import { syncPath } from "./sync-path.js";
 
@@ -18,8 +18,6 @@ const trailerMagic = 0x68_66_63_31;
 const partBytesMax = 512 * 1024 * 1024;
 /** The read size. It is large because each wait for the disk is expensive on a busy node. */
 const readBytes = 4 * 1024 * 1024;
-/** How long to process parts before yielding. */
-const sliceMs = 10;
 /** The write buffer size. */
 const writeBytes = 4 * 1024 * 1024;
 /** Bytes that are written between two syncs. */
@@ -33,8 +31,11 @@ export async function openCheckpoints(directory: string): Promise<Checkpoints> {
   return {
     summary: summary?.summary,
     damage: summary?.damage,
-    read(onPart, done) {
-      readParts(path, summary?.at ?? 0, onPart).then(() => done(undefined), errorHandler(done));
+    read(onPart, done, schedule = runAtOnce) {
+      readParts(path, summary?.at ?? 0, onPart, schedule).then(
+        () => done(undefined),
+        errorHandler(done),
+      );
     },
     discard() {
       // The next `write` tries again.
@@ -76,6 +77,7 @@ async function readParts(
   path: string,
   end: number,
   onPart: (part: Uint8Array) => boolean,
+  schedule: StepScheduler,
 ): Promise<void> {
   const file = await open(path, "r");
   try {
@@ -100,20 +102,41 @@ async function readParts(
         throw new Error("the last part is incomplete");
       }
       nextBlock = blockAt(at + bytes, nextBytes);
-      let pauseAt = performance.now() + sliceMs;
-      for (const { part, checksum } of parts) {
+      const isWanted = await everyInSteps(parts, schedule, ({ part, checksum }) => {
         if (crc32(part) !== checksum) throw new Error(`damaged at byte ${at}`);
         at += headerBytes + part.length;
-        if (!onPart(part)) return;
-        // Yield between parts, so that the node can do other work.
-        if (performance.now() < pauseAt) continue;
-        await new Promise(setImmediate);
-        pauseAt = performance.now() + sliceMs;
-      }
+        return onPart(part);
+      });
+      if (!isWanted) return;
     }
   } finally {
     await file.close();
   }
+}
+
+function runAtOnce(step: () => boolean): void {
+  while (step());
+}
+
+/** Like `Array.every`, with one element per step. */
+function everyInSteps<T>(
+  elements: readonly T[],
+  schedule: StepScheduler,
+  visit: (element: T) => boolean,
+): Promise<boolean> {
+  const rest = elements.values();
+  return new Promise((resolve, reject) => {
+    schedule(() => {
+      try {
+        const next = rest.next();
+        if (next.done !== true && visit(next.value)) return true;
+        resolve(next.done === true);
+      } catch (error) {
+        reject(error);
+      }
+      return false;
+    });
+  });
 }
 
 type Block = {

@@ -3,6 +3,9 @@
 
 import type { StoreError } from "./log-store.js";
 
+/** Calls `step` until it returns false, and lets other work run in between. */
+export type StepScheduler = (step: () => boolean) => void;
+
 /** Reads the previous process's checkpoint, and stores this process's. */
 export type Checkpoints = {
   /** The checkpoint's last part; undefined if the checkpoint is missing or incomplete. */
@@ -13,8 +16,13 @@ export type Checkpoints = {
    * Passes every part except the last to `onPart`, in order; the bytes are valid only during the
    * call. Stops when `onPart` returns false. Finally calls `done`, with an error if the data is
    * damaged.
+   * @param schedule paces the parts that were read together. Default: they are passed at once.
    */
-  read(onPart: (part: Uint8Array) => boolean, done: (error: StoreError | undefined) => void): void;
+  read(
+    onPart: (part: Uint8Array) => boolean,
+    done: (error: StoreError | undefined) => void,
+    schedule?: StepScheduler,
+  ): void;
   /**
    * Deletes the loaded checkpoint. No later process could use it, and journals may need the space.
    */

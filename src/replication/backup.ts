@@ -39,8 +39,8 @@ import { estimatedSize, toRetainable } from "./stream-record.js";
 const backoffMs = { first: 500, max: 60_000 };
 
 /** The items listed per message, and the ranges listed ahead of the scan. */
-const listedMax = 4096;
-const rangesAhead = 2;
+const listedMax = 512;
+const rangesAhead = 16;
 
 /**
  * Acknowledge immediately after this many bytes, even if no caller is waiting, since the primary's

@@ -35,6 +35,8 @@ export class CatchUpPacer {
   #isUsed = false;
   /** Whether a shard's catch-up to a node is paused for lack of memory. */
   isPaused: (node: NodeId, shard: ShardId) => boolean = () => false;
+  /** Whether there is time to read a chunk now. If not, the driver runs the replica again later. */
+  takeTurn: (node: NodeId, shard: ShardId) => boolean = () => true;
 
   constructor(pace = defaultPace) {
     this.#pace = pace;

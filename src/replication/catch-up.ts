@@ -12,8 +12,11 @@ import type { Outbox } from "./outbox.js";
 import type { ReplicaProgress } from "./progress.js";
 import type { ReplicaData } from "./replica-data.js";
 
-/** The maximum scan chunks in flight to one replica: it receives one while installing the other. */
+/** The window of a scan, in chunks of the maximum size: one arrives while the other is applied. */
 const chunksInFlightMax = 2;
+/** A chunk is one step of background work on both sides, so it should have about this many items. */
+const itemsPerChunk = 56;
+const chunkBytesMin = 4096;
 
 /** A scratch buffer for all chunks, which is safe because `send` encodes synchronously (ADR 37). */
 const buffer = new Uint8Array(2 * limits.catchUpChunkBytes);
@@ -68,20 +71,24 @@ export function sendTables(
  */
 export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): void {
   const { data, outbox, head, time, now, chunkBytes, pacer } = context;
-  while (progress.scanSent < scanEnd && progress.chunksInFlight < chunksInFlightMax) {
+  const windowBytes = chunksInFlightMax * chunkBytes;
+  while (progress.scanSent < scanEnd && progress.chunkBytesInFlight < windowBytes) {
     if (!pacer.hasAllowance || pacer.isPaused(progress.member.node, head.shard)) return;
     const from = progress.scanSent;
     const retained = progress.retained?.rangeAt(from, now);
-    if (retained === "awaited") return;
+    if (retained === "awaited" || !pacer.takeTurn(progress.member.node, head.shard)) return;
+    const itemBytes = Math.ceil(progress.bytesScanned / Math.max(1, progress.itemsScanned));
+    const bytes = Math.min(chunkBytes, Math.max(chunkBytesMin, itemsPerChunk * itemBytes));
     const chunk =
       progress.hottest.length > 0
-        ? takeHottest(progress, data, chunkBytes)
-        : data.store.walk(from, chunkBytes, retained ?? sentAhead(progress), buffer);
+        ? takeHottest(progress, data, bytes)
+        : data.store.walk(from, bytes, retained ?? sentAhead(progress), buffer);
     const { items, skipped: kept, to } = chunk;
     const part = { ...head, at: data.last, from, to, time, items };
     if (retained === undefined) outbox.send(progress.member, { kind: "chunk", ...part });
     else outbox.send(progress.member, { kind: "changes", ...part, kept });
-    progress.recordChunkSent(to);
+    // An empty chunk takes time too, and a huge item must not close the window by itself.
+    progress.recordChunkSent(to, Math.min(chunkBytes, Math.max(bytes, items.weight)));
     pacer.spend(items.weight);
     progress.itemsScanned += items.length + (retained === undefined ? 0 : kept.length);
     progress.bytesScanned += items.weight;

@@ -69,8 +69,10 @@ export class ReplicaProgress {
   inFlightBytes = 0;
   /** The record at `next`, while it is sent in parts. */
   outgoing: OutgoingRecord | undefined;
-  /** Ends of the chunks that were sent but not acked. */
-  #chunks: number[] = [];
+  /** The part of the scan's window that is in use. */
+  chunkBytesInFlight = 0;
+  /** Alternating entries: the end and the size of each chunk in flight. */
+  readonly #chunks = new NumberQueue();
   /** Alternating entries: the last sequence and the size of each message in flight. */
   readonly #inFlight = new NumberQueue();
   #sentAt: Instant;
@@ -91,11 +93,6 @@ export class ReplicaProgress {
     return this.cursor === scanEnd;
   }
 
-  /** Chunks of the scan in flight. */
-  get chunksInFlight(): number {
-    return this.#chunks.length;
-  }
-
   /** Whether the replica is streaming: it reported a position from which it could resume. */
   get isStreaming(): boolean {
     return this.state !== "probing" && this.state !== "waiting-for-removal";
@@ -111,7 +108,8 @@ export class ReplicaProgress {
     this.cursor = cursor;
     this.scanSent = cursor;
     this.retained = undefined;
-    this.#chunks = [];
+    this.#chunks.clear();
+    this.chunkBytesInFlight = 0;
     // Some of the items sent ahead may have been lost.
     // ⚑ sent-ahead-may-be-lost
     this.sentAhead.clear();
@@ -121,9 +119,11 @@ export class ReplicaProgress {
   }
 
   /** @param to the cursor where the chunk ends */
-  recordChunkSent(to: number): void {
+  recordChunkSent(to: number, bytes: number): void {
     this.scanSent = to;
     this.#chunks.push(to);
+    this.#chunks.push(bytes);
+    this.chunkBytesInFlight += bytes;
   }
 
   /**
@@ -162,7 +162,10 @@ export class ReplicaProgress {
     if (ack.cursor > this.cursor) this.cursor = ack.cursor;
     // The scan is complete, so free the set, which may be large.
     if (this.cursor === scanEnd && this.sentAhead.size > 0) this.sentAhead.clear();
-    if (this.#chunks.length > 0) this.#chunks = this.#chunks.filter((to) => to > this.cursor);
+    while (this.#chunks.length > 0 && this.#chunks.at(0) <= this.cursor) {
+      this.chunkBytesInFlight -= this.#chunks.at(1);
+      this.#chunks.drop(2);
+    }
     const inFlight = this.#inFlight;
     while (inFlight.length > 0 && inFlight.at(0) <= this.received) {
       this.inFlightBytes -= inFlight.at(1);

@@ -102,6 +102,7 @@ export class CacheService {
   /** Runs a request. Calls `respond` exactly once, by the deadline at the latest. */
   execute(request: DataRequest, options: ExecuteOptions, respond: Respond): void {
     const now = this.#node.clock.now();
+    this.#node.background.recordRequest(now);
     const { trace, readYourWrites } = options;
     const response =
       trace === undefined ? respond : this.#withTraceLog(trace, request, options, respond);

@@ -4,11 +4,13 @@ import type { Instant } from "../base/time.js";
 import type { Origin } from "../control/origin/origin.js";
 import type { ControlState } from "../control/state/control-state.js";
 import type { AgeDriver } from "../driver/age-driver.js";
+import type { Background } from "../driver/background.js";
 import type { NodeDriver } from "../driver/node.js";
 import type { PeerCalls } from "../driver/peer-calls.js";
 import type { OpenRounds } from "../driver/shard/open-rounds.js";
 import type { ShardDriver } from "../driver/shard/shard-driver.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
+import { TagFilterBuilder } from "../driver/shard/tag-skipping.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import type { ShardMap } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
@@ -19,6 +21,8 @@ import { TracedRequests } from "./traced-requests.js";
 export type DataNode = {
   readonly self: NodeId;
   readonly clock: Clock;
+  readonly background: Pick<Background, "recordRequest">;
+  readonly tagFilters: TagFilterBuilder;
   readonly timers: Timers;
   readonly metrics: Metrics;
   /** Logs requests with their trace ids. */
@@ -60,6 +64,8 @@ export function dataNodeOf(node: NodeDriver): DataNode {
     self: node.self,
     clock,
     timers,
+    background: node.background,
+    tagFilters: new TagFilterBuilder(node.background),
     metrics,
     traced: new TracedRequests(logger, clock),
     calls: node.calls,

@@ -59,7 +59,10 @@ export class FastPathRoute {
   }
 }
 
-type FastPathNode = Pick<DataNode, "clock" | "leasedShards" | "map" | "self" | "shard" | "state">;
+type FastPathNode = Pick<
+  DataNode,
+  "background" | "clock" | "leasedShards" | "map" | "self" | "shard" | "state"
+>;
 
 /** The plain requests of one listener. */
 export class FastPath {
@@ -109,6 +112,7 @@ export class FastPath {
     const node = this.#node;
     const now = node.clock.now();
     this.now = now;
+    node.background.recordRequest(now);
     this.#shards = node.leasedShards(now, leaseLeftMsMin);
     if (node.state !== this.#state) this.#refreshState();
     return this.#shards !== undefined;

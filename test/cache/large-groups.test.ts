@@ -53,7 +53,7 @@ it("stores items incrementally, and serves all of them meanwhile", () => {
   const shard = shardWith();
   run(shard, true, setAll("new"));
   shard.engine.writeDeferred();
-  expect(shard.stats()?.items).toBe(1 + groupSlice.items);
+  expect(shard.stats()?.items).toBe(1 + 64);
   expect(shard.read(lastName)).toMatchObject({ value: "new", version: shard.last });
   expect(shard.store.stats(true)[0]?.items).toBe(count);
   expect(shard.engine.hasDeferred()).toBe(false);

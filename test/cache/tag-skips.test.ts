@@ -42,6 +42,14 @@ it("never skips a present tag, but skips nearly all others, under tag churn", ()
   expect(bases.size).toBeLessThan(20);
 });
 
+it.each([1, 200_000])("finds long and non-ASCII tags on an item of %d bytes", (bytes) => {
+  const { shard, build, skip } = fixture();
+  const tags = ["a", "é".repeat(100), "b".repeat(128), "c"];
+  shard.send(setRequest("key", new Uint8Array(bytes), { tags }));
+  build();
+  expect([...tags, "absent"].filter(skip)).toEqual(["absent"]);
+});
+
 it("does not skip the tag of an item that is logged but not yet stored", () => {
   const { shard, build, skip } = fixture();
   build();

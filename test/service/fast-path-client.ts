@@ -11,6 +11,7 @@ export function fastPathClient() {
   const { driver } = primary();
   const shards = { fastPath: () => driver.fastPath };
   const node = {
+    background: { recordRequest: () => undefined },
     now: 10,
     leaseEnd: 1000,
     state,

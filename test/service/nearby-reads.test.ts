@@ -124,6 +124,7 @@ it.each([
   };
   const ignore = () => undefined;
   const node = {
+    background: { recordRequest: () => undefined },
     self: self.node,
     bootId: "1".repeat(32),
     state: { clusterVersion: 3 },

@@ -72,6 +72,7 @@ function setUp() {
     },
   });
   const node = {
+    background: { recordRequest: () => undefined },
     self: nodeId("n1"),
     bootId: "1".repeat(32),
     clock,

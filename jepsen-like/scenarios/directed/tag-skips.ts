@@ -2,7 +2,6 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { sequence, shardId } from "../../../src/model/ids.js";
-import { slotCount } from "../../../src/model/slot.js";
 import { redisRequest } from "../../world/sim/redis-requests.js";
 import type { Directed } from "./directed.js";
 import { awaitHealthy, crashAll, retry } from "./durable-parts.js";
@@ -260,12 +259,12 @@ const moved: Directed = {
   rule: "C3 a filter has the tags that RENAME and COPY carry behind its scan",
   script(stage) {
     const tags = new SkipStage(stage);
-    // A shard with few slots is scanned in small steps.
-    stage.split(tags.shard, slotCount - 64);
-    stage.eventually("a split", () => stage.cluster.shardCount === 4 && stage.isHealthy());
     const names = Array.from({ length: 150 }, (_, at) => `item-${at}`);
     for (const name of names) tags.store(name);
-    stage.assume(!tags.skips("absent"), "the scan takes several steps");
+    // Only an invalidation would start the background job, so the scan stops after this step.
+    const driver = stage.running(tags.primary).driver.shard(shardId(tags.shard));
+    driver?.store.skips.build(driver.replica.last(), 64);
+    stage.assume(driver?.store.skips.isScanning === true, "the scan takes several steps");
     const some = names.slice(0, 30);
     for (const [at, name] of some.entries()) {
       const keys = `${keyOf(name)} ${keyOf(`moved-${name}`)}`;

@@ -196,6 +196,15 @@ export class SharedBudgets {
     return this.#budgets.values();
   }
 
+  /** Whether some budget uses more than this fraction of one of its limits. */
+  hasAnyAbove(fraction: number): boolean {
+    for (const { held, share, bytesMax } of this.#budgets.values()) {
+      if (held.bytes > bytesMax * fraction) return true;
+      if (share.items > 0 && held.items > share.items * fraction) return true;
+    }
+    return false;
+  }
+
   /** The highest fraction of any budget that is filled with unevictable items. */
   unevictableRatio(): number {
     let max = 0;

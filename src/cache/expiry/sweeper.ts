@@ -17,6 +17,9 @@ const slotsPerItem = 16;
 /** Items checked in one step while a namespace exceeds its share. */
 const budgetSweepItems = 256;
 
+/** The number of items that a request checks for a nearly full tag table. */
+const expeditedMax = 256;
+
 /**
  * Finds expired items through the index, and invalidated items by a scan after each invalidation.
  */
@@ -34,6 +37,8 @@ export class Sweeper {
   #lastInvalidation = 0 as Sequence;
   /** The large items that the current pass checks first, since they free the most. */
   #large: Iterator<number> | undefined = undefined;
+  /** The items that remain to be checked for a nearly full tag table. */
+  #overdue = 0;
   readonly #range: Handle[] = [];
   readonly #expire = (item: Handle) => {
     if (this.#state.counts) this.#state.ownerOf(item).counts.expirations++;
@@ -81,9 +86,20 @@ export class Sweeper {
     this.#sweepInvalidated(budgetSweepItems);
   }
 
-  /** Checks about `max` more items for dead ones, because the tag table is nearly full. */
-  expedite(max: number): void {
-    if (!this.#isPaused()) this.#sweepInvalidated(max);
+  /** Whether {@link expedite} has left items to {@link sweep}. */
+  get isOverdue(): boolean {
+    return this.#overdue > 0;
+  }
+
+  /**
+   * Has `count` more items checked soon, because the tag table is nearly full. Only a few are
+   * checked now, unless background work is a whole pass behind: the table must remain bounded.
+   */
+  expedite(count: number): void {
+    if (this.#isPaused()) return;
+    this.#overdue += count;
+    const excess = Math.min(count, this.#overdue - this.#state.index.size);
+    this.#sweepInvalidated(Math.max(Math.min(count, expeditedMax), excess));
   }
 
   /** A deferred write may extend the TTL of an item that seems to have expired. */
@@ -99,6 +115,7 @@ export class Sweeper {
     this.#clearedTo = 0 as Sequence;
     this.#cursor = undefined;
     this.#invalidations = [];
+    this.#overdue = 0;
     this.#large = undefined;
     this.record(lastInvalidation(this.#state));
     this.#state.sweptTo = 0;
@@ -147,6 +164,7 @@ export class Sweeper {
       }
       if (this.#cursor === scanEnd) this.#endPass();
     }
+    this.#overdue = scanned < max ? 0 : Math.max(0, this.#overdue - scanned);
     range.length = 0;
     return freed;
   }

@@ -6,7 +6,7 @@
 // replaced.
 
 import { utf8 } from "../../base/bytes.js";
-import { hash32 } from "../../base/hash.js";
+import { hash32, hashRange } from "../../base/hash.js";
 import type { Instant } from "../../base/time.js";
 import type { NamespaceId, Sequence } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
@@ -53,6 +53,10 @@ export class TagSkips implements TagSkipping {
   constructor(host: Host) {
     this.#host = host;
     this.#stamps = new TagStamps(host.memory.tags);
+  }
+
+  get isScanning(): boolean {
+    return this.#next?.base === noSequence;
   }
 
   reset(): void {
@@ -147,9 +151,23 @@ export class TagSkips implements TagSkipping {
       for (const item of range) {
         // ⚑ filter-sees-items
         if (!host.items.isTagged(item)) continue;
-        const { seed } = host.ownerOf(item);
-        for (const tag of host.items.tags(item)) next.filter.add(hash32(utf8(tag)) ^ seed);
+        this.#addTags(next.filter, item);
       }
+    }
+  }
+
+  /** Hashes the tags in place, since decoding them would take most of the scan's time. */
+  #addTags(filter: TagFilter, item: Handle): void {
+    const { items } = this.#host;
+    const { seed } = this.#host.ownerOf(item);
+    let left = items.locateTags(item);
+    const { source } = items;
+    for (let at = items.start; left > 0; left--) {
+      // Lengths are varints, and a tag has at most 256 characters.
+      let length = source[at++]!;
+      if (length >= 0x80) length += (source[at++]! - 1) * 0x80;
+      filter.add(hashRange(source, at, at + length, 0) ^ seed);
+      at += length;
     }
   }
 

@@ -89,6 +89,7 @@ export class Journals {
       catalog,
       clock,
       timers,
+      background: options.background,
       writer: { storeId, incarnation: self.incarnation },
       pace: options.pace ?? defaultPace,
       needsSyncs: (ids) =>

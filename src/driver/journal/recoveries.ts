@@ -260,10 +260,17 @@ export class Recoveries {
   }
 
   *#replay({ id }: Shard, attempt: Attempt): Task<void> {
-    const { engine, timers, isFull, catalog, clock, logger } = this.#deps;
+    const { engine, timers, background, isFull, catalog, clock, logger } = this.#deps;
     const { pieces = [], scans = new Map() } = attempt.survey ?? {};
     const startedAt = clock.now();
-    const parts = { engine, timers, isFull, files: catalog.files, scratch: this.#scratch };
+    const parts = {
+      engine,
+      timers,
+      background,
+      isFull,
+      files: catalog.files,
+      scratch: this.#scratch,
+    };
     const replay = new Replay(parts, scans);
     attempt.replay = replay;
     const replayed: ReplayedRange[] = [];

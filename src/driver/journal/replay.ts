@@ -12,6 +12,7 @@ import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import type { JournalFiles } from "../../ports/journal-files.js";
 import type { Timers } from "../../ports/timers.js";
 import { decodeStreamRecord } from "../../replication/stream-record.js";
+import type { Background } from "../background.js";
 import { type Frame, frameKinds, type Parent } from "./segment-format.js";
 import { readSegment } from "./segment-reader.js";
 import { overlapOf } from "./slot-ranges.js";
@@ -22,14 +23,16 @@ export type ReplayDeps = {
   readonly engine: CacheEngine;
   readonly files: JournalFiles;
   readonly timers: Timers;
+  readonly background: Pick<Background, "defer">;
   /** Whether the node's items fill its memory. Caches are then being evicted for the replay. */
   readonly isFull: () => boolean;
   /** Counts the scratch stores of this process. */
   readonly scratch: { opened: number };
 };
 
-/** The number of items moved before yielding to the event loop. */
-const movesPerTurn = 8192;
+/** The number of items moved, and the bytes replayed, in one step of background work. */
+const movesPerStep = 256;
+const bytesPerStep = 8192;
 /**
  * A replay that is out of memory polls at this interval, and continues anyway after this many
  * checks.
@@ -57,6 +60,7 @@ export class Replay {
     const usesBase = scan.baseEndOffset <= bytes;
     const store = usesBase ? this.#open() : yield* this.#replayParents(scan, slots);
     let read = 0;
+    let yieldedAt = 0;
     yield* readSegment({
       files: this.#deps.files,
       file,
@@ -66,7 +70,9 @@ export class Replay {
         if (this.#waitsForMemory && this.#deps.isFull())
           return this.#applyLater(store, frame, usesBase);
         applyFrame(store, frame, usesBase);
-        return undefined;
+        if (end - yieldedAt < bytesPerStep) return undefined;
+        yieldedAt = end;
+        return this.#endStep();
       },
     });
     if (read < bytes) throw new Error(`journal segment ${file} is damaged at byte ${read}`);
@@ -119,7 +125,11 @@ export class Replay {
   }
 
   *#finishMoves(store: ShardStore): Task<void> {
-    while (!store.movePendingItems(movesPerTurn)) yield (resume) => this.#deps.timers.soon(resume);
+    while (!store.movePendingItems(movesPerStep)) yield* this.#endStep();
+  }
+
+  *#endStep(): Task<void> {
+    yield (resume) => this.#deps.background.defer("urgent", resume);
   }
 
   #open(): ShardStore {

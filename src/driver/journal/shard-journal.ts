@@ -14,6 +14,7 @@ import type { StoreError } from "../../ports/log-store.js";
 import type { Timer, Timers } from "../../ports/timers.js";
 import type { StreamRecord } from "../../replication/message.js";
 import type { JournaledReplica, ReplicaJournal } from "../../replication/replica-journal.js";
+import type { Background } from "../background.js";
 import type { Catalog, Segment } from "./catalog.js";
 import type { DiskSpace } from "./disk-space.js";
 import type { Position, SegmentHeader } from "./segment-format.js";
@@ -44,6 +45,7 @@ export type JournalEnvironment = {
   readonly space: Pick<DiskSpace, "isLow" | "isCompacting" | "refresh" | "reserve">;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly background: Pick<Background, "defer">;
   readonly writer: Pick<SegmentHeader, "storeId" | "incarnation">;
   readonly pace: JournalTuning;
   /** Whether one of these namespaces would be emptied if a power failure lost any of its writes. */
@@ -68,6 +70,8 @@ const retryMs = { first: 1000, max: 8000 };
 const slackPerItem = 16;
 /** The maximum number of chunks that a base writes in one turn to keep up with the records. */
 const chunksPerTurnMax = 32;
+/** The size of a chunk while the base keeps up, which makes it one step of background work. */
+const stepBytes = 16 * 1024;
 
 export class ShardJournal implements ReplicaJournal {
   /** Whether the disk failed, and no later segment is ready yet. */
@@ -403,21 +407,23 @@ export class ShardJournal implements ReplicaJournal {
   }
 
   #continueBase(writer: SegmentWriter): void {
-    const { timers, pace } = this.#parts;
+    const { timers, background, pace } = this.#parts;
     const write = (): void => {
       if (this.#writer !== writer) return;
       this.#tryWrite(() => {
         // Write buffered records first: the chunk includes their effects, and page edits are not
         // idempotent.
         this.#writeBuffered(writer);
-        let chunks = 0;
-        do writer.writeChunk(this.#replica().store, pace.chunkBytes);
-        while (writer.isBaseBehind && ++chunks < chunksPerTurnMax);
+        const { store } = this.#replica();
+        writer.writeChunk(store, Math.min(stepBytes, pace.chunkBytes));
+        for (let chunks = 1; writer.isBaseBehind && chunks < chunksPerTurnMax; chunks++)
+          writer.writeChunk(store, pace.chunkBytes);
         this.#afterWrite(noPending);
         if (!writer.hasBase) this.#continueBase(writer);
       });
     };
-    if (pace.chunkPauseMs === 0) timers.soon(write);
+    const priority = writer.header.needsBase || writer.isBaseBehind ? "urgent" : "normal";
+    if (pace.chunkPauseMs === 0) background.defer(priority, write);
     else timers.after(pace.chunkPauseMs, write);
   }
 

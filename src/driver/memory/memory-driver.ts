@@ -30,6 +30,8 @@ import { type NodeContents, RoomGrants } from "./room-grants.js";
 const checkMs = 250;
 /** The fraction of the memory that is kept free ahead of a journal's replay. */
 const replayHeadroom = 1 / 8;
+/** The fraction of a limit from which dead items are worth a search. Eviction starts at 0.9. */
+const pressureFraction = 0.8;
 
 export type MemoryDriverOptions = {
   readonly self: Member;
@@ -104,6 +106,13 @@ export class MemoryDriver {
   /** Whether a journal's replay should wait for evictions. */
   isFull(): boolean {
     return this.#options.engine.bytesUsed() > this.#capacity * (1 - replayHeadroom / 2);
+  }
+
+  /** Whether a namespace, this node or a node with one of its backups is nearly full. */
+  isUnderPressure(): boolean {
+    const { engine } = this.#options;
+    if (engine.bytesUsed() > this.#capacity * pressureFraction) return true;
+    return this.accounts.isAnyFull() || engine.hasBudgetAbove(pressureFraction);
   }
 
   tick(now: Instant): void {

@@ -138,6 +138,12 @@ export class RoomAccounts {
     return limit > before.limit || hasNewLimits || hasOtherShards;
   }
 
+  /** Whether writes must evict to stay within the grant of some node. */
+  isAnyFull(): boolean {
+    for (const { account } of this.#links.values()) if (account.grant.isFull) return true;
+    return false;
+  }
+
   tick(now: Instant): void {
     for (const link of this.#links.values()) {
       const { account, sent, unansweredSince } = link;

@@ -6,12 +6,16 @@ import type { Allowances } from "../../compat/allowances.js";
 import type { Incarnation, NodeId, ShardId } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { Member } from "../../model/shard-map.js";
+import type { Clock } from "../../ports/clock.js";
 import { decodeFrame, type OnDropped } from "../../replication/codec.js";
 import type { ReplicationMessage } from "../../replication/message.js";
+import type { Background } from "../background.js";
+import { IncomingSnapshots } from "./incoming-snapshots.js";
 import type { PairFrames } from "./pair-frames.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 export type IncomingFramesDeps = {
+  readonly node: { readonly background: Background; readonly clock: Clock; wake(): void };
   readonly self: Incarnation;
   readonly drivers: ReadonlyMap<ShardId, ShardDriver>;
   readonly frames: PairFrames;
@@ -25,9 +29,24 @@ export type IncomingFramesDeps = {
 export class IncomingFrames {
   readonly #deps: IncomingFramesDeps;
   readonly #plainItems: PlainItem[] = [];
+  readonly #snapshots: IncomingSnapshots<ShardDriver>;
 
   constructor(deps: IncomingFramesDeps) {
     this.#deps = deps;
+    const { node, drivers, drainSoon } = deps;
+    // A replica may be dropped while its messages are queued.
+    const isOpen = (driver: ShardDriver): boolean => drivers.get(driver.shard) === driver;
+    this.#snapshots = new IncomingSnapshots<ShardDriver>({
+      background: node.background,
+      isComplete: ({ replica }) => replica.position().complete,
+      deliver: (driver, from, message) => {
+        if (isOpen(driver)) driver.receive(from, message, node.clock.now());
+      },
+      acknowledge: (driver) => {
+        if (isOpen(driver)) drainSoon(driver);
+        node.wake();
+      },
+    });
   }
 
   /** @throws {DecodeError} when the payload is malformed */
@@ -58,12 +77,13 @@ export class IncomingFrames {
     let exceptions: number[] | undefined;
     let appends = 0;
     let isAckUrgent = false;
+    let isWriteWaiting = false;
     for (const message of messages) {
       if (message.kind !== "append") {
         this.#dispatch(from, message, now);
         continue;
       }
-      const driver = this.#deps.drivers.get(message.shard);
+      const driver = this.#recipientOf(from, message);
       driver?.receive(from, message, now);
       const hasWaiters = driver?.replica.isAckAwaited === true;
       // ⚑ response-names-what-was-not-applied
@@ -73,19 +93,27 @@ export class IncomingFrames {
         exceptions ??= [];
         exceptions.push(appends);
       }
+      isWriteWaiting ||= isAcked && hasWaiters && message.records.length > 0;
       appends++;
       if (driver !== undefined) this.#resume(driver);
     }
+    if (isWriteWaiting) this.#deps.node.background.recordRequest(now);
     if (appends === (exceptions?.length ?? 0)) return;
     this.#deps.frames.queueAck(from, number, exceptions, isAckUrgent);
   }
 
   #dispatch(from: Member, message: ReplicationMessage, now: Instant): void {
-    const driver = this.#deps.drivers.get(message.shard);
+    const driver = this.#recipientOf(from, message);
     if (driver === undefined) return;
     driver.receive(from, message, now);
     driver.settleReplies();
     this.#resume(driver);
+  }
+
+  /** The replica that receives a message now; undefined if there is none, or it was queued. */
+  #recipientOf(from: Member, message: ReplicationMessage): ShardDriver | undefined {
+    const driver = this.#deps.drivers.get(message.shard);
+    return driver === undefined || this.#snapshots.hold(driver, from, message) ? undefined : driver;
   }
 
   /** Most messages have no effects, but an idle replica must be rechecked after receiving one. */

@@ -1,36 +1,20 @@
-// Frees expired and invalidated items in short time slices, to keep request latency low. Each tick
-// checks a few replicas; under a backlog, slices run back to back.
+// Frees expired and invalidated items, and runs the engine's maintenance, as background work. Each
+// tick samples a few replicas, and a sweep continues for as long as the samples are worth it.
 
-import { after, type Duration, type Instant } from "../../base/time.js";
 import type { ShardId } from "../../model/ids.js";
-import type { Clock } from "../../ports/clock.js";
-import type { Timers } from "../../ports/timers.js";
+import type { Background, Job, Priority } from "../background.js";
 
-/** Ticks between two checks while there is nothing to free. */
-const ticksPerStep = 2;
-/** The maximum number of replicas checked in one step. */
-const replicasPerStep = 5;
-/**
- * The time limit of a step. An item count would be unreliable, because the first thousand items
- * that a process frees take twenty times as long as later ones.
- */
-const stepMs: Duration = 1;
-/** Items scanned between clock reads, and the maximum per check. */
-const itemsPerQuickScan = 64;
-const itemsPerCheck = 1024;
-/**
- * A replica is assumed to have a backlog if at least this fraction of the checked items was dead.
- */
+/** While there is nothing to free, this many replicas are sampled in this many ticks. */
+const sampling = { replicas: 5, ticks: 2 };
+const itemsPerSample = 64;
+/** With memory to spare, a sweep continues only if this fraction of a sample was dead. */
 const backlogRatio = 1 / 8;
-/**
- * The pause between steps if all checked items are freed. Four times as long if only half of them
- * are, and so on, since checking live items gains little.
- */
-const pauseMs: Duration = 1;
-const pauseMsMax: Duration = 20;
-/** The count and time limits on engine maintenance steps per tick. */
-const maintenanceStepsMax = 64;
-const maintenanceMs: Duration = 1;
+/** The fraction of dead items below which a sweep gains too little for the normal priority. */
+const normalRatio = { spare: 1 / 2, underPressure: 1 / 32 };
+/** The weight of the last sample in the average fraction of dead items. */
+const sampleWeight = 1 / 16;
+/** Under memory pressure, a sweep ends after at least this many samples without a dead item. */
+const emptySamplesMin = 16;
 
 export type ReclaimerOptions = {
   /** The shards with a replica here. */
@@ -39,36 +23,39 @@ export type ReclaimerOptions = {
   readonly reclaim: (shard: ShardId, max: number) => number;
   /** Runs one maintenance step of the engine. Returns false when there is nothing to do. */
   readonly maintain: () => boolean;
-  /** Whether a write waits for the memory of dead items. Default: never. */
-  readonly isUrgent?: () => boolean;
-  readonly clock: Clock;
-  readonly timers: Timers;
+  /** Whether a replica must be swept even if its samples find nothing. Default: never. */
+  readonly isRequired?: (shard: ShardId) => boolean;
+  /** Whether writes are evicting items, or are about to. Default: never. */
+  readonly isUnderPressure?: () => boolean;
+  readonly background: Background;
 };
 
 export class Reclaimer {
   readonly #options: ReclaimerOptions;
-  /** The index of the replica to check next. */
+  readonly #sweep: { priority: Priority; step(): boolean } = {
+    priority: "low",
+    step: () => this.#sample(),
+  };
+  readonly #maintenance: Job = { priority: "low", step: () => this.#maintain() };
+  #shards: readonly ShardId[] = [];
+  /** The index of the replica to sample next. */
   #nextIndex = 0;
-  /**
-   * The number of replicas left to check before the next tick. Mass expiry usually affects all of
-   * them.
-   */
+  /** The number of samples after which the job ends, unless one of them prolongs it. */
   #remaining = 0;
-  #isStepScheduled = false;
+  #isSweeping = false;
+  /** Stays true until the sweep ends, since the first freed items already relieve the pressure. */
+  #isUnderPressure = false;
+  #deadRatio = 0;
   #needsMaintenance = false;
-  #isUrgent = false;
   #ticks = 0;
-  /** Items that the current step has checked, and freed. */
-  #scanned = 0;
-  #freed = 0;
 
   constructor(options: ReclaimerOptions) {
     this.#options = options;
   }
 
-  /** Whether there was more to free or compact than fits in one tick. */
+  /** Whether there is more to free or compact. */
   get isBusy(): boolean {
-    return this.#isStepScheduled || this.#needsMaintenance;
+    return this.#isSweeping || this.#needsMaintenance;
   }
 
   /**
@@ -76,57 +63,47 @@ export class Reclaimer {
    * @param ticks the number of ticks that this call covers, which exceeds one when idle
    */
   tick(ticks = 1): void {
-    const { clock, maintain } = this.#options;
-    if (!this.#isStepScheduled) this.#ticks += ticks;
-    const steps = Math.floor(this.#ticks / ticksPerStep);
-    this.#ticks %= ticksPerStep;
-    if (steps > 0) this.#step(steps * replicasPerStep);
-    const until = after(clock.now(), maintenanceMs);
-    this.#needsMaintenance = maintain();
-    for (
-      let done = 1;
-      done < maintenanceStepsMax && this.#needsMaintenance && clock.now() < until;
-      done++
-    ) {
-      this.#needsMaintenance = maintain();
+    const { background, shards } = this.#options;
+    this.#ticks += ticks;
+    const samples = Math.floor(this.#ticks / sampling.ticks) * sampling.replicas;
+    this.#ticks %= sampling.ticks;
+    if (samples > 0) {
+      this.#shards = [...shards()];
+      this.#remaining = Math.max(this.#remaining, samples);
+      background.run(this.#sweep);
     }
+    background.run(this.#maintenance);
   }
 
-  /** Checks replicas until one has a backlog, and reschedules itself if one was found recently. */
-  #step(visitsMax = replicasPerStep): void {
-    const until = after(this.#options.clock.now(), stepMs);
-    this.#scanned = 0;
-    this.#freed = 0;
-    this.#isUrgent = this.#options.isUrgent?.() === true;
-    const shards = [...this.#options.shards()];
-    for (let visits = 0; visits < visitsMax && !this.#check(shards, until); visits++);
-    if (this.#remaining <= 0 && !this.#isUrgent) return;
-    this.#isStepScheduled = true;
-    const scannedPerFreed = this.#isUrgent ? 1 : this.#scanned / Math.max(1, this.#freed);
-    const delayMs = Math.min(pauseMsMax, pauseMs * Math.max(1, scannedPerFreed) ** 2);
-    this.#options.timers.after(delayMs, () => {
-      this.#isStepScheduled = false;
-      this.#step();
-    });
+  #maintain(): boolean {
+    this.#needsMaintenance = this.#options.maintain();
+    return this.#needsMaintenance;
   }
 
-  /** Checks the next replica. Returns true if it has a backlog or the time slice is over. */
-  #check(shards: readonly ShardId[], until: Instant): boolean {
-    const { clock, reclaim } = this.#options;
-    const shard = shards[this.#nextIndex];
-    let hasBacklog = false;
-    for (let items = 0; shard !== undefined && items < itemsPerCheck; items += itemsPerQuickScan) {
-      const freed = reclaim(shard, itemsPerQuickScan);
-      this.#scanned += itemsPerQuickScan;
-      this.#freed += freed;
-      hasBacklog = freed >= itemsPerQuickScan * backlogRatio;
-      if (clock.now() >= until || !(hasBacklog || this.#isUrgent)) break;
+  #sample(): boolean {
+    const { reclaim, isRequired, isUnderPressure } = this.#options;
+    const { length } = this.#shards;
+    const shard = this.#shards[this.#nextIndex];
+    const ratio = shard === undefined ? 0 : reclaim(shard, itemsPerSample) / itemsPerSample;
+    if (ratio > 0) this.#isUnderPressure ||= isUnderPressure?.() === true;
+    const mustSweep = shard !== undefined && isRequired?.(shard) === true;
+    const hasBacklog = this.#isUnderPressure ? ratio > 0 : ratio >= backlogRatio;
+    if (!hasBacklog) this.#nextIndex = this.#nextIndex + 1 < length ? this.#nextIndex + 1 : 0;
+    this.#prioritize(mustSweep ? 1 : ratio);
+    if (hasBacklog || mustSweep) {
+      this.#isSweeping = true;
+      // Mass expiry and invalidations usually affect all replicas.
+      this.#remaining = Math.max(length, this.#isUnderPressure ? emptySamplesMin : 0);
+    } else if (--this.#remaining <= 0) {
+      this.#isSweeping = false;
+      this.#isUnderPressure = false;
     }
-    if (hasBacklog) this.#remaining = shards.length;
-    else {
-      this.#remaining--;
-      this.#nextIndex = this.#nextIndex + 1 < shards.length ? this.#nextIndex + 1 : 0;
-    }
-    return hasBacklog || clock.now() >= until;
+    return this.#remaining > 0;
+  }
+
+  #prioritize(deadRatio: number): void {
+    this.#deadRatio += (deadRatio - this.#deadRatio) * sampleWeight;
+    const min = this.#isUnderPressure ? normalRatio.underPressure : normalRatio.spare;
+    this.#sweep.priority = this.#deadRatio >= min ? "normal" : "low";
   }
 }

@@ -37,13 +37,14 @@ import {
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
 import type { StepRunner } from "../../ports/step-runner.js";
-import type { Timer, Timers } from "../../ports/timers.js";
+import type { Timers } from "../../ports/timers.js";
 import type { RoundCounter } from "../../replication/backup.js";
 import { CatchUpPacer } from "../../replication/catch-up-pacer.js";
 import { Contacts, contactMs } from "../../replication/contacts.js";
 import { LogMemory } from "../../replication/log-memory.js";
 import type { ReplicaReady } from "../../replication/ready.js";
 import type { RestoredReplica, SealedParts } from "../../replication/sealed-replica.js";
+import type { Background, Job } from "../background.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import { Journals, type JournalsOptions, mergedInheritance } from "../journal/journals.js";
 import { MemoryDriver } from "../memory/memory-driver.js";
@@ -57,12 +58,14 @@ import type { LockGuard } from "./lock-guard.js";
 import { LongSteps } from "./long-steps.js";
 import { localMergesOf, mergeStores } from "./merged-replicas.js";
 import type { OpenRounds } from "./open-rounds.js";
+import { OutgoingSnapshots } from "./outgoing-snapshots.js";
 import { PairFrames } from "./pair-frames.js";
-import { Reclaimer } from "./reclaimer.js";
+import type { Reclaimer } from "./reclaimer.js";
 import { ReplicaReports, type ReplicaReportsOptions } from "./replica-reports.js";
 import { RetainedResults } from "./retained-results.js";
 import { ShardDriver, type ShardDriverOptions } from "./shard-driver.js";
 import { LoadWaiters } from "./shard-loads.js";
+import { deferredWritesJob, reclaimerOf } from "./store-upkeep.js";
 import { WriteThrottles } from "./write-throttles.js";
 
 export type ShardTableOptions = ReplicaReportsOptions & {
@@ -80,6 +83,7 @@ export type ShardTableOptions = ReplicaReportsOptions & {
   readonly state: () => ControlState;
   readonly transport: PeerTransport;
   readonly timers: Timers;
+  readonly background: Background;
   readonly stepRunner: StepRunner;
   readonly hasLease: (shard: ShardId, epoch: Epoch) => boolean;
   /** Whether no earlier primary may still serve the shard. */
@@ -143,7 +147,7 @@ export class ShardTable {
   #tickedAt: Instant = distantPast;
   #fullTickAt: Instant = distantPast;
   #quietTicks = 0;
-  #deferredTimer: Timer | undefined;
+  readonly #deferredWrites: Job;
   /** Whether all replicas are sealed, because the node is shutting down. */
   isSealed = false;
   isStopped = false;
@@ -156,7 +160,10 @@ export class ShardTable {
     const { allowances, accounts } = this.memory;
     this.#pacer.isPaused = (node, shard) => accounts.isPaused(node, shard);
     this.#frames = new PairFrames(options.self, options.transport, allowances);
+    const outgoing = { background: options.background, drivers: this.#drivers, drain: this.#drain };
+    this.#pacer.takeTurn = new OutgoingSnapshots({ frames: this.#frames, ...outgoing }).takeTurn;
     this.#incoming = new IncomingFrames({
+      node: options,
       self: options.self.incarnation,
       drivers: this.#drivers,
       frames: this.#frames,
@@ -173,14 +180,8 @@ export class ShardTable {
     this.#logMemory = new LogMemory(options.memoryBytes);
     this.#holds = new KeyHolds(options);
     this.longSteps = new LongSteps({ ...options, logMemory: this.#logMemory });
-    this.#reclaimer = new Reclaimer({
-      shards: () => this.#drivers.keys(),
-      reclaim: (shard, max) => this.#drivers.get(shard)?.replica.sweep(max) ?? 0,
-      maintain: () => options.engine.maintain(),
-      isUrgent: () => this.evictor.waits.needsReclaiming(options.clock.now()),
-      clock: options.clock,
-      timers: options.timers,
-    });
+    this.#reclaimer = reclaimerOf(this, this.#drivers, options);
+    this.#deferredWrites = deferredWritesJob(options);
   }
 
   get self(): Member {
@@ -431,17 +432,7 @@ export class ShardTable {
     // A replica that becomes dirty again is requeued behind the others.
     this.#dirty.run(this.#drain);
     this.#frames.send();
-    if (this.#options.engine.hasDeferred()) this.#writeDeferredSoon();
-  }
-
-  /** Stores the items of large records, one slice per turn. */
-  #writeDeferredSoon(): void {
-    const { timers, engine, wake } = this.#options;
-    this.#deferredTimer ??= timers.after(1, () => {
-      this.#deferredTimer = undefined;
-      engine.writeDeferred();
-      wake();
-    });
+    if (this.#options.engine.hasDeferred()) this.#options.background.add(this.#deferredWrites);
   }
 
   /** Releases held replies after a lease renewal. */

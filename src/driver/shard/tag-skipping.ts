@@ -1,11 +1,12 @@
 // Skips the tags of an invalidation that no item in a primary's shard can have (PROTOCOL §C3). The
-// invalidations themselves advance the scan that builds the tag filter, so other workloads pay
-// nothing.
+// first invalidation starts the scan that builds the tag filter, so other workloads pay nothing.
 
 import type { Instant } from "../../base/time.js";
 import type { NamespaceId, Sequence, Slot } from "../../model/ids.js";
+import { noSequence } from "../../model/sequence.js";
 import type { HashedTag } from "../../model/tag-skips.js";
 import type { Replica } from "../../replication/replica.js";
+import type { Background, Job } from "../background.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 export type TagProbe = {
@@ -15,25 +16,61 @@ export type TagProbe = {
   /** Whether the invalidation also confirms all earlier changes. */
   readonly isBarrier: boolean;
   readonly now: Instant;
+  readonly filters: TagFilterBuilder;
 };
 
-/** A shard scans one item per slot and round, so the cost does not depend on the shard count. */
-const scanBatchMin = 64;
+const itemsPerStep = 64;
 const noTags: readonly string[] = [];
+
+/** Scans the items of primaries for their tag filters, as background work. */
+export class TagFilterBuilder {
+  readonly #background: Background;
+  readonly #scanning = new Set<ShardDriver>();
+
+  constructor(background: Background) {
+    this.#background = background;
+  }
+
+  /** Starts a scan if a filter is needed. Returns the base of a finished one, and otherwise 0. */
+  request(driver: ShardDriver): Sequence {
+    if (this.#scanning.has(driver)) return noSequence;
+    const { skips } = driver.store;
+    // The first step is all that a nearly empty shard needs.
+    const base = skips.build(driver.replica.last(), itemsPerStep);
+    if (!skips.isScanning) return base;
+    this.#scanning.add(driver);
+    this.#background.add(this.#job);
+    return noSequence;
+  }
+
+  readonly #job: Job = { priority: "low", step: () => this.#step() };
+
+  #step(): boolean {
+    const [driver] = this.#scanning;
+    if (driver === undefined) return false;
+    const { store, replica } = driver;
+    // A new epoch or a dropped store ends the scan.
+    const isWanted = store.skips.isScanning && replica.role() === "primary";
+    if (isWanted) store.skips.build(replica.last(), itemsPerStep);
+    else this.#scanning.delete(driver);
+    return this.#scanning.size > 0;
+  }
+}
 
 /** Returns the tags that must be logged; undefined means all. The caller has checked the lease. */
 export function skipTags(
-  { record, fastPath, store, replica }: ShardDriver,
+  driver: ShardDriver,
   epoch: number,
-  { id, home, tags, isBarrier, now }: TagProbe,
+  { id, home, tags, isBarrier, now, filters }: TagProbe,
 ): readonly string[] | undefined {
+  const { record, fastPath, store, replica } = driver;
   if (record === undefined || !fastPath.servesAt(epoch)) return undefined;
   const { lo, hi } = record.slots;
   // ⚑ home-shard-logs
   if (lo <= home && home <= hi) return undefined;
   const { skips } = store;
   const last = replica.last();
-  const base = skips.build(last, Math.max(scanBatchMin, hi - lo));
+  const base = filters.request(driver);
   // Before the end of the scan, a replica or a journal may have items that the scan did not see.
   if (base > 0 && isFullyReplicated(replica, base)) skips.adopt();
   // Near caches need no record: their marks cover the whole log.

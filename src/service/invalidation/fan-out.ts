@@ -259,7 +259,8 @@ export class FanOut {
     // Only a record makes a link confirm the shard's earlier invalidations.
     // ⚑ barrier-logs-for-links
     if (isBarrier && awaitedLinks(this.#node, scope).length > 0) return undefined;
-    return { id, home: tagLogSlotOf(namespace), tags: tags.map(hashedTag), isBarrier, now };
+    const [home, filters] = [tagLogSlotOf(namespace), this.#node.tagFilters];
+    return { id, home, tags: tags.map(hashedTag), isBarrier, now, filters };
   }
 }
 

@@ -76,7 +76,7 @@ export class MemoryReports {
     this.#node = parts.node;
     this.#admin = parts.admin;
     this.#survey = new NodeSurvey(parts.node);
-    this.#work = new PacedWork(parts.node.options.ports);
+    this.#work = new PacedWork(parts.node.options.ports.clock, parts.node.background);
     parts.node.onStop(() => this.#work.stop());
   }
 

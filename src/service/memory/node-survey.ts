@@ -71,7 +71,7 @@ export class NodeSurvey {
   constructor(node: NodeDriver) {
     const { ports, engine } = node.options;
     this.#node = node;
-    this.#work = new PacedWork(ports);
+    this.#work = new PacedWork(ports.clock, node.background);
     this.#curvesUpdatedAt = ports.clock.now();
     engine.curves.advance(0);
     node.onTick((now) => {

@@ -1,15 +1,12 @@
-// Runs long work in time slices between requests. To bound its CPU share, a result is cached for
+// Runs long work as a background job. To bound its CPU share, a result is cached for
 // much longer than it took to compute.
 
-import { after, type Duration, type Instant } from "../../base/time.js";
+import { after, type Instant } from "../../base/time.js";
+import type { Background } from "../../driver/background.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Steps } from "../../model/statistics/item-sample.js";
 import type { Clock } from "../../ports/clock.js";
-import type { Timers } from "../../ports/timers.js";
 
-/** Milliseconds of work at a time, and the pause after them. */
-const sliceMs = 2;
-const pauseMs = 1 as Duration;
 /** A result is cached for this multiple of its computation time, up to the maximum. */
 const reuseFactor = 300;
 const reuseMsMax = 120_000;
@@ -22,20 +19,21 @@ const waitersMax = 64;
 
 type Job<Result> = {
   waiters: ((result: Result | CacheError) => void)[];
+  spentMs: number;
   done?: { readonly result: Result; readonly until: Instant };
 };
 
 export class PacedWork<Result> {
   readonly #clock: Clock;
-  readonly #timers: Timers;
+  readonly #background: Background;
   readonly #jobs = new Map<string, Job<Result>>();
   #creditMs = burstMs;
   #creditAt: Instant;
   #isStopped = false;
 
-  constructor({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }) {
+  constructor(clock: Clock, background: Background) {
     this.#clock = clock;
-    this.#timers = timers;
+    this.#background = background;
     this.#creditAt = clock.now();
   }
 
@@ -58,9 +56,9 @@ export class PacedWork<Result> {
       const text = "memory sampling is rate limited; retry in a few minutes";
       respond(new CacheError("OVERLOADED", text));
     } else {
-      const job = { waiters: [respond] };
+      const job = { waiters: [respond], spentMs: 0 };
       this.#jobs.set(request, job);
-      this.#runSlice(job, work, 0);
+      this.#background.add({ priority: "normal", step: () => this.#step(job, work) });
     }
   }
 
@@ -84,24 +82,21 @@ export class PacedWork<Result> {
     return oldest !== undefined && this.#jobs.delete(oldest[0]);
   }
 
-  #runSlice(job: Job<Result>, work: Steps<Result>, spentMs: number): void {
+  #step(job: Job<Result>, work: Steps<Result>): boolean {
     if (this.#isStopped) {
       const error = new CacheError("OVERLOADED", "the node is stopping");
       for (const respond of job.waiters.splice(0)) respond(error);
-      return;
+      return false;
     }
     const startedAt = this.#clock.now();
-    let step = work.next();
-    while (step.done !== true && this.#clock.now() - startedAt < sliceMs) step = work.next();
+    const step = work.next();
     const now = this.#clock.now();
-    const totalMs = spentMs + (now - startedAt);
+    job.spentMs += now - startedAt;
     this.#creditMs -= now - startedAt;
-    if (step.done !== true) {
-      this.#timers.after(pauseMs, () => this.#runSlice(job, work, totalMs));
-      return;
-    }
-    const until = after(now, Math.min(reuseMsMax, totalMs * reuseFactor));
+    if (step.done !== true) return true;
+    const until = after(now, Math.min(reuseMsMax, job.spentMs * reuseFactor));
     job.done = { result: step.value, until };
     for (const respond of job.waiters.splice(0)) respond(step.value);
+    return false;
   }
 }

@@ -3,6 +3,7 @@
 
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
+import { Background } from "../../../src/driver/background.js";
 import { Reclaimer } from "../../../src/driver/shard/reclaimer.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import type { SetRequest } from "../../../src/model/data-request.js";
@@ -87,12 +88,12 @@ export class ShardedEngine {
   now = 1000 as ShardTime;
   readonly out = emptyResult();
   readonly #last = new Float64Array(shardCount).fill(2 ** 32 - 1);
+  readonly #background = new Background({ clock: systemClock, timers: nodeTimers });
   readonly #reclaimer = new Reclaimer({
     shards: () => this.stores.map((store) => store.shard),
     reclaim: (shard, max) => this.#sweep(shard, max),
     maintain: () => this.engine.maintain(),
-    clock: systemClock,
-    timers: nodeTimers,
+    background: this.#background,
   });
   readonly #timeLoggedAt = new Float64Array(shardCount);
   #configVersion = 0;
@@ -174,6 +175,7 @@ export class ShardedEngine {
 
   /** The driver's periodic work, which runs 40 times a second. */
   tick(): void {
+    this.#background.recordRequest(systemClock.now());
     this.#reclaimer.tick();
     for (let shard = 0; shard < shardCount; shard++) {
       const store = this.stores[shard] as ShardStore;

@@ -63,6 +63,7 @@ function journaledReplica() {
       writer,
       clock: { now: () => 0, wall: () => 0 } as never,
       timers: { soon, after: () => ({ cancel: () => undefined }) } as never,
+      background: { defer: (_priority, work) => void soon(work) },
       pace: { slackBytes: 16_384, chunkBytes: 65_536, chunkPauseMs: 0 },
       needsSyncs: () => false,
       space: { isLow: false, isCompacting: false, refresh: () => undefined, reserve: () => true },

@@ -1,10 +1,10 @@
 // Reclaiming expired and invalidated items promptly, in every shard, in small batches.
+
 import { expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
-import { instant } from "../../../src/base/time.js";
 import { createCacheEngine } from "../../../src/cache/cache-engine.js";
-import { Reclaimer } from "../../../src/driver/shard/reclaimer.js";
+import { Reclaimer, type ReclaimerOptions } from "../../../src/driver/shard/reclaimer.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import {
   epoch,
@@ -15,52 +15,68 @@ import {
   shardTime,
 } from "../../../src/model/ids.js";
 import { configRecord, emptyResult, setRequest } from "../../cache/requests.js";
+import { EventLoop } from "../event-loop.js";
 
 /**
- * Shards with the given numbers of dead items, and a clock that runs in milliseconds.
+ * A serving node whose shards have the given numbers of dead items.
  * @param costMs the time to free one item, given the number already freed
  * @param share the fraction of examined items that are dead
  */
-function node(dead: Map<ShardId, number>, costMs = (_freed: number) => 0, share = 1) {
-  let now = 0;
-  let workMs = 0;
+function node(
+  dead: Map<ShardId, number>,
+  costMs = (_freed: number) => 0.001,
+  share = 1,
+  options: Partial<ReclaimerOptions> = {},
+) {
+  const loop = new EventLoop();
+  const random = new Random(1);
   let totalFreed = 0;
   let batchMax = 0;
-  let longestMs = 0;
-  const due: { at: number; work: () => void }[] = [];
   const reclaimer = new Reclaimer({
     shards: () => dead.keys(),
     reclaim: (shard, max) => {
-      const freed = Math.min(max * share, dead.get(shard) ?? 0);
+      const freed = Math.min(Math.floor(max * share + random.float()), dead.get(shard) ?? 0);
       batchMax = Math.max(batchMax, freed);
       dead.set(shard, (dead.get(shard) ?? 0) - freed);
-      const startedAt = workMs;
-      for (let one = 0; one < freed; one++) workMs += costMs(totalFreed++);
-      longestMs = Math.max(longestMs, workMs - startedAt);
+      loop.now += max * 0.0005;
+      for (let one = 0; one < freed; one++) loop.now += costMs(totalFreed++);
       return freed;
     },
     maintain: () => false,
-    clock: { now: () => instant(now + workMs), wall: () => now },
-    timers: {
-      after: (delay, work) => {
-        due.push({ at: now + delay, work });
-        return { cancel: () => undefined };
-      },
-      soon: (work) => work(),
-    },
+    background: loop.background,
+    ...options,
   });
   /** @param ticks how many ticks each call of the reclaimer covers */
   const run = (ms: number, ticks = 1) => {
-    for (const end = now + ms; now < end; now++) {
-      if (now % (25 * ticks) === 0) reclaimer.tick(ticks);
-      const ready = due.filter(({ at }) => at <= now);
-      for (const one of ready) due.splice(due.indexOf(one), 1);
-      for (const { work } of ready) work();
+    for (let left = ms; left > 0; left -= 25 * ticks) {
+      reclaimer.tick(ticks);
+      loop.run(Math.min(left, 25 * ticks), 0.01);
     }
   };
   const left = () => [...dead.values()].reduce((a, b) => a + b, 0);
-  return { run, left, largestBatch: () => batchMax, longestMs: () => longestMs };
+  return { run, left, reclaimer, largestBatch: () => batchMax, longestMs: () => loop.longestMs };
 }
+
+it.each([0.1, 0.01])("sweeps a dead fraction of %d only under memory pressure", (share) => {
+  const leftAfter = (isUnderPressure: () => boolean): number => {
+    const dead = new Map([0, 1, 2].map((id) => [shardId(id), 50_000 * share]));
+    const { run, left, reclaimer } = node(dead, undefined, share, { isUnderPressure });
+    run(2000);
+    expect(reclaimer.isBusy).toBe(false);
+    return left() / (150_000 * share);
+  };
+  expect(leftAfter(() => false)).toBeGreaterThan(0.8);
+  // The pressure ends with the first freed items, but the sweep does not.
+  let checks = 0;
+  expect(leftAfter(() => checks++ === 0)).toBe(0);
+});
+
+it("continues a required sweep although it finds nothing", () => {
+  let overdue = 1000;
+  const isRequired = (): boolean => --overdue > 0;
+  node(new Map([[shardId(0), 0]]), undefined, 0, { isRequired }).run(200);
+  expect(overdue).toBeLessThanOrEqual(0);
+});
 
 it("keeps its pace when one call covers several ticks", () => {
   const dead = new Map(Array.from({ length: 64 }, (_, id) => [shardId(id), 1]));
@@ -101,7 +117,7 @@ it("scans more slowly where few items are dead", () => {
     run(200);
     return (1_000_000 - left()) / share;
   };
-  expect(scannedItems(1 / 4)).toBeLessThan(scannedItems(1) / 4);
+  expect(scannedItems(1 / 4)).toBeLessThan(scannedItems(1) / 2);
 });
 
 it("keeps up with eight thousand sets a second whose sizes change", () => {
@@ -114,12 +130,15 @@ it("keeps up with eight thousand sets a second whose sizes change", () => {
   log({ kind: "epoch", epoch: epoch(1) });
   const config = { eviction: "lru", maxBytes: bytesMax } as const;
   log(configRecord({ config, shareBytes: bytesMax }));
+  const loop = new EventLoop();
   const reclaimer = new Reclaimer({
     shards: () => [],
     reclaim: () => 0,
-    maintain: engine.maintain,
-    clock: { now: () => instant(0), wall: () => 0 },
-    timers: { after: () => ({ cancel: () => undefined }), soon: () => undefined },
+    maintain: () => {
+      loop.now += 0.04;
+      return engine.maintain();
+    },
+    background: loop.background,
   });
   const [random, read, namespace] = [new Random(4), emptyResult(), namespaceId(7)];
   let maxOverhead = 0;
@@ -134,6 +153,7 @@ it("keeps up with eight thousand sets a second whose sizes change", () => {
       if (random.chance(0.2)) store.read(namespace, utf8(`key-${sets - past}`), now, read);
       if (++sets % 200 !== 0) continue;
       reclaimer.tick();
+      loop.run(25, 0.01);
       const isFull = engine.bytesUsed() > 0.9 * bytesMax;
       if (isFull) maxOverhead = Math.max(maxOverhead, engine.bytesHeld() / engine.bytesUsed() - 1);
     }

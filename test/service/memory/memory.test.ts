@@ -1,7 +1,9 @@
 // The parts of memory reports that need no node: key patterns, advice, balancing and pacing.
+
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import type { Instant } from "../../../src/base/time.js";
+import { Background } from "../../../src/driver/background.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import type { MemoryAdvice } from "../../../src/model/statistics/memory-report.js";
 import { curveScales } from "../../../src/model/statistics/miss-curve.js";
@@ -139,9 +141,9 @@ describe("paced work", () => {
         world.timers.push(work);
         return { cancel: () => undefined };
       },
-      soon: () => undefined,
+      soon: (work: () => void) => void world.timers.push(work),
     };
-    const work = new PacedWork<string>({ clock, timers });
+    const work = new PacedWork<string>(clock, new Background({ clock, timers }));
     function* steps() {
       for (let step = 0; step < 1000; step++) {
         world.now += 0.1;
@@ -170,7 +172,7 @@ describe("paced work", () => {
     const { world, query } = pacedNode();
     for (; world.now < 600_000; world.now += 1000) expect(query("same")).toBe("done");
     expect(world.busyMs / world.now).toBeLessThan(0.005);
-    expect(world.longestMs).toBeLessThan(2.2);
+    expect(world.longestMs).toBeLessThan(1.2);
   });
 
   it("refuses a flood of distinct queries and recovers later", () => {
