@@ -150,12 +150,7 @@ export class NodeDriver {
       refusal: (command) => this.upgrade.refusal(command) ?? this.#duplicates.refusal(command),
       voters: () => voters().map(({ id }) => id),
     });
-    this.#registration = new Registration(options, this.#submitter, machine, {
-      voters,
-      votes: () => this.voters.votes,
-      knowsLeader: () => this.leader !== undefined,
-      sealed: () => this.#restart.replicasOf(this.state.clusterId),
-    });
+    this.#registration = this.#newRegistration();
     this.#router = this.#newRouter();
     this.#resume(now);
   }
@@ -195,6 +190,15 @@ export class NodeDriver {
       send: (to, message) => this.#router.sendLease(to, message),
       isQuiet: () => this.#ticker.pace === "quiet",
       bootstrap: () => bootstrapCommand(options),
+    });
+  }
+
+  #newRegistration(): Registration {
+    return new Registration(this.options, this.#submitter, this.machine, {
+      voters: () => this.#raft.membership().voters,
+      votes: () => this.voters.votes,
+      knowsLeader: () => this.leader !== undefined,
+      sealed: () => this.#restart.replicasOf(this.state.clusterId),
     });
   }
 

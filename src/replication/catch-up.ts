@@ -14,7 +14,7 @@ import type { ReplicaData } from "./replica-data.js";
 
 /** The window of a scan, in chunks of the maximum size: one arrives while the other is applied. */
 const chunksInFlightMax = 2;
-/** A chunk is one step of background work on both sides, so it should have about this many items. */
+/** A chunk is one step of background work on both sides, so it has about this many items. */
 const itemsPerChunk = 56;
 const chunkBytesMin = 4096;
 
