@@ -3,7 +3,7 @@
 import type { Instant } from "../base/time.js";
 
 export type Clock = {
-  /** Monotonic time, which may stop while the machine is suspended. */
+  /** Monotonic time. It may omit a suspension of the machine, especially a short one. */
   now(): Instant;
   /**
    * Wall time in milliseconds. It may jump, so use it only for display and to detect suspension.

@@ -3,7 +3,9 @@
 // gets a fencing token with which a database can reject writes from earlier holders.
 
 import { randomBytes } from "node:crypto";
+import { uptime } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
+import { continuousClock } from "../../base/continuous-clock.js";
 import { CacheError } from "../../model/cache-error.js";
 import { longQueueTtlMs, shortQueueMax } from "../../model/coordination/lock-queue.js";
 import { limits } from "../../model/limits.js";
@@ -49,8 +51,8 @@ const pauseMsMax = 250;
 const waiterTtlMs = 5000;
 /** Allows for clock drift: a holder considers the lock lost slightly early. */
 const driftFactor = 0.97;
-/** Node.js timers fire immediately above 24 days; a lock is renewed long before that. */
-const timerMsMax = 86_400_000;
+/** Timers stop while the machine is suspended, so a holder reads its clock at least this often. */
+const timerMsMax = 500;
 /** The values of `LockRequest.Want`. */
 const [acquire, renew, release] = [0, 1, 2];
 
@@ -80,7 +82,14 @@ export class LockCall {
   readonly #settings: LockSettings;
   /** Short, because every change of the lock replicates the names of all waiters. */
   readonly #owner = randomBytes(12).toString("base64url");
-  /** The `performance.now()` time until which the lock is certainly held. */
+  /** Counts suspensions of this machine, during which the lock expires in the cluster. */
+  readonly #now = continuousClock({
+    platform: process.platform,
+    monotonic: () => performance.now(),
+    wall: () => Date.now(),
+    uptime: () => uptime() * 1000,
+  });
+  /** The time until which the lock is certainly held. */
   #heldUntil = 0;
 
   constructor(sender: RequestSender, key: Key, settings: LockSettings) {
@@ -108,7 +117,7 @@ export class LockCall {
     try {
       const result = await work({ fence, signal: aborted });
       lost.signal.throwIfAborted();
-      if (performance.now() > this.#heldUntil) throw lostError(this.#key);
+      if (this.#now() > this.#heldUntil) throw lostError(this.#key);
       return result;
     } catch (error) {
       // Libraries report an aborted signal with errors of their own.
@@ -127,17 +136,17 @@ export class LockCall {
   async #acquire(): Promise<number> {
     const { waitMs, ttlMs, signal } = this.#settings;
     signal?.throwIfAborted();
-    const deadline = performance.now() + waitMs;
+    const deadline = this.#now() + waitMs;
     try {
       for (const pace = new QueueRate(); ; ) {
-        const requestedAt = performance.now();
+        const requestedAt = this.#now();
         const response = await this.#attempt(deadline);
         this.#heldUntil = requestedAt + ttlMs * driftFactor;
         // After a slow response, little of the TTL is left. Another request renews it.
-        const isFresh = performance.now() - requestedAt < ttlMs / 3;
-        if (response.fence > 0 && (isFresh || performance.now() > deadline)) return response.fence;
+        const isFresh = this.#now() - requestedAt < ttlMs / 3;
+        if (response.fence > 0 && (isFresh || this.#now() > deadline)) return response.fence;
         if (response.fence > 0) continue;
-        if (performance.now() >= deadline) throw busyError(this.#key, waitMs, response);
+        if (this.#now() >= deadline) throw busyError(this.#key, waitMs, response);
         await this.#awaitTurn(response, deadline, pace);
       }
     } catch (error) {
@@ -151,7 +160,7 @@ export class LockCall {
   /** Blocks at the primary until it is this caller's turn, or its place needs renewal. */
   async #awaitTurn(before: Reply, deadline: number, pace: QueueRate): Promise<void> {
     const { signal } = this.#settings;
-    const requestedAt = performance.now();
+    const requestedAt = this.#now();
     const blockMs = before.ahead > shortQueueMax ? longQueueTtlMs : waiterTtlMs / 2 + pauseMsMax;
     const { ahead, heldMs } = await this.#attempt(deadline, blockMs);
     if (ahead === 0) return;
@@ -162,7 +171,7 @@ export class LockCall {
       waiterTtlMs / 5,
       heldMs > 0 ? heldMs + 1 : waiterTtlMs,
     );
-    const pauseMs = Math.min(deadline, requestedAt + intervalMs) - performance.now();
+    const pauseMs = Math.min(deadline, requestedAt + intervalMs) - this.#now();
     if (pauseMs > 0) await delay(pauseMs, undefined, signal === undefined ? {} : { signal });
   }
 
@@ -172,14 +181,13 @@ export class LockCall {
     for (;;) {
       try {
         const options = signal === undefined ? {} : { signal };
-        const blockMs = Math.max(0, Math.min(blockMsMax, Math.ceil(deadline - performance.now())));
+        const blockMs = Math.max(0, Math.min(blockMsMax, Math.ceil(deadline - this.#now())));
         const queueing = { placeMs: waitMs > 0 ? waiterTtlMs : 0, waitMs: blockMs };
         return await this.#request(acquire, options, queueing);
       } catch (error) {
         const isTransient =
           error instanceof CacheError && (error.retryable || error.outcome !== "refused");
-        if (!isTransient || signal?.aborted || performance.now() + pauseMsMax > deadline)
-          throw error;
+        if (!isTransient || signal?.aborted || this.#now() + pauseMsMax > deadline) throw error;
         await delay(pauseMsMax, undefined, signal === undefined ? {} : { signal });
       }
     }
@@ -193,15 +201,15 @@ export class LockCall {
     let timer: NodeJS.Timeout | undefined;
     const arm = (): void => {
       clearTimeout(timer);
-      const leftMs = Math.max(0, this.#heldUntil - performance.now());
+      const leftMs = Math.max(0, this.#heldUntil - this.#now());
       timer = leftMs > timerMsMax ? setTimeout(arm, timerMsMax) : setTimeout(onLost, leftMs);
     };
     arm();
-    const defaultMs = Math.min(ttlMs / 3, timerMsMax);
+    const defaultMs = ttlMs / 3;
     for (let pauseMs = defaultMs; !ended.aborted && !lost.signal.aborted; ) {
-      await delay(pauseMs, undefined, { signal: ended }).catch(() => undefined);
+      await this.#pause(pauseMs, ended);
       if (ended.aborted || lost.signal.aborted) break;
-      const requestedAt = performance.now();
+      const requestedAt = this.#now();
       try {
         const timeoutMs = Math.ceil(
           Math.max(1, Math.min(waiterTtlMs, this.#heldUntil - requestedAt)),
@@ -219,6 +227,13 @@ export class LockCall {
       }
     }
     clearTimeout(timer);
+  }
+
+  async #pause(ms: number, signal: AbortSignal): Promise<void> {
+    const until = this.#now() + ms;
+    for (let leftMs = ms; leftMs >= 1 && !signal.aborted; leftMs = until - this.#now()) {
+      await delay(Math.min(leftMs, timerMsMax), undefined, { signal }).catch(() => undefined);
+    }
   }
 
   /** Releases the lock. If that fails, the lock expires. */

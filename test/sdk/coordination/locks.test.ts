@@ -1,6 +1,8 @@
 // Locks, rate limits and leader election in the SDK, against the fake, which uses the nodes' logic.
+import { syncBuiltinESMExports } from "node:module";
+import os from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import type { Held } from "../../../src/sdk/index.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually } from "../../eventually.js";
@@ -146,3 +148,24 @@ it("counts events in a sliding window", async () => {
     /^per must .*, not "soon"/,
   );
 });
+
+it.for(["returns", "waits"])(
+  "loses a lock in a suspension if the work %s",
+  async (next, { skip }) => {
+    skip(process.platform !== "linux", "only the clock of Linux stops during a suspension");
+    onTestFinished(() => {
+      vi.restoreAllMocks();
+      syncBuiltinESMExports();
+    });
+    const cache = new FakeCache();
+    const held = cache.namespace("locks").lock("a", { ttl: "1h" }, async (lock) => {
+      const [wall, uptime] = [Date.now(), os.uptime()];
+      vi.spyOn(Date, "now").mockReturnValue(wall + 7_200_000);
+      vi.spyOn(os, "uptime").mockReturnValue(uptime + 7200);
+      syncBuiltinESMExports();
+      cache.advance("2h");
+      if (next === "waits") await untilAborted(lock);
+    });
+    await expect(held).rejects.toMatchObject({ code: "CONFLICT" });
+  },
+);
