@@ -10,6 +10,7 @@ import {
   openSync,
   readdirSync,
   readFileSync,
+  type StatsFs,
   statfsSync,
   writeSync,
 } from "node:fs";
@@ -214,8 +215,12 @@ function ignoreFailure(changeMark: () => void): void {
 /** If the file system does not report free space, failed writes will reveal a full disk. */
 function freeBytesIn(directory: string): number {
   try {
-    const { bavail, bsize } = statfsSync(existsSync(directory) ? directory : dirname(directory));
-    return bavail * bsize;
+    const stats: StatsFs & { frsize?: number } = statfsSync(
+      existsSync(directory) ? directory : dirname(directory),
+    );
+    // Blocks are counted in `frsize`, which older Node.js versions omit. On Docker Desktop's bind
+    // mounts, `bsize` is 256 times as large.
+    return stats.bavail * (stats.frsize || stats.bsize);
   } catch {
     return Number.POSITIVE_INFINITY;
   }

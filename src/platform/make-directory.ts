@@ -8,7 +8,8 @@ import { dirname, resolve } from "node:path";
 export function makeDirectory(path: string): void {
   const missing: string[] = [];
   let at = resolve(path);
-  while (!existsSync(at)) {
+  // On Windows the root itself may be missing, as in a path on an unknown drive.
+  while (!existsSync(at) && dirname(at) !== at) {
     missing.push(at);
     at = dirname(at);
   }

@@ -1,25 +1,27 @@
 // Flushes a file or a directory to disk. A new, renamed or deleted entry survives a power failure
 // only once its directory is synced.
 
-import { closeSync, fsyncSync, openSync, renameSync } from "node:fs";
-import { open } from "node:fs/promises";
+import { closeSync, fsyncSync, openSync, renameSync, statSync } from "node:fs";
+import { open, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 
 export async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, "r");
+  const isDirectory = (await stat(path)).isDirectory();
+  const handle = await open(path, openMode(isDirectory));
   await handle
     .sync()
-    .catch(ignoreUnsupported)
+    .catch((error: unknown) => ignoreUnsupported(error, isDirectory))
     .finally(() => handle.close());
 }
 
 /** Blocks the thread, so it is for rare events such as the start of a process. */
 export function syncPathBlocking(path: string): void {
-  const descriptor = openSync(path, "r");
+  const isDirectory = statSync(path).isDirectory();
+  const descriptor = openSync(path, openMode(isDirectory));
   try {
     fsyncSync(descriptor);
   } catch (error) {
-    ignoreUnsupported(error);
+    ignoreUnsupported(error, isDirectory);
   } finally {
     closeSync(descriptor);
   }
@@ -30,8 +32,14 @@ export function renameDurably(from: string, to: string): void {
   syncPathBlocking(dirname(to));
 }
 
+/** Windows flushes a file only through a handle with write access. */
+function openMode(isDirectory: boolean): string {
+  return isDirectory ? "r" : "r+";
+}
+
 /** Windows and some network file systems cannot sync a directory. */
-function ignoreUnsupported(error: unknown): void {
+function ignoreUnsupported(error: unknown, isDirectory: boolean): void {
   const { code } = error as NodeJS.ErrnoException;
-  if (code !== "EINVAL" && !(code === "EPERM" && process.platform === "win32")) throw error;
+  const isUnsupported = code === "EINVAL" || (code === "EPERM" && process.platform === "win32");
+  if (!isDirectory || !isUnsupported) throw error;
 }

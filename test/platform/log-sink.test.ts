@@ -10,7 +10,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
+import { devNull, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { LogSink } from "../../src/platform/log-sink.js";
@@ -90,7 +90,7 @@ describe("the log sink", () => {
       expect(readFileSync(file, "utf8")).toContain("three\n");
     });
     // The sink has closed the file that it was given.
-    fd = openSync("/dev/null", "a");
+    fd = openSync(devNull, "a");
     expect(readFileSync(`${file}.1`, "utf8")).toBe("one\n");
     expect(readFileSync(`${file}.2`, "utf8")).toMatch(/^two\n/);
     expect(lost).toEqual([]);
