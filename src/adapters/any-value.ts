@@ -7,16 +7,37 @@ import type { Codec } from "../sdk/index.js";
 /** The first byte of everything that V8 serializes. UTF-8 never contains it. */
 const v8Mark = 0xff;
 
+/** Precedes the output of another serializer. UTF-8 never contains it either. */
+const foreignMark = 0xfe;
+
+/** Bun's `node:v8` has a format of its own, and neither runtime reads the other's. */
+export const hasV8Format: boolean = serialize({})[0] === v8Mark;
+
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 /**
  * Text is stored as UTF-8, so that other programs can read it. Anything else is stored in V8's
- * format, which keeps the types and which newer versions of Node can read, too.
+ * format, which keeps the types and which newer versions of Node can read, too. A value that this
+ * runtime cannot read is decoded as undefined, which callers treat as a miss.
  */
 export const anyValue: Codec<unknown> = {
   encode: (value) => {
     const isText = typeof value === "string" && value.isWellFormed();
-    return isText ? Buffer.from(value) : serialize(value);
+    if (isText) return Buffer.from(value);
+    const bytes = serialize(value);
+    return hasV8Format ? bytes : Buffer.concat([Buffer.of(foreignMark), bytes]);
   },
-  decode: (bytes) => (bytes[0] === v8Mark ? deserialize(bytes) : decoder.decode(bytes)),
+  decode: (bytes) => {
+    if (bytes[0] === v8Mark) return tryDeserialize(bytes);
+    if (bytes[0] !== foreignMark) return decoder.decode(bytes);
+    return hasV8Format ? undefined : tryDeserialize(bytes.subarray(1));
+  },
 };
+
+function tryDeserialize(bytes: Uint8Array): unknown {
+  try {
+    return deserialize(bytes);
+  } catch {
+    return undefined;
+  }
+}

@@ -45,6 +45,7 @@ export class KeyvHoldfast extends EventEmitter {
   readonly #throwOnErrors: boolean;
   /** Keyv hides the errors of its store unless the application listens for them. */
   readonly #warnIfDenied: (error: unknown) => void;
+  #isUsedByKeyv6 = false;
 
   /** @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function */
   constructor(cache: CacheSource, options: KeyvHoldfastOptions = {}) {
@@ -53,6 +54,15 @@ export class KeyvHoldfast extends EventEmitter {
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
     this.#warnIfDenied = accessWarner(namespace);
     this.#throwOnErrors = options.throwOnErrors ?? false;
+  }
+
+  /**
+   * Keyv 6 reads this when it is given a store, which is the only sign of its version.
+   * @internal
+   */
+  get capabilities(): undefined {
+    this.#isUsedByKeyv6 = true;
+    return undefined;
   }
 
   /** Returns the value of a key, or undefined on a miss. */
@@ -107,9 +117,11 @@ export class KeyvHoldfast extends EventEmitter {
     return this.#run((items) => items.delete(this.#prefixKey(key)));
   }
 
-  /** Deletes many items. Returns whether any of them existed. */
-  async deleteMany(keys: string[]): Promise<boolean> {
-    return (await this.#inBatches(keys, (key) => this.delete(key))).some(Boolean);
+  /** Deletes many items. Returns whether any of them existed; Keyv 6 gets one result per key. */
+  deleteMany(keys: string[]): Promise<boolean>;
+  async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
+    const existed = await this.#inBatches(keys, (key) => this.delete(key));
+    return this.#isUsedByKeyv6 ? existed : existed.some(Boolean);
   }
 
   /** Returns whether the key exists. */

@@ -113,3 +113,20 @@ it("throws on failed reads if configured to", async () => {
   await expect(keyv.get("a")).rejects.toMatchObject({ code: "NO_PRIMARY" });
   await expect(keyv.get(["a"])).rejects.toMatchObject({ code: "NO_PRIMARY" });
 });
+
+it("gives Keyv 5 one result of deleteMany, and Keyv 6 one per key", async () => {
+  const store = new KeyvHoldfast(new FakeCache());
+  expect(await new Keyv({ store }).deleteMany(["a", "b"])).toBe(false);
+  await store.set("a", "1");
+  // Keyv 6 begins with this read.
+  expect(store.capabilities).toBeUndefined();
+  expect(await store.deleteMany(["a", "b"])).toEqual([true, false]);
+});
+
+it.each(["fe0e00000007", "ff42554e010e"])("treats Bun's value %s as a miss", async (hex) => {
+  const cache = new FakeCache();
+  const store = new KeyvHoldfast(cache, { throwOnErrors: true });
+  await cache.namespace("default").set("a", Buffer.from(hex, "hex"));
+  await store.set("b", { id: 1 });
+  expect(await store.getMany(["a", "b"])).toEqual([undefined, { id: 1 }]);
+});

@@ -1,8 +1,10 @@
 // Cached Kysely queries return the same results as the database, and never stale ones.
+
 import { CamelCasePlugin, Kysely, PostgresDialect, sql } from "kysely";
 import pg from "pg";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/kysely.js";
+import { ResultCodec } from "../../src/adapters/query/result-codec.js";
 import { eventually } from "../eventually.js";
 import { noPostgresMessage, postgresBinDir } from "../origin/own-postgres.js";
 import {
@@ -40,6 +42,14 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
       );
     });
   }
+
+  it("replaces a result that another runtime has serialized", async () => {
+    const query = () => db.selectFrom("person").select("id as other").where("id", "=", 1).execute();
+    const encode = vi.spyOn(ResultCodec.prototype, "encode").mockReturnValue(Buffer.of(0, 14, 0));
+    await query().finally(() => encode.mockRestore());
+    expect(await query()).toEqual([{ other: 1 }]);
+    await eventually(async () => expect(await fixture.outcomes(query)).toEqual(["hit"]));
+  });
 
   it("returns a separate result object to each caller", async () => {
     const query = () => db.selectFrom("person").selectAll().where("id", "=", 1).executeTakeFirst();

@@ -17,7 +17,7 @@ import { commandOperations } from "./command-operations.js";
 const exemptions: Record<string, Record<string, string>> = {
   "accesses no item": {
     sdk: "name, rules",
-    keyv: "disconnect",
+    keyv: "capabilities, disconnect",
     session: "createSession, close",
     next: "resetRequestCache, getExpiration",
     redis: `auth, hello, quit, reset, ping, echo, select, client, readonly, readwrite, asking, info,

@@ -162,7 +162,9 @@ export class NextItems {
         this.#takeStamp(items, prefix),
       ]);
       let item: ServableItem<Content> | undefined;
-      if (lookup.status === "HIT") {
+      // An entry that this runtime cannot read is rendered again. The fallback would be older.
+      if (lookup.status !== "HIT") item = await fallback?.(items);
+      else if (typeof lookup.value === "object") {
         const { content, tags, renderMs, baseline } = lookup.value as StoredEntry<Content>;
         const freshness = await this.freshness(items, {
           baseline: { ...baseline, stamp: storedStamp(baseline.stamp, lookup) },
@@ -172,7 +174,7 @@ export class NextItems {
         const isStale = freshness === "stale";
         if (freshness !== "expired")
           item = { content, tags, renderMs, ageMs: lookup.ageMs, isStale };
-      } else item = await fallback?.(items);
+      }
       // The invalidation that was just found, or applied, may be later than the first stamp.
       const isOutdated = item === undefined ? lookup.status === "HIT" : item.isStale;
       return { item, stamp: isOutdated ? await this.#takeStamp(items, prefix) : stamp };

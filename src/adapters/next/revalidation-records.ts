@@ -123,9 +123,9 @@ export async function readRecords(
 async function readRecord(items: Items, kind: Kind, tag: string): Promise<RevalidationRecord[]> {
   const lookup = await items.lookup(keyOf(kind, tag), callTimeout);
   if (lookup.status !== "HIT") return [];
-  return [
-    { ...(lookup.value as StoredRecord), kind, tag, ageMs: lookup.ageMs, version: lookup.version },
-  ];
+  // Another runtime's record cannot be read, so assume that it allows no stale entries.
+  const stored = typeof lookup.value === "object" ? lookup.value : { expire: 0, isApplied: true };
+  return [{ ...(stored as StoredRecord), kind, tag, ageMs: lookup.ageMs, version: lookup.version }];
 }
 
 /**

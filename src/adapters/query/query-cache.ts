@@ -321,13 +321,14 @@ export class QueryCache {
       if (!own && error instanceof CacheError && error.code === "ORIGIN_BUSY") throw error;
       if (error instanceof UncacheableError) this.#markUncacheable(query, error);
     }
-    if (own === undefined && stored !== undefined) return this.#serveHit(read, plan, stored);
+    const hit = own === undefined ? this.#serveHit(read, plan, stored) : undefined;
+    if (hit !== undefined) return hit.result;
     // Another caller's error is not passed on: that caller may have cancelled its query.
     const result = own?.then((loaded) => loaded.result) ?? load();
     const isUnavailable = await result.then(() => false, isDatabaseUnavailable);
     // The stored result has expired but is within its grace period.
-    if (isUnavailable && stored !== undefined)
-      return this.#serveHit(read, plan, stored, unreachable);
+    const stale = isUnavailable ? this.#serveHit(read, plan, stored, unreachable) : undefined;
+    if (stale !== undefined) return stale.result;
     record.recordMiss(plan.key, loadMs, performance.now());
     this.#explain(read, { outcome: "miss", reason, tags });
     return result;
@@ -346,8 +347,9 @@ export class QueryCache {
       // Unlike a plain read, a failing load returns an expired result within its grace period.
       const fail = () => Promise.reject(error);
       const stored = await this.#getOrLoad(read, plan, fail)?.catch(() => undefined);
-      if (stored === undefined) throw error;
-      return this.#serveHit(read, plan, stored, unreachable);
+      const stale = this.#serveHit(read, plan, stored, unreachable);
+      if (stale === undefined) throw error;
+      return stale.result;
     }
   }
 
@@ -360,15 +362,25 @@ export class QueryCache {
     return this.#items?.getOrLoad(key, loader, options);
   }
 
+  /** Returns undefined unless a result is stored that this runtime can decode. */
   #serveHit<Result>(
     read: Read<Result>,
-    { tags }: Plan,
-    stored: Uint8Array,
+    { key, tags }: Plan,
+    stored: Uint8Array | undefined,
     reason?: string,
-  ): Result {
+  ): { readonly result: Result } | undefined {
+    if (stored === undefined) return undefined;
+    let result: Result;
+    try {
+      result = this.#codec.decode(stored) as Result;
+    } catch {
+      // Remove it, so that the next read stores a usable result.
+      void this.#items?.invalidateKeys([key], { local: true }).catch(() => undefined);
+      return undefined;
+    }
     read.record.recordHit(read.startedAt);
     this.#explain(read, { outcome: "hit", reason, tags });
-    return this.#codec.decode(stored) as Result;
+    return { result };
   }
 
   async #bypass<Result>(read: Read<Result>, reason: string): Promise<Result> {

@@ -2,6 +2,7 @@
 // of other classes, such as decimals, are stored as text if the ORM adapter supports them.
 
 import { deserialize, serialize } from "node:v8";
+import { hasV8Format } from "../any-value.js";
 
 /** A class whose instances can be reconstructed from text. */
 export type ValueClass = {
@@ -42,7 +43,9 @@ export class ResultCodec {
    * @throws {UncacheableError}
    */
   keyOf(parts: unknown): string {
-    return canonical(this.#pack(parts));
+    const key = canonical(this.#pack(parts));
+    // Runtimes that cannot read each other's results would keep replacing them.
+    return hasV8Format ? key : `foreign ${key}`;
   }
 
   /** Always returns new objects, since the caller may modify them. */
