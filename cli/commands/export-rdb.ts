@@ -11,6 +11,7 @@ import { argument, type Call, choiceOption, type RegisterVerb } from "../verb.js
 type Options = {
   readonly fromData?: string;
   readonly dialect?: "redis" | "valkey";
+  readonly legacyStreams?: boolean;
   readonly allowIncomplete?: boolean;
 };
 
@@ -21,6 +22,7 @@ export function addExportRdb(parent: Command, register: RegisterVerb): void {
     .argument("<file>")
     .option("--from-data <dir>", "read a stopped node's directory, or a journal that was set aside")
     .option("--allow-incomplete", "with --from-data: export what is intact in damaged files")
+    .option("--legacy-streams", "encode streams for servers such as Redis 7.2 and Valkey 9.0")
     .option(
       "--dialect <server>",
       "encoding of hash field TTLs: redis (default) or valkey",
@@ -43,6 +45,7 @@ async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCod
   using target = new exporter.RdbExport(file, {
     namespaces: context.options.namespaces,
     dialect: options.dialect === "valkey" ? "Valkey" : "Redis",
+    legacyStreams: options.legacyStreams,
     signal: interruption.signal,
     onProgress: (slots, keys) => progress.update(Math.floor(slots), `${keys} keys`),
   });

@@ -42,6 +42,8 @@ export type ExportOptions = {
   readonly namespaces: readonly string[] | undefined;
   /** Selects the encoding of hashes with expiring fields. */
   readonly dialect: Vendor;
+  /** Whether streams are encoded for servers such as Redis 7.2 and Valkey 9.0. Default: false. */
+  readonly legacyStreams?: boolean | undefined;
   readonly signal: AbortSignal;
   /** @param slots the number of slots exported so far */
   readonly onProgress: (slots: number, keys: number) => void;
@@ -95,6 +97,7 @@ export class RdbExport implements Disposable {
   constructor(path: string, options: ExportOptions) {
     this.options = options;
     this.#file = new ExportFile(path);
+    this.#file.output.usesLegacyListpacks = options.legacyStreams ?? false;
   }
 
   /** The namespaces that are exported. */
@@ -162,6 +165,12 @@ export class RdbExport implements Disposable {
       this.warnings.add(
         `hash fields have TTLs, so the file needs ${reader} or newer; see --dialect ${other}`,
       );
+    }
+    if (this.#file.output.hasVersionedElement) {
+      const advice = this.options.legacyStreams
+        ? "newer servers, such as Redis 8.8 and Valkey 9.1; for those, omit"
+        : "older servers, such as Redis 7.2 and Valkey 9.0; for those, use";
+      this.warnings.add(`the length of a stream field can crash ${advice} --legacy-streams`);
     }
     const format = formats[this.#hasFieldExpiry ? dialect : "common"];
     const { isLimitedByRoles } = this;

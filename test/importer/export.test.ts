@@ -73,6 +73,20 @@ it.each(servers)("returns every type and random data to $name unchanged", async 
   expect(await contentsOf(node.client({ protocol: 2 }))).toEqual(expected);
 });
 
+it.each([
+  { flags: [], advice: "use --legacy-streams", backLength: [0x7f, 0xff] },
+  { flags: ["--legacy-streams"], advice: "omit --legacy-streams", backLength: [0, 0xff, 0xff] },
+])("warns of a stream field that servers encode differently: $advice", async (encoding) => {
+  const [client, value] = [node.client(), "x".repeat(16_378)];
+  await client.xadd("stream", "1-1", "field", value);
+  expect(await run("export", "rdb", file, ...encoding.flags)).toContain(encoding.advice);
+  const element = Buffer.concat([Buffer.from(value), Buffer.from(encoding.backLength)]);
+  expect(readFileSync(file).includes(element)).toBe(true);
+  await client.flushall();
+  await run("import", file);
+  expect(await client.xrange("stream", "-", "+")).toEqual([["1-1", ["field", value]]]);
+});
+
 it.each(servers)("writes field TTLs in the dialect of $name", async ({ program, name }) => {
   const client = node.client();
   const at = Date.now() + 3_600_000;

@@ -3,6 +3,10 @@
 const bufferBytes = 256 * 1024;
 
 export class RdbOutput {
+  /** Whether to write listpacks for servers such as Redis 7.2 and Valkey 9.0. */
+  usesLegacyListpacks = false;
+  /** Whether an element was written whose encoding depends on that choice. */
+  hasVersionedElement = false;
   readonly #sink: (bytes: Uint8Array) => void;
   readonly #buffer = Buffer.allocUnsafe(bufferBytes);
   #at = 0;

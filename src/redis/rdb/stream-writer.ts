@@ -55,7 +55,10 @@ function writeNode(output: RdbOutput, entries: readonly StreamEntry[]): void {
   const [first] = entries;
   assert(first !== undefined, "a stream node has an entry");
   const names = first.fields.filter((_, at) => at % 2 === 0);
-  const pack = new Listpack().integers(entries.length, 0, names.length).strings(names).integers(0);
+  const pack = new Listpack(output)
+    .integers(entries.length, 0, names.length)
+    .strings(names)
+    .integers(0);
   for (const { id, fields } of entries) {
     const hasSameFields =
       fields.length === first.fields.length &&
@@ -93,10 +96,17 @@ function writeGroup(output: RdbOutput, { name, lastId, entriesRead }: Group, gro
 const listpackHead = new Uint8Array(6);
 /** The element sizes from which the trailing size takes one more byte. */
 const backLengthSteps = [2 ** 7, 2 ** 14, 2 ** 21, 2 ** 28];
+/** Older servers take that byte at these sizes already. No encoding of them suits both. */
+const versionedSizes = [2 ** 14 - 1, 2 ** 21 - 1, 2 ** 28 - 1];
 
 class Listpack {
   readonly #writer = new Writer(4096).raw(listpackHead);
+  readonly #output: RdbOutput;
   #count = 0;
+
+  constructor(output: RdbOutput) {
+    this.#output = output;
+  }
 
   /** Each is taken modulo 2^64. */
   integers(...values: readonly (number | bigint)[]): this {
@@ -140,7 +150,11 @@ class Listpack {
   /** An element ends with its own size, to be read backwards in groups of seven bits. */
   #end(start: number): void {
     const size = this.#writer.length - start;
-    const more = backLengthSteps.filter((step) => size >= step).length;
+    let more = backLengthSteps.filter((step) => size >= step).length;
+    if (versionedSizes.includes(size)) {
+      this.#output.hasVersionedElement = true;
+      if (this.#output.usesLegacyListpacks) more++;
+    }
     this.#writer.u8(size >>> (7 * more));
     for (let at = more - 1; at >= 0; at--) this.#writer.u8(((size >>> (7 * at)) & 0x7f) | 0x80);
     this.#count++;
