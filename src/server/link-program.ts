@@ -13,8 +13,6 @@ async function start(options: LinkWorkerOptions, logger: Logger): Promise<Runnin
   });
   const names = worker.status().map(({ name }) => name);
   logger.info("link worker started", { links: names.join(",") });
-  // Under `holdfast dev`, the worker exits with its parent.
-  process.once("disconnect", () => process.kill(process.pid, "SIGTERM"));
   return {
     notReady: () => notReady(worker.status()),
     measure: (metrics) => measure(worker.status(), metrics),
@@ -39,6 +37,11 @@ function notReady(links: readonly LinkStatus[]): string | undefined {
     lagging && `link ${lagging.name} receives invalidations from only ${shards} of ${of} shards`
   );
 }
+
+// Under `holdfast dev`, the worker stops when its parent disconnects or exits. A real signal would
+// end it at once on Windows.
+process.once("disconnect", () => process.emit("SIGTERM", "SIGTERM"));
+if (process.send !== undefined && !process.connected) process.exit(0);
 
 void runProgram({
   usage: "link",

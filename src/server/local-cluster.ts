@@ -8,7 +8,7 @@ import { CacheError } from "../model/cache-error.js";
 import { shardCountHelp } from "../model/first-shards.js";
 import { limits } from "../model/limits.js";
 import { DataDirectoryError } from "../platform/data-directory-error.js";
-import { onStopRequest, onTerminationSignal } from "../platform/end-signals.js";
+import { onTerminationSignal } from "../platform/end-signals.js";
 import { AddressInUseError, busyAddresses } from "../platform/free-ports.js";
 import { printFailure } from "./config/failure.js";
 import {
@@ -32,11 +32,13 @@ import {
   withoutBusyRedisPorts,
 } from "./local/cluster-plan.js";
 import { isSecured } from "./local/credential-paths.js";
+import { runDetached } from "./local/detach.js";
+import { isLauncherChild, onStop, reportReady } from "./local/launcher-process.js";
 import { runLinkedRegions } from "./local/linked-regions.js";
 import { adminCredentials, ensureToken, prepareCredentials } from "./local/local-credentials.js";
 import { NodeProcess } from "./local/node-process.js";
-import { watchParent } from "./local/parent-watch.js";
 import { regionsOf, setHomeRegion } from "./local/regions.js";
+import { acceptStopRequests, stopCluster } from "./local/stop-request.js";
 
 const flagSpecs: FlagSpecs = {
   nodes: { value: "N", help: "number of nodes (default: 3)" },
@@ -54,6 +56,8 @@ const flagSpecs: FlagSpecs = {
   memory: { value: "SIZE", help: "memory per node (default: 1gb, less on a small machine)" },
   "lease-ms": { value: "MS", help: "lease duration of a new cluster (default: 1000)" },
   secure: { help: "enable TLS and authentication; credentials are written to DATA/credentials" },
+  detach: { help: "run in the background, and return once the cluster is ready" },
+  stop: { help: "stop the cluster that runs in the data directory, and wait until it has ended" },
   help: helpFlag,
 };
 
@@ -96,7 +100,18 @@ async function run(args: readonly string[]): Promise<void> {
     return;
   }
   const options = optionsOf(flags);
-  if (flags.has("linked")) return runLinkedRegions(flags, options);
+  const { data } = options;
+  if (flags.has("stop")) {
+    if (flags.has("detach")) throw new UsageError("use either --detach or --stop");
+    const result = (await stopCluster(data)) ? "Stopped the cluster" : "No cluster is running";
+    process.stdout.write(`${result} in ${data}.\n`);
+  } else if (flags.has("detach") && !isLauncherChild) {
+    process.exitCode = await runDetached(args, data);
+  } else if (flags.has("linked")) await runLinkedRegions(flags, options);
+  else await runCluster(options);
+}
+
+async function runCluster(options: ClusterSpec): Promise<void> {
   const plan = planCluster(options);
   const busy = await busyAddresses(plan.flatMap((node) => [node.address, node.httpAddress]));
   if (busy.length > 0) {
@@ -162,16 +177,8 @@ class LocalCluster {
   /** Starts all nodes. Returns once the cluster is healthy, or cannot become so. */
   async run(): Promise<void> {
     const startedAt = Date.now();
-    onStopRequest(() => this.#stop());
-    // A closed terminal must not end the cluster.
-    process.stdout.on("error", () => undefined);
-    process.stderr.on("error", () => undefined);
-    watchParent(() => {
-      // Ctrl-C also ends the parent, which is no request to discard the cache.
-      if (this.#stopping) return;
-      process.stdout.write("Stopping: the process that started this one has ended.\n");
-      this.#stop();
-    });
+    const stopOnce = onStop(() => this.#stop());
+    acceptStopRequests(this.#options.data, stopOnce);
     this.#processes = this.#nodes.map((node) => new NodeProcess(node));
     for (const one of this.#processes) {
       one.exited.then(
@@ -179,8 +186,6 @@ class LocalCluster {
         () => undefined,
       );
     }
-    // Keeps the launcher alive even when every node has died.
-    setInterval(() => undefined, 60_000);
     const timeout = setTimeout(() => this.#reportUnhealthy(), timeoutMs);
     const credentials = this.#options.secure
       ? await adminCredentials(this.#options.data)
@@ -209,7 +214,7 @@ class LocalCluster {
     const seconds = (Date.now() - startedAt) / 1000;
     const nodes = this.#processes.filter((one) => one.alive).map((one) => one.node);
     const started = this.#nodes.length;
-    process.stdout.write(banner({ nodes, started, shards, seconds, data, basePort, secure }));
+    reportReady(banner({ nodes, started, shards, seconds, data, basePort, secure }), data);
   }
 
   /** Sets the home region of a multi-region cluster. Returns whether shards may move for it. */

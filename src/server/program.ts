@@ -159,6 +159,7 @@ function shutDownOnSignals(running: RunningNode, stopMsMax: number): void {
   };
   process.on("message", (notice: LauncherNotice) => {
     if (notice.kind === "stop") stopNow();
+    else if (notice.kind === "leave") leave("SIGTERM");
   });
   process.on("disconnect", stopNow);
   // The launcher may have died while this node started.

@@ -1,5 +1,5 @@
 // Cluster-wide settings, version and backup, using a real node and `cachectl`.
-import { execFile, execFileSync } from "node:child_process";
+import { execFile, execFileSync, spawnSync } from "node:child_process";
 import {
   existsSync,
   lstatSync,
@@ -100,7 +100,8 @@ describe("a backup", () => {
     expect(recovered.index).toBeGreaterThan(2 ** 32);
   });
 
-  it("preserves symlinks and pipes, and reports write errors", async () => {
+  it("preserves symlinks and pipes, and reports write errors", async ({ skip }) => {
+    skip(spawnSync("mkfifo").error !== undefined || process.platform === "win32", "needs mkfifo");
     const [file, link, pipe] = [join(folder, "target"), join(folder, "link"), join(folder, "pipe")];
     writeFileSync(file, "an older one");
     symlinkSync(file, link);

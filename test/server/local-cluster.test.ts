@@ -71,6 +71,20 @@ const isReachable = (httpPort: number): Promise<boolean> =>
   );
 
 describe("the launcher", () => {
+  it("returns from --detach when ready, reports a failed start, and ends with --stop", async () => {
+    const [data, port] = [scratch(), basePort()];
+    const dev = async (flag: string): Promise<string> => {
+      const command = startCluster(data, port, ["--nodes", "1", flag]);
+      return `${await exitStatusOf(command)} ${command.output()}${command.errors()}`;
+    };
+    expect(await dev("--detach")).toMatch(/^0 Holdfast is up.*dev --stop/s);
+    expect(await dev("--detach")).toMatch(/^1 holdfast: .* are in use/);
+    expect(await isReachable(port + 100)).toBe(true);
+    expect(await dev("--stop")).toMatch(/^0 Stopped the cluster/);
+    expect(await isReachable(port + 100)).toBe(false);
+    expect(await dev("--stop")).toMatch(/^0 No cluster is running/);
+  });
+
   it("starts nodes, reports a crash and stops everything on SIGTERM", async () => {
     const data = scratch();
     const port = basePort();
@@ -243,7 +257,7 @@ describe("one node", () => {
     const first = run(programs.node, [...args, data]);
     expect(await exitStatusOf(first)).toBe(1);
     const output = `cannot listen on 127.0.0.1:${port}: in use, or not a local address`;
-    expect(first.errors()).toBe(`holdfast: ${output}\n`);
+    expect(first.errors()).toBe(`holdfast: ${output}; choose another with --listen\n`);
     other.close();
     writeFileSync(join(data, "file"), "");
     const second = run(programs.node, [...args, join(data, "file", "below")]);

@@ -1,7 +1,7 @@
 // `holdfast dev --linked`: one local cluster and one link worker for each region. Each is an
 // ordinary process with an ordinary file, so that users can kill it or copy its configuration.
 
-import { type ChildProcess, spawn } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -15,14 +15,14 @@ import { linkNamePattern } from "../../model/cluster-settings.js";
 import { defaultNamespaceName } from "../../model/namespace-config.js";
 import { selfLink } from "../../model/settings.js";
 import { defaultMemory } from "../../platform/default-memory.js";
-import { onStopRequest } from "../../platform/end-signals.js";
 import { type Flags, UsageError } from "../config/flags.js";
 import { createNodeClient, NoResponse, queryNode } from "../node/query-node.js";
 import { type ClusterSpec, planCluster } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
+import { awaitReady, notifyChild, onStop, reportReady, startChild } from "./launcher-process.js";
 import { adminCredentials } from "./local-credentials.js";
-import { mainModule } from "./node-process.js";
-import { watchParent } from "./parent-watch.js";
+import { cachectlCommand, shellQuote, withCredentials } from "./shell-commands.js";
+import { acceptStopRequests } from "./stop-request.js";
 
 type Region = {
   readonly name: string;
@@ -38,25 +38,20 @@ const setupMsMax = 60_000;
 /** Starts everything, and stops it on a signal. @throws {UsageError} */
 export async function runLinkedRegions(flags: Flags, base: ClusterSpec): Promise<void> {
   const regions = regionsOf(flags, base);
-  const children: ChildProcess[] = [];
-  let isStopping = false;
-  const stop = (): void => {
-    isStopping = true;
-    const running = children.filter(({ exitCode, signalCode }) => exitCode === null && !signalCode);
-    for (const child of running) child.kill("SIGTERM");
+  const clusters: ChildProcess[] = [];
+  const workers: ChildProcess[] = [];
+  const stopOnce = onStop(() => {
+    for (const cluster of clusters) notifyChild(cluster, "stop");
+    for (const worker of workers) if (worker.connected) worker.disconnect();
+    const running = [...clusters, ...workers].filter(
+      (one) => one.exitCode === null && !one.signalCode,
+    );
     void Promise.all(running.map((child) => once(child, "exit"))).then(() => process.exit(0));
-  };
-  onStopRequest(stop);
-  watchParent(() => {
-    // A second signal would make the clusters discard their caches.
-    if (!isStopping) stop();
   });
-  process.on("exit", () => {
-    for (const child of children) child.kill("SIGTERM");
-  });
-  await Promise.all(regions.map((region) => startCluster(region, children)));
-  await Promise.all(regions.map((region) => link(region, regions, children)));
-  process.stdout.write(banner(regions));
+  await Promise.all(regions.map((region) => startCluster(region, clusters)));
+  acceptStopRequests(base.data, stopOnce);
+  await Promise.all(regions.map((region) => link(region, regions, workers)));
+  reportReady(banner(regions), base.data);
 }
 
 function regionsOf(flags: Flags, base: ClusterSpec): Region[] {
@@ -81,39 +76,21 @@ function regionsOf(flags: Flags, base: ClusterSpec): Region[] {
   });
 }
 
-/** Resolves once the cluster is up. Only the output after its banner is shown. */
-function startCluster({ name, spec }: Region, children: ChildProcess[]): Promise<void> {
+/** Resolves once the cluster is up. */
+async function startCluster({ name, spec }: Region, children: ChildProcess[]): Promise<void> {
   const { data, basePort, nodes, memory, shards, leaseMs, secure } = spec;
   const given = { data, regions: `${name}:${nodes}`, memory, shards };
   const args = Object.entries({ ...given, "base-port": basePort, "lease-ms": leaseMs })
     .filter(([, value]) => value !== undefined)
     .map(([flag, value]) => `--${flag}=${value}`);
   if (spec.oneSlot) args.push("--one-slot");
-  const child = start(["dev", ...args, ...(secure ? ["--secure"] : [])], "pipe", children);
-  child.stderr?.pipe(process.stderr);
-  return new Promise((resolve, reject) => {
-    let isInBanner = false;
-    if (child.stdout === null) return;
-    createInterface(child.stdout).on("line", (line) => {
-      isInBanner ||= line.includes("Holdfast is up");
-      if (!isInBanner) process.stdout.write(`${name}: ${line}\n`);
-      else if (line.includes("Ctrl-C stops")) {
-        isInBanner = false;
-        resolve();
-      }
-    });
-    child.once("exit", () => reject(new UsageError(`the cluster of ${name} did not start`)));
-  });
-}
-
-function start(args: readonly string[], output: "pipe" | number, children: ChildProcess[]) {
-  // Otherwise a Ctrl-C would reach the children twice, and a second one discards the cache.
-  const child = spawn(process.execPath, [...process.execArgv, mainModule(), ...args], {
-    stdio: ["ignore", output, output, "ipc"],
-    detached: true,
-  });
+  const child = startChild(["dev", ...args, ...(secure ? ["--secure"] : [])], "pipe");
   children.push(child);
-  return child;
+  child.stderr?.pipe(process.stderr);
+  if (child.stdout !== null) {
+    createInterface(child.stdout).on("line", (line) => process.stdout.write(`${name}: ${line}\n`));
+  }
+  if (!(await awaitReady(child))) throw new UsageError(`the cluster of ${name} did not start`);
 }
 
 /** Links the default namespace of a new cluster, starts the worker, and waits until it delivers. */
@@ -143,12 +120,14 @@ async function link(region: Region, all: readonly Region[], children: ChildProce
   };
   writeFileSync(file, stringify({ ...connectionConfig(region), ...config }), { mode: 0o600 });
   const output = openSync(log, "a");
-  start(["link", "--config", file], output, children).once("exit", (code) => {
+  const worker = startChild(["link", "--config", file], output);
+  children.push(worker);
+  worker.once("exit", (code) => {
     if (code === 0) return;
     process.stdout.write(
       `The link worker of ${region.name} exited; see ${log}. Start it again with\n`,
     );
-    process.stdout.write(`  npx holdfast link --config ${file}\n`);
+    process.stdout.write(`  npx holdfast link --config ${shellQuote(file)}\n`);
   });
   closeSync(output);
   await retry(`link ${region.name}`, async () => {
@@ -180,9 +159,8 @@ async function retry(action: string, attempt: () => Promise<string | undefined>)
 
 function banner(regions: readonly Region[]): string {
   const [first, second] = regions.map(({ addresses, spec: { data, secure } }) => {
-    const folder = credentialsFolder(data);
-    const login = `HOLDFAST_CA="${folder}/ca.pem" HOLDFAST_TOKEN="$(cat "${folder}/admin.token")" `;
-    return `${secure ? login : ""}npx cachectl --endpoints ${addresses[0]}`;
+    const command = `${cachectlCommand()} --endpoints ${addresses[0]}`;
+    return secure ? withCredentials(data, command) : command;
   });
   return [
     `${pc.green("Holdfast is up:")} ${regions.length} linked clusters`,
@@ -194,7 +172,6 @@ function banner(regions: readonly Region[]): string {
     `  ${second} get greeting`,
     `  ${first} link status`,
     "",
-    pc.dim("Ctrl-C stops everything; starting again keeps the data."),
     "",
   ].join("\n");
 }

@@ -1,6 +1,6 @@
 // Runs one node of `holdfast dev` as a child process, with its output in a file.
 
-import { type ChildProcess, fork } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -23,7 +23,9 @@ export class NodeProcess {
     const output = openSync(join(node.directory, "node.out"), "a");
     // Users of a local cluster expect their data at the next start, however much later that is.
     const args = ["--config", node.config, "--trust-outages", "on"];
-    this.#child = fork(mainModule(), args, {
+    this.#child = spawn(process.execPath, [...process.execArgv, mainModule(), ...args], {
+      // A detached launcher has no console, so Windows would open one for each node.
+      windowsHide: true,
       stdio: ["ignore", output, output, "ipc"],
     });
     closeSync(output);

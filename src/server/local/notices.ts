@@ -1,4 +1,5 @@
-// The IPC messages between `holdfast dev` and its nodes.
+// The IPC messages between launchers and their children. They replace signals, with which Windows
+// would end a process at once.
 
 export type NodeNotice =
   /** `stopMsMax` is its `--stop-timeout`, which grows with its memory. */
@@ -9,5 +10,13 @@ export type NodeNotice =
    */
   | { readonly kind: "failed"; readonly message: string; readonly storeIsLost: boolean };
 
-/** From the launcher: the whole cluster stops, so do not hand over. */
-export type LauncherNotice = { readonly kind: "stop" };
+export type LauncherNotice =
+  /** The whole cluster stops, so do not hand over. */
+  | { readonly kind: "stop" }
+  /** Only the nodes of this machine stop, so hand over as after SIGTERM. */
+  | { readonly kind: "leave" }
+  /** To another launcher: keep running when the sender exits. */
+  | { readonly kind: "detach" };
+
+/** From a launcher to the launcher that started it: its cluster serves. */
+export type ReadyNotice = { readonly banner: string };

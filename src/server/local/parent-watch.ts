@@ -11,7 +11,8 @@ export function watchParent(onExit: () => void): () => void {
   const parent = process.ppid;
   const grandparent = isCommandShell(parent) ? parentOf(parent) : undefined;
   const timer = setInterval(() => {
-    const orphaned = process.ppid !== parent;
+    // Windows does not give an orphan a new parent.
+    const orphaned = process.platform === "win32" ? !isRunning(parent) : process.ppid !== parent;
     const shellOrphaned = grandparent !== undefined && parentOf(parent) !== grandparent;
     if (!orphaned && !shellOrphaned) return;
     clearInterval(timer);
@@ -19,6 +20,16 @@ export function watchParent(onExit: () => void): () => void {
   }, pollMs);
   timer.unref();
   return () => clearInterval(timer);
+}
+
+export function isRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EPERM";
+  }
+  // In a container without an init process, an orphan that has exited remains as a zombie.
+  return !/\) Z /.test(readProc(`${pid}/stat`) ?? "");
 }
 
 /** Whether the process is a shell that runs one command, as npm's shells do. */

@@ -104,7 +104,7 @@ export async function startNode(
   });
   const opened = await openLogStore(config.data);
   try {
-    await requireFreePorts([config.listen, config.http].filter((address) => address !== ""));
+    await requireFreePorts(config);
     const reload = new Reload(fields, logger);
     return await compose(config, opened, { logger, metrics, reload }, onFatal);
   } catch (error) {
@@ -114,10 +114,13 @@ export async function startNode(
 }
 
 /** Checked first, so that one error names all addresses that are taken. */
-async function requireFreePorts(addresses: readonly string[]): Promise<void> {
-  const busy = await busyAddresses(addresses);
+async function requireFreePorts({ listen, http }: NodeConfig): Promise<void> {
+  const busy = await busyAddresses(http === "" ? [listen] : [listen, http]);
   if (busy.length === 0) return;
-  const text = `cannot listen on ${busy.join(", ")}: in use, or not a local address`;
+  const flags = busy.map((address) => (address === listen ? "--listen" : "--http"));
+  const text =
+    `cannot listen on ${busy.join(", ")}: in use, or not a local address; ` +
+    `choose another with ${flags.join(" and ")}`;
   throw new AddressInUseError(text);
 }
 

@@ -6,7 +6,7 @@ import { dirname, extname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { onTerminationSignal } from "../../platform/end-signals.js";
 import type { Flags } from "../config/flags.js";
-import type { NodeNotice } from "../local/notices.js";
+import type { LauncherNotice, NodeNotice } from "../local/notices.js";
 
 /** The delay before an exited node is restarted. */
 const restartMs = 1000;
@@ -28,6 +28,8 @@ type Child = {
 export class ProcessGroup {
   readonly #children: readonly Child[];
   readonly #print: (line: string) => void;
+  /** The processes that have started, and so have shards to hand over. */
+  readonly #serving = new WeakSet<ChildProcess>();
   #isStopping = false;
   #exitCode = 0;
 
@@ -47,8 +49,10 @@ export class ProcessGroup {
     const started = launch(child.flags);
     child.process = started;
     started.on("message", (notice: NodeNotice) => {
-      if (notice.kind === "started") child.hasStarted = true;
-      else child.storeIsLost = notice.storeIsLost;
+      if (notice.kind === "started") {
+        child.hasStarted = true;
+        this.#serving.add(started);
+      } else child.storeIsLost = notice.storeIsLost;
     });
     const onExit = (reason: string, code: number): void => {
       if (child.process !== started) return;
@@ -86,7 +90,11 @@ export class ProcessGroup {
     if (this.#isStopping) return;
     this.#isStopping = true;
     this.#exitCode = exitCode;
-    for (const child of this.#children) child.process?.kill("SIGTERM");
+    const notice: LauncherNotice = { kind: "leave" };
+    for (const { process: running } of this.#children) {
+      if (running && this.#serving.has(running)) running.send(notice, () => undefined);
+      else running?.kill("SIGTERM");
+    }
     this.#exitWhenAllEnded();
   }
 

@@ -170,8 +170,8 @@ const linkedFlags = { linked: "eu,us", shards: "4", memory: "256mb", "lease-ms":
 it("holdfast dev links the clusters of several regions", async () => {
   await using ports = await PortBlock.reserve(11);
   const location = { data: join(folder, "linked"), "base-port": `${ports.base}` };
-  const regions = start("dev", ...argsOf({ ...linkedFlags, ...location }));
-  await untilOrExit(regions, () => expect(regions.output()).toContain("2 linked clusters"));
+  const dev = (flags: Flags) => outputOf(start("dev", ...argsOf({ ...flags, ...location })));
+  expect(await dev({ ...linkedFlags, detach: true })).toContain("2 linked clusters");
   {
     await using eu = await connect({ endpoints: [local(ports.base)] });
     await using us = await connect({ endpoints: [local(ports.base + 10)] });
@@ -181,7 +181,7 @@ it("holdfast dev links the clusters of several regions", async () => {
     await eu.namespace("default").invalidateKeys(["key"], { wait: "all", timeoutMs: 30_000 });
     expect(await remote.get("key")).toBeUndefined();
   }
-  await stop(regions);
+  expect(await dev({ stop: true })).toContain("Stopped the cluster");
 });
 
 describe("with a local cluster", () => {
@@ -211,7 +211,7 @@ describe("with a local cluster", () => {
   });
 
   it("holdfast dev accepts every flag, and its nodes print nothing", async () => {
-    await expectAllFlags(["dev"], flags, linkedFlags);
+    await expectAllFlags(["dev"], flags, linkedFlags, { detach: true, stop: true });
     for (const id of ["n1", "n2"])
       expect(readFileSync(join(data, id, "node.out"), "utf8")).toBe("");
   });
