@@ -5,8 +5,6 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } fr
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { build } from "esbuild";
-import { rollup } from "rollup";
-import { dts } from "rollup-plugin-dts";
 import { withoutUnused, writeLicences } from "./bundled-packages.js";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
@@ -127,6 +125,8 @@ async function writeModule({ name, code }) {
 
 /** Bundles the public type declarations of all entry points, for both module systems. */
 async function bundleTypes(entries) {
+  // Imported here, since loading TypeScript takes longer than finding that nothing has changed.
+  const [{ rollup }, { dts }] = await Promise.all([import("rollup"), import("rollup-plugin-dts")]);
   const bundle = await rollup({
     input: Object.fromEntries(entries.map(({ name, types }) => [name, types])),
     plugins: [dts()],

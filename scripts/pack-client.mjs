@@ -1,10 +1,11 @@
 // `npm run pack:client`: builds holdfast-client-VERSION.tgz, the client library without the server.
 // It accepts the flags of `npm pack`, such as `--pack-destination DIR`.
-import { spawnSync } from "node:child_process";
+
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { runNpm } from "./npm.js";
 
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
@@ -58,14 +59,8 @@ function typesByPath() {
   return Object.fromEntries(Object.entries(paths).map(([path, files]) => [path, files.map(here)]));
 }
 
-function run(cliArgs, cwd) {
-  const { status } = spawnSync(cliArgs[0], cliArgs.slice(1), { cwd, stdio: "inherit" });
-  if (status !== 0) process.exit(status ?? 1);
-}
-
-for (const script of ["prepare.mjs", "bundle.mjs"]) {
-  run([process.execPath, join(root, "scripts", script)], root);
-}
+const built = runNpm(["run", "--silent", "build"], { cwd: root });
+if (built !== 0) process.exit(built);
 const folder = mkdtempSync(join(tmpdir(), "holdfast-client-"));
 try {
   cpSync(join(root, "dist/client"), folder, { recursive: true });
@@ -89,7 +84,7 @@ try {
     peerDependenciesMeta,
   };
   writeFileSync(join(folder, "package.json"), `${JSON.stringify(light, undefined, 2)}\n`);
-  run(["npm", "pack", folder, ...process.argv.slice(2)], process.cwd());
+  process.exitCode = runNpm(["pack", folder, ...process.argv.slice(2)]);
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

@@ -1,6 +1,6 @@
-// Builds src and cli into dist/. npm runs it after an install, and npx again on its first use in a
-// checkout. So it must be fast when nothing has changed, and safe to run twice at once or to be
-// killed at any moment: it builds into its own directory beside dist/ and renames that into place.
+// Builds src and cli into dist/. It runs after an install, and before tests, demos and benchmarks.
+// So it must be fast when nothing has changed, and safe to run twice at once or to be killed at any
+// moment: it builds into its own directory beside dist/ and renames that into place.
 // A stamp inside dist/ holds a hash of everything the build read.
 import { spawnSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";

@@ -11,7 +11,7 @@ import type { Receipt } from "./receipt.js";
 export type { ErrorCode, Outcome } from "../model/cache-error.js";
 export type { SetResult } from "./call/operation.js";
 export type { CallOptions } from "./call-options.js";
-export type { Codec } from "./codec.js";
+export type { Codec, TextFor } from "./codec.js";
 export type { FetchOptions } from "./fetch/fetch-calls.js";
 export { bytes, json, text } from "./fetch/fetch-codecs.js";
 export { CacheError } from "./fetch/fetch-error.js";

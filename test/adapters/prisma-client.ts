@@ -2,7 +2,11 @@
 // which is too large a dependency for one test.
 import { readFileSync } from "node:fs";
 import { PrismaPg } from "@prisma/adapter-pg";
-import { type GetPrismaClientConfig, getPrismaClient } from "@prisma/client/runtime/client";
+import {
+  frameworkModules,
+  importFramework,
+  noFrameworksMessage,
+} from "../frameworks/frameworks.js";
 
 type Fields = Readonly<Record<string, unknown>>;
 type Model = Readonly<Record<string, (args?: Fields) => Promise<unknown>>>;
@@ -24,26 +28,33 @@ const { WebAssembly: assembly } = globalThis as unknown as {
 
 const schema = JSON.parse(readFileSync(new URL("prisma-schema.json", import.meta.url), "utf8"));
 const compiler = "@prisma/client/runtime/query_compiler_fast_bg.postgresql";
-const config: GetPrismaClientConfig = {
+const config: object = {
   ...schema,
   previewFeatures: [],
   activeProvider: "postgresql",
   compilerWasm: {
-    getRuntime: () => import(`${compiler}.mjs`),
+    getRuntime: () => importFramework(`${compiler}.mjs`),
     getQueryCompilerWasmModule: async () => {
-      const { wasm } = await import(`${compiler}.wasm-base64.mjs`);
+      const { wasm } = await importFramework<{ wasm: string }>(`${compiler}.wasm-base64.mjs`);
       return new assembly.Module(Buffer.from(wasm, "base64"));
     },
     importName: "./query_compiler_fast_bg.js",
   },
 };
-const Client = getPrismaClient(config) as unknown as new (options: object) => TestPrisma;
+type Runtime = { getPrismaClient(config: object): new (options: object) => TestPrisma };
+
+export const isPrismaMissing: boolean = frameworkModules === undefined;
+if (isPrismaMissing) process.stderr.write(`skipped: Prisma; ${noFrameworksMessage}\n`);
+const Client = isPrismaMissing
+  ? undefined
+  : (await importFramework<Runtime>("@prisma/client/runtime/client")).getPrismaClient(config);
 
 export function newPrisma(
   connectionString: string,
   schemaName?: string,
   more: object = {},
 ): TestPrisma {
+  if (Client === undefined) throw new Error(noFrameworksMessage);
   const options = schemaName === undefined ? {} : { schema: schemaName };
   return new Client({ adapter: new PrismaPg({ connectionString, max: 4 }, options), ...more });
 }

@@ -3,14 +3,14 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { cached, holdfastCache } from "../../src/adapters/prisma.js";
 import { eventually } from "../eventually.js";
 import { noPostgresMessage, postgresBinDir } from "../origin/own-postgres.js";
-import { newPrisma, type TestPrisma } from "./prisma-client.js";
+import { isPrismaMissing, newPrisma, type TestPrisma } from "./prisma-client.js";
 import { prismaQueries as queries, prismaTables as setup } from "./prisma-queries.js";
 import { QueryFixture } from "./query/query-fixture.js";
 
 const isMissing = postgresBinDir() === undefined;
 if (isMissing) process.stderr.write(`skipped: cached queries of Prisma; ${noPostgresMessage}\n`);
 
-describe.skipIf(isMissing)("cached Prisma queries", () => {
+describe.skipIf(isMissing || isPrismaMissing)("cached Prisma queries", () => {
   let fixture: QueryFixture;
   let prisma: TestPrisma;
   let direct: TestPrisma;

@@ -36,7 +36,10 @@ describe("output to a file", () => {
   it.skipIf(!existsSync("/dev/full"))("exits with 1 and the reason on a full disk", () => {
     build();
     const line = `"${process.execPath}" "${programs.cachectl}" --help > /dev/full`;
-    const { status, stderr } = spawnSync("sh", ["-c", line], { cwd: repoRoot, encoding: "utf8" });
+    const { status, stderr } = spawnSync("/bin/sh", ["-c", line], {
+      cwd: repoRoot,
+      encoding: "utf8",
+    });
     expect(stderr).toMatch(/^cachectl: cannot write output: ENOSPC.*\n$/);
     expect(status).toBe(1);
   });

@@ -1,4 +1,5 @@
 // The client works in bundled applications: each bundler, both module systems, both packages.
+
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -6,6 +7,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { frameworkPath } from "../frameworks/frameworks.js";
 import { FakeCluster } from "../sdk/fake-cluster.js";
 import { repoRoot } from "./scratch.js";
 
@@ -14,7 +16,7 @@ const types = ["mjs", "cjs"];
 /** Package and type of each application. */
 const apps = packages.flatMap((name) => types.map((type) => [name, type] as const));
 
-/** A folder inside the checkout, where the bundlers are installed. */
+/** A folder from which Next.js and the other bundlers can be resolved. */
 let folder = "";
 let cluster: FakeCluster;
 
@@ -47,8 +49,8 @@ async function use(address) {
 }`;
 
 beforeAll(async () => {
-  mkdirSync(join(repoRoot, ".test-results"), { recursive: true });
-  folder = mkdtempSync(join(repoRoot, ".test-results/bundlers-"));
+  mkdirSync(join(repoRoot, "test/frameworks/.test-results"), { recursive: true });
+  folder = mkdtempSync(join(repoRoot, "test/frameworks/.test-results/bundlers-"));
   cluster = await FakeCluster.start({ nodes: 1 });
   await run(["npm", "run", "--silent", "prepare"], repoRoot);
   const packFlags = ["--silent", "--ignore-scripts", "--pack-destination", folder];
@@ -100,7 +102,7 @@ it("works in routes bundled by Next.js", async () => {
     ];
     writeFileSync(join(route, "route.js"), lines.join("\n"));
   }
-  const next = join(repoRoot, "node_modules/next/dist/bin/next");
+  const next = frameworkPath("next/dist/bin/next");
   await run([process.execPath, next, "build"]);
   const args = [next, "start", "--port", "0", "--hostname", "127.0.0.1"];
   const server = spawn(process.execPath, args, {

@@ -32,8 +32,14 @@ it("has only permitted install scripts", () => {
   }
 });
 
+it("leaves the large frameworks to their own package", () => {
+  const names = Object.keys(readJson("test/frameworks/package.json").dependencies);
+  expect(locked.filter(([path]) => names.includes(path.replace("node_modules/", "")))).toEqual([]);
+});
+
 it("takes every package from the registry", () => {
-  const foreign = locked.filter(
+  const frameworks = Object.entries<Locked>(readJson("test/frameworks/package-lock.json").packages);
+  const foreign = [...locked, ...frameworks].filter(
     ([, { resolved }]) => resolved !== undefined && !/^https:.*\/-\/[^/]+\.tgz$/.test(resolved),
   );
   expect(foreign).toEqual([]);

@@ -36,7 +36,7 @@ export function makeScratch(): Scratch {
   for (const name of buildFiles) {
     cpSync(join(repoRoot, name), join(root, name), { recursive: true });
   }
-  symlinkSync(join(repoRoot, "node_modules"), join(root, "node_modules"), "dir");
+  symlinkSync(join(repoRoot, "node_modules"), join(root, "node_modules"), "junction");
   return {
     root,
     write(files) {

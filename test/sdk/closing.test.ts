@@ -81,7 +81,8 @@ const application = `
     process.exit(1);
   }, ${exitMsMax}).unref();`;
 
-it("exits immediately despite dead addresses and in-flight calls", async () => {
+it("exits immediately despite dead addresses and in-flight calls", async ({ skip }) => {
+  skip(process.platform !== "linux", "needs SIGSTOP and the listen backlog of Linux");
   build();
   await using cluster = await FakeCluster.start({ nodes: 1 });
   await using dead = await blackhole();

@@ -8,6 +8,8 @@ import { runCertificates } from "../../src/server/certificates/program.js";
 import { cachectl, type Run } from "../cli/run-cachectl.js";
 import { httpGetAs, type SecureNode, startSecureNode } from "./secure-node.js";
 
+/** Windows has no POSIX modes, and reports this one for every writable file. */
+const ownerOnly = process.platform === "win32" ? "666" : "600";
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8);
 
 describe("holdfast cert", () => {
@@ -21,7 +23,7 @@ describe("holdfast cert", () => {
     await cert("client", "ana");
     const keys = readdirSync(folder).filter((name) => name.endsWith(".key"));
     expect(keys.sort()).toEqual(["ca.key", "client-ana.key", "node-n1.key"]);
-    expect(keys.map((name) => modeOf(join(folder, name)))).toEqual(["600", "600", "600"]);
+    expect(keys.map((name) => modeOf(join(folder, name)))).toEqual(keys.map(() => ownerOnly));
   });
 
   it("backdates certificates by an hour for clock skew", async () => {
@@ -87,7 +89,7 @@ describe("cachectl", () => {
     const token = (await run("--profile admin user token ana --expires 1d")).out;
     const connectFlags = `--endpoints ${secure.node.address} --ca ${secure.authority.ca}`;
     await run(`profile add ana ${connectFlags} --token-file -`, token);
-    expect(modeOf(join(home, "holdfast", "profiles.json"))).toBe("600");
+    expect(modeOf(join(home, "holdfast", "profiles.json"))).toBe(ownerOnly);
     expect(await run("--profile ana set greeting -", "hello")).toMatchObject({ code: 0 });
     expect(await run("--profile ana get greeting")).toMatchObject({ code: 0, out: "hello" });
     const refused = await run("--profile ana user list");

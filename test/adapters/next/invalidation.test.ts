@@ -1,6 +1,7 @@
 // Invalidation in both handlers of Next.js: no invalidated value is served as fresh, whenever the
 // invalidation comes and whoever sends it.
-import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -14,11 +15,14 @@ import {
 import { type Cache, connect } from "../../../src/sdk/index.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually } from "../../eventually.js";
+import { frameworkPath } from "../../frameworks/frameworks.js";
 import { type LinkedPair, startLinkedPair } from "../../link/linked-pair.js";
 import { type OneNode, startOneNode } from "../../server/one-node.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-next-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
+// The handler reads prerendered pages with the Next.js of the application.
+symlinkSync(frameworkPath("."), join(folder, "node_modules"), "junction");
 let builds = 0;
 
 function newBuild(): string {

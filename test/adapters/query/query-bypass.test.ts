@@ -12,7 +12,7 @@ import * as prisma from "../../../src/adapters/prisma.js";
 import { PrismaTables } from "../../../src/adapters/query/prisma-models.js";
 import { eventually } from "../../eventually.js";
 import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
-import { newPrisma } from "../prisma-client.js";
+import { isPrismaMissing, newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";
 
@@ -169,7 +169,8 @@ describe.skipIf(isMissing)("a connection", () => {
     }
   });
 
-  it("of Prisma's pool caches a computed field by its dependencies", async () => {
+  it("of Prisma's pool caches a computed field by its dependencies", async ({ skip }) => {
+    skip(isPrismaMissing, "needs Prisma");
     const db = newPrisma(fixture.postgres.url).$extends(
       prisma.holdfastCache(fixture.cache, fixture.options),
     );
@@ -186,7 +187,8 @@ describe.skipIf(isMissing)("a connection", () => {
     }
   });
 
-  it("pinned by Prisma never uses the cache", async () => {
+  it("pinned by Prisma never uses the cache", async ({ skip }) => {
+    skip(isPrismaMissing, "needs Prisma");
     const db = newPrisma(fixture.postgres.url).$extends(
       prisma.holdfastCache(fixture.cache, fixture.options),
     );

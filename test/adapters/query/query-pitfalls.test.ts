@@ -18,7 +18,7 @@ import { PrismaTables } from "../../../src/adapters/query/prisma-models.js";
 import { changesSettings, mayWrite } from "../../../src/adapters/query/sql-lexer.js";
 import { eventually } from "../../eventually.js";
 import { crashTolerantPool, noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
-import { newPrisma } from "../prisma-client.js";
+import { isPrismaMissing, newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";
 
@@ -268,7 +268,8 @@ describe.skipIf(isMissing)("pitfalls of cached queries", () => {
     expect(await runCached(slow.select("name"))).toEqual([{ name: `change ${changes}` }]);
   });
 
-  it("isolates tenants whose filter a later Prisma extension adds", async () => {
+  it("isolates tenants whose filter a later Prisma extension adds", async ({ skip }) => {
+    skip(isPrismaMissing, "needs Prisma");
     const base = newPrisma(fixture.postgres.url).$extends(
       prisma.holdfastCache(fixture.cache, fixture.options),
     );

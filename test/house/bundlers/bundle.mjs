@@ -1,6 +1,7 @@
 // `node bundle.mjs webpack|esbuild|rollup ENTRY…`: bundles each application into one file beside
 // it, as modules (.mjs) or CommonJS (.cjs), with the settings that the tool's manual gives for
 // Node.js. Any warning is an error.
+import { createRequire } from "node:module";
 import { basename, dirname, extname } from "node:path";
 
 const bundlers = {
@@ -13,7 +14,7 @@ const bundlers = {
   },
 
   async webpack(entry, out, isModule) {
-    const { default: webpack } = await import("webpack");
+    const webpack = createRequire(entry)("webpack");
     const library = isModule ? { library: { type: "module" } } : {};
     const settings = {
       mode: "production",
