@@ -45,6 +45,28 @@ jobs:
           include-hidden-files: true
           overwrite: true
 
+  # Installs and builds, then starts, uses, stops and restarts a cluster.
+  smoke:
+    name: smoke (${{ matrix.os }})
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { os: macos-latest, platforms: native bash }
+          - { os: windows-latest, platforms: native }
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 22
+      - run: npm ci --no-audit --no-fund
+      - run: npm run check:platforms -- ${{ matrix.platforms }}
+      - run: npm run pack:client
+
   summary:
     needs: run
     # A skipped job would satisfy a required check.
