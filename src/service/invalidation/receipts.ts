@@ -19,6 +19,7 @@ import {
   deliveryResponse,
   encodeRequest,
 } from "./delivery-message.js";
+import { acksOf, type FoldedTimes, NearTimes, SharedNames } from "./near-times.js";
 import type { DeliveryObserver } from "./reach.js";
 
 /** One shard's part of an invalidation. */
@@ -29,6 +30,7 @@ const tracedPart = struct({
   copies: list(deliveryAck),
 });
 export type TracedPart = ValueOf<typeof tracedPart>;
+const tracedParts = message(list(tracedPart));
 
 const trace = struct({
   namespace: text(),
@@ -63,7 +65,7 @@ export type TrackedInvalidation = {
 export type ReceiptListener = (
   id: string,
   missing: ReadonlyMap<ShardId, readonly string[]>,
-  trace: Trace,
+  trace: Pick<Trace, "parts">,
 ) => void;
 
 /** The maximum numbers of receipts that a node retains, and that it tracks concurrently. */
@@ -81,6 +83,7 @@ export class Receipts {
   readonly #observer: DeliveryObserver;
   readonly #receipts = new Map<string, Pick<Receipt, "trace">>();
   readonly #pending = new Set<Receipt>();
+  readonly #names = new SharedNames();
   #count = 0;
 
   constructor(node: DataNode, observer: DeliveryObserver) {
@@ -102,11 +105,11 @@ export class Receipts {
    */
   track(tracked: TrackedInvalidation, done: ReceiptListener): string {
     const id = this.#nextId();
-    const receipt = new Receipt(id, tracked, done);
+    const receipt = new Receipt(id, tracked, done, this.#names);
     this.#store(id, receipt);
     // ⚑ callers-before-traces
-    if (this.#pending.size >= trackedMax && tracked.isAwaited) this.#evictTrace(tracked.startedAt);
-    if (this.#pending.size >= trackedMax) receipt.end(tracked.startedAt);
+    if (this.#pending.size >= trackedMax && tracked.isAwaited) this.#evictTrace();
+    if (this.#pending.size >= trackedMax) this.#end(receipt);
     else {
       this.#pending.add(receipt);
       this.#check(receipt, this.#node.clock.now());
@@ -162,24 +165,32 @@ export class Receipts {
   }
 
   /** Stops tracking one invalidation without a waiting caller, to make room for another. */
-  #evictTrace(now: Instant): void {
+  #evictTrace(): void {
     for (const receipt of this.#pending) {
       if (receipt.tracked.isAwaited) continue;
-      this.#pending.delete(receipt);
-      receipt.end(now);
+      this.#end(receipt);
       return;
     }
   }
 
+  #end(receipt: Receipt): void {
+    this.#pending.delete(receipt);
+    receipt.end();
+    this.#fold(receipt);
+  }
+
+  /** Compacts a receipt that has ended, unless a response may still add to its trace. */
+  #fold(receipt: Receipt): void {
+    if (receipt.inFlight > 0 || !this.#receipts.has(receipt.id)) return;
+    this.#receipts.set(receipt.id, receipt.fold());
+  }
+
   /** Queries the primaries for missing parts, and ends receipts that are complete or timed out. */
   #check(receipt: Receipt, now: Instant): void {
-    // A response may arrive after the receipt has finished.
-    if (!this.#pending.has(receipt)) return;
     // ⚑ receipt-follows-splits
     receipt.followSplits(this.#node.map(), now);
     if (receipt.isComplete || now >= receipt.tracked.deadline) {
-      this.#pending.delete(receipt);
-      receipt.end(now);
+      this.#end(receipt);
       return;
     }
     if (receipt.inFlight > 0 || now < receipt.nextAt) return;
@@ -213,7 +224,9 @@ export class Receipts {
     const onResponse = (report: DeliveryReport | undefined): void => {
       receipt.inFlight--;
       if (report !== undefined) receipt.addReport(to, report, requestedAt);
-      this.#check(receipt, clock.now());
+      // A response may arrive after the receipt has ended.
+      if (this.#pending.has(receipt)) this.#check(receipt, clock.now());
+      else this.#fold(receipt);
     };
     if (to === self) {
       this.#observer.observe(request, deadline, onResponse);
@@ -267,6 +280,31 @@ class DeliveredReceipt {
   }
 }
 
+/** The trace of a tracked invalidation, without an object per shard or near cache. */
+class FoldedReceipt {
+  readonly #namespace: string;
+  readonly #startedAt: Instant;
+  readonly #parts: Uint8Array;
+  readonly #nearCaches: FoldedTimes;
+
+  constructor({ namespace, startedAt }: Delivered, parts: Trace["parts"], nearCaches: FoldedTimes) {
+    this.#namespace = namespace;
+    this.#startedAt = startedAt;
+    // A copy does not retain the encoder's larger buffer.
+    this.#parts = new Uint8Array(tracedParts.encode(parts));
+    this.#nearCaches = nearCaches;
+  }
+
+  trace(now: Instant): Trace {
+    return {
+      namespace: this.#namespace,
+      ageMs: Math.max(0, Math.floor(now - this.#startedAt)),
+      parts: tracedParts.decode(this.#parts),
+      nearCaches: acksOf(this.#nearCaches),
+    };
+  }
+}
+
 type Part = {
   readonly epoch: number;
   readonly sequence: number;
@@ -275,7 +313,7 @@ type Part = {
 };
 
 class Receipt {
-  readonly #id: string;
+  readonly id: string;
   readonly tracked: TrackedInvalidation;
   /** The number of open requests, and when the next may be sent. */
   inFlight = 0;
@@ -283,15 +321,15 @@ class Receipt {
   readonly #parts = new Map<ShardId, Part>();
   /** For shards that were split off, the shard that applied the invalidation. */
   readonly #origins = new Map<ShardId, ShardId>();
-  /** By name, then by node. A near cache must have confirmed to every node that it follows. */
-  readonly #nearCaches = new Map<string, Map<NodeId, number | undefined>>();
+  readonly #nearCaches: NearTimes;
   /** The last merge that was handled, and when. Responses to earlier requests are ignored. */
   #renumbering = 0;
   #resubscribedAt: Instant = distantPast;
   #done: ReceiptListener | undefined;
 
-  constructor(id: string, tracked: TrackedInvalidation, done: ReceiptListener) {
-    this.#id = id;
+  constructor(id: string, tracked: TrackedInvalidation, done: ReceiptListener, names: SharedNames) {
+    this.id = id;
+    this.#nearCaches = new NearTimes(names);
     this.tracked = tracked;
     this.nextAt = tracked.startedAt;
     this.#done = done;
@@ -366,7 +404,7 @@ class Receipt {
       name,
       ms: ms === undefined ? undefined : ms + offsetMs,
     });
-    for (const { name, ms } of nearCaches.map(withOffset)) this.#recordNear(name, from, ms);
+    this.#nearCaches.add(from, nearCaches, offsetMs);
     const absent = nearCaches
       .filter(({ ms }) => ms === undefined)
       .map(({ name }) => `near cache ${name}`);
@@ -382,17 +420,8 @@ class Receipt {
     }
   }
 
-  #recordNear(name: string, from: NodeId, ms: number | undefined): void {
-    let existing = this.#nearCaches.get(name);
-    if (existing === undefined) {
-      existing = new Map();
-      this.#nearCaches.set(name, existing);
-    }
-    if (existing.get(from) === undefined) existing.set(from, ms);
-  }
-
   /** Reports the missing confirmations to the caller, at most once. */
-  end(now: Instant): void {
+  end(): void {
     const missing = new Map<ShardId, string[]>();
     for (const [shard, part] of this.#parts) {
       if (part.missing?.length === 0) continue;
@@ -400,21 +429,22 @@ class Receipt {
       const existing = missing.get(origin) ?? [];
       missing.set(origin, [...new Set([...existing, ...(part.missing ?? ["its primary"])])]);
     }
-    this.#done?.(this.#id, missing, this.trace(now));
+    this.#done?.(this.id, missing, { parts: this.#tracedParts() });
     this.#done = undefined;
   }
 
+  fold(): FoldedReceipt {
+    return new FoldedReceipt(this.tracked, this.#tracedParts(), this.#nearCaches.fold());
+  }
+
   trace(now: Instant): Trace {
-    return {
-      namespace: this.tracked.namespace,
-      ageMs: Math.max(0, Math.floor(now - this.tracked.startedAt)),
-      parts: [...this.#parts].map(([shard, { epoch: at, sequence: last, copies }]) => {
-        return { shard, epoch: at, sequence: last, copies };
-      }),
-      nearCaches: [...this.#nearCaches].map(([name, byNode]) => {
-        return { name, ms: latest([...byNode.values()]) };
-      }),
-    };
+    return this.fold().trace(now);
+  }
+
+  #tracedParts(): TracedPart[] {
+    return [...this.#parts].map(([shard, { epoch: at, sequence: last, copies }]) => {
+      return { shard, epoch: at, sequence: last, copies };
+    });
   }
 }
 
@@ -425,7 +455,7 @@ function latest(times: readonly (number | undefined)[]): number | undefined {
 }
 
 /** For each node that has applied the whole invalidation, how many milliseconds it took. */
-export function appliedMsOf({ parts }: Trace): ReadonlyMap<string, number> {
+export function appliedMsOf({ parts }: Pick<Trace, "parts">): ReadonlyMap<string, number> {
   const times = new Map<string, (number | undefined)[]>();
   for (const { name, ms } of parts.flatMap(({ copies }) => copies)) {
     times.set(name, [...(times.get(name) ?? []), ms]);
