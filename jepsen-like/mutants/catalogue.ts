@@ -16,6 +16,7 @@ import { memoryMutants } from "./catalogue-memory.js";
 import { mergeMutants } from "./catalogue-merges.js";
 import { moveMutants } from "./catalogue-moves.js";
 import { nearMutants } from "./catalogue-near.js";
+import { nearFleetMutants } from "./catalogue-near-fleets.js";
 import { nestedLoadMutants } from "./catalogue-nested-loads.js";
 import { originMutants } from "./catalogue-origins.js";
 import { overloadMutants } from "./catalogue-overload.js";
@@ -52,6 +53,7 @@ export const catalogue: readonly Mutant[] = [
   ...serviceMutants,
   ...replicaReadMutants,
   ...nearMutants,
+  ...nearFleetMutants,
   ...tagMutants,
   ...hotKeyMutants,
   ...loadMutants,

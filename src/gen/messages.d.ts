@@ -15670,6 +15670,24 @@ export namespace cache {
             linkFromStart: boolean;
 
             /**
+             * First request only: of `namespaces`, send only those that `add_namespaces` has named, and no
+             * heartbeats. Nodes before 0.6.0 ignore this and the next two fields, and so send more.
+             */
+            onDemand: boolean;
+
+            /**
+             * With `on_demand`: more namespaces to send events for. Cache a shard's values of them only from
+             * reads sent after a probe in this or a later request was answered.
+             */
+            addNamespaces: string[];
+
+            /**
+             * With `positions`: report a gap instead of replaying more than this many records of a shard.
+             * 0 = no limit.
+             */
+            maxBacklog: number;
+
+            /**
              * Creates a new SubscribeRequest instance using the specified properties.
              * @param [properties] Properties to set
              * @returns SubscribeRequest instance
@@ -15765,6 +15783,24 @@ export namespace cache {
 
                 /** With `link`: without any position, start at the beginning of the log instead of with a gap. */
                 linkFromStart?: (boolean|null)|undefined;
+
+                /**
+                 * First request only: of `namespaces`, send only those that `add_namespaces` has named, and no
+                 * heartbeats. Nodes before 0.6.0 ignore this and the next two fields, and so send more.
+                 */
+                onDemand?: (boolean|null)|undefined;
+
+                /**
+                 * With `on_demand`: more namespaces to send events for. Cache a shard's values of them only from
+                 * reads sent after a probe in this or a later request was answered.
+                 */
+                addNamespaces?: (string[]|null)|undefined;
+
+                /**
+                 * With `positions`: report a gap instead of replaying more than this many records of a shard.
+                 * 0 = no limit.
+                 */
+                maxBacklog?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

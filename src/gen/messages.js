@@ -22921,6 +22921,7 @@ export const cache = $root.cache = (() => {
                 this.namespaces = [];
                 this.positions = [];
                 this.unawaited = [];
+                this.addNamespaces = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -22940,6 +22941,9 @@ export const cache = $root.cache = (() => {
             SubscribeRequest.prototype.report = null;
             SubscribeRequest.prototype.linkClusterId = "";
             SubscribeRequest.prototype.linkFromStart = false;
+            SubscribeRequest.prototype.onDemand = false;
+            SubscribeRequest.prototype.addNamespaces = $util.emptyArray;
+            SubscribeRequest.prototype.maxBacklog = 0;
 
             SubscribeRequest.create = function(properties) {
                 return new SubscribeRequest(properties);
@@ -22981,6 +22985,13 @@ export const cache = $root.cache = (() => {
                     writer.uint32(162).string(message.linkClusterId);
                 if (message.linkFromStart != null && $Object.hasOwnProperty.call(message, "linkFromStart") && message.linkFromStart !== false)
                     writer.uint32(168).bool(message.linkFromStart);
+                if (message.onDemand != null && $Object.hasOwnProperty.call(message, "onDemand") && message.onDemand !== false)
+                    writer.uint32(176).bool(message.onDemand);
+                if (message.addNamespaces != null && message.addNamespaces.length)
+                    for (let i = 0; i < message.addNamespaces.length; ++i)
+                        writer.uint32(186).string(message.addNamespaces[i]);
+                if (message.maxBacklog != null && $Object.hasOwnProperty.call(message, "maxBacklog") && message.maxBacklog !== 0)
+                    writer.uint32(192).uint32(message.maxBacklog);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -23123,6 +23134,32 @@ export const cache = $root.cache = (() => {
                                 message.linkFromStart = value;
                             else
                                 delete message.linkFromStart;
+                            continue;
+                        }
+                    case 22: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.onDemand = value;
+                            else
+                                delete message.onDemand;
+                            continue;
+                        }
+                    case 23: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.addNamespaces && message.addNamespaces.length))
+                                message.addNamespaces = [];
+                            message.addNamespaces.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 24: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.uint32())
+                                message.maxBacklog = value;
+                            else
+                                delete message.maxBacklog;
                             continue;
                         }
                     }

@@ -6,6 +6,7 @@ import type { ShardId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
 import type { NearShard } from "./near-shard.js";
 import { NearStream, type NearStreamDeps, type StreamResponse } from "./near-stream.js";
+import type { ReadDemand } from "./read-demand.js";
 
 /** A connection to one node's InvalidationService. */
 export type NearConnection = {
@@ -24,7 +25,7 @@ export type NearConnect = (
 
 export type FollowedShard = { readonly id: ShardId; readonly slots: SlotRange };
 
-export type FollowerDeps<View> = Omit<NearStreamDeps, "send" | "now"> & {
+export type FollowerDeps<View> = Omit<NearStreamDeps, "send" | "now" | "namespaces"> & {
   readonly router: {
     readonly map: { readonly clusterId: string; readonly shards: readonly View[] };
     primaryAddress(shard: View): string | undefined;
@@ -36,7 +37,12 @@ export type FollowerDeps<View> = Omit<NearStreamDeps, "send" | "now"> & {
   readonly now: () => number;
   /** The delay before a node whose stream has ended is tried again. */
   readonly reconnectMs: number;
+  /** Limits namespaces, probes and streams to what reads need. Default: no limits. */
+  readonly demand?: ReadDemand;
 };
+
+/** The records per shard that are worth replaying for values that nobody has read for a while. */
+const idleBacklogMax = 256;
 
 export class InvalidationFollower<View extends FollowedShard> {
   readonly #deps: FollowerDeps<View>;
@@ -44,6 +50,7 @@ export class InvalidationFollower<View extends FollowedShard> {
   readonly #reconnectAt = new Map<string, number>();
   #clusterId = "";
   #closed = false;
+  #tickedAt: number | undefined;
 
   constructor(deps: FollowerDeps<View>) {
     this.#deps = deps;
@@ -68,7 +75,7 @@ export class InvalidationFollower<View extends FollowedShard> {
         continue;
       }
       const address = router.primaryAddress(view);
-      if (address === undefined || this.#isBackingOff(address)) continue;
+      if (address === undefined || this.#isBackingOff(address) || this.#isUnread(address)) continue;
       const shard = this.#deps.consumer.shard(view.id, view.slots);
       if (this.#streams.get(address)?.stream.isSubscribed(shard)) continue;
       for (const { stream } of this.#streams.values()) stream.unsubscribe(shard);
@@ -77,7 +84,7 @@ export class InvalidationFollower<View extends FollowedShard> {
       else shards.push(shard);
     }
     for (const [address, shards] of moved) this.#streamTo(address).subscribe(shards);
-    if (follows !== undefined) this.#closeIdle();
+    this.#closeIdle();
   }
 
   #unsubscribe({ id, slots }: View): void {
@@ -88,10 +95,15 @@ export class InvalidationFollower<View extends FollowedShard> {
 
   #closeIdle(): void {
     for (const [address, { stream, connection }] of this.#streams) {
-      if (!stream.isIdle) continue;
+      const isUnfollowed = this.#deps.follows !== undefined && stream.isIdle;
+      if (!isUnfollowed && !this.#isUnread(address)) continue;
       this.#streams.delete(address);
       connection.close();
     }
+  }
+
+  #isUnread(address: string): boolean {
+    return this.#deps.demand?.needsStream(address, this.#deps.now()) === false;
   }
 
   #isBackingOff(address: string): boolean {
@@ -101,8 +113,20 @@ export class InvalidationFollower<View extends FollowedShard> {
 
   /** Call periodically: reopens broken streams and sends freshness probes. */
   tick(): void {
+    const now = this.#deps.now();
+    const intervalMs = now - (this.#tickedAt ?? now);
+    this.#tickedAt = now;
+    this.refresh(now + intervalMs);
+  }
+
+  /** Opens missing streams, and sends the probes that cannot wait until `nextAt`. */
+  refresh(nextAt: number): void {
     this.reconcile();
-    for (const { stream } of this.#streams.values()) stream.probe();
+    const { demand, now } = this.#deps;
+    for (const [address, { stream }] of this.#streams) {
+      const boundMs = demand === undefined ? 0 : demand.boundAt(address, now());
+      if (boundMs !== undefined && stream.needsProbeBefore(nextAt, boundMs)) stream.probe();
+    }
   }
 
   /** Sends each node the request, if any, for the shards subscribed to there. */
@@ -137,7 +161,7 @@ export class InvalidationFollower<View extends FollowedShard> {
   #streamTo(address: string): NearStream {
     const existing = this.#streams.get(address);
     if (existing !== undefined) return existing.stream;
-    const { connect, now, reconnectMs } = this.#deps;
+    const { connect, now, reconnectMs, demand, initialRequest } = this.#deps;
     const connection = connect(address, {
       message: (response) => {
         if (this.#streams.get(address) !== entry) return;
@@ -150,7 +174,13 @@ export class InvalidationFollower<View extends FollowedShard> {
         if (reconnectMs > 0) this.#reconnectAt.set(address, now() + reconnectMs);
       },
     });
-    const stream = new NearStream({ ...this.#deps, send: connection.send });
+    const backlog = demand?.takeResumption(address) && { maxBacklog: idleBacklogMax };
+    const stream = new NearStream({
+      ...this.#deps,
+      send: connection.send,
+      namespaces: demand?.namespaces,
+      initialRequest: { ...initialRequest, ...backlog },
+    });
     const entry = { stream, connection };
     this.#streams.set(address, entry);
     return stream;

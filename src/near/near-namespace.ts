@@ -9,6 +9,8 @@ const tagsMax = 16_384;
 export class NearNamespace {
   readonly name: string;
   readonly items = new Map<string, NearItem>();
+  /** Its number in the order of first use, counted from 1; infinite until it is read. */
+  ordinal = Number.POSITIVE_INFINITY;
   /** The logical time when the whole namespace was last invalidated. */
   #invalidatedAt = 0;
   readonly #tags = new Map<string, number>();

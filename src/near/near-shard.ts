@@ -21,6 +21,10 @@ export class NearShard {
   freshUntil = Number.NEGATIVE_INFINITY;
   /** Values read before this logical time are stale. */
   staleBefore = 0;
+  /** Its primary has confirmed the subscription to the namespaces up to this ordinal. */
+  confirmedNamespaces = 0;
+  /** The strictest staleness bound among the lookups since the last tick; infinite without any. */
+  readBoundMs = Number.POSITIVE_INFINITY;
   #lost: readonly LostWrites[] = [];
 
   constructor(id: ShardId) {

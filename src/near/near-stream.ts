@@ -4,7 +4,7 @@
 import type { cache } from "../gen/messages.js";
 import { epoch, type ShardId, sequence } from "../model/ids.js";
 import type { NearShard } from "./near-shard.js";
-import type { NearEvent, NearTable, NearUpdate } from "./near-table.js";
+import type { NearTable, NearUpdate } from "./near-table.js";
 import { slotRangeOf } from "./slot-range.js";
 
 type InvalidationConsumer = Pick<NearTable, "shard" | "apply" | "clear"> & {
@@ -39,10 +39,14 @@ export type NearStreamDeps = {
   readonly stalenessMs: number;
   /** Sent with the first message. */
   readonly initialRequest: cache.v1.SubscribeRequest.$Properties;
+  /** For an on-demand subscription, the namespaces in use. The list only grows. */
+  readonly namespaces?: readonly string[] | undefined;
 };
 
 /** The maximum outstanding probes. Older ones could no longer prove freshness. */
 const probesMax = 16;
+/** The time allowed for a probe's response, beyond the fastest round trip. */
+const probeSlackMs = 300;
 
 export class NearStream {
   readonly #deps: NearStreamDeps;
@@ -54,8 +58,12 @@ export class NearStream {
   readonly #streaming = new Set<NearShard>();
   /** Shards whose events stopped arriving here, and until when they were fresh at that time. */
   readonly #interrupted = new Map<NearShard, number>();
-  /** When the latest probes were sent, by their numbers. */
-  readonly #sentAt = new Map<number, number>();
+  /** The latest probes by their numbers: when each was sent, and after how many namespaces. */
+  readonly #probes = new Map<number, { readonly sentAt: number; readonly namespaces: number }>();
+  #namespacesSent = 0;
+  #fastestResponseMs: number | undefined;
+  /** Whether a shard has begun to stream since the last response to a probe. */
+  #needsProof = false;
   /** The number of follow requests sent, and the latest that the node had received. */
   #requestCount = 0;
   #ackedRequest = 0;
@@ -114,9 +122,19 @@ export class NearStream {
   probe(): void {
     if (this.#subscriptions.size === 0) return;
     const number = ++this.#probeCount;
-    this.#sentAt.set(number, this.#deps.now());
-    this.#sentAt.delete(number - probesMax);
+    const { now, namespaces } = this.#deps;
+    this.#probes.set(number, { sentAt: now(), namespaces: namespaces?.length ?? 0 });
+    this.#probes.delete(number - probesMax);
     this.#send({ probe: number });
+  }
+
+  /** Whether reads with this staleness bound could miss if the next probe waited until `at`. */
+  needsProbeBefore(at: number, boundMs: number): boolean {
+    const last = this.#probes.get(this.#probeCount);
+    if (last === undefined || this.#needsProof) return true;
+    if (last.namespaces < (this.#deps.namespaces?.length ?? 0)) return true;
+    // ⚑ probes-only-when-needed
+    return at + (this.#fastestResponseMs ?? 0) + probeSlackMs > last.sentAt + boundMs;
   }
 
   /**
@@ -138,6 +156,7 @@ export class NearStream {
         continue;
       }
       this.#deps.consumer.apply(shard, updateOf(update));
+      this.#needsProof ||= !this.#streaming.has(shard);
       this.#streaming.add(shard);
       this.#interrupted.delete(shard);
     }
@@ -180,16 +199,30 @@ export class NearStream {
   }
 
   /** The response proves that all changes up to the sending of the probe are known ⚑. */
-  #extendFreshness(probe: number): void {
-    const sentAt = this.#sentAt.get(probe);
-    if (sentAt === undefined) return;
+  #extendFreshness(number: number): void {
+    const probe = this.#probes.get(number);
+    if (probe === undefined) return;
+    const { sentAt, namespaces } = probe;
+    const responseMs = this.#deps.now() - sentAt;
+    this.#fastestResponseMs = Math.min(this.#fastestResponseMs ?? responseMs, responseMs);
+    this.#needsProof = false;
     // ⚑ proof-from-sending
     const until = sentAt + this.#deps.stalenessMs;
-    for (const shard of this.#streaming) shard.freshUntil = Math.max(shard.freshUntil, until);
+    for (const shard of this.#streaming) {
+      shard.freshUntil = Math.max(shard.freshUntil, until);
+      // ⚑ probe-confirms-earlier-namespaces
+      shard.confirmedNamespaces = Math.max(shard.confirmedNamespaces, namespaces);
+    }
   }
 
   #send(request: cache.v1.SubscribeRequest.$Properties): void {
-    const { send, initialRequest } = this.#deps;
+    const { send, initialRequest, namespaces = [] } = this.#deps;
+    // A node must know all namespaces before it replays a shard's events ⚑.
+    // ⚑ namespaces-before-positions
+    if (this.#namespacesSent < namespaces.length) {
+      request.addNamespaces = namespaces.slice(this.#namespacesSent);
+      this.#namespacesSent = namespaces.length;
+    }
     send(this.#hasSentInitial ? request : { ...request, ...initialRequest });
     this.#hasSentInitial = true;
   }
@@ -201,21 +234,17 @@ function updateOf(update: StreamUpdate): NearUpdate {
     sequence: sequence(update.sequence),
     slots: update.slots ? slotRangeOf(update.slots) : undefined,
     gap: update.gap,
-    events: update.events.map((event) => {
-      return {
-        sequence: event.sequence,
-        soft: event.soft,
-        gap: event.gap === true,
-        ...eventOf(event),
-      };
-    }),
+    events: update.events.map(eventOf),
   };
 }
 
-function eventOf(event: StreamEvent): NearEvent {
-  const { namespace, key, tag, lostAfter } = event;
-  if (key) return { kind: "key", namespace, key };
-  if (tag) return { kind: "tag", namespace, tag };
-  if (namespace === "") return { kind: "lost", after: lostAfter ?? 0 };
-  return { kind: "namespace", namespace };
+/** Runs for every write to a followed namespace, so it avoids spreads. */
+function eventOf(event: StreamEvent): NearUpdate["events"][number] {
+  const { namespace, key, sequence: at, soft } = event;
+  const gap = event.gap === true;
+  if (key) return { kind: "key", namespace, key, sequence: at, soft, gap };
+  const { tag, lostAfter } = event;
+  if (tag) return { kind: "tag", namespace, tag, sequence: at, soft, gap };
+  if (namespace === "") return { kind: "lost", after: lostAfter ?? 0, sequence: at, soft, gap };
+  return { kind: "namespace", namespace, sequence: at, soft, gap };
 }

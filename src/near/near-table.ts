@@ -9,7 +9,7 @@ import { NearNamespace } from "./near-namespace.js";
 import { NearShard } from "./near-shard.js";
 
 /** One change reported by a shard's stream. */
-export type NearEvent =
+type NearEvent =
   | { readonly kind: "key"; readonly namespace: string; readonly key: Uint8Array }
   | { readonly kind: "tag"; readonly namespace: string; readonly tag: string }
   | { readonly kind: "namespace"; readonly namespace: string }
@@ -49,6 +49,8 @@ export class NearTable {
   readonly #bySlot: NearShard[] = new Array(slotCount).fill(noShard);
   /** The sequence of the last change in each slot. */
   readonly #lastChangeBySlot = new Float64Array(slotCount);
+  /** 1 if a slot has ever had an item. The keys of other slots' events need no decoding. */
+  readonly #usedSlots = new Uint8Array(slotCount);
   /** A logical clock, advanced by each batch of events. */
   #logicalTime = 1;
   /** The logical time of the last event that affected more than individual keys. */
@@ -90,11 +92,23 @@ export class NearTable {
     return shard;
   }
 
-  /** Returns a key's value if it is valid and fresh. */
-  find(namespace: NearNamespace, key: string, codec: unknown, now: number): NearItem | undefined {
+  /** Whether the stream of a slot's shard is known to include a namespace. */
+  isSubscribed(namespace: NearNamespace, slot: Slot): boolean {
+    return namespace.ordinal <= (this.#bySlot[slot] ?? noShard).confirmedNamespaces;
+  }
+
+  /** Returns a key's value if it is valid and fresh. Records the read's bound in its shard. */
+  find(
+    namespace: NearNamespace,
+    key: string,
+    codec: unknown,
+    now: number,
+    boundMs = Number.POSITIVE_INFINITY,
+  ): NearItem | undefined {
     const item = namespace.items.get(key);
     if (item === undefined || item.codec !== codec) return undefined;
     const shard = this.#bySlot[item.slot] ?? noShard;
+    if (boundMs < shard.readBoundMs) shard.readBoundMs = boundMs;
     // Keep the item: it is valid again if the shard's stream continues without a gap.
     if (now >= shard.freshUntil) return undefined;
     if (
@@ -106,6 +120,15 @@ export class NearTable {
     }
     item.isVisited = true;
     return item;
+  }
+
+  /** Returns and resets a shard's {@link NearShard.readBoundMs}. */
+  takeReadBound(id: ShardId): number {
+    const shard = this.#shards.get(id);
+    if (shard === undefined) return Number.POSITIVE_INFINITY;
+    const { readBoundMs } = shard;
+    shard.readBoundMs = Number.POSITIVE_INFINITY;
+    return readBoundMs;
   }
 
   /** Call this before a read is sent. Returns undefined if its result cannot be cached. */
@@ -171,6 +194,7 @@ export class NearTable {
   invalidateKey(namespace: NearNamespace, key: string | Uint8Array, sequence: number): void {
     const slot = typeof key === "string" ? slotOfText(key) : slotOf(key);
     this.#lastChangeBySlot[slot] = Math.max(this.#lastChangeBySlot[slot] ?? 0, sequence);
+    if (this.#usedSlots[slot] === 0) return;
     const item = namespace.items.get(keyToString(key));
     if (item !== undefined && item.fields.version < sequence) this.#remove(item);
   }
@@ -229,6 +253,7 @@ export class NearTable {
 
   #add(item: NearItem): void {
     item.namespace.items.set(item.key, item);
+    this.#usedSlots[item.slot] = 1;
     this.#bytes += item.bytes;
     this.#count++;
     item.older = this.#newest;

@@ -28,7 +28,7 @@ export type NearOptions = {
   readonly maxBytes: number | string;
   /**
    * The maximum staleness during a network failure, from 250 to 1,000 milliseconds. Normally,
-   * values lag only by the network latency. Default: 1,000.
+   * values lag by the network latency, and by up to 200 ms more under load. Default: 1,000.
    */
   readonly maxStalenessMs?: number | undefined;
   /** The namespaces to cache. Default: all that have `near_allowed=true`. */

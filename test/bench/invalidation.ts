@@ -153,7 +153,12 @@ class NearCacheGroup implements AsyncDisposable {
     let next = 0;
     group.#ticks = setInterval(() => {
       router.updateMap(client.map, performance.now());
-      group.#caches[next++ % nearCaches]?.tick();
+      const near = group.#caches[next++ % nearCaches];
+      // A near cache follows only the namespaces and primaries that are read.
+      for (const { slots } of router.map.shards) {
+        near?.beginRead(near.table.namespace(namespace), "", slots.lo);
+      }
+      near?.tick();
     }, nearTickMs / nearCaches);
     const deadline = performance.now() + subscribeMsMax;
     while (!group.#isComplete(router.map)) {
@@ -166,9 +171,8 @@ class NearCacheGroup implements AsyncDisposable {
 
   /** Whether every near cache could serve every shard. */
   #isComplete({ shards }: ClusterMap): boolean {
-    const now = performance.now();
     return this.#caches.every(({ table: nearTable }) =>
-      shards.every(({ id, slots }) => nearTable.shard(id, slots).freshUntil > now),
+      shards.every(({ slots }) => nearTable.isSubscribed(nearTable.namespace(namespace), slots.lo)),
     );
   }
 

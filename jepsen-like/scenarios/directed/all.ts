@@ -30,6 +30,7 @@ import { mergeScenarios } from "./merges.js";
 import { movedNodeScenarios } from "./moved-nodes.js";
 import { moveScenarios } from "./moves.js";
 import { nearScenarios } from "./near-caches.js";
+import { nearFleetScenarios } from "./near-fleets.js";
 import { nestedLoadScenarios } from "./nested-loads.js";
 import { newcomerScenarios } from "./newcomers.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
@@ -85,6 +86,7 @@ export const directedScenarios: readonly Directed[] = [
   ...replicaReadScenarios,
   ...fanOutScenarios,
   ...nearScenarios,
+  ...nearFleetScenarios,
   ...hotKeyScenarios,
   ...loadScenarios,
   ...originBudgetScenarios,

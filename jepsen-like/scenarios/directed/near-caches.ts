@@ -103,7 +103,7 @@ const late: Directed = {
     const near = nearClient(stage);
     warm(stage, near, ["strict", key, old]);
     // The proof is in flight when the client is paused, and the change follows it.
-    near.probe();
+    near.probe("strict", key);
     near.setPaused(true);
     stage.runFor(5);
     stage.set(key);
@@ -389,7 +389,7 @@ const resubscribed: Directed = {
     // Messages fill the connection and wait, while the shard leaves, comes back, and leaves again.
     listener.setCut(primary.id, true);
     for (let update = 0; update < 6; update++)
-      stage.set(stage.keyIn(shard, "other"), { at: [next] });
+      stage.set(stage.keyIn(shard, "other"), { namespace: "tagged", at: [next] });
     for (const to of [next, primary]) {
       handOver(stage, shard, to);
       stage.runFor(mapMs);

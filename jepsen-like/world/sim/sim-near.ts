@@ -9,6 +9,7 @@ import { clusterId, type NodeId } from "../../../src/model/ids.js";
 import type { ReadMode } from "../../../src/model/namespace-config.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
+import type { NearConnect } from "../../../src/near/invalidation-follower.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { text } from "../../../src/sdk/codec.js";
 import { Router } from "../../../src/sdk/map/router.js";
@@ -60,6 +61,9 @@ export class SimNear {
   receivesMaps = true;
   /** Nodes whose updates are held back. */
   readonly blocked = new Set<NodeId>();
+  /** The probes that it has sent, and the messages that it has received. */
+  readonly traffic = { probes: 0, received: 0 };
+  #heldRequests: (() => void)[] | undefined;
   #isPaused = false;
   #stopped = false;
 
@@ -72,7 +76,9 @@ export class SimNear {
       settings: { maxBytes: 1024 ** 2, maxStalenessMs: 1000, namespaces: [] },
       clientId: `near-${id}`,
       router: this.#router,
-      connect: nearLink({ ...options, isBlocked: (id) => this.#isPaused || this.blocked.has(id) }),
+      connect: this.#observed(
+        nearLink({ ...options, isBlocked: (id) => this.#isPaused || this.blocked.has(id) }),
+      ),
       now: () => scheduler.now * clockRate,
     });
   }
@@ -95,9 +101,40 @@ export class SimNear {
     this.#tick();
   }
 
-  /** Requests freshness proofs, as the SDK does five times a second. */
-  probe(): void {
+  /** Probes the primary of a cached key now, by a read that no earlier proof can satisfy. */
+  probe(namespace: string, key: string): void {
+    this.near(namespace, key, { maxStalenessMs: 0 });
     this.#cache.tick();
+  }
+
+  /** Delays its requests on all streams until the returned function is called. */
+  holdRequests(): () => void {
+    const held: (() => void)[] = [];
+    this.#heldRequests = held;
+    return () => {
+      this.#heldRequests = undefined;
+      for (const send of held) send();
+    };
+  }
+
+  #observed(connect: NearConnect): NearConnect {
+    return (address, { message, ended }) => {
+      const { send, close } = connect(address, {
+        ended,
+        message: (response) => {
+          this.traffic.received++;
+          message(response);
+        },
+      });
+      return {
+        close,
+        send: (request) => {
+          if (request.probe) this.traffic.probes++;
+          if (this.#heldRequests === undefined) send(request);
+          else this.#heldRequests.push(() => send(request));
+        },
+      };
+    };
   }
 
   /** Pauses or resumes the process. Incoming messages queue during a pause. */

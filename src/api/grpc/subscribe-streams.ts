@@ -8,7 +8,12 @@ import { invalidationServiceDefinition } from "../../gen/services.js";
 import type { AllowedNamespaces } from "../../model/access.js";
 import { epoch, sequence, shardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
-import type { InvalidationEvent, ShardUpdate } from "../../service/invalidation/shard-updates.js";
+import type {
+  EventRun,
+  InvalidationEvent,
+  NamespaceFilter,
+  ShardUpdate,
+} from "../../service/invalidation/shard-updates.js";
 import type { Notification, ReadPosition } from "../../service/invalidation/subscription.js";
 import type {
   SubscriptionHandle,
@@ -21,9 +26,7 @@ import type { CallContext } from "./unary.js";
 
 type Call = ServerDuplexStream<Buffer, Buffer>;
 
-const { SubscribeRequest, SubscribeResponse } = cache.v1;
-/** The maximum number of cached filters per set of roles. */
-const filtersMax = 64;
+const { ShardNews, SubscribeRequest, SubscribeResponse } = cache.v1;
 /** A link worker's error message is truncated to this length. */
 const errorLengthMax = 500;
 /** Bounds the namespace names that a node retains from one link report. */
@@ -46,11 +49,6 @@ export const invalidationServiceWithFrames = {
 export class SubscribeStreams {
   readonly #context: CallContext;
   readonly #subscriptions: Pick<Subscriptions, "open">;
-  /**
-   * Cached filters for callers with limited roles. Streams with the same filter object also share
-   * their log reads.
-   */
-  readonly #filters = new WeakMap<AllowedNamespaces, Map<string, AllowedNamespaces>>();
   /** The function that ends each stream's subscription. */
   readonly #calls = new Map<Call, () => void>();
 
@@ -105,7 +103,7 @@ export class SubscribeStreams {
           // A link reads every linked namespace, and its reports complete other callers' receipts.
           const denied = subscriber.link && guard.checkAccess(caller, "write", undefined);
           if (denied) throw denied;
-          const followed = view === undefined ? namespaces : this.#filterFor(view, namespaces);
+          const followed = intersection(view, namespaces);
           subscription = this.#subscriptions.open({ ...subscriber, namespaces: followed, send });
         }
         applyRequest(subscription, request);
@@ -115,26 +113,6 @@ export class SubscribeStreams {
     });
   };
 
-  #filterFor(
-    view: AllowedNamespaces,
-    requested: ReadonlySet<string> | undefined,
-  ): AllowedNamespaces {
-    const cached = this.#filters.get(view) ?? new Map<string, AllowedNamespaces>();
-    this.#filters.set(view, cached);
-    const key = requested === undefined ? "" : [...requested].sort().join(" ");
-    let filter = cached.get(key);
-    if (filter === undefined) {
-      filter =
-        requested === undefined
-          ? view
-          : { has: (namespace) => requested.has(namespace) && view.has(namespace) };
-      // A client may send any number of lists.
-      if (cached.size >= filtersMax) cached.clear();
-      cached.set(key, filter);
-    }
-    return filter;
-  }
-
   /** Closes all streams. Their clients resume on other nodes. */
   closeAll(): void {
     for (const [call, unsubscribe] of this.#calls) {
@@ -142,6 +120,11 @@ export class SubscribeStreams {
       call.end();
     }
   }
+}
+
+function intersection(one: NamespaceFilter, other: NamespaceFilter): NamespaceFilter {
+  if (one === undefined || other === undefined) return one ?? other;
+  return { has: (namespace) => one.has(namespace) && other.has(namespace) };
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when the frame does not decode */
@@ -167,6 +150,7 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
     link: name === "" ? undefined : { name, clusterId, isFromStart },
     neverLapses,
     ignoresKeys,
+    isOnDemand: request.onDemand,
     namespaces: namespaces.length === 0 ? undefined : new Set(namespaces.map(namespaceName)),
     unawaited: new Set(unawaited.map(namespaceName)),
   };
@@ -175,7 +159,12 @@ function subscriberOf(request: cache.v1.SubscribeRequest) {
 /** @throws {CacheError} INVALID_ARGUMENT when a position is out of range */
 function applyRequest(subscription: SubscriptionHandle, request: cache.v1.SubscribeRequest): void {
   const { positions, following, probe, reached, report } = request;
-  if (positions.length > 0) subscription.follow(positions.map(positionOf), following);
+  subscription.addNamespaces(request.addNamespaces.map(namespaceName));
+  if (positions.length > 0) {
+    const backlogMax = request.maxBacklog || undefined;
+    const starts = positions.map((one) => ({ backlogMax, ...positionOf(one) }));
+    subscription.follow(starts, following);
+  }
   if (reached !== 0) subscription.reached(reached);
   if (report) {
     const message = new cache.v1.LinkReport(report);
@@ -203,35 +192,42 @@ function positionOf(position: cache.v1.ShardPosition): ReadPosition {
   };
 }
 
-/** Encoded updates. The same object usually goes to many subscribers. */
-const encoded = new WeakMap<ShardUpdate, Uint8Array>();
+/** The same update usually goes to many subscribers, and the same run into many updates. */
+const encoded = new WeakMap<ShardUpdate | EventRun, Uint8Array>();
+/** The protobuf tag of `SubscribeResponse.shards`: field 1, length-delimited. */
+const shardsTag = (1 << 3) | 2;
 
-function encodeNotification({ shards, ...more }: Notification): Buffer {
-  const parts = shards.map((update) => {
-    let bytes = encoded.get(update);
-    if (bytes === undefined) {
-      bytes = SubscribeResponse.encode({ shards: [updateMessage(update)] }).finish();
-      encoded.set(update, bytes);
-    }
-    return bytes;
-  });
+function encodeOnce<T extends ShardUpdate | EventRun>(
+  value: T,
+  encode: (value: T) => Uint8Array,
+): Uint8Array {
+  let bytes = encoded.get(value);
+  if (bytes === undefined) {
+    bytes = encode(value);
+    encoded.set(value, bytes);
+  }
+  return bytes;
+}
+
+function encodeNotification({ shards, answers, mark, following }: Notification): Buffer {
+  const parts = shards.map((update) => encodeOnce(update, encodeUpdate));
   // Fields with default values take no bytes.
-  parts.push(SubscribeResponse.encode(more).finish());
+  if (answers !== 0 || mark !== 0 || following !== 0) {
+    parts.push(SubscribeResponse.encode({ answers, mark, following }).finish());
+  }
   return Buffer.concat(parts);
 }
 
-function updateMessage(update: ShardUpdate): cache.v1.ShardNews.$Properties {
-  const { shard, epoch: shardEpoch, sequence: at, events, gap, slots, ended } = update;
-  const range = slots === undefined ? {} : { slots };
-  return {
-    shard,
-    epoch: shardEpoch,
-    sequence: at,
-    events: events.map(eventMessage),
-    gap,
-    ended,
-    ...range,
-  };
+function encodeUpdate(update: ShardUpdate): Uint8Array {
+  const { shard, epoch: shardEpoch, sequence: at, gap, slots = null, ended } = update;
+  const header = ShardNews.encode({ shard, epoch: shardEpoch, sequence: at, gap, ended, slots });
+  const runs = update.runs?.map((run) => encodeOnce(run, encodeRun)) ?? [encodeRun(update.events)];
+  const news = Buffer.concat([header.finish(), ...runs]);
+  return SubscribeResponse.encode({}).uint32(shardsTag).bytes(news).finish();
+}
+
+function encodeRun(run: EventRun): Uint8Array {
+  return ShardNews.encode({ events: run.map(eventMessage) }).finish();
 }
 
 function eventMessage(event: InvalidationEvent): cache.v1.ShardNews.Event.$Shape {

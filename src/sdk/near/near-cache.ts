@@ -1,10 +1,13 @@
 // The near cache: values cached in the client's process, kept coherent by invalidation streams. It
 // subscribes to each shard at the primary named in the shard map.
 
+import type { Slot } from "../../model/ids.js";
 import { type FollowerDeps, InvalidationFollower } from "../../near/invalidation-follower.js";
 import type { NearItem } from "../../near/near-item.js";
 import type { NearNamespace } from "../../near/near-namespace.js";
-import { NearTable } from "../../near/near-table.js";
+import { type NearRead, NearTable } from "../../near/near-table.js";
+import { ReadDemand } from "../../near/read-demand.js";
+import type { Router } from "../map/router.js";
 import type { ShardView } from "../map/shard-view.js";
 
 export type NearSettings = {
@@ -14,10 +17,8 @@ export type NearSettings = {
   readonly namespaces: readonly string[];
 };
 
-export type NearCacheDeps = Pick<
-  FollowerDeps<ShardView>,
-  "router" | "connect" | "follows" | "now"
-> & {
+export type NearCacheDeps = Pick<FollowerDeps<ShardView>, "connect" | "follows" | "now"> & {
+  readonly router: Pick<Router, "map" | "primaryAddress" | "shardOf">;
   readonly settings: NearSettings;
   readonly clientId: string;
 };
@@ -34,7 +35,7 @@ export type NearStats = {
   readonly misses: number;
 };
 
-/** Milliseconds between checks of the streams. Each check sends a freshness probe. */
+/** Milliseconds between checks of the streams, and so the shortest interval of their probes. */
 export const nearTickMs = 200;
 /** The hot key cache reconnects slowly, since the node may have too many subscribers. */
 const partialReconnectMs = 2000;
@@ -44,6 +45,7 @@ const driftFactor = 0.99;
 export class NearCache {
   readonly table: NearTable;
   readonly #deps: NearCacheDeps;
+  readonly #demand: ReadDemand;
   /** Undefined while it is paused. */
   #follower: InvalidationFollower<ShardView> | undefined;
   #hits = 0;
@@ -52,6 +54,7 @@ export class NearCache {
   constructor(deps: NearCacheDeps) {
     this.#deps = deps;
     this.table = new NearTable(deps.settings.maxBytes);
+    this.#demand = new ReadDemand(deps.settings.maxStalenessMs);
     this.pause(false);
   }
 
@@ -69,7 +72,8 @@ export class NearCache {
       consumer: this.table,
       stalenessMs: settings.maxStalenessMs * driftFactor,
       reconnectMs: shared.follows === undefined ? 0 : partialReconnectMs,
-      initialRequest: { clientId, namespaces: [...settings.namespaces] },
+      demand: this.#demand,
+      initialRequest: { clientId, onDemand: true, namespaces: [...settings.namespaces] },
     });
   }
 
@@ -90,9 +94,11 @@ export class NearCache {
     codec: unknown,
     maxAgeMs = Number.POSITIVE_INFINITY,
   ): NearItem | undefined {
+    const { maxStalenessMs } = this.#deps.settings;
     // ⚑ near-read-has-own-bound
-    const marginMs = Math.max(0, this.#deps.settings.maxStalenessMs - maxAgeMs);
-    const item = this.table.find(namespace, key, codec, this.#deps.now() + marginMs);
+    const marginMs = Math.max(0, maxStalenessMs - maxAgeMs);
+    const boundMs = maxStalenessMs - marginMs;
+    const item = this.table.find(namespace, key, codec, this.#deps.now() + marginMs, boundMs);
     if (item === undefined) this.#misses++;
     else {
       this.#hits++;
@@ -100,6 +106,27 @@ export class NearCache {
       if (hot !== undefined) hot.reads++;
     }
     return item;
+  }
+
+  /**
+   * Call this before a read is sent. It subscribes to the namespace on first use, and resumes an
+   * idle stream. Returns undefined if the result cannot be cached.
+   */
+  beginRead(namespace: NearNamespace, key: string, slot: Slot): NearRead | undefined {
+    const { router, settings } = this.#deps;
+    const isFirstUse = this.#demand.use(namespace);
+    const wasIdle = this.#recordRead(router.shardOf(slot), settings.maxStalenessMs);
+    if (isFirstUse || wasIdle) this.#follower?.refresh(this.now());
+    // Until it confirms, the primary may pass over changes that follow this read ⚑.
+    // ⚑ cached-after-confirmation
+    if (!this.table.isSubscribed(namespace, slot)) return undefined;
+    return this.table.beginRead(namespace, key, slot);
+  }
+
+  /** Returns whether the stream of the shard's primary was idle. */
+  #recordRead(shard: ShardView | undefined, boundMs: number): boolean {
+    const address = this.#deps.router.primaryAddress(shard);
+    return address !== undefined && this.#demand.recordRead(address, boundMs, this.now());
   }
 
   readonly now = (): number => this.#deps.now();
@@ -116,6 +143,12 @@ export class NearCache {
 
   /** Call every {@link nearTickMs}. */
   tick(): void {
+    for (const view of this.#deps.router.map.shards) {
+      const boundMs = this.table.takeReadBound(view.id);
+      // ⚑ hits-keep-stream-open
+      if (Number.isFinite(boundMs)) this.#recordRead(view, boundMs);
+    }
+    this.#demand.prune(this.now());
     this.#follower?.tick();
   }
 

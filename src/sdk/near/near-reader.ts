@@ -116,7 +116,7 @@ export class NearReader<Value> {
   /** Call before a read is sent; undefined if the result cannot be cached. */
   begin(key: string | Uint8Array, slot: Slot): NearStoreCallback<Value> | undefined {
     const { table, now } = this.#cache;
-    const read = table.beginRead(this.#namespace, keyToString(key), slot);
+    const read = this.#cache.beginRead(this.#namespace, keyToString(key), slot);
     if (read === undefined) return undefined;
     const requestedAt = now();
     return ({ valueLength, nearTtlMs, ttlMs, ageMs, version, tags, position }, value, node) => {

@@ -119,7 +119,7 @@ export class PeerPolls {
       return true;
     };
     const subscriber = { name: "", namespaces: undefined, send };
-    const subscription = new Subscription(this.#node, subscriber, undefined);
+    const subscription = new Subscription(this.#node, subscriber);
     for (const position of positions) {
       const { shard } = position;
       const reader = this.#readers.get(shard) ?? new ShardReader(shard, "all");

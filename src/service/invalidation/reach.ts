@@ -15,6 +15,7 @@ import {
   deliveryResponse,
 } from "./delivery-message.js";
 import type { SharedRequest } from "./fan-out-message.js";
+import { NearAcks } from "./near-acks.js";
 import { nearExpiryMs } from "./subscription.js";
 import type { NearCacheListener, Subscriptions } from "./subscriptions.js";
 
@@ -26,7 +27,6 @@ type ObservedShard = {
   readonly copies: readonly Replica[];
   readonly links: readonly { readonly name: string; ms: number | undefined }[];
 };
-type NearCacheAck = { readonly listener: NearCacheListener; ms: number | undefined };
 
 /** The maximum number of pending requests. Further ones get a partial result immediately. */
 const pendingMax = 1024;
@@ -125,7 +125,7 @@ class Observation {
   readonly #shards: readonly ObservedShard[];
   /** Whether all replicas are awaited, including partitioned ones. */
   readonly #awaitsAll: boolean;
-  #nearCaches: readonly NearCacheAck[] = [];
+  #nearCaches: NearAcks | undefined;
   readonly #completion: {
     readonly deadline: Instant;
     readonly done: (report: DeliveryReport) => void;
@@ -148,15 +148,13 @@ class Observation {
     this.#shards = observedShardsOf(node, request, this.#awaitsAll);
   }
 
-  /** Also waits for near caches. Calls `onChange` whenever one confirms. */
-  subscribe(listeners: readonly NearCacheListener[], onChange: () => void): void {
-    this.#nearCaches = listeners.map((listener) => ({ listener, ms: undefined }));
-    for (const near of this.#nearCaches) {
-      near.listener.whenApplied?.(() => {
-        near.ms ??= this.#elapsed();
-        onChange();
-      }, this.isAwaited);
-    }
+  /** Also waits for near caches. Calls `onComplete` when the last one confirms. */
+  subscribe(listeners: readonly NearCacheListener[], onComplete: () => void): void {
+    const acks = new NearAcks(listeners, () => this.#elapsed(), onComplete);
+    this.#nearCaches = acks;
+    listeners.forEach(({ subscription }, index) => {
+      subscription?.whenApplied(acks, index, this.isAwaited);
+    });
   }
 
   /** Checks for confirmations. If none is missing or time is up, calls `done` and returns true. */
@@ -173,10 +171,7 @@ class Observation {
       }
       pending += this.#countPendingLinks(observed);
     }
-    for (const near of this.#nearCaches) {
-      if (now >= near.listener.lapsesAt) near.ms ??= this.#elapsed();
-      if (near.ms === undefined) pending++;
-    }
+    pending += this.#nearCaches?.pendingAt(now) ?? 0;
     if (pending > 0 && !isFinal && now < this.#completion.deadline) return false;
     this.#completion.done(this.#buildReport());
     return true;
@@ -219,8 +214,7 @@ class Observation {
           ...links.map(({ name, ms }) => ({ name: `link ${name}`, ms })),
         ],
       }));
-    const nearCaches = this.#nearCaches.map(({ listener, ms }) => ({ name: listener.name, ms }));
-    return { shards, nearCaches };
+    return { shards, nearCaches: this.#nearCaches?.finish() ?? [] };
   }
 }
 

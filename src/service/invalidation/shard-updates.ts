@@ -1,5 +1,5 @@
 // Derives invalidation events for near caches from the primary's replication log, so subscribers
-// need no separate buffer.
+// need no buffers of their own. Recent records are decoded once for all of them.
 
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { AllowedNamespaces } from "../../model/access.js";
@@ -28,6 +28,9 @@ type EventFields = {
   readonly gap?: boolean;
 };
 
+/** Consecutive events of one namespace. Updates share runs, so that each is encoded once. */
+export type EventRun = readonly InvalidationEvent[];
+
 /** An update for one shard. Immutable, since subscribers at the same position share it. */
 export type ShardUpdate = {
   readonly shard: ShardId;
@@ -35,6 +38,8 @@ export type ShardUpdate = {
   /** The subscriber is up to date through this sequence. */
   readonly sequence: Sequence;
   readonly events: readonly InvalidationEvent[];
+  /** The same events in runs, if they come from the replication log. */
+  readonly runs?: readonly EventRun[];
   /** Everything that the subscriber holds of the shard is stale. */
   readonly gap: boolean;
   /** Only in the first update of an epoch. */
@@ -50,17 +55,44 @@ export type NamespaceFilter = AllowedNamespaces | undefined;
 export type LogBatch = {
   readonly from: number;
   readonly next: number;
-  readonly filter: NamespaceFilter;
+  /** The namespaces with events in this part, by whether the update has those events. */
+  readonly included: readonly string[];
+  readonly excluded: readonly string[];
   readonly sequence: Sequence;
   /** Undefined when nothing was invalidated. */
   readonly update: ShardUpdate | undefined;
 };
 
-/** The maximum records per read, and key bytes per message. */
+/** The records at the end of a log, whose events concern only subscribers of `namespaces`. */
+export type AppendedRecords = Pick<LogBatch, "from" | "next" | "sequence"> & {
+  readonly driver: ShardDriver;
+  readonly epoch: Epoch;
+  readonly namespaces: readonly string[];
+};
+
+/** The events of consecutive records, in all namespaces. */
+type Segment = Pick<LogBatch, "next" | "sequence"> & {
+  readonly runs: readonly EventRun[];
+  readonly keyBytes: number;
+  /** Whether it drops a namespace whose name is no longer known. */
+  readonly gap: boolean;
+};
+
+/** The records and key bytes at which a segment or a part ends. */
 const recordsPerPartMax = 4096;
 const bytesPerPartMax = 64 * 1024;
+/** The parts that are cached for other subscribers at the same position. */
+const cachedPartsMax = 32;
+/** The memory of one generation of segments, and the estimate for a record besides its keys. */
+const generationBytesMax = 2 * 1024 * 1024;
+const recordBytes = 256;
 
-type NamespaceInfo = { readonly name: string; readonly isCached: boolean };
+type NamespaceInfo = { readonly name: string; readonly isCached: boolean; readonly asOf: Sequence };
+
+/** Undefined if the event concerns all namespaces. */
+function namespaceOf(event: InvalidationEvent | undefined): string | undefined {
+  return event?.kind === "lost" ? undefined : event?.namespace;
+}
 
 /** Reads one shard's records for all its subscribers. */
 export class ShardReader {
@@ -69,8 +101,16 @@ export class ShardReader {
   readonly #namespaces = new Map<NamespaceId, NamespaceInfo>();
   /** When the names of the namespaces were last read. */
   #namesReadAt: { driver: ShardDriver; epoch: Epoch; configsLoggedTo: number } | undefined;
-  /** The last part that was read. Most subscribers are at the same position. */
-  #last: LogBatch | undefined;
+  /** The parts that were read while the log ended at `#partsEnd`. */
+  #parts: LogBatch[] = [];
+  #partsEnd = 0;
+  /** Two generations of segments by their first index. They may outlive their records. */
+  #segments = new Map<number, Segment>();
+  #olderSegments = new Map<number, Segment>();
+  #segmentBytes = 0;
+  /** Where the next retained segment begins, and where {@link readAppended} continues. */
+  #head: number | undefined;
+  #appendedFrom: number | undefined;
   /** The replica at the last check: its driver, epoch, end of log, and whether it served. */
   #seen: ShardDriver | undefined;
   #seenEpoch: Epoch | undefined;
@@ -116,45 +156,158 @@ export class ShardReader {
     const epoch = driver.replica.epoch();
     if (this.#namesReadAt?.driver === driver && this.#namesReadAt.epoch === epoch) {
       if (this.#namesReadAt.configsLoggedTo === configsLoggedTo) return;
-    } else this.#last = undefined;
+    } else this.#restartAt(undefined);
     this.#namesReadAt = { driver, epoch, configsLoggedTo };
     for (const { id, name, config } of driver.store.namespaces()) {
-      this.#namespaces.set(id, { name, isCached: this.#reportsAll || config.nearAllowed });
+      const isCached = this.#reportsAll || config.nearAllowed;
+      this.#namespaces.set(id, { name, isCached, asOf: driver.replica.last() });
     }
   }
 
+  /**
+   * Decodes and retains the records since the last call, which the log may drop before a delayed
+   * subscriber reads them. Returns undefined if the change may concern every subscriber.
+   */
+  readAppended(driver: ShardDriver | undefined): AppendedRecords | undefined {
+    if (driver === undefined || !this.#seenServing) return undefined;
+    const [epoch, { end }] = [driver.replica.epoch(), driver.replica.records];
+    if (this.#namesReadAt?.driver !== driver || this.#namesReadAt.epoch !== epoch) return undefined;
+    const from = this.#appendedFrom ?? end;
+    this.#head ??= end;
+    this.#appendedFrom = end;
+    const namespaces: string[] = [];
+    let concernsAll = from === end;
+    for (let next = from; next < end; ) {
+      const segment = this.#segmentAt(driver, next);
+      if (segment === undefined) {
+        this.#restartAt(end);
+        return undefined;
+      }
+      concernsAll ||= segment.gap;
+      for (const run of segment.runs) {
+        const namespace = namespaceOf(run[0]);
+        if (namespace === undefined) concernsAll = true;
+        else if (!namespaces.includes(namespace)) namespaces.push(namespace);
+      }
+      next = segment.next;
+    }
+    if (concernsAll) return undefined;
+    return { driver, epoch, from, next: end, sequence: driver.replica.last(), namespaces };
+  }
+
+  /** Frees the segments from before the previous call. */
+  rotate(): void {
+    this.#parts = [];
+    this.#olderSegments = this.#segments;
+    this.#segments = new Map();
+    this.#segmentBytes = 0;
+  }
+
+  #restartAt(index: number | undefined): void {
+    this.#segments.clear();
+    this.rotate();
+    this.#head = index;
+    this.#appendedFrom = index;
+  }
+
   /** Reads from an index of the log. Returns undefined when the window no longer has it. */
-  read(driver: ShardDriver, from: number, filter: NamespaceFilter): LogBatch | undefined {
-    const last = this.#last;
-    const { records } = driver.replica;
-    if (last?.from === from && last.filter === filter && last.next === records.end) return last;
-    const end = Math.min(records.end, from + recordsPerPartMax);
+  read(
+    driver: ShardDriver,
+    from: number,
+    follows: (namespace: string) => boolean,
+  ): LogBatch | undefined {
+    const { end } = driver.replica.records;
+    if (end !== this.#partsEnd) this.#parts = [];
+    this.#partsEnd = end;
+    for (const part of this.#parts) {
+      if (part.from === from && part.included.every(follows) && !part.excluded.some(follows)) {
+        return part;
+      }
+    }
+    const part = this.#assemble(driver, from, follows);
+    if (part !== undefined && this.#parts.push(part) > cachedPartsMax) this.#parts.shift();
+    return part;
+  }
+
+  #assemble(
+    driver: ShardDriver,
+    from: number,
+    follows: (namespace: string) => boolean,
+  ): LogBatch | undefined {
+    const end = Math.min(driver.replica.records.end, from + recordsPerPartMax);
+    const [included, excluded] = [new Set<string>(), new Set<string>()];
+    const runs: EventRun[] = [];
     const events: InvalidationEvent[] = [];
-    let next = from;
-    let sequence = 0 as Sequence;
-    for (let bytes = 0; next < end && bytes < bytesPerPartMax; next++) {
+    let [next, sequence, gap] = [from, 0 as Sequence, false];
+    for (let bytes = 0; next < end && bytes < bytesPerPartMax; ) {
+      const segment = this.#segmentAt(driver, next);
+      if (segment === undefined) return undefined;
+      bytes += segment.keyBytes;
+      if (next > from && bytes > bytesPerPartMax) break;
+      ({ next, sequence } = segment);
+      gap ||= segment.gap;
+      for (const run of segment.runs) {
+        const namespace = namespaceOf(run[0]);
+        const isIncluded = namespace === undefined || follows(namespace);
+        if (namespace !== undefined) (isIncluded ? included : excluded).add(namespace);
+        if (!isIncluded) continue;
+        runs.push(run);
+        for (const event of run) events.push(event);
+      }
+    }
+    const [shard, epoch] = [this.#shard, driver.replica.epoch()];
+    const update =
+      events.length > 0 || gap
+        ? { shard, epoch, sequence, events, runs, gap, slots: undefined, ended: false }
+        : undefined;
+    return { from, next, included: [...included], excluded: [...excluded], sequence, update };
+  }
+
+  #retainedAt(index: number): Segment | undefined {
+    return this.#segments.get(index) ?? this.#olderSegments.get(index);
+  }
+
+  #segmentAt(driver: ShardDriver, from: number): Segment | undefined {
+    if (from !== this.#head) return this.#retainedAt(from) ?? this.#decode(driver, from);
+    // Records that were never decoded may have created or changed a namespace.
+    this.begin(driver);
+    const segment = this.#decode(driver, from);
+    if (segment === undefined) return undefined;
+    if (this.#segmentBytes >= generationBytesMax) this.rotate();
+    this.#segments.set(from, segment);
+    this.#segmentBytes += segment.keyBytes + (segment.next - from) * recordBytes;
+    this.#head = segment.next;
+    return segment;
+  }
+
+  /** Decodes records, at most up to the next segment that can be shared. */
+  #decode(driver: ShardDriver, from: number): Segment | undefined {
+    const { records } = driver.replica;
+    const end = Math.min(records.end, from + recordsPerPartMax);
+    const runs: InvalidationEvent[][] = [];
+    let [next, sequence, keyBytes, gap] = [from, 0 as Sequence, 0, false];
+    for (; next < end && keyBytes < bytesPerPartMax; next++) {
+      if (next > from && (next === this.#head || this.#retainedAt(next) !== undefined)) break;
       const entry = records.at(next);
       if (entry === undefined) return undefined;
       sequence = entry.sequence;
       const previous = () => records.at(next - 1)?.sequence ?? records.floor;
       const { record, unnamed } = entry;
+      // ⚑ unnamed-drop-is-a-gap
+      if (record.kind === "drop" && !this.#namespaces.has(record.namespace)) gap = true;
       // All changes of a step are in one message.
       // ⚑ near-cache-gets-whole-step
       const changes = flattenRecord(evictionAsDelete(record));
       for (const change of changes) {
         const event = this.#eventOf({ record: change, sequence, unnamed }, previous);
         if (event === undefined) continue;
-        if (event.kind !== "lost" && filter?.has(event.namespace) === false) continue;
-        events.push(event);
-        if (event.kind === "key") bytes += event.key.length;
+        const run = runs.at(-1);
+        if (run !== undefined && namespaceOf(run[0]) === namespaceOf(event)) run.push(event);
+        else runs.push([event]);
+        if (event.kind === "key") keyBytes += event.key.length;
       }
     }
-    const position = { shard: this.#shard, epoch: driver.replica.epoch(), sequence };
-    const updateDefaults = { gap: false, slots: undefined, ended: false };
-    const update = events.length === 0 ? undefined : { events, ...position, ...updateDefaults };
-    const part = { from, next, filter, sequence, update };
-    this.#last = part;
-    return part;
+    return { next, sequence, runs, keyBytes, gap };
   }
 
   /** The invalidation in a record. Expirations produce none: near caches know the TTL. */
@@ -169,7 +322,10 @@ export class ShardReader {
     if (record.kind === "config") {
       const { name, config } = record;
       const isCached = this.#reportsAll || config.nearAllowed;
-      this.#namespaces.set(record.namespace, { name, isCached });
+      // A subscriber that catches up must not restore an old setting for all others.
+      if (sequence > (this.#namespaces.get(record.namespace)?.asOf ?? 0)) {
+        this.#namespaces.set(record.namespace, { name, isCached, asOf: sequence });
+      }
       const invalidatesAll = unnamed || !isCached;
       return invalidatesAll ? { kind: "namespace", namespace: name, sequence } : undefined;
     }
@@ -181,7 +337,10 @@ export class ShardReader {
       case "delete":
       case "soften-key":
       case "touch":
-        return info.isCached ? { kind: "key", ...fields, key: record.key } : undefined;
+        // A view of the key would retain the log's buffer, with all its values.
+        return info.isCached
+          ? { kind: "key", key: new Uint8Array(record.key), ...fields }
+          : undefined;
       case "invalidate-tag":
         return info.isCached ? { kind: "tag", ...fields, tag: record.tag } : undefined;
       case "soften": {

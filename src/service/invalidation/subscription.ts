@@ -10,7 +10,12 @@ import { isShardIdReused } from "../../model/shard-map.js";
 import type { DataNode } from "../data-node.js";
 import { type LinkReader, linkUpdate } from "../link/link-updates.js";
 import type { InvalidationScope } from "./delivery-message.js";
-import type { NamespaceFilter, ShardReader, ShardUpdate } from "./shard-updates.js";
+import type {
+  AppendedRecords,
+  NamespaceFilter,
+  ShardReader,
+  ShardUpdate,
+} from "./shard-updates.js";
 
 /** A message to a subscriber. An empty one is a keepalive. */
 export type Notification = {
@@ -28,6 +33,8 @@ export type Subscriber = {
   /** The name that operators see. */
   readonly name: string;
   readonly namespaces: NamespaceFilter;
+  /** Whether it follows only those of them that it has added, and needs no keepalives. */
+  readonly isOnDemand?: boolean;
   /** Namespaces whose receipts do not wait for this subscriber. */
   readonly unawaited?: ReadonlySet<string>;
   /** Whether its cached values stay in use no matter how long it is unresponsive. */
@@ -45,7 +52,18 @@ export type ReadPosition = {
   readonly shard: ShardId;
   readonly epoch: Epoch;
   readonly sequence: Sequence;
+  /** With more records than this after the position, the subscriber prefers a gap. */
+  readonly backlogMax?: number | undefined;
 };
+
+/** A change of a shard. Without `appended`, it may concern every subscriber. */
+export type ShardChange = {
+  readonly shard: ShardId;
+  readonly appended: AppendedRecords | undefined;
+};
+
+/** Collects the confirmations of many subscribers, each under its index. */
+type MarkWaiter = { confirm(index: number): void };
 
 /** The subscriber's read cursor in one shard. */
 type ShardCursor = Listable & {
@@ -59,6 +77,8 @@ type ShardCursor = Listable & {
   driver: ShardDriver | undefined;
   /** The index of the next record in the replica's window. */
   next: number;
+  /** Applies only until the cursor is first opened. */
+  backlogMax: number | undefined;
   /** For a link, the end of the log when it was last sent events. */
   loggedAtEvents: Sequence;
   /** For a link, the newest entry of the link log when its probe arrived. */
@@ -69,6 +89,8 @@ type ShardCursor = Listable & {
 const partsPerNotificationMax = 48;
 /** The maximum unconfirmed marks of one subscriber. */
 const awaitedMax = 1024;
+/** A subscriber that adds more namespaces than this follows all that it may read. */
+const addedMax = 1024;
 /**
  * The minimum interval between marks that no caller waits for: each takes a message to the
  * subscriber and one back.
@@ -81,8 +103,12 @@ const markIntervalMs = 200;
 export const nearExpiryMs = limits.nearStalenessMs * 1.05 + 100;
 
 export class Subscription {
-  /** The namespaces that it follows. Subscribers with equal filters share one set. */
-  readonly namespaces: NamespaceFilter;
+  /** Whether its events may be coalesced. Callers wait for links, purge workers and key watches. */
+  readonly isNearCache: boolean;
+  /** Whether a delayed flush is scheduled. */
+  isDelayed = false;
+  /** The namespaces that an on-demand subscriber has added. */
+  #added: Set<string> | undefined;
   readonly #node: Pick<DataNode, "shard" | "clock" | "state">;
   readonly #subscriber: Subscriber;
   readonly #cursors = new Map<ShardId, ShardCursor>();
@@ -93,17 +119,18 @@ export class Subscription {
   #mark = 0;
   #markSent = 0;
   #markDueAt: Instant = distantPast;
-  #awaited: { readonly mark: number; readonly done: () => void }[] = [];
+  #isClosed = false;
+  /** The waiters of the latest consecutive marks, and this subscriber's index in each. */
+  readonly #waiters: MarkWaiter[] = [];
+  readonly #waiterIndexes: number[] = [];
   #following = 0;
   #sentAt: Instant = distantPast;
   #confirmedAt: Instant = distantPast;
 
-  constructor(
-    node: Pick<DataNode, "shard" | "clock" | "state">,
-    subscriber: Subscriber,
-    namespaces: NamespaceFilter,
-  ) {
-    this.namespaces = namespaces;
+  constructor(node: Pick<DataNode, "shard" | "clock" | "state">, subscriber: Subscriber) {
+    const { link, neverLapses, ignoresKeys, unawaited, isOnDemand } = subscriber;
+    this.isNearCache = link === undefined && !neverLapses && !ignoresKeys && !unawaited?.size;
+    this.#added = isOnDemand ? new Set() : undefined;
     this.#node = node;
     this.#subscriber = subscriber;
   }
@@ -112,14 +139,32 @@ export class Subscription {
     return this.#subscriber.name;
   }
 
+  readonly #follows = (namespace: string): boolean =>
+    this.#added?.has(namespace) !== false && this.#subscriber.namespaces?.has(namespace) !== false;
+
+  /** Extends an on-demand subscription. The response to the next probe confirms that. */
+  addNamespaces(names: readonly string[]): void {
+    for (const name of names) {
+      if (this.#added !== undefined && this.#added.add(name).size > addedMax)
+        this.#added = undefined;
+    }
+  }
+
+  /** Cancels a delayed flush. */
+  close(): void {
+    this.#isClosed = true;
+  }
+
   /** The time until which a receipt waits for this subscriber's confirmation. */
   awaitedUntil({ namespace = "", isKeysOnly }: InvalidationScope): Instant {
     const { unawaited, neverLapses, ignoresKeys, link } = this.#subscriber;
     if (link !== undefined) return distantPast;
     if (unawaited?.has(namespace) || (ignoresKeys && isKeysOnly)) return distantPast;
     // It confirms in order, so a stalled CDN would block namespaces that it does not even follow.
-    if (neverLapses && namespace !== "" && this.namespaces?.has(namespace) === false)
-      return distantPast;
+    if (neverLapses && namespace !== "" && !this.#follows(namespace)) return distantPast;
+    // It caches no value of a namespace before it has added it here.
+    // ⚑ added-namespace-awaited
+    if (namespace !== "" && this.#added?.has(namespace) === false) return distantPast;
     // ⚑ pages-never-expire
     return neverLapses ? distantFuture : this.lapsesAt;
   }
@@ -132,7 +177,7 @@ export class Subscription {
   }
 
   /** Subscribes to a shard from a position, replacing any earlier position. */
-  follow(reader: ShardReader, { shard, epoch, sequence }: ReadPosition): void {
+  follow(reader: ShardReader, { shard, epoch, sequence, backlogMax }: ReadPosition): void {
     const before = this.#cursors.get(shard);
     if (before !== undefined) this.#due.delete(before);
     const cursor = { epoch, sequence, sent: sequence, driver: undefined, next: 0 };
@@ -140,6 +185,7 @@ export class Subscription {
       isListed: false,
       shard,
       reader,
+      backlogMax,
       loggedAtEvents: sequence,
       loggedAtProbe: Number.POSITIVE_INFINITY,
       ...cursor,
@@ -157,11 +203,28 @@ export class Subscription {
     this.flush();
   }
 
-  /** Marks a shard as having updates. False if the subscriber does not follow it. */
-  markDirty(shard: ShardId): boolean {
-    const cursor = this.#cursors.get(shard);
-    if (cursor !== undefined) this.#due.add(cursor);
-    return cursor !== undefined;
+  /** Marks the shards that have updates for this subscriber. Returns whether there are any. */
+  markDirty(changes: readonly ShardChange[]): boolean {
+    let hasUpdates = false;
+    for (const { shard, appended } of changes) {
+      const cursor = this.#cursors.get(shard);
+      if (cursor === undefined || (appended && this.#skip(cursor, appended))) continue;
+      this.#due.add(cursor);
+      hasUpdates = true;
+    }
+    return hasUpdates;
+  }
+
+  /** Passes over records without events for this subscriber. Returns false if it must read them. */
+  #skip(cursor: ShardCursor, appended: AppendedRecords): boolean {
+    if (cursor.driver !== appended.driver || cursor.epoch !== appended.epoch) return false;
+    if (this.#subscriber.link !== undefined || appended.namespaces.some(this.#follows))
+      return false;
+    // ⚑ skip-keeps-delayed-events
+    if (cursor.next < appended.from) return cursor.isListed;
+    cursor.next = appended.next;
+    cursor.sequence = appended.sequence;
+    return true;
   }
 
   /** Handles the subscriber's request to confirm that it is up to date. */
@@ -187,13 +250,19 @@ export class Subscription {
   }
 
   /**
-   * Calls back when the subscriber has applied everything logged so far. If it is unresponsive,
+   * Confirms when the subscriber has applied everything logged so far. If it is unresponsive,
    * that never happens, and {@link lapsesAt} applies. Without a waiting caller, the request is sent
    * with the next updates, or at a tick.
    */
-  whenApplied(done: () => void, isAwaited: boolean): void {
-    if (this.#awaited.length >= awaitedMax) this.#awaited.shift();
-    this.#awaited.push({ mark: ++this.#mark, done });
+  whenApplied(waiter: MarkWaiter, index: number, isAwaited: boolean): void {
+    if (this.#waiters.length >= awaitedMax) {
+      this.#waiters.shift();
+      this.#waiterIndexes.shift();
+    }
+    this.#mark++;
+    this.#waiters.push(waiter);
+    this.#waiterIndexes.push(index);
+    // ⚑ awaited-mark-not-delayed
     if (!isAwaited) return;
     this.#markDueAt = distantPast;
     this.flush();
@@ -201,9 +270,11 @@ export class Subscription {
 
   /** Records that the subscriber has applied everything before a mark. */
   reached(mark: number): void {
-    const confirmed = this.#awaited.filter((one) => one.mark <= mark);
-    this.#awaited = this.#awaited.filter((one) => one.mark > mark);
-    for (const { done } of confirmed) done();
+    const count = this.#waiters.length - (this.#mark - mark);
+    const indexes = this.#waiterIndexes.splice(0, count);
+    this.#waiters.splice(0, count).forEach((waiter, at) => {
+      waiter.confirm(indexes[at] ?? 0);
+    });
   }
 
   /** Called when the subscriber's stream is writable again. */
@@ -214,8 +285,9 @@ export class Subscription {
 
   /** Call it every tick. Sends due marks, and a keepalive when the stream has been idle. */
   tick(now: Instant, keepaliveMs: number): void {
+    if (this.isDelayed) return;
     if (this.#isMarkDue(now)) this.flush();
-    if (this.#isFull || now - this.#sentAt < keepaliveMs) return;
+    if (this.#isFull || this.#subscriber.isOnDemand || now - this.#sentAt < keepaliveMs) return;
     this.#checkAll();
     this.#send({
       shards: [...this.#collectUpdates(), ...this.#cursorUpdate()],
@@ -226,12 +298,13 @@ export class Subscription {
 
   /** Sends pending updates while the stream is writable. */
   flush(): void {
-    while (!this.#isFull) {
+    while (!this.#isFull && !this.#isClosed) {
       const now = this.#node.clock.now();
       const isMarkDue = this.#isMarkDue(now);
       // Include records logged in this very turn, which have not been reported yet ⚑.
       // ⚑ response-after-events
       if (this.#probe !== 0 || isMarkDue) this.#checkAll();
+      // ⚑ response-carries-delayed-events
       const shards = this.#collectUpdates();
       // A response must not be sent before the last of the updates that it covers ⚑.
       const isDrained = this.#due.length === 0;
@@ -293,7 +366,7 @@ export class Subscription {
       return this.#openCursor(cursor, driver);
     }
     while (cursor.next < replica.records.end) {
-      const part = cursor.reader.read(driver, cursor.next, this.namespaces);
+      const part = cursor.reader.read(driver, cursor.next, this.#follows);
       if (part === undefined) return this.#openCursor(cursor, driver);
       cursor.next = part.next;
       cursor.sequence = part.sequence;
@@ -331,7 +404,11 @@ export class Subscription {
     const isRenumbered = isShardIdReused(cursor.epoch, driver.record);
     const shared =
       isNew || isRenumbered ? undefined : replica.lastCommonWith(cursor.epoch, cursor.sequence);
-    const next = shared === undefined ? undefined : replica.records.indexAfter(shared);
+    const index = shared === undefined ? undefined : replica.records.indexAfter(shared);
+    const oldest = replica.records.end - (cursor.backlogMax ?? Number.POSITIVE_INFINITY);
+    // ⚑ long-backlog-is-a-gap
+    const next = index !== undefined && index < oldest ? undefined : index;
+    cursor.backlogMax = undefined;
     cursor.reader.begin(driver);
     cursor.driver = driver;
     cursor.epoch = replica.epoch();

@@ -1,21 +1,32 @@
 // The near cache subscriptions of a node. Only a shard's primary sends invalidations, since only it
 // can prove that none are missing. There is no cost without subscribers.
 
-import type { Instant } from "../../base/time.js";
+import { distantPast, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ShardId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { DataNode } from "../data-node.js";
 import { LinkProgress, type LinkReport } from "../link/link-progress.js";
 import type { InvalidationScope } from "./delivery-message.js";
-import { type NamespaceFilter, ShardReader } from "./shard-updates.js";
-import { type ReadPosition, type Subscriber, Subscription } from "./subscription.js";
+import { SendBudget } from "./send-budget.js";
+import { ShardReader } from "./shard-updates.js";
+import {
+  type ReadPosition,
+  type ShardChange,
+  type Subscriber,
+  Subscription,
+} from "./subscription.js";
 
 /** The idle time after which a subscriber is sent a keepalive. */
 const keepaliveMs = 400;
+/** Readers retain events for one or two of these intervals, which outlasts any coalescing. */
+const retentionMs = 250;
 
 /** The requests of one subscriber. */
-export type SubscriptionHandle = Pick<Subscription, "probe" | "reached" | "drained"> & {
+export type SubscriptionHandle = Pick<
+  Subscription,
+  "addNamespaces" | "probe" | "reached" | "drained"
+> & {
   /** Follows shards from these positions. `request` numbers the follow requests. */
   follow(positions: readonly ReadPosition[], request: number): void;
   /** Ignored unless the subscriber is a link worker. */
@@ -28,8 +39,8 @@ export type NearCacheListener = {
   readonly name: string;
   /** When those values expire, unless renewed. */
   readonly lapsesAt: Instant;
-  /** Calls back when it has applied everything logged so far. Absent means it is disconnected. */
-  readonly whenApplied?: Subscription["whenApplied"];
+  /** Absent if it is disconnected. */
+  readonly subscription?: Pick<Subscription, "whenApplied">;
 };
 
 export class Subscriptions {
@@ -37,15 +48,22 @@ export class Subscriptions {
   readonly #node: DataNode;
   readonly #open = new Set<Subscription>();
   readonly #readers = new Map<ShardId, ShardReader>();
+  readonly #budget: SendBudget;
+  #rotatedAt: Instant = distantPast;
   #disconnected: NearCacheListener[] = [];
 
   constructor(node: DataNode) {
     this.links = new LinkProgress(node);
     this.#node = node;
+    this.#budget = new SendBudget(node);
     node.onProgress(() => this.#publishChanges(false));
     node.onTick((now) => {
       this.#publishChanges(true);
       for (const subscription of this.#open) subscription.tick(now, keepaliveMs);
+      if (now - this.#rotatedAt >= retentionMs) {
+        this.#rotatedAt = now;
+        for (const reader of this.#readers.values()) reader.rotate();
+      }
       return this.#open.size > 0 && "again";
     });
   }
@@ -61,8 +79,7 @@ export class Subscriptions {
     if (link?.clusterId && link.clusterId !== this.#node.state.clusterId) {
       throw new CacheError("CONFLICT", "the link worker follows another cluster");
     }
-    const namespaces = this.#sharedFilter(subscriber.namespaces);
-    const subscription = new Subscription(this.#node, subscriber, namespaces);
+    const subscription = new Subscription(this.#node, subscriber);
     this.#open.add(subscription);
     return {
       follow: (positions, request) => {
@@ -71,6 +88,7 @@ export class Subscriptions {
         }
         subscription.confirmFollow(request);
       },
+      addNamespaces: (names) => subscription.addNamespaces(names),
       probe: (number) => subscription.probe(number),
       reached: (mark) => subscription.reached(mark),
       drained: () => subscription.drained(),
@@ -79,6 +97,7 @@ export class Subscriptions {
       },
       close: () => {
         if (!this.#open.delete(subscription)) return;
+        subscription.close();
         if (link !== undefined) this.links.removeWorker(link);
         this.#recordDisconnect(subscription);
         if (this.#open.size === 0) this.#readers.clear();
@@ -96,9 +115,7 @@ export class Subscriptions {
       const lapsesAt = subscription.awaitedUntil(scope);
       // ⚑ silent-near-cache-awaited
       if (lapsesAt <= now) continue;
-      const whenApplied: NearCacheListener["whenApplied"] = (done, isAwaited) =>
-        subscription.whenApplied(done, isAwaited);
-      listeners.push({ name, lapsesAt, whenApplied });
+      listeners.push({ name, lapsesAt, subscription });
     }
     return listeners;
   }
@@ -108,16 +125,6 @@ export class Subscriptions {
     const now = this.#node.clock.now();
     this.#disconnected = this.#disconnected.filter((one) => one.lapsesAt > now);
     if (lapsesAt > now) this.#disconnected.push({ name, lapsesAt });
-  }
-
-  /** One shared set for equal filters, so that parts read for one subscriber serve others. */
-  #sharedFilter(filter: NamespaceFilter): NamespaceFilter {
-    if (!(filter instanceof Set)) return filter;
-    const isSame = ({ namespaces: subscribed }: Subscription): boolean =>
-      subscribed instanceof Set &&
-      subscribed.size === filter.size &&
-      [...filter].every((name) => subscribed.has(name));
-    return [...this.#open].find(isSame)?.namespaces ?? filter;
   }
 
   #readerOf(shard: ShardId): ShardReader {
@@ -132,13 +139,21 @@ export class Subscriptions {
   /** Runs in every event loop turn with changes, and performs a full check once per tick. */
   #publishChanges(checksLease: boolean): void {
     if (this.#open.size === 0) return;
-    let notified: Set<Subscription> | undefined;
+    let changes: ShardChange[] | undefined;
     for (const [shard, reader] of this.#readers) {
-      if (!reader.pollChanged(this.#node.shard(shard), checksLease)) continue;
-      notified ??= new Set();
-      for (const subscription of this.#open)
-        if (subscription.markDirty(shard)) notified.add(subscription);
+      const driver = this.#node.shard(shard);
+      if (!reader.pollChanged(driver, checksLease)) continue;
+      changes ??= [];
+      changes.push({ shard, appended: reader.readAppended(driver) });
     }
-    if (notified !== undefined) for (const subscription of notified) subscription.flush();
+    if (changes === undefined) return;
+    const nearCaches: Subscription[] = [];
+    for (const subscription of this.#open) {
+      if (!subscription.markDirty(changes)) continue;
+      // ⚑ workers-are-not-delayed
+      if (subscription.isNearCache) nearCaches.push(subscription);
+      else subscription.flush();
+    }
+    if (nearCaches.length > 0) this.#budget.send(nearCaches);
   }
 }

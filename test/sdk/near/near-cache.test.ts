@@ -81,8 +81,10 @@ it("bypasses the near cache on request, and caches values per codec", async () =
   const before = hits();
   await items().get("b", { readMode: "linearizable" });
   expect(hits()).toBe(before);
-  await items().get("b", { maxStalenessMs: 900 });
-  expect(hits()).toBe(before + 1);
+  await eventually(async () => {
+    await items().get("b", { maxStalenessMs: 900 });
+    expect(hits()).toBe(before + 1);
+  });
   expect(await near.namespace("default", { codec: json<number>() }).get("b")).toBe(7);
   expect(await near.session().namespace("default", { codec: text }).get("b")).toBe("7");
 });

@@ -22,6 +22,7 @@ function subscribedCache(): NearCache {
   const updates = { epoch: epoch(1), sequence: sequence(1), slots, gap: false, events: [] };
   near.table.apply(shard, updates);
   shard.freshUntil = 5000;
+  shard.confirmedNamespaces = 1;
   return near;
 }
 

@@ -22,6 +22,7 @@ import {
 import { limits } from "../../../src/model/limits.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { Member, Shard } from "../../../src/model/shard-map.js";
+import { ReplicationLog } from "../../../src/replication/replication-log.js";
 import type { DataNode } from "../../../src/service/data-node.js";
 import type { ShardUpdate } from "../../../src/service/invalidation/shard-updates.js";
 import type { Notification } from "../../../src/service/invalidation/subscription.js";
@@ -71,11 +72,13 @@ let driver: ShardDriver;
 let subscriptions: Subscriptions;
 let progress: () => void;
 let tick: () => void;
+let timers: (() => void)[];
 
 beforeEach(() => {
   now = instant(0);
   clockReads = 0;
   hasLease = true;
+  timers = [];
   const store = createCacheEngine({ steps: textSteps }).open(id);
   driver = standaloneDriver({ store, hasLease: () => hasLease });
   driver.configure(record(5, 1), state, now);
@@ -88,6 +91,7 @@ beforeEach(() => {
       wall: () => 0,
     },
     state,
+    timers: { after: (_ms: number, work: () => void) => timers.push(work) },
     calls: { serve: () => undefined },
     shard: () => driver,
     onProgress: (listener: () => void) => {
@@ -272,4 +276,47 @@ it("delivers all changes of an atomic operation together", () => {
     events.map((one) => "key" in one && fromUtf8(one.key)),
   );
   expect(received.filter((one) => one.length > 0)).toEqual([["{k}a", "{k}b"]]);
+});
+
+it("shares delayed events between positions, even after the log has dropped them", () => {
+  const [early, late, closed] = Array.from({ length: 300 }, () => subscribe());
+  progress();
+  write("a");
+  progress();
+  early?.subscribed.probe(1);
+  write("b");
+  progress();
+  expect([early?.keys(), late?.keys()]).toEqual([["a"], []]);
+  const { records } = driver.replica;
+  if (records instanceof ReplicationLog) records.reset(records.last);
+  closed?.subscribed.close();
+  for (const work of timers) work();
+  expect([early?.keys(), late?.keys(), closed?.keys()]).toEqual([["a", "b"], ["a", "b"], []]);
+  const [one, other] = [early, late].map((near) => near?.shardUpdates().at(-1)?.runs?.at(-1));
+  expect(one).toHaveLength(1);
+  expect(other).toBe(one);
+});
+
+it("reports a gap if a namespace was dropped while nobody was subscribed", () => {
+  const position = { epoch: driver.replica.epoch(), sequence: driver.replica.last() };
+  driver.logConfigs({ ...state, appliedIndex: 9, namespaces: new Map() }, now);
+  expect(subscribe(position).shardUpdates().at(-1)).toMatchObject({ gap: true });
+});
+
+it("keeps the current near_allowed when a subscriber replays an earlier one", () => {
+  const position = { epoch: driver.replica.epoch(), sequence: driver.replica.last() };
+  const configure = (version: number, nearAllowed: boolean): void => {
+    const users = { ...namespace, version, config: { ...namespace.config, nearAllowed } };
+    const namespaces = new Map([["users", users]]);
+    driver.logConfigs({ ...state, appliedIndex: version, namespaces }, now);
+  };
+  configure(8, false);
+  const near = subscribe();
+  progress();
+  configure(9, true);
+  progress();
+  expect(subscribe(position).keys()).toContain("namespace");
+  write("a");
+  progress();
+  expect(near.keys()).toContain("a");
 });
