@@ -16,6 +16,8 @@ export type BenchOptions = {
   readonly basePort: number;
   /** The parts to run, or undefined for all. */
   readonly only: ReadonlySet<string> | undefined;
+  /** bench:clients only: the number of clients with near caches. */
+  readonly clients: number;
   /** bench:sdk only: measure only the cost of TLS. */
   readonly tls: boolean;
   /** bench:sdk only: the value for `holdfast --processes`. 1 runs the usual benchmark. */
@@ -169,6 +171,7 @@ function benchOptions(parts: readonly string[]): BenchOptions {
   const flags = readFlags({
     quick: false,
     json: false,
+    clients: "1000",
     "base-port": defaultBasePort,
     only: "",
     tls: false,
@@ -180,6 +183,7 @@ function benchOptions(parts: readonly string[]): BenchOptions {
   });
   return {
     ...flags,
+    clients: integerFlag("--clients", flags.clients, 1, 4000),
     processes: integerFlag("--processes", flags.processes, 1, 16),
     idle: integerFlag("--idle", flags.idle, 0, 50_000),
     megabytes: integerFlag("--megabytes", flags.megabytes, 0, 4000),
