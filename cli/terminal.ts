@@ -120,8 +120,13 @@ export function malformedArgument(
 }
 
 function isFileOrDevice(descriptor: number): boolean {
-  const stats = fstatSync(descriptor);
-  return stats.isFile() || stats.isCharacterDevice();
+  try {
+    const stats = fstatSync(descriptor);
+    return stats.isFile() || stats.isCharacterDevice();
+  } catch {
+    // A Windows handle may be writable although it cannot be inspected.
+    return false;
+  }
 }
 
 /**
