@@ -19,7 +19,8 @@ const citesPapers = /^(src\/raft|test\/raft|src\/cache\/eviction)\//;
 function sources(): string[] {
   return ["src", "cli", "test", "jepsen-like", "docs"].flatMap((folder) =>
     readdirSync(folder, { recursive: true, encoding: "utf8" })
-      .map((name) => join(folder, name))
+      .filter((name) => !name.includes("node_modules"))
+      .map((name) => join(folder, name).replaceAll("\\", "/"))
       .filter((name) => /\.(ts|md)$/.test(name) && !name.startsWith("src/gen")),
   );
 }

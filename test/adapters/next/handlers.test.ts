@@ -11,6 +11,14 @@ import { eventually } from "../../eventually.js";
 const folder = mkdtempSync(join(tmpdir(), "holdfast-next-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
+// These builds have no prerendered pages. invalidation.test.ts reads some with the real Next.js.
+const fileCache = join(folder, "node_modules/next/dist/server/lib/incremental-cache");
+mkdirSync(fileCache, { recursive: true });
+writeFileSync(
+  join(fileCache, "file-system-cache.js"),
+  "exports.default = class { async get() {} };",
+);
+
 /** The options that Next.js gives to the handlers of a build. */
 function contextOf(build: string): { serverDistDir: string } {
   const serverDistDir = join(folder, build, "server");
