@@ -612,8 +612,8 @@ function checked<T>(shape: Shape<T> & { wrong(value: T): string | undefined }): 
 
 /** The encoding of a standalone message. */
 export type Message<T> = {
-  /** @param sizeHint the approximate encoded size, if it is large */
-  encode(value: T, sizeHint?: number): Uint8Array;
+  /** @param room the approximate encoded size, if it is large, or a buffer to use if it fits */
+  encode(value: T, room?: number | Uint8Array): Uint8Array;
   /** Like `encode`, for bytes that are not stored for long; see byte-pool.ts. */
   encodePooled(value: T, sizeHint?: number): Uint8Array;
   /** @throws {DecodeError} when the bytes are malformed */
@@ -629,14 +629,14 @@ export function message<T>(
   format?: { readonly what: string; readonly format: number },
   version = 1,
 ): Message<T> {
-  const serialize = (value: T, sizeHint = 256): Writer => {
-    const writer = new Writer(sizeHint).withVersion(version);
+  const serialize = (value: T, room: number | Uint8Array = 256): Writer => {
+    const writer = new Writer(room).withVersion(version);
     if (format !== undefined) writer.u8(format.format);
     write(writer, value);
     return writer;
   };
   return {
-    encode: (value, sizeHint) => serialize(value, sizeHint).finish(),
+    encode: (value, room) => serialize(value, room).finish(),
     encodePooled: (value, sizeHint) => serialize(value, sizeHint).finishPooled(),
     decode(bytes) {
       const reader = new Reader(bytes).withVersion(version);

@@ -6,6 +6,7 @@ import { dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
 import type { Checkpoints, StepScheduler } from "../ports/checkpoints.js";
 import type { StoreError } from "../ports/log-store.js";
+import { SequentialWriter } from "./sequential-writer.js";
 import { syncPath } from "./sync-path.js";
 
 const fileName = "copies";
@@ -18,10 +19,6 @@ const trailerMagic = 0x68_66_63_31;
 const partBytesMax = 512 * 1024 * 1024;
 /** The read size. It is large because each wait for the disk is expensive on a busy node. */
 const readBytes = 4 * 1024 * 1024;
-/** The write buffer size. */
-const writeBytes = 4 * 1024 * 1024;
-/** Bytes that are written between two syncs. */
-const syncBytes = 64 * 1024 * 1024;
 
 /** Opens the previous process's checkpoint in a data directory, if there is one. */
 export async function openCheckpoints(directory: string): Promise<Checkpoints> {
@@ -190,49 +187,23 @@ async function writeParts(path: string, parts: Iterator<Uint8Array>): Promise<vo
   const temporary = `${path}.new`;
   const file = await open(temporary, "w");
   try {
-    let buffered: Uint8Array[] = [];
-    let bytes = 0;
+    const writer = new SequentialWriter(file);
+    const head = Buffer.alloc(headerBytes);
     let last = 0;
-    let unsynced = 0;
-    const put = async (chunks: readonly Uint8Array[], length: number): Promise<void> => {
-      if ((await file.writev(chunks)).bytesWritten < length) {
-        throw new Error("short write; the disk may be full");
-      }
-      // Sync incrementally, so that little remains at the end, when time is short.
-      unsynced += length;
-      if (unsynced < syncBytes) return;
-      unsynced = 0;
-      await file.datasync();
-    };
-    // Write one block while the next is being collected.
-    let writing = Promise.resolve();
-    const flush = async (): Promise<void> => {
-      await writing;
-      writing = put(buffered, bytes);
-      // It is awaited before the next write.
-      writing.catch(() => undefined);
-      buffered = [];
-      bytes = 0;
-    };
     for (let next = parts.next(); next.done !== true; next = parts.next()) {
-      const head = Buffer.alloc(headerBytes);
       last = next.value.length;
       head.writeUInt32LE(last, 0);
       head.writeUInt32LE(crc32(next.value), 4);
-      buffered.push(head, next.value);
-      bytes += headerBytes + last;
+      await writer.append(head);
+      await writer.append(next.value);
       // Yield between parts, so that the node can do other work.
-      if (bytes >= writeBytes) await flush();
-      else await new Promise(setImmediate);
+      await new Promise(setImmediate);
     }
     const end = Buffer.alloc(trailerBytes);
     end.writeUInt32LE(last, 0);
     end.writeUInt32LE(trailerMagic, 4);
-    buffered.push(end);
-    bytes += trailerBytes;
-    await flush();
-    await writing;
-    await file.sync();
+    await writer.append(end);
+    await writer.finish();
     await file.close();
     await rename(temporary, path);
     await syncPath(dirname(path));

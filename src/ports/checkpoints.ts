@@ -29,6 +29,7 @@ export type Checkpoints = {
   discard?(): void;
   /**
    * Replaces the checkpoint, consuming parts at the disk's pace; the last part is the summary.
+   * A part is valid only until the next one is requested.
    * `done` is called once the whole checkpoint is durable or has failed.
    */
   write(parts: Iterator<Uint8Array>, done: (error: StoreError | undefined) => void): void;

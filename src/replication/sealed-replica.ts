@@ -72,7 +72,10 @@ export type RestoredReplica = ReplicaHeader & {
   readonly isPartial: boolean;
 };
 
-/** The parts of a sealed replica. Write either `whole`, or `essential` and later `evictable`. */
+/**
+ * The parts of a sealed replica. Write either `whole`, or `essential` and later `evictable`. A part
+ * is valid only until the next one is requested.
+ */
 export type SealedParts = Record<"whole" | "essential" | "evictable", Generator<Uint8Array>>;
 
 /** The approximate size of a part. */
@@ -87,14 +90,12 @@ export function serializeReplica(shard: ShardId, data: ReplicaData, now: Instant
   let items = 0;
   function* itemParts(only?: ItemClass): Generator<Uint8Array> {
     const scratch = new Uint8Array(partBufferBytes);
+    const encoded = new Uint8Array(partBufferBytes);
     for (let at = 0; at < scanEnd; ) {
       // ⚑ checkpoint-includes-dead-items
       const chunk = data.store.walkAll(at, partBytes, scratch, only);
       items += chunk.items.length;
-      yield checkpointPart.encode(
-        { kind: "items", items: chunk.items },
-        chunk.items.bytes.length + 16,
-      );
+      yield checkpointPart.encode({ kind: "items", items: chunk.items }, encoded);
       at = chunk.to;
     }
   }
