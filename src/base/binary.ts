@@ -17,8 +17,7 @@ const scratchBytes = 4096;
 const scratchMax = 8;
 const scratches: Uint8Array[] = [];
 
-const floatBytes = new Uint8Array(8);
-const float = new DataView(floatBytes.buffer);
+const float = new DataView(new ArrayBuffer(8));
 
 const two28 = 2 ** 28;
 
@@ -95,22 +94,27 @@ export class Writer {
 
   u32(value: number): this {
     this.#reserve(4);
-    this.#bytes[this.#length++] = value;
-    this.#bytes[this.#length++] = value >>> 8;
-    this.#bytes[this.#length++] = value >>> 16;
-    this.#bytes[this.#length++] = value >>> 24;
+    const bytes = this.#bytes;
+    const at = this.#length;
+    bytes[at] = value;
+    bytes[at + 1] = value >>> 8;
+    bytes[at + 2] = value >>> 16;
+    bytes[at + 3] = value >>> 24;
+    this.#length = at + 4;
     return this;
   }
 
   f64(value: number): this {
-    this.#reserve(8);
     float.setFloat64(0, value, true);
-    for (let i = 0; i < 8; i++) this.#bytes[this.#length++] = floatBytes[i]!;
-    return this;
+    return this.u32(float.getInt32(0, true)).u32(float.getInt32(4, true));
   }
 
   /** A non-negative safe integer, 7 bits per byte, least significant first. */
   varint(value: number): this {
+    return (value & 0x7f) === value ? this.u8(value) : this.#longVarint(value);
+  }
+
+  #longVarint(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) failVarint(value);
     this.#reserve(8);
     const bytes = this.#bytes;
@@ -147,17 +151,6 @@ export class Writer {
   /** A length, then the bytes. */
   bytes(value: Uint8Array): this {
     return this.varint(value.length).raw(value);
-  }
-
-  /** Like {@link bytes}, for a range of an array. */
-  part(from: Uint8Array, start: number, length: number): this {
-    this.varint(length).#reserve(length);
-    const bytes = this.#bytes;
-    const at = this.#length;
-    if (length > shortMax) bytes.set(from.subarray(start, start + length), at);
-    else for (let i = 0; i < length; i++) bytes[at + i] = from[start + i]!;
-    this.#length += length;
-    return this;
   }
 
   /** The bytes without their length. */
@@ -261,6 +254,10 @@ function release(bytes: Uint8Array): void {
   if (scratches.length < scratchMax) scratches.push(bytes);
 }
 
+function int32At(bytes: Uint8Array, at: number): number {
+  return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24);
+}
+
 /** Reads the output of a {@link Writer}. Every method throws {@link DecodeError} past the end. */
 export class Reader {
   readonly #bytes: Uint8Array;
@@ -287,7 +284,7 @@ export class Reader {
     return this.#offset;
   }
 
-  /** Continues at a position that another reader has reached. */
+  /** Continues at another position. */
   skipTo(offset: number): void {
     this.#advance(offset - this.#offset);
   }
@@ -316,19 +313,24 @@ export class Reader {
   }
 
   u32(): number {
-    const bytes = this.#bytes;
-    const at = this.#advance(4);
-    const high = (bytes[at + 2]! | (bytes[at + 3]! << 8)) << 16;
-    return (bytes[at]! | (bytes[at + 1]! << 8) | high) >>> 0;
+    return int32At(this.#bytes, this.#advance(4)) >>> 0;
   }
 
   f64(): number {
     const at = this.#advance(8);
-    for (let i = 0; i < 8; i++) floatBytes[i] = this.#bytes[at + i]!;
+    float.setInt32(0, int32At(this.#bytes, at), true);
+    float.setInt32(4, int32At(this.#bytes, at + 4), true);
     return float.getFloat64(0, true);
   }
 
   varint(): number {
+    const first = this.#bytes[this.#offset] ?? 0x80;
+    if (first >= 0x80) return this.#longVarint();
+    this.#offset++;
+    return first;
+  }
+
+  #longVarint(): number {
     const bytes = this.#bytes;
     let value = 0;
     let scale = 1;
@@ -372,6 +374,14 @@ export class Reader {
     return utf8In(this.#bytes, start, this.#offset);
   }
 
+  /** Skips bytes, and returns whether all of them are ASCII. */
+  skipAscii(length: number): boolean {
+    const bytes = this.#bytes;
+    let bits = 0;
+    for (let at = this.#advance(length), end = at + length; at < end; at++) bits |= bytes[at]!;
+    return bits < 0x80;
+  }
+
   /** Reads text that often repeats, and interns it. */
   internedString(texts: InternedTexts): string {
     const length = this.varint();
@@ -405,11 +415,14 @@ export class Reader {
   }
 
   #advance(count: number): number {
-    if (count > this.remaining) {
-      throw new DecodeError(`truncated input: ${count} bytes needed, ${this.remaining} left`);
-    }
     const start = this.#offset;
-    this.#offset += count;
+    if (start + count > this.#bytes.length) failTruncated(count, this.remaining);
+    this.#offset = start + count;
     return start;
   }
+}
+
+/** Separate, so that the reader's methods are small enough to be inlined. */
+function failTruncated(needed: number, left: number): never {
+  throw new DecodeError(`truncated input: ${needed} bytes needed, ${left} left`);
 }

@@ -58,3 +58,23 @@ export function rangesEqual(
   }
   return true;
 }
+
+/** Like {@link shortMax}, for a whole array, which a native call copies without a new view. */
+const shortArrayMax = 48;
+
+export function copyInto(to: Uint8Array, start: number, from: Uint8Array): void {
+  const { length } = from;
+  if (length > shortArrayMax) to.set(from, start);
+  else for (let i = 0; i < length; i++) to[start + i] = from[i] ?? 0;
+}
+
+export function rangeEquals(
+  bytes: Uint8Array,
+  start: number,
+  length: number,
+  key: Uint8Array,
+): boolean {
+  if (length !== key.length) return false;
+  for (let i = 0; i < length; i++) if (bytes[start + i] !== key[i]) return false;
+  return true;
+}

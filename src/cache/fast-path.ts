@@ -5,6 +5,7 @@
 import { tagsProblem } from "../model/argument-check.js";
 import { hasOptionalFields } from "../model/data-record.js";
 import type { Sequence } from "../model/ids.js";
+import type { ItemCursor } from "../model/item-run.js";
 import { limits } from "../model/limits.js";
 import { mayBePageKey } from "../model/page-key.js";
 import { noClient, type PlainItem } from "../model/plain-item.js";
@@ -40,6 +41,13 @@ export function findPlain(state: ShardState, namespace: Namespace, item: PlainIt
   let existing = index.seek(item.hash);
   while (existing !== none && !items.matchesPlain(existing, owner, item)) existing = index.next();
   return existing;
+}
+
+/** The fast-path equivalent of {@link ShardState.seed}. Returns false if that is needed instead. */
+export function seedPlain(state: ShardState, cursor: ItemCursor): boolean {
+  const namespace = cursor.isVerbatim ? namespaceOfPlain(state, cursor.item) : undefined;
+  if (namespace === undefined || findPlain(state, namespace, cursor.item) !== none) return false;
+  return state.seedNew(namespace, cursor);
 }
 
 /** See {@link ShardStore.pagesOfPlain}. */

@@ -29,11 +29,15 @@ export type ItemLengths = {
 
 /** An item's footprint: header, key, value and tags in a size class, plus the index. */
 export function footprintOf(lengths: ItemLengths): number {
-  let content = lengths.key + lengths.value;
-  if (lengths.tags.length > 0) content += taggedBytes;
-  else if (lengths.rare) content += optionalFieldBytes;
-  for (const tag of lengths.tags) content += tagHeaderBytes + utf8Length(tag);
+  let content = lengths.key + lengths.value + extrasOverhead(lengths.tags.length, lengths.rare);
+  for (const tag of lengths.tags) content += utf8Length(tag);
   return plainFootprint(content) + (lengths.pages?.footprint ?? 0);
+}
+
+/** The bytes charged for an item's extras, apart from the text of its tags. */
+export function extrasOverhead(tagCount: number, hasOptionalFields: boolean): number {
+  if (tagCount > 0) return taggedBytes + tagCount * tagHeaderBytes;
+  return hasOptionalFields ? optionalFieldBytes : 0;
 }
 
 /** The footprint of an item whose key, value and extras take this many bytes. */

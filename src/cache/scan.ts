@@ -2,7 +2,6 @@
 // a key's hash never changes. Hot path: bench:reshard.
 
 import { Writer } from "../base/binary.js";
-import { expiryBit, insyncBit, rareFields } from "../model/data-record.js";
 import { matchesGlob } from "../model/glob.js";
 import type { Sequence, ShardTime } from "../model/ids.js";
 import { ItemRun, itemWeight } from "../model/item-run.js";
@@ -17,6 +16,7 @@ import type {
 } from "../model/shard-store.js";
 import { scanEnd } from "../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
+import { writeContents, writeRareFields } from "./item/item-transfer.js";
 import type { Namespace } from "./namespace.js";
 import type { ShardState } from "./shard-state.js";
 
@@ -51,14 +51,10 @@ class RunWriter {
     const state = this.#state;
     const writer = this.#writer;
     const { items } = state;
-    items.writeContents(item, writer.varint(namespace.id));
+    writeContents(items, item, writer.varint(namespace.id));
     writer.varint(items.version(item)).varint(items.stamp(item)).f64(state.writtenAt(item));
     writer.u8(frequencyOf(state, namespace, item));
-    const expiresAt = items.expiresAt(item);
-    const bits = items.insync(item) ? insyncBit : 0;
-    if (items.hasExtras(item)) rareFields.write(writer, items.rareFields(item));
-    else if (expiresAt === 0) writer.u8(bits);
-    else writer.u8(bits | expiryBit).f64(expiresAt);
+    writeRareFields(items, item, writer);
     const length = ++this.#length;
     this.isFull = length >= itemsMax || writer.length + length * itemWeight >= this.#maxBytes;
   }

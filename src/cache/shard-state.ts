@@ -24,6 +24,7 @@ import { KeyStamps } from "./expiry/stamps.js";
 import { HashIndex } from "./index/hash-index.js";
 import { type ItemContent, removalTimeOf } from "./item/item-extras.js";
 import type { ItemLayout } from "./item/item-layout.js";
+import { createVerbatim } from "./item/item-transfer.js";
 import { countPersistent, countResize, persistentBytes } from "./item-accounting.js";
 import type { CacheLimits, CacheRules } from "./limits.js";
 import { LinkLog } from "./link-log.js";
@@ -316,9 +317,11 @@ export class ShardState {
    * Writes an item of another replica, with its frequency there. Copies like {@link put}. @throws
    * {OutOfMemory}
    */
-  seed(namespace: Namespace, { item: plain, rare, writtenAt, frequency }: ItemCursor): void {
-    const { key, sequence: version } = plain;
-    const fields = rare === undefined ? plain : { value: plain.value, stamp: plain.stamp, ...rare };
+  seed(namespace: Namespace, cursor: ItemCursor): void {
+    const { item: plain, writtenAt, frequency } = cursor;
+    const { key, value, stamp, sequence: version } = plain;
+    const isPlain = cursor.isVerbatim && cursor.tagsAt === cursor.end;
+    const fields = isPlain ? plain : { value, stamp, ...cursor.rareFields() };
     this.#timesOf(version, key).record(version, writtenAt);
     const hash = hash32(key, namespace.seed);
     const existing = this.find(namespace, key, hash);
@@ -332,6 +335,21 @@ export class ShardState {
       const hasChanged = wasPersistent !== (this.items.expiresAt(item) === 0);
       if (hasChanged && !this.isPage(namespace, item)) namespace.order.hit(item);
     }
+  }
+
+  /**
+   * Like {@link seed}, for a verbatim item that `findPlain` did not find. Returns false, without
+   * storing it, if the item is not small or memory is short.
+   */
+  seedNew(namespace: Namespace, cursor: ItemCursor): boolean {
+    this.ensureOwner(namespace);
+    const item = createVerbatim(this.items, namespace.owner, cursor);
+    if (item === none) return false;
+    const { sequence: version, hash } = cursor.item;
+    this.#timesOf(version, item).record(version, cursor.writtenAt);
+    this.#link(namespace, item, hash >>> 0);
+    namespace.order.seed(item, cursor.frequency);
+    return true;
   }
 
   touch(namespace: Namespace, item: Handle, expiresAt: ShardTime): void {
@@ -545,6 +563,7 @@ export class ShardState {
     this.deferred?.finish();
     const end = this.waitingItems?.claimFrom(from) ?? scanEnd;
     const to = this.index.range(from, out, max);
+    this.items.prefetch(out);
     if (to <= end) return to;
     // Beyond the migrated hash range, items may still be missing.
     for (let last = out.at(-1); last !== undefined; last = out.at(-1)) {

@@ -61,6 +61,7 @@ import {
   findPlain,
   namespaceOfPlain,
   pagesOfPlain,
+  seedPlain,
 } from "./fast-path.js";
 import { countStale, dropEvictableCollections, scanClass } from "./item-classes.js";
 import { fillResult, readStale, recordReads } from "./item-reads.js";
@@ -440,6 +441,7 @@ export class CacheShardStore implements ShardStore {
     const cursor = new ItemCursor(new Reader(bytes), bytes);
     for (let left = length; left > 0; left--) {
       cursor.next();
+      if (seedPlain(this.#state, cursor)) continue;
       this.#state.seed(this.#namespaceOf(cursor.item.namespace), cursor);
     }
   }

@@ -26,6 +26,8 @@ export class WriteTimes {
     const at = last < 0 || sequence >= this.#sequences[last]! ? last : this.#find(sequence);
     if (at >= 0 && this.#times[at] === timeMs) return;
     if (at >= 0 && this.#sequences[at] === sequence) this.#times[at] = timeMs;
+    // Copied items arrive in any order. An entry for each would fill the table again and again.
+    else if (at < last && this.#times[at + 1] === timeMs) this.#sequences[at + 1] = sequence;
     else this.#insert(at + 1, sequence, timeMs);
   }
 
@@ -39,14 +41,15 @@ export class WriteTimes {
 
   /** The index of the last entry at or before the sequence, or −1. */
   #find(sequence: number): number {
+    const sequences = this.#sequences;
     let low = 0;
-    let high = this.#count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#sequences[middle]! <= sequence) low = middle + 1;
-      else high = middle;
+    for (let size = this.#count; size > 1; ) {
+      const half = size >> 1;
+      // A branch would be mispredicted half of the time in a scan.
+      low += half * Number(sequences[low + half]! <= sequence);
+      size -= half;
     }
-    return low - 1;
+    return sequences[low]! <= sequence ? low : -1;
   }
 
   #insert(at: number, sequence: number, time: number): void {

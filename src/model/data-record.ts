@@ -134,11 +134,24 @@ export const rareFields = sparse(itemFields);
 /** The flags of the most common fields, for hand-written codecs. */
 export const expiryBit = 1;
 export const tagsBit = 2;
+export const graceBit = 4;
+export const sourceVersionBit = 8;
 export const insyncBit = 16;
+export const loadedBit = 64;
 export type RareFields = ValueOf<typeof rareFields>;
 
 /** The rare fields that are not in a stored item's fixed header. */
 export const optionalFields = sparse(without(itemFields, ["expiresAt", "tags", "insync"]));
+
+/** Converts the flags of {@link rareFields} to those of {@link optionalFields}. */
+export function toOptionalBits(rareBits: number): number {
+  return ((rareBits >> 2) & 0b11) | ((rareBits >> 5) << 2);
+}
+
+/** The inverse of {@link toOptionalBits}. */
+export function toRareBits(optionalBits: number): number {
+  return ((optionalBits & 0b11) << 2) | ((optionalBits >> 2) << 5);
+}
 
 /**
  * Whether an item has any optional field. Unrolled because every write calls it, so add new fields

@@ -8,9 +8,13 @@ import { concatBytes } from "../base/bytes.js";
 import type { Shape, ValueOf } from "../base/shape.js";
 import {
   expiryBit,
+  graceBit,
   insyncBit,
+  loadedBit,
   type RareFields,
   rareFields,
+  sourceVersionBit,
+  tagsBit,
   transferredItem,
 } from "./data-record.js";
 import type { NamespaceId, Sequence, ShardTime } from "./ids.js";
@@ -55,6 +59,9 @@ export class ItemRun implements Iterable<TransferredItem> {
   }
 }
 
+/** The rare fields that a cursor can check without decoding them. */
+const verbatimBits = expiryBit | tagsBit | graceBit | sourceVersionBit | insyncBit | loadedBit;
+
 /** Iterates over the items of a run in place. */
 export class ItemCursor {
   /**
@@ -64,8 +71,19 @@ export class ItemCursor {
   readonly item = new PlainItem();
   writtenAt = 0 as ShardTime;
   frequency = 0;
-  /** All rare fields, if the item has one that `item` cannot represent. */
-  rare: RareFields | undefined = undefined;
+  /**
+   * Whether the tags and optional fields are valid, and a store may copy their bytes as they are.
+   * Only then are the following fields, `item.expiresAt` and `item.insync` set.
+   */
+  isVerbatim = false;
+  rareBits = 0;
+  tagCount = 0;
+  /** Where the tags begin, each after a length of one byte. The optional fields follow them. */
+  tagsAt = 0;
+  tagsEnd = 0;
+  end = 0;
+  #rareAt = 0;
+  #rare: RareFields | undefined = undefined;
   readonly #reader: Reader;
   readonly #view: DataView;
 
@@ -92,17 +110,48 @@ export class ItemCursor {
     item.stamp = reader.varint() as Sequence;
     this.writtenAt = reader.f64() as ShardTime;
     this.frequency = reader.u8();
-    if (((reader.next ?? 0) & ~(expiryBit | insyncBit)) === 0) {
-      const bits = reader.u8();
-      item.expiresAt = ((bits & expiryBit) === 0 ? 0 : reader.f64()) as ShardTime;
-      item.insync = (bits & insyncBit) !== 0;
-      this.rare = undefined;
-    } else this.rare = rareFields.read(reader);
+    this.#rareAt = reader.offset;
+    this.#rare = undefined;
+    this.isVerbatim = this.#skipRareFields();
+    if (!this.isVerbatim) this.rareFields();
     const hasKey = keyLength > 0 && keyLength <= limits.keyBytesMax;
     const hasTimes = Number.isFinite(this.writtenAt) && Number.isFinite(item.expiresAt);
     if (!hasKey || !hasTimes || valueLength > limits.valueBytesMax) {
       throw new DecodeError("cannot decode item: invalid key length, value size or timestamp");
     }
+  }
+
+  /** Decodes the rare fields of the current item. */
+  rareFields(): RareFields {
+    if (this.#rare !== undefined) return this.#rare;
+    this.#reader.skipTo(this.#rareAt);
+    this.#rare = rareFields.read(this.#reader);
+    return this.#rare;
+  }
+
+  /** Returns false, at any position, if the fields must be decoded. */
+  #skipRareFields(): boolean {
+    const reader = this.#reader;
+    const bits = reader.u8();
+    if ((bits & ~verbatimBits) !== 0) return false;
+    this.rareBits = bits;
+    this.item.expiresAt = ((bits & expiryBit) === 0 ? 0 : reader.f64()) as ShardTime;
+    this.item.insync = (bits & insyncBit) !== 0;
+    this.tagCount = (bits & tagsBit) === 0 ? 0 : reader.u8();
+    if (this.tagCount > limits.tagsPerItemMax) return false;
+    this.tagsAt = reader.offset;
+    for (let left = this.tagCount; left > 0; left--) {
+      const length = reader.u8();
+      // Other text may be malformed, and decoding would then change its length.
+      if (length === 0 || length >= 0x80 || !reader.skipAscii(length)) return false;
+    }
+    this.tagsEnd = reader.offset;
+    // A field that is present with its default value must not count towards the footprint.
+    if ((bits & graceBit) !== 0 && reader.varint() === 0) return false;
+    if ((bits & sourceVersionBit) !== 0 && reader.varint() === 0) return false;
+    if ((bits & loadedBit) !== 0 && !(reader.bool() && reader.bool())) return false;
+    this.end = reader.offset;
+    return true;
   }
 }
 
@@ -121,7 +170,7 @@ export const itemRun: Shape<ItemRun> = {
     for (let left = length; left > 0; left--) {
       const itemAt = reader.offset;
       cursor.next();
-      if (cursor.rare === undefined || !hasInvalidTags(cursor.rare)) continue;
+      if (cursor.isVerbatim || !hasInvalidTags(cursor.rareFields())) continue;
       valid.push(reader.bytesSince(start).subarray(0, itemAt - start));
       start = reader.offset;
     }

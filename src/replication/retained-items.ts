@@ -2,7 +2,7 @@
 // items that it already has, range by range, and the scan skips them.
 
 import { after, type Duration, type Instant } from "../base/time.js";
-import type { HeldRange, ReplicaHasItem } from "../model/shard-store.js";
+import type { HeldRange, ReplicaHasItem, RetainedItem } from "../model/shard-store.js";
 import type { RetainedList } from "./message.js";
 
 /** How long the primary waits for the next item list before sending all items. */
@@ -19,9 +19,11 @@ export class RetainedItems {
 
   /** Adds a received item list. */
   add({ from, to, items }: RetainedList, now: Instant): void {
-    const byHash = new Map(items.map((item) => [item.hash, item]));
+    // Signed hashes are small integers, which a Map need not box.
+    const byHash = new Map<number, RetainedItem>();
+    for (const item of items) byHash.set(item.hash | 0, item);
     const isHeld: ReplicaHasItem = (hash, version, expiresAt) => {
-      const item = byHash.get(hash);
+      const item = byHash.get(hash | 0);
       // ⚑ kept-item-is-the-same
       return item?.version === version && item.expiresAt === expiresAt;
     };

@@ -14,6 +14,14 @@ describe("write times", () => {
     for (const one of order) expect(times.at(sequence(one + 1))).toBe(one * 1000);
   });
 
+  it("stay exact when many items with few distinct times are copied in any order", () => {
+    const times = new WriteTimes();
+    const order = Array.from({ length: 20_000 }, (_, i) => (i * 7717) % 20_000);
+    const timeOf = (one: number) => shardTime(Math.floor(one / 20));
+    for (const one of order) times.record(sequence(one + 1), timeOf(one));
+    expect(order.filter((one) => times.at(sequence(one + 1)) !== timeOf(one))).toEqual([]);
+  });
+
   it("never underestimate an age, nor overestimate it by over 3 %, after days", () => {
     const times = new WriteTimes();
     const random = new Random(5);

@@ -11,7 +11,6 @@ import {
   dataRecord,
   hasOptionalFields,
   optionalFields,
-  rareFields,
   type SetRecord,
   transferredItem,
 } from "../../src/model/data-record.js";
@@ -98,7 +97,8 @@ describe("codecs", () => {
         const cursor = new ItemCursor(new Reader(run.bytes), run.bytes);
         for (const expected of items) {
           cursor.next();
-          const { item, writtenAt, frequency, rare = rareFields.of(item) } = cursor;
+          const { item, writtenAt, frequency } = cursor;
+          const rare = cursor.rareFields();
           const { namespace, key, value, sequence: version, stamp } = item;
           const read = { namespace, key, value, version, stamp, writtenAt, frequency, ...rare };
           expect(read).toEqual(expected);

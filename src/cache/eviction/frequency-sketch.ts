@@ -124,7 +124,8 @@ export class FrequencySketch {
       const counter = counterIndexes[at]!;
       const word = this.#regions[counter >>> 15]![(counter >>> 3) & (regionWords - 1)]!;
       const count = (word >>> ((counter & 7) << 2)) & counterMax;
-      if (count < min) min = count;
+      // Without a branch, the CPU can continue while the counter is loaded from memory.
+      min += (count - min) & ((count - min) >> 31);
     }
     return min;
   }
@@ -145,7 +146,8 @@ export class FrequencySketch {
       const words = this.#regions[counter >>> 15]!;
       const wordIndex = (counter >>> 3) & (regionWords - 1);
       const word = words[wordIndex]!;
-      if (((word >>> shift) & counterMax) <= highest) words[wordIndex] = word + (1 << shift);
+      const increment = (((word >>> shift) & counterMax) - highest - 1) >>> 31;
+      words[wordIndex] = word + (increment << shift);
     }
     if (++this.#requests >= this.#keys * requestsPerKey) this.age();
   }

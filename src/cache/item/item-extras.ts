@@ -65,34 +65,52 @@ export function encodeExtras(
   if (!rare && tags.length === 0 && back < deltaMax && hasEpoch) return noBytes;
   const writer = new Writer();
   const footprint = footprintOf({ key, value: item.value.length, tags, rare, pages });
-  writer.u32(footprint).u8(tags.length);
-  if (tags.length > 0) writer.f64(0);
-  writer.varint(Math.floor(version / two32)).varint(back);
+  writeExtrasHead(writer, footprint, tags.length, version, back);
   for (const tag of tags) writer.string(tag);
   optionalFields.write(writer, item);
   return writer.finishPooled();
 }
 
+/** Writes everything that precedes the tags. */
+export function writeExtrasHead(
+  writer: Writer,
+  footprint: number,
+  tagCount: number,
+  version: Sequence,
+  stampDelta: number,
+): void {
+  writer.u32(footprint).u8(tagCount);
+  if (tagCount > 0) writer.f64(0);
+  writer.varint(Math.floor(version / two32)).varint(stampDelta);
+}
+
 export function decodeExtras(bytes: Uint8Array, at: number): Extras {
   const count = bytes[at + tagsOffset]!;
-  const reader = new Reader(bytes, at + (count > 0 ? taggedHeadBytes : survivedOffset));
+  const reader = new Reader(bytes, epochOffset(bytes, at));
   const epoch = reader.varint();
   const stampDelta = reader.varint();
   const tags: string[] = [];
   for (let i = 0; i < count; i++) tags.push(reader.string());
+  return { epoch, stampDelta, tags, optionalFields: decodeOptionalFields(reader) };
+}
+
+/** {@link Extras.optionalFields} alone, which every check for expiry needs. */
+export function readOptionalFields(bytes: Uint8Array, at: number): OptionalFields {
+  const start = skipTags(bytes, firstTagOffset(bytes, at), readTagCount(bytes, at));
+  return bytes[start] === 0 ? optionalFields.usual : decodeOptionalFields(new Reader(bytes, start));
+}
+
+function decodeOptionalFields(reader: Reader): OptionalFields {
   const fields = optionalFields.read(reader);
-  if (fields.pages === undefined) return { epoch, stampDelta, tags, optionalFields: fields };
+  if (fields.pages === undefined) return fields;
   // Copy the id: the step's record refers to it, and is logged after these bytes are overwritten.
   const pages = { id: pooledCopy(fields.pages.id), footprint: fields.pages.footprint };
-  return { epoch, stampDelta, tags, optionalFields: { ...fields, pages } };
+  return { ...fields, pages };
 }
 
 /** {@link Extras.stampDelta} alone, which every read of a modified item needs. */
 export function readStampDelta(bytes: Uint8Array, at: number): number {
-  const reader = new Reader(
-    bytes,
-    at + (readTagCount(bytes, at) > 0 ? taggedHeadBytes : survivedOffset),
-  );
+  const reader = new Reader(bytes, epochOffset(bytes, at));
   reader.varint();
   return reader.varint();
 }
@@ -106,11 +124,29 @@ export function readTagCount(bytes: Uint8Array, at: number): number {
   return bytes[at + tagsOffset]!;
 }
 
-/** The start of a tagged item's first tag. Each tag is length-prefixed. */
+function epochOffset(bytes: Uint8Array, at: number): number {
+  return at + (readTagCount(bytes, at) > 0 ? taggedHeadBytes : survivedOffset);
+}
+
+/** The start of an item's tags. Each tag is length-prefixed. */
 export function firstTagOffset(bytes: Uint8Array, at: number): number {
-  let start = at + taggedHeadBytes;
+  let start = epochOffset(bytes, at);
   for (let varints = 0; varints < 2; start++) if (bytes[start]! < 0x80) varints++;
   return start;
+}
+
+/** The end of `count` tags, which is where the optional fields begin. */
+export function skipTags(bytes: Uint8Array, start: number, count: number): number {
+  let at = start;
+  for (let left = count; left > 0; left--) {
+    let length = 0;
+    for (let shift = 0, byte = 0x80; byte >= 0x80; shift += 7) {
+      byte = bytes[at++]!;
+      length |= (byte & 0x7f) << shift;
+    }
+    at += length;
+  }
+  return at;
 }
 
 /** The last invalidation that a tagged item was checked against and survived; 0 means none. */

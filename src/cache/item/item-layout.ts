@@ -14,8 +14,7 @@
 // for a large item, whose contents are elsewhere. The write time is derived from the version
 // (write-times.ts).
 
-import type { Writer } from "../../base/binary.js";
-import { copyRange, rangesEqual, viewOf } from "../../base/byte-ranges.js";
+import { copyInto, copyRange, rangeEquals, rangesEqual, viewOf } from "../../base/byte-ranges.js";
 import { hashRange } from "../../base/hash.js";
 import type { RareFields } from "../../model/data-record.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
@@ -38,6 +37,7 @@ import {
   type OptionalFields,
   readCheckedAt,
   readFootprint,
+  readOptionalFields,
   readStampDelta,
   readTagCount,
   type StoredFields,
@@ -107,6 +107,8 @@ export class ItemLayout implements SharedItems {
   source: Uint8Array = noBytes;
   start = 0;
   length = 0;
+  /** Keeps the compiler from removing the reads of {@link prefetch}. */
+  fetched = 0;
 
   constructor(arena: Arena) {
     this.#arena = arena;
@@ -175,12 +177,57 @@ export class ItemLayout implements SharedItems {
   }
 
   /**
+   * Like {@link create}, for an item that was looked up and whose extras are already encoded.
+   * Also returns {@link none} if the item needs a head.
+   */
+  createPlain(owner: number, plain: PlainItem, extras: DataView, extrasLength: number): Handle {
+    const { view, keyAt, valueAt, sequence } = plain;
+    const keyLength = plain.keyEnd - keyAt;
+    const valueLength = plain.valueEnd - valueAt;
+    const content = keyLength + valueLength + extrasLength;
+    if (this.allocator.contentBytes(keyLength, valueLength, extrasLength) > content) return none;
+    const item = this.allocator.takeSlot(content);
+    if (item === none) return none;
+    const at = (item & slotMask) << 1;
+    const words = this.#words[item >>> regionShift]!;
+    words[at] = none;
+    words[at + 1] = none;
+    words[at + 4] = (owner << ownerShift) | (keyLength << keyShift);
+    words[at + 5] = valueLength << valueShift;
+    const slot = this.#views[item >>> regionShift]!;
+    const start = (at << 2) + headerBytes;
+    copyRange(slot, start, view, keyAt, keyLength);
+    copyRange(slot, start + keyLength, view, valueAt, valueLength);
+    copyRange(slot, start + keyLength + valueLength, extras, 0, extrasLength);
+    const epoch = this.#codeOf(sequence);
+    this.#epochs.add(epoch);
+    this.#writeFields(words, at, plain, sequence, epoch, extrasLength > 0);
+    this.#lastItem = item;
+    this.#lastHash = plain.hash;
+    return item;
+  }
+
+  /**
+   * Loads the beginning of each item into the CPU cache. Items in hash order are scattered over
+   * memory, and only in a loop this short do the cache misses overlap.
+   */
+  prefetch(items: readonly Handle[]): void {
+    let fetched = 0;
+    for (let i = 0; i < items.length; i++) {
+      const words = this.#words[items[i]! >>> regionShift]!;
+      const at = (items[i]! & slotMask) << 1;
+      if (at + 34 < words.length) fetched ^= words[at + 2]! ^ words[at + 18]! ^ words[at + 34]!;
+    }
+    this.fetched = fetched & 1;
+  }
+
+  /**
    * Overwrites an item's contents, but not its links and mark. Returns false if it needs another
    * slot.
    */
   overwrite(item: Handle, fields: ItemContent, version: Sequence): boolean {
     if (this.#isLarge(item)) return false;
-    this.#locateKey(item);
+    this.locateKey(item);
     const { source: bytes, start: key, length: keyLength } = this;
     const { value } = fields;
     const epoch = this.#codeOf(version);
@@ -208,7 +255,7 @@ export class ItemLayout implements SharedItems {
   /** Whether a value can be edited in its slot, growing to `peak` bytes and ending at `length`. */
   isEditable(item: Handle, length: number, peak: number): boolean {
     if (this.hasExtras(item) || this.#isLarge(item)) return false;
-    this.#locateKey(item);
+    this.locateKey(item);
     const keyLength = this.length;
     const head = ((this.#word(item, 4) >>> keyShift) & keyMask) === 0 ? headBytes : 0;
     const content = this.allocator.contentBytes(keyLength, length, 0);
@@ -268,7 +315,7 @@ export class ItemLayout implements SharedItems {
       const bytes = this.#bytes[item >>> regionShift]!;
       if (!rangeEquals(bytes, (at << 2) + headerBytes, length, key)) return false;
     } else {
-      this.#locateKey(item);
+      this.locateKey(item);
       if (!rangeEquals(this.source, this.start, this.length, key)) return false;
     }
     this.#lastItem = item;
@@ -319,10 +366,8 @@ export class ItemLayout implements SharedItems {
   /** Fills in a read result for an item, except for its write time. */
   readInto(item: Handle, out: ReadResult): void {
     this.locate(item);
-    const { source } = this;
-    const isInSlot = source === this.#bytes[item >>> regionShift];
-    out.bytes = source;
-    out.view = isInSlot ? this.#views[item >>> regionShift]! : viewOf(source);
+    out.bytes = this.source;
+    out.view = this.sourceView(item);
     out.start = this.start;
     out.length = this.length;
     out.version = this.version(item);
@@ -440,7 +485,8 @@ export class ItemLayout implements SharedItems {
 
   /** The rare fields that have no fixed place in a slot. */
   optionalFields(item: Handle): OptionalFields {
-    return this.extras(item).optionalFields;
+    const at = this.#locateExtras(item);
+    return at < 0 ? noExtras.optionalFields : readOptionalFields(this.source, at);
   }
 
   isTagged(item: Handle): boolean {
@@ -476,7 +522,7 @@ export class ItemLayout implements SharedItems {
       return plainFootprint(length + (word >>> valueShift));
     const extras = this.#locateExtras(item);
     if (extras >= 0) return readFootprint(this.source, extras);
-    this.#locateKey(item);
+    this.locateKey(item);
     const value = this.#isLarge(item)
       ? this.#large.valueLength(item)
       : readValueLength(this.source, this.start - headBytes);
@@ -511,7 +557,7 @@ export class ItemLayout implements SharedItems {
     } else if (this.#isLarge(item)) {
       this.#setSource(this.#large.value(item));
     } else {
-      this.#locateKey(item);
+      this.locateKey(item);
       const head = this.start - headBytes;
       this.start += this.length;
       this.length = readValueLength(this.source, head);
@@ -519,7 +565,7 @@ export class ItemLayout implements SharedItems {
   }
 
   key(item: Handle): Uint8Array {
-    this.#locateKey(item);
+    this.locateKey(item);
     return this.source.slice(this.start, this.start + this.length);
   }
 
@@ -529,12 +575,10 @@ export class ItemLayout implements SharedItems {
     return this.source.slice(this.start, this.start + this.length);
   }
 
-  /** Writes the length-prefixed key and value. */
-  writeContents(item: Handle, writer: Writer): void {
-    this.#locateKey(item);
-    writer.part(this.source, this.start, this.length);
-    this.locate(item);
-    writer.part(this.source, this.start, this.length);
+  /** A view of `source`, after a part of this item was located. */
+  sourceView(item: Handle): DataView {
+    const region = item >>> regionShift;
+    return this.source === this.#bytes[region] ? this.#views[region]! : viewOf(this.source);
   }
 
   rareFields(item: Handle): RareFields {
@@ -608,7 +652,7 @@ export class ItemLayout implements SharedItems {
   }
 
   /** Finds the key, like {@link locate} for the value. */
-  #locateKey(item: Handle): void {
+  locateKey(item: Handle): void {
     if (this.#isLarge(item)) {
       this.#setSource(this.#large.key(item));
       return;
@@ -646,19 +690,4 @@ export class ItemLayout implements SharedItems {
     if (at < 0) return noExtras;
     return decodeExtras(this.source, at);
   }
-}
-
-/** Up to this many bytes, a loop copies faster than a native call. */
-const shortMax = 48;
-
-function copyInto(to: Uint8Array, start: number, from: Uint8Array): void {
-  const { length } = from;
-  if (length > shortMax) to.set(from, start);
-  else for (let i = 0; i < length; i++) to[start + i] = from[i]!;
-}
-
-function rangeEquals(bytes: Uint8Array, start: number, length: number, key: Uint8Array): boolean {
-  if (length !== key.length) return false;
-  for (let i = 0; i < length; i++) if (bytes[start + i] !== key[i]) return false;
-  return true;
 }
