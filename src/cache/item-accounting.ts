@@ -1,12 +1,23 @@
 // Charges the footprints of items to their namespace, budget and nodes. Hot path: bench:engine.
 
+import type { MemoryAccount } from "../model/memory/room.js";
+import type { BudgetWatchlist } from "./budget/watchlist.js";
 import type { Handle } from "./eviction/item-access.js";
+import type { ItemLayout } from "./item/item-layout.js";
 import type { Namespace } from "./namespace.js";
-import type { ShardState } from "./shard-state.js";
+import type { NodeMemory } from "./node-memory.js";
+
+/** The part of a shard's state that accounting needs. */
+type ChargedState = {
+  readonly items: ItemLayout;
+  readonly memory: NodeMemory;
+  readonly accounts: readonly MemoryAccount[];
+  readonly watchlist: BudgetWatchlist;
+};
 
 /** Records a change in an item's footprint. 0 means that the item is absent. */
 export function countResize(
-  state: ShardState,
+  state: ChargedState,
   namespace: Namespace,
   hash: number,
   before: number,
@@ -30,11 +41,11 @@ export function countResize(
 }
 
 /** The footprint of an item without a TTL; otherwise 0. */
-export function persistentBytes(state: ShardState, item: Handle): number {
+export function persistentBytes(state: ChargedState, item: Handle): number {
   return state.items.expiresAt(item) === 0 ? state.items.bytes(item) : 0;
 }
 
-export function countPersistent(state: ShardState, namespace: Namespace, bytes: number): void {
+export function countPersistent(state: ChargedState, namespace: Namespace, bytes: number): void {
   namespace.persistentBytes += bytes;
   if (namespace.budget.weight === 0 || !namespace.isVolatile) return;
   for (const account of state.accounts) account.pinned += bytes;
