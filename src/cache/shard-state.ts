@@ -283,7 +283,7 @@ export class ShardState {
     const hash = hash32(key, namespace.seed);
     const existing = this.find(namespace, key, hash);
     if (existing === none) {
-      const item = this.#add(namespace, key, hash, fields, version);
+      const item = this.#add(namespace, key, hash, fields, version, false);
       if (this.isPage(namespace, item)) return;
       namespace.order.insert(item, this.hasEvaluated);
       namespace.sampler?.recordWrite(namespace, hash, item, writtenAt);
@@ -326,7 +326,7 @@ export class ShardState {
     const hash = hash32(key, namespace.seed);
     const existing = this.find(namespace, key, hash);
     if (existing === none) {
-      const item = this.#add(namespace, key, hash, fields, version);
+      const item = this.#add(namespace, key, hash, fields, version, true);
       if (!this.isPage(namespace, item)) namespace.order.seed(item, frequency);
     } else {
       const wasPersistent = this.items.expiresAt(existing) === 0;
@@ -347,7 +347,7 @@ export class ShardState {
     if (item === none) return false;
     const { sequence: version, hash } = cursor.item;
     this.#timesOf(version, item).record(version, cursor.writtenAt);
-    this.#link(namespace, item, hash >>> 0);
+    this.#link(namespace, item, hash >>> 0, true);
     namespace.order.seed(item, cursor.frequency);
     return true;
   }
@@ -459,7 +459,7 @@ export class ShardState {
     this.#unlink(from, item);
     if (retimed !== undefined) this.items.setExpiresAt(item, retimed.expiresAt);
     this.items.setOwner(item, isPage ? namespace.pageOwner : namespace.owner);
-    to.#link(namespace, item, hash, removedAt);
+    to.#link(namespace, item, hash, true, removedAt);
     this.accounts = accounts;
     to.accounts = targetAccounts;
     if (pages !== undefined) to.pages.claim(namespace, pages, this.items.key(item));
@@ -588,20 +588,27 @@ export class ShardState {
     hash: number,
     fields: ItemContent,
     version: Sequence,
+    isCopied: boolean,
   ): Handle {
     const isPage = isPageKey(key);
     if (isPage) this.#ensurePageOwner(namespace);
     else this.ensureOwner(namespace);
     const owner = isPage ? namespace.pageOwner : namespace.owner;
     const item = this.memory.create(owner, key, fields, version);
-    this.#link(namespace, item, hash);
+    this.#link(namespace, item, hash, isCopied);
     if (fields.pages !== undefined) this.pages.claim(namespace, fields.pages, key);
     return item;
   }
 
   /** @param removedAt see {@link PageGroups.addPage} */
-  #link(namespace: Namespace, item: Handle, hash: number, removedAt?: Sequence): void {
-    this.index.add(hash, item, this.items.endsAt(item));
+  #link(
+    namespace: Namespace,
+    item: Handle,
+    hash: number,
+    isCopied: boolean,
+    removedAt?: Sequence,
+  ): void {
+    this.index.add(hash, item, this.items.endsAt(item), isCopied);
     if (this.isPage(namespace, item)) {
       this.pages.addPage(namespace, this.items.key(item), removedAt);
       return;

@@ -71,7 +71,7 @@ import type { Namespace } from "./namespace.js";
 import type { RetiredCounters } from "./retired-counters.js";
 import { sampleItems } from "./sample-items.js";
 import { copyItem, hottestHashes, pickItems, scanItems, scanKeys, scanSummaries } from "./scan.js";
-import { checkState } from "./shard-queries.js";
+import { checkState, itemsAt } from "./shard-queries.js";
 import { ShardState, type StateOptions } from "./shard-state.js";
 import { inheritState } from "./split-state.js";
 import { encodeTables, loadTables } from "./tables-codec.js";
@@ -393,9 +393,9 @@ export class CacheShardStore implements ShardStore {
     const aside = this.#stashed;
     if (aside === undefined) return false;
     const handles: Handle[] = [];
-    aside.range(hash, handles, 1);
+    itemsAt(aside, hash, handles);
     const [item] = handles;
-    if (item === undefined || aside.items.computeHash(item) !== hash) return false;
+    if (item === undefined) return false;
     // Only a namespace that is used here can own items.
     if (this.#state.namespace(aside.ownerOf(item).id) === undefined) return false;
     aside.transfer(item, this.#state, false);

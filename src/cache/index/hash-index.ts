@@ -31,6 +31,11 @@ function widthAt(depth: number): number {
   return hashSpace / (1 << depth);
 }
 
+/** An ascending run of inserts: its length, and its first and last hash, halved. */
+type InsertRun = { length: number; from: number; to: number };
+
+const emptyRun = (): InsertRun => ({ length: 0, from: 0, to: 0 });
+
 /** Finds items by the hash of their keys. Several items may share a hash. */
 export class HashIndex {
   readonly #items: IndexedItems;
@@ -51,10 +56,9 @@ export class HashIndex {
   /** The hash where the search for expired items continues. */
   #expiryCursor = 0;
   readonly #matches: Handle[] = [];
-  /** The length of the current ascending run of inserts, and its first and last hash, halved. */
-  #runLength = 0;
-  #runFrom = 0;
-  #runTo = 0;
+  /** The current runs. They are separate, so that writes during a catch-up do not end its run. */
+  #writtenRun = emptyRun();
+  #copiedRun = emptyRun();
   /** The number of items inserted in long runs. The rest are spread evenly over all hashes. */
   #inRuns = 0;
 
@@ -88,10 +92,13 @@ export class HashIndex {
     return this.#match(segment, tag, this.#slot + 1);
   }
 
-  /** Adds an item that is not in the index. `expiresAt` is shard time in ms, 0 means never. */
-  add(hash: number, item: Handle, expiresAt: number): void {
+  /**
+   * Adds an item that is not in the index. `expiresAt` is shard time in ms, 0 means never.
+   * @param isCopied whether the item comes from a scan of another index
+   */
+  add(hash: number, item: Handle, expiresAt: number, isCopied = false): void {
     if (this.#size === 0) this.#directory.fill(this.#segments.create(0));
-    this.#recordOrder(hash);
+    this.#recordOrder(isCopied ? this.#copiedRun : this.#writtenRun, hash);
     let segment = this.#segmentOf(hash);
     while (this.#segments.isFull(segment) && this.#split(segment, hash)) {
       segment = this.#segmentOf(hash);
@@ -197,9 +204,8 @@ export class HashIndex {
     this.#segmentCount = 1;
     this.#depths.fill(0);
     this.#depths[0] = 1;
-    this.#runLength = 0;
-    this.#runFrom = 0;
-    this.#runTo = 0;
+    this.#writtenRun = emptyRun();
+    this.#copiedRun = emptyRun();
     this.#inRuns = 0;
     this.#nextExpiry = neverDue;
     this.#expiryCursor = 0;
@@ -238,17 +244,17 @@ export class HashIndex {
    * A replica is filled in hash order, so its items would cluster at one end of a segment and each
    * insert would probe past all earlier ones. Segments are therefore created at their final depth.
    */
-  #recordOrder(hash: number): void {
+  #recordOrder(run: InsertRun, hash: number): void {
     const half = hash >>> 1;
-    if (half <= this.#runTo) {
-      this.#runLength = 0;
-      this.#runFrom = half;
+    if (half <= run.to) {
+      run.length = 0;
+      run.from = half;
     }
-    this.#runTo = half;
-    if (++this.#runLength < runMin) return;
-    this.#inRuns += this.#runLength === runMin ? runMin : 1;
+    run.to = half;
+    if (++run.length < runMin) return;
+    this.#inRuns += run.length === runMin ? runMin : 1;
     const spread = Math.max(0, this.#size - this.#inRuns);
-    const expected = spread + (this.#runLength * (hashSpace / 2)) / (half - this.#runFrom + 1);
+    const expected = spread + (run.length * (hashSpace / 2)) / (half - run.from + 1);
     for (let segment = this.#segmentOf(hash); ; segment = this.#segmentOf(hash)) {
       const depth = this.#table.depth(segment);
       if (this.#segments.reserve(segment, expected / (1 << depth))) return;

@@ -242,9 +242,13 @@ describe("the hash index", () => {
     }
   });
 
-  it("inserts items in hash order without probing past earlier ones", () => {
+  it.each([false, true])("inserts in hash order without long probes (a copy: %s)", (isCopy) => {
     const random = new Random(3);
     const sorted = Uint32Array.from({ length: 50_000 }, () => random.float() * hashes).sort();
+    // Clients go on writing while a replica is copied.
+    const isWrite = (at: number): boolean => !isCopy || at % 100 === 0;
+    if (isCopy)
+      for (let at = 0; at < sorted.length; at += 100) sorted[at] = random.float() * hashes;
     const table = new SegmentTable();
     const items = { computeHash: (item: Handle) => sorted[item - 1] ?? 0, endsAt: () => 0 };
     const index = new HashIndex(items, table);
@@ -255,7 +259,8 @@ describe("the hash index", () => {
       return regionOf.apply(this, args);
     };
     try {
-      for (const [at, hash] of sorted.entries()) index.add(hash, (at + 1) as Handle, 0);
+      for (const [at, hash] of sorted.entries())
+        index.add(hash, (at + 1) as Handle, 0, !isWrite(at));
     } finally {
       SegmentTable.prototype.regionOf = regionOf;
     }
