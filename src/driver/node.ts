@@ -493,6 +493,7 @@ export class NodeDriver {
     this.#bootstrap.tick(now);
     this.#restart.tick(now);
     this.#lostVotes.report(this.machine.state);
+    this.#directory.updateRemoved(this.#raft.membership(), this.#raft.committedMembership());
     if (!this.#bootstrap.isPending) this.#registration.tick(now);
   }
 

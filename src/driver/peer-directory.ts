@@ -5,6 +5,7 @@
 import { type ControlState, initialControlState } from "../control/state/control-state.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
+import type { Membership } from "../raft/membership.js";
 import type { NodeOptions } from "./node-options.js";
 
 export class PeerDirectory {
@@ -12,6 +13,8 @@ export class PeerDirectory {
   #state: ControlState = initialControlState;
   /** Addresses that nodes have reported since the registry's last update. */
   readonly #learned = new Map<NodeId, string>();
+  /** The nodes that the registry lists as removed. */
+  #gone: readonly NodeId[] = [];
 
   constructor(options: NodeOptions) {
     this.#options = options;
@@ -41,11 +44,23 @@ export class PeerDirectory {
     transport.setLease?.(state.settings.leaseMs);
     if (state.nodes === before.nodes && state.clusterVersion === before.clusterVersion) return;
     this.#updateRemotePeers(state);
+    this.#gone = [...state.nodes.values()]
+      .filter((one) => one.state === "GONE")
+      .map(({ id }) => id);
     for (const { id, address } of state.nodes.values()) {
       if (before.nodes.get(id)?.address === address) continue;
       this.#learned.delete(id);
       this.#updateTransport(id);
     }
+  }
+
+  /** Stops dialing removed nodes, except for voters, which a quorum may still need. */
+  updateRemoved(...memberships: readonly Membership[]): void {
+    const removed = new Set(this.#gone);
+    for (const { voters, votersOutgoing = [] } of memberships) {
+      for (const { id } of [...voters, ...votersOutgoing]) removed.delete(id);
+    }
+    this.#options.ports.transport.setRemoved?.(removed);
   }
 
   /** Nodes of the first release cannot read compressed messages. */

@@ -66,6 +66,11 @@ export type PeerTransport = {
    * ones. The others are tried in turn while the node does not respond.
    */
   setAddress(node: NodeId, ...addresses: readonly string[]): void;
+  /**
+   * Sets the nodes that have left the cluster. Their connections stay open, but they are dialed
+   * only after they have connected themselves, to learn of their removal or to rejoin.
+   */
+  setRemoved?(nodes: ReadonlySet<NodeId>): void;
   /** Sets whether a node is in another region, so that messages to it should be compressed. */
   setRemote?(node: NodeId, isRemote: boolean): void;
   /** Sets the duration of leases. With long ones, an unresponsive peer is disconnected later. */

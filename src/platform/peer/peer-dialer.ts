@@ -1,5 +1,5 @@
-// Connects to one peer, retrying indefinitely with jittered backoff. Every node dials every other,
-// since only that verifies which node is at an address (PROTOCOL R10).
+// Connects to one peer, retrying with jittered backoff until the peer is removed. Every node dials
+// every other, since only that verifies which node is at an address (PROTOCOL R10).
 
 import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
@@ -35,6 +35,8 @@ export type PeerDialerOptions = {
   readonly open: (options: Omit<ConnectionOptions, "events">) => PeerConnection;
   /** Returns this node's admission decision for the peer process. */
   readonly admit: (connection: PeerConnection) => Admission;
+  /** Whether the peer has left the cluster. */
+  readonly isRemoved: () => boolean;
   /** Whether the peer is connected to this node. */
   readonly hasInbound: () => boolean;
   /** Called with the peer's response to the hello. */
@@ -147,7 +149,8 @@ export class PeerDialer {
   }
 
   #connect(): void {
-    const { hello, peer, security, hasTls } = this.#options;
+    const { hello, peer, security, hasTls, isRemoved, hasInbound } = this.#options;
+    if (isRemoved() && !hasInbound()) return;
     const tls = security(this.#failures);
     let carrier: "socket" | "grpc" = "socket";
     const stream = dialPeer(this.address, tls, () => {

@@ -65,6 +65,7 @@ export class TcpPeerTransport implements PeerTransport {
   readonly #connections = new Set<PeerConnection>();
   /** Nodes in other regions. */
   readonly #remotePeers = new Set<NodeId>();
+  #removed: ReadonlySet<NodeId> = new Set();
   readonly #info: PeerInfo;
   readonly #handshake: Handshake;
   #handler: Handler | undefined;
@@ -115,6 +116,12 @@ export class TcpPeerTransport implements PeerTransport {
     const link = this.#links.get(node);
     if (link === undefined) this.#links.set(node, this.#createLink(node, addresses));
     else link.setAddresses(addresses);
+  }
+
+  setRemoved(nodes: ReadonlySet<NodeId>): void {
+    const before = this.#removed;
+    this.#removed = nodes;
+    for (const node of before) if (!nodes.has(node)) this.#links.get(node)?.reconnectNow();
   }
 
   setLease(ms: number): void {
@@ -204,6 +211,7 @@ export class TcpPeerTransport implements PeerTransport {
       queueBytesMax,
       onLoss: () => this.#reportLoss(peer),
       leaseMs: () => this.#leaseMs,
+      isRemoved: () => this.#removed.has(peer),
       hasInbound: () => this.#inboundFrom(peer).length > 0,
       onAdmission: (admission) => this.#admissionListener?.(peer, admission),
       logger,

@@ -49,6 +49,17 @@ it("reports messages that were queued for a connection that never opened", async
   expect(await lost).toBe(n2);
 });
 
+it.each(["connects", "rejoins"])("dials a removed node only after it %s", async (event) => {
+  const [a, b] = [await startNode(n1), await startNode(n2)];
+  a.transport.setRemoved(new Set([n2]));
+  a.transport.setAddress(n2, `127.0.0.1:${b.port}`);
+  // During an attempt to connect, the message would be queued.
+  expect(a.transport.send(n2, "control", raftMessage("early"))).toBe(false);
+  if (event === "connects") b.transport.setAddress(n1, `127.0.0.1:${a.port}`);
+  else a.transport.setRemoved(new Set());
+  await eventually(() => expect(a.transport.peerInfo(n2)?.address).toBe(`127.0.0.1:${b.port}`));
+});
+
 it.each(["n1", "n2", "both"])(
   "settles on one connection without losing or reordering a message (%s first)",
   async (first) => {

@@ -1,0 +1,20 @@
+// Which nodes the transport stops dialing.
+import { expect, it, vi } from "vitest";
+import { initialControlState } from "../../src/control/state/control-state.js";
+import { PeerDirectory } from "../../src/driver/peer-directory.js";
+
+const listed = [{ id: "n2" }];
+
+it.each([
+  ["GONE", { voters: [], learners: listed }, ["n2"]],
+  ["GONE", { voters: listed }, []],
+  ["GONE", { voters: [], votersOutgoing: listed }, []],
+  ["FENCED", { voters: [] }, []],
+])("with a %s node and the membership %j, stops dialing %j", (state, membership, expected) => {
+  const transport = { setRemoved: vi.fn() };
+  const directory = new PeerDirectory({ self: { id: "n1" }, ports: { transport } } as never);
+  const nodes = new Map([["n2", { id: "n2", state }]]);
+  directory.update({ ...initialControlState, nodes } as never);
+  directory.updateRemoved({ voters: [] } as never, membership as never);
+  expect(transport.setRemoved).toHaveBeenLastCalledWith(new Set(expected));
+});
