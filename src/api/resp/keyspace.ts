@@ -41,6 +41,9 @@ type KeyPage = {
   readonly kinds?: readonly ValueKind[];
 };
 
+/** Item counts by namespace. */
+export type Sizes = ReadonlyMap<string, number>;
+
 export const allKeysFilter: KeyFilter = {
   pattern: emptyBytes,
   prefix: emptyBytes,
@@ -61,12 +64,15 @@ export type KeyspaceOptions = {
 const exactCountMax = 10_000;
 /** The timeout for nodes to report their sizes. Unresponsive nodes are omitted. */
 const sizesTimeoutMs = 100;
+/** How long INFO may reuse them. */
+const sizesReuseMs = 1000;
 /** How long FLUSHDB waits for memory to be freed, and its polling interval. */
 const freeTimeoutMs = 3000;
 const freePollMs = 50;
 
 export class Keyspace {
   readonly #options: KeyspaceOptions;
+  #lastSizes: { readonly at: Instant; readonly sizes: Promise<Sizes> } | undefined;
 
   constructor(options: KeyspaceOptions) {
     this.#options = options;
@@ -157,14 +163,25 @@ export class Keyspace {
   }
 
   /** Cluster-wide item counts by namespace, which may include expired or invalidated items. */
-  async sizes(): Promise<ReadonlyMap<string, number>> {
-    const rows = await this.#queryStats("", after(this.#options.clock.now(), sizesTimeoutMs));
-    if (rows instanceof CacheError) return new Map();
-    return new Map(rows.map(({ namespace, counts }) => [namespace, counts.items]));
+  sizes(): Promise<Sizes> {
+    const at = this.#options.clock.now();
+    const sizes = this.#queryStats("", after(at, sizesTimeoutMs)).then((rows): Sizes => {
+      if (rows instanceof CacheError) return new Map();
+      return new Map(rows.map(({ namespace, counts }) => [namespace, counts.items]));
+    });
+    this.#lastSizes = { at, sizes };
+    return sizes;
+  }
+
+  /** Like {@link sizes}, but reuses a recent query, even one that is still in flight. */
+  recentSizes(): Promise<Sizes> {
+    const last = this.#lastSizes;
+    const isRecent = last !== undefined && this.#options.clock.now() < last.at + sizesReuseMs;
+    return isRecent ? last.sizes : this.sizes();
   }
 
   /** Returns the result of {@link count} for every database. */
-  async exactSizes(): Promise<ReadonlyMap<string, number>> {
+  async exactSizes(): Promise<Sizes> {
     const sizes = new Map(await this.sizes());
     for (const [, namespace] of this.#options.databases.all()) {
       const estimate = sizes.get(namespace) ?? 0;

@@ -12,7 +12,7 @@ import { cursorAt } from "../../../service/key-scan.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 import { redisPolicyOf } from "../database/eviction-setting.js";
-import { allKeysFilter } from "../keyspace.js";
+import { allKeysFilter, type Sizes } from "../keyspace.js";
 import { command } from "./command-info.js";
 
 const none = emptyBytes;
@@ -74,6 +74,17 @@ async function config(client: Client, args: Args): Promise<Reply> {
       return ok;
     }
   }
+}
+
+/** The cluster-wide key counts for these sections of INFO. */
+function sizesFor(
+  { services: { keyspace } }: Client,
+  sections: readonly string[],
+): Sizes | Promise<Sizes> {
+  if (sections.includes("keyspace")) return keyspace.exactSizes();
+  if (sections.includes("all") || sections.includes("everything")) return keyspace.sizes();
+  // Clients request the default sections on connecting, which must not query every node each time.
+  return sections.length === 0 || sections.includes("default") ? keyspace.recentSizes() : new Map();
 }
 
 const clock = new MicrosecondClock();
@@ -145,12 +156,9 @@ export const serverCommands = clientCommands("server", {
     "Returns node information and statistics.",
     {
       serve: async (client, args) => {
-        const { info, keyspace, databases } = client.services;
+        const { info, databases } = client.services;
         const sections = args.slice(1).map((arg) => textOf(arg).toLowerCase());
-        // Clients request all sections on connecting, which must not trigger a key count.
-        const sizes = () =>
-          sections.includes("keyspace") ? keyspace.exactSizes() : keyspace.sizes();
-        const items = client.kind === "cluster" ? undefined : await sizes();
+        const items = client.kind === "cluster" ? undefined : await sizesFor(client, sections);
         // Job queues and tag-aware caches check the policy of their database.
         const overrides = {
           maxmemory_policy: redisPolicyOf(databases.configOf(client.namespace)),
