@@ -13,6 +13,14 @@ export const nearMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "tracked-shard-not-followed",
+    rule: "ADR 14 a shard is followed while it has tracked keys",
+    at: "tracked-shard-is-followed",
+    change: alwaysFalse,
+    scenarios: ["tracking-on-demand"],
+    seedsMax: 3,
+  },
+  {
     name: "tracking-ignores-silence",
     rule: "ADR 14 tracked keys are invalidated when their primary is silent",
     at: "tracking-reports-silence",

@@ -153,6 +153,7 @@ export class PeerCalls {
   readonly #notices = new LossNotices((to, lastCall) => this.#sendNotice(to, lastCall));
   /** Pending calls per peer, so that a stalled peer cannot exhaust the others' limit. */
   readonly #counts = new Map<NodeId, number>();
+  readonly #lossListeners: ((peer: NodeId) => void)[] = [];
   #lastId: number;
 
   constructor(options: {
@@ -183,6 +184,7 @@ export class PeerCalls {
       if (lastCall <= this.#lastId) this.#reportLost(from, lastCall);
     });
     options.transport.onLoss((peer) => {
+      for (const listener of this.#lossListeners) listener(peer);
       // ⚑ lost-response-is-reported
       this.#notices.add(peer);
       this.#notices.flush();
@@ -220,6 +222,11 @@ export class PeerCalls {
       if (id > lastCall) break;
       if (call?.request.to === peer) requestResend(call, "lost");
     }
+  }
+
+  /** Adds a listener for the losses that the transport reports. */
+  onLoss(listener: (peer: NodeId) => void): void {
+    this.#lossListeners.push(listener);
   }
 
   /** Registers a method's handler. */

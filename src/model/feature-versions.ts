@@ -103,6 +103,8 @@ export const introducedIn = {
   unflushedCounts: 6,
   writeFingerprints: 6,
   expiryReports: 6,
+  /** Published messages skip the nodes that have no subscriber. */
+  subscriberLeases: 6,
   /** Moves between slots hold both keys. */
   keyHolds: 6,
   oneSlotDatabases: 6,

@@ -86,4 +86,41 @@ const resharding: Directed = {
   },
 };
 
-export const trackingScenarios: readonly Directed[] = [latency, deposed, resharding];
+/** Longer than a shard is followed without tracked keys. */
+const lingerMs = 6000;
+
+const onDemand: Directed = {
+  name: "tracking-on-demand",
+  rule: "ADR 14 a node polls exactly the primaries of its tracked keys",
+  script(stage) {
+    const { shard, primary, backups } = pickRoles(stage);
+    const [node] = backups;
+    const key = stage.keyIn(shard);
+    const { polls } = stage.running(node).invalidation;
+    const polled = new Set<string>();
+    const send = polls.send.bind(polls);
+    polls.send = (to, poll, done) => {
+      if (to !== node.id) polled.add(to);
+      send(to, poll, done);
+    };
+    const polledLater = (): string => {
+      stage.runFor(lingerMs);
+      polled.clear();
+      stage.runFor(verdictMs);
+      stage.assume(stage.primary(shard) === primary, "the primary stays");
+      return [...polled].join();
+    };
+    const tracker = track(stage, node, key);
+    stage.demand(polledLater() === primary.id, "I19", "the wrong primaries are polled");
+    tracker.isReading = false;
+    stage.set(key);
+    stage.demand(polledLater() === "", "I22", "a primary without tracked keys is polled");
+    tracker.isReading = true;
+    stage.eventually("a tracked key", () => tracker.has(key));
+    stage.set(key);
+    stage.runFor(verdictMs);
+    tracker.stop();
+  },
+};
+
+export const trackingScenarios: readonly Directed[] = [latency, deposed, resharding, onDemand];

@@ -27,6 +27,8 @@ export class SimTracker {
   #isStopped = false;
   /** How often whole slots were invalidated. */
   flushes = 0;
+  /** Whether the client reads the keys that it has not cached. */
+  isReading = true;
 
   constructor(cluster: SimCluster, node: SimNode) {
     this.#cluster = cluster;
@@ -66,12 +68,20 @@ export class SimTracker {
 
   #start({ driver, invalidation }: RunningNode): void {
     const { clock, timers } = driver.options.ports;
-    const source = { clock, timers, map: () => driver.map(), polls: invalidation.polls };
+    const source = {
+      self: driver.self,
+      clock,
+      timers,
+      map: () => driver.map(),
+      polls: invalidation.polls,
+    };
     const onGap = (hasSlot: (slot: Slot) => boolean): void => {
       this.flushes++;
       for (const [key, slot] of this.#keys) if (hasSlot(slot)) this.#cached.delete(key);
     };
     const feed = new TrackingFeed(source, {
+      tracksAny: ({ lo, hi }) =>
+        [...this.#keys].some(([key, slot]) => slot >= lo && slot <= hi && this.has(key)),
       onGap,
       onChanges: ({ events, hasSlot }) => {
         for (const event of events) {
@@ -107,7 +117,8 @@ export class SimTracker {
       });
     }
     for (const [key, slot] of this.#keys) {
-      if (this.has(key) || !feed.covers(slot)) continue;
+      if (this.has(key) || !this.isReading) continue;
+      if (feed.follow(slot) !== undefined || !feed.covers(slot)) continue;
       this.#cached.set(key, { since: now, writes: [], staleTicks: 0 });
     }
   }

@@ -137,13 +137,21 @@ export type Client = Subscriber & {
   end(): void;
   /** Sends a push message. An invalidation may be sent twice. */
   push(message: Reply, kind?: "invalidation"): void;
+  /** Delays all further output, and all commands except subscriptions, until a promise resolves. */
+  holdOutput(until: Promise<unknown>): void;
+};
+
+export type Confirmations = {
+  readonly replies: readonly Reply[];
+  /** Resolves when they may be sent. */
+  readonly ready?: Promise<unknown> | undefined;
 };
 
 /** A command that the client's node runs itself. */
 export type ClientCommand = CommandInfo & {
   readonly serve: (client: Client, args: Args) => Reply | undefined | Promise<Reply>;
   /** For commands that reply with push messages: the messages, which `serve` sends. */
-  readonly pushes?: ((client: Client, args: Args) => readonly Reply[]) | undefined;
+  readonly pushes?: ((client: Client, args: Args) => Confirmations) | undefined;
   /** Whether the command is allowed while a RESP2 client is subscribed. */
   readonly allowsSubscribers?: boolean | undefined;
   /** Whether later requests may start while this command's reply is pending. */

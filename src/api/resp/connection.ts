@@ -85,6 +85,8 @@ export class Connection extends ClientState implements Client, BufferOwner {
   #producedBytes = 0;
   /** Whether a request has to end before the next one begins. */
   #isBlocked = false;
+  /** The number of subscriptions whose confirmation is delayed. */
+  #holds = 0;
   /** Whether the parser's current request has yet to start. */
   #isDeferred = false;
   /** Whether reading is paused until a reply arrives or the client drains some output. */
@@ -191,7 +193,8 @@ export class Connection extends ClientState implements Client, BufferOwner {
   push(message: Reply, kind?: "invalidation"): void {
     if (this.#isEnding) return;
     // An importer caches no reply, and each of its PONGs must follow all earlier changes.
-    const before = this.#replyingTo ?? (this.isImporter ? this.#output.firstPending() : undefined);
+    const mayOvertake = this.isImporter && this.#holds === 0;
+    const before = this.#replyingTo ?? (mayOvertake ? this.#output.firstPending() : undefined);
     if (before !== undefined) this.#output.complete(this.#output.openBefore(before), message);
     else if (kind === "invalidation") this.#output.pushInvalidation(message, this.version);
     else this.#output.push(message, this.version);
@@ -202,6 +205,15 @@ export class Connection extends ClientState implements Client, BufferOwner {
     if (unread > limits.respUnreadBytesMax) {
       this.disconnect(`subscriber output buffer limit exceeded (${unread} bytes unread)`);
     } else this.#wake();
+  }
+
+  holdOutput(until: Promise<unknown>): void {
+    const entry = this.#output.open(0, true, this.version);
+    this.#holds++;
+    void until.then(() => {
+      this.#holds--;
+      this.#complete(entry, null);
+    });
   }
 
   received(bytes: number): void {
@@ -387,7 +399,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
   /** Runs the next requests as a batch. Returns false if the first must run alone. */
   #runBatch(): boolean {
     if (!this.#parser.isAtBoundary || this.transaction !== undefined) return false;
-    if (this.#isSkipped || this.replyMode !== "yes") return false;
+    if (this.#isSkipped || this.replyMode !== "yes" || this.#holds > 0) return false;
     if ((this.version === 2 && this.isSubscriber) || this.services.stats.observesAll) return false;
     const earlier =
       this.#output.length > 0 || this.#pipeline?.isBusy ? this.#getPipeline() : undefined;
@@ -421,6 +433,8 @@ export class Connection extends ClientState implements Client, BufferOwner {
       return true;
     }
     const isNodeLevel = isClientCommand(command);
+    // Another client may react to this command by publishing.
+    if (this.#holds > 0 && !(isNodeLevel && command.pushes)) return false;
     const queue = isNodeLevel && command.isImmediate === true ? undefined : this.transaction;
     const { namespace } = queue?.selected ?? this;
     const denied = checkPermission(this, namespace, command, args);

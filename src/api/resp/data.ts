@@ -82,7 +82,7 @@ export type DataClient = Writer & {
 
 export type DataOptions = {
   readonly engine: UnusedDatabaseParts["engine"];
-  readonly tracking: Pick<Tracking, "beginRequest">;
+  readonly tracking: Pick<Tracking, "beginRequest" | "prepareRead">;
   readonly completion: Completion;
   readonly cache: Pick<CacheService, "execute">;
   readonly databases: Pick<Databases, "create" | "isUnused" | "configOf">;
@@ -271,6 +271,9 @@ export class Data {
     const moved = key.length === 0 ? undefined : this.checkRedirect(client, key);
     if (moved !== undefined) return moved;
     const read = isCached ? keysReadBy(work) : [];
+    const slots = tracker ? read.map(this.options.slots.slotsOf(namespace)) : [];
+    const starting = slots.flatMap((one) => tracking.prepareRead(one) ?? []);
+    if (starting.length > 0) await Promise.all(starting);
     const onResponse =
       tracker && isCached ? tracking.beginRequest(tracker, namespace, read) : undefined;
     const written = keysWrittenBy(work);
@@ -317,6 +320,10 @@ export class Data {
     if (present < introducedIn.steps) {
       return errorOf(versionRequiredError("this command", { needed: introducedIn.steps, present }));
     }
+    const { tracking } = this.options;
+    const slot = meta.slotOf(key);
+    const starting = tracker && isCached ? tracking.prepareRead(slot) : undefined;
+    if (starting !== undefined) return starting.then(() => this.step(client, key, options));
     const isTracked = isCached || (!isRead && tracker !== undefined && filtersOwnWrites(tracker));
     const { tag, longScriptMs: longMs, config } = meta;
     const isAnnounced = !isRead && meta.emitsEvents();
@@ -336,12 +343,10 @@ export class Data {
     call.keepsResult = options.turn === undefined && options.repeats === undefined;
     const rejection = checkStepSize(call.length, present);
     if (rejection !== undefined) return rejection;
-    const { tracking } = this.options;
     const onResponse =
       tracker && isTracked
         ? tracking.beginRequest(tracker, namespace, isCached ? keysReadBy(work) : undefined)
         : undefined;
-    const slot = meta.slotOf(key);
     // Keys named by a script or an option are known only once the step has run.
     const written = isTracked || tracker === undefined ? undefined : keysWrittenBy(work);
     const sent = {

@@ -275,6 +275,7 @@ export class RedisListener {
       self: node.self,
       calls: node.calls,
       clock,
+      timers: node.options.ports.timers,
       map: () => node.map(),
       clusterVersion: () => node.state.clusterVersion,
       // Do not redirect clients to a port that could not be bound.
@@ -363,7 +364,13 @@ export class RedisListener {
   ): { tracking: Tracking; notifications: Notifications } {
     const { node, invalidations, clock, slots } = this.#options;
     const { timers } = node.options.ports;
-    const source = { map: () => node.map(), clock, timers, polls: invalidations.polls };
+    const source = {
+      self: node.self,
+      map: () => node.map(),
+      clock,
+      timers,
+      polls: invalidations.polls,
+    };
     const tracking = new Tracking(
       slots,
       (consumer) => new TrackingFeed(source, consumer),
@@ -431,6 +438,8 @@ export class RedisListener {
       case "subscribers":
         pubsub.remote.receive(request);
         return 0;
+      case "table-lease":
+        return pubsub.remote.grantLease(request).then(Number);
       case "expired":
         this.#services.tracking.onExpired(request.keys);
         return 0;

@@ -21,11 +21,13 @@ import { introducedIn } from "../../model/feature-versions.js";
 import type { Incarnation, NodeId } from "../../model/ids.js";
 import type { ShardMap } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
+import type { Timers } from "../../ports/timers.js";
 import { textOf } from "../../redis/types/args.js";
 import { queryNodes } from "../../service/admin/query-nodes.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import type { ExpiredKey } from "./push/expiry-reports.js";
-import { countsUpdate, type RemoteSubscribersOptions } from "./push/remote-subscribers.js";
+import type { RemoteSubscribersOptions } from "./push/remote-subscribers.js";
+import { countsUpdate, leaseRequest } from "./push/subscriber-updates.js";
 
 /** A message for subscribers. */
 export type PubSubMessage = {
@@ -66,6 +68,8 @@ const requestShape = union({
   subscribers: countsUpdate,
   /** Keys for the receiver's tracking clients. Since cluster version 6. */
   expired: struct({ keys: list(struct({ namespace: text(), key: bytes })) }),
+  /** Requests a lease on the receiver's subscriber table. Since cluster version 6. */
+  "table-lease": leaseRequest,
 });
 export type PeerRequest = ValueOf<typeof requestShape>;
 const peerRequest = message(requestShape);
@@ -73,7 +77,7 @@ const peerResponse = message(
   struct({
     /** "host:port" of the cluster port; empty means none. */
     address: text(),
-    /** The number of subscribers that received the message. */
+    /** The number of subscribers that received the message, or 1 for a granted lease. */
     receivers: counter(),
   }),
 );
@@ -96,6 +100,7 @@ export type PeersOptions = {
   readonly self: NodeId;
   readonly calls: PeerCalls;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly map: () => ShardMap;
   readonly clusterVersion: () => number;
   /** This node's cluster port, "host:port"; empty means none. */
@@ -110,6 +115,8 @@ export type PeersOptions = {
 /** The response timeout for other nodes, and the interval between rounds of requests. */
 const responseTimeoutMs = 1000;
 const retryIntervalMs = 1000;
+/** The timeout of a request that nobody awaits. If it passes before sending, nothing is sent. */
+const unawaitedMs = 50;
 /** How long a client waits for a node's address. Many clients time out after a second. */
 const addressWaitMs = 200;
 /**
@@ -208,11 +215,14 @@ export class Peers {
     if (unknown.length > 0) await this.#send({ kind: "address" }, unknown, addressWaitMs);
   }
 
-  /** Sends messages to the subscribers of all other nodes. Resolves with their number. */
-  publish(messages: readonly PubSubMessage[]): Promise<number> {
+  /** Sends messages to the subscribers of other nodes. Resolves with their number. */
+  publish(
+    messages: readonly PubSubMessage[],
+    isRecipient: (node: NodeId) => boolean,
+  ): Promise<number> {
     const [only] = messages;
     if (this.#options.clusterVersion() >= introducedIn.channelAccess) {
-      return this.broadcast({ kind: "messages", messages });
+      return this.broadcast({ kind: "messages", messages }, this.#otherNodes().filter(isRecipient));
     }
     // Batches are keyspace notifications, which need cluster version 3 themselves.
     const isSingle = only !== undefined && messages.length === 1;
@@ -235,10 +245,17 @@ export class Peers {
 
   /** The interface for sending this node's subscriber counts to the others. */
   forSubscriberCounts(): Omit<RemoteSubscribersOptions, "names" | "counts"> {
-    const { self, map, calls, clock, clusterVersion, isConnected } = this.#options;
+    const { self, map, calls, clock, timers, clusterVersion, isConnected } = this.#options;
     return {
       self,
       map,
+      clock,
+      timers,
+      isConnected,
+      onLoss: (listener) => calls.onLoss(listener),
+      requestLease: async (from, request) =>
+        clusterVersion() >= introducedIn.subscriberLeases &&
+        (await this.#send({ kind: "table-lease", ...request }, [from])) === 1,
       confirmsSubscriptions: () => clusterVersion() >= introducedIn.confirmedSubscriptions,
       reachable: () =>
         clusterVersion() < introducedIn.channelAccess ? [] : this.#otherNodes().filter(isConnected),
@@ -258,12 +275,15 @@ export class Peers {
     };
   }
 
-  /** Sends a request to all other nodes. Resolves with the number of receivers there. */
-  broadcast(body: PeerRequest): Promise<number> {
-    const others = this.#otherNodes();
+  /** Sends a request to other nodes. Resolves with the number of receivers there. */
+  broadcast(body: PeerRequest, others: readonly NodeId[] = this.#otherNodes()): Promise<number> {
     if (this.#timedOut.size === 0) return this.#send(body, others);
     // Send to unresponsive nodes anyway, in case they are only slow.
-    void this.#send(body, [...this.#timedOut], 1);
+    void this.#send(
+      body,
+      others.filter((node) => this.#timedOut.has(node)),
+      unawaitedMs,
+    );
     return this.#send(
       body,
       others.filter((node) => !this.#timedOut.has(node)),

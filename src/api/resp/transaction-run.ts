@@ -510,7 +510,8 @@ async function serve(client: Client, { command, args }: QueuedCommand): Promise<
   try {
     if (!isClientCommand(command)) return await client.services.data.run(client, command, args);
     if (command.pushes === undefined) return (await command.serve(client, args)) ?? null;
-    const replies = command.pushes(client, args);
+    const { replies, ready } = command.pushes(client, args);
+    await ready;
     return replies.length === 1 ? (replies[0] ?? null) : replies;
   } catch (error) {
     if (error instanceof CommandError) return errorReply(error.message);

@@ -34,6 +34,7 @@ async function setUp() {
       },
     } as never,
     clock: { now: () => state.now, wall: () => 0 },
+    timers: {} as never,
     clusterVersion: () => 2,
     address: () => "127.0.0.1:7551",
     isConnected: () => state.isConnected,

@@ -31,11 +31,14 @@ type Pushes = NonNullable<ClientCommand["pushes"]>;
 
 const subscribe =
   (kind: ChannelKind): Pushes =>
-  (client, args) =>
-    args.slice(1).map((name) => {
+  (client, args) => {
+    const replies = args.slice(1).map((name) => {
       client.services.pubsub.subscribe(client, kind, textOf(name));
       return notification(client, `${prefixes[kind]}subscribe`, name, kind);
     });
+    const isForEvents = args.slice(1).some((name) => mayMatchEvents(kind, textOf(name)));
+    return { replies, ready: client.services.pubsub.remote.awaitPropagation(isForEvents) };
+  };
 
 const unsubscribe =
   (kind: ChannelKind): Pushes =>
@@ -43,11 +46,12 @@ const unsubscribe =
     const named = args.slice(1).map(textOf);
     const names = named.length > 0 ? named : [...client.subscribed[kind]];
     const verb = `${prefixes[kind]}unsubscribe`;
-    if (names.length === 0) return [notification(client, verb, null, kind)];
-    return names.map((name) => {
+    if (names.length === 0) return { replies: [notification(client, verb, null, kind)] };
+    const replies = names.map((name) => {
       client.services.pubsub.unsubscribe(client, kind, name);
       return notification(client, verb, bytesOf(name), kind);
     });
+    return { replies };
   };
 
 /** Subscriptions are confirmed even if replies are turned off. */
@@ -58,29 +62,12 @@ function pushCommand(
     allowsSubscribers: true,
     pushes,
     serve: (client, args) => {
-      for (const one of pushes(client, args)) client.push(one);
+      const { replies, ready } = pushes(client, args);
+      if (ready !== undefined) client.holdOutput(ready);
+      for (const one of replies) client.push(one);
       return undefined;
     },
   };
-}
-
-/**
- * Nodes generate keyspace events only for known subscribers, so the confirmation waits for that.
- */
-function subscribeCommand(kind: ChannelKind): ReturnType<typeof pushCommand> {
-  const row = pushCommand(subscribe(kind));
-  const serveLater = async (client: Client, args: Args): Promise<Reply> => {
-    // Reserve the empty reply's position first, so that later pushes queue behind it.
-    await Promise.resolve();
-    row.serve(client, args);
-    await client.services.pubsub.remote.awaitPropagation();
-    return { kind: "encoded", bytes: none };
-  };
-  const serve: ClientCommand["serve"] = (client, args) => {
-    const isForEvents = args.slice(1).some((name) => mayMatchEvents(kind, textOf(name)));
-    return isForEvents ? serveLater(client, args) : row.serve(client, args);
-  };
-  return { ...row, serve };
 }
 
 const publish =
@@ -112,9 +99,9 @@ const publishFlags = { writes: true, isPipelined: true } as const;
 const parts = { channels: -2, shardchannels: -2, numsub: -2, shardnumsub: -2, numpat: 2 };
 
 export const pubsubCommands = clientCommands("pubsub", {
-  subscribe: [-2, "Subscribes to channels.", subscribeCommand("channel")],
+  subscribe: [-2, "Subscribes to channels.", pushCommand(subscribe("channel"))],
   unsubscribe: [-1, "Unsubscribes from channels.", pushCommand(unsubscribe("channel"))],
-  psubscribe: [-2, "Subscribes to channel patterns.", subscribeCommand("pattern")],
+  psubscribe: [-2, "Subscribes to channel patterns.", pushCommand(subscribe("pattern"))],
   punsubscribe: [-1, "Unsubscribes from channel patterns.", pushCommand(unsubscribe("pattern"))],
   ssubscribe: [-2, "Subscribes to shard channels.", pushCommand(subscribe("shard"))],
   sunsubscribe: [-1, "Unsubscribes from shard channels.", pushCommand(unsubscribe("shard"))],

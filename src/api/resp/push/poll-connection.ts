@@ -21,6 +21,7 @@ const intervalMs = 10;
 
 export class PollConnection implements NearConnection {
   readonly #ports: PollPorts;
+  readonly #isFollowed: (shard: ShardId) => boolean;
   readonly #node: NodeId;
   readonly #listener: StreamListener;
   readonly #positions = new Map<ShardId, ReadPosition>();
@@ -35,7 +36,13 @@ export class PollConnection implements NearConnection {
   #current: { readonly isLong: boolean } | undefined;
   #timer: Timer | undefined;
 
-  constructor(ports: PollPorts, node: NodeId, listener: StreamListener) {
+  constructor(
+    ports: PollPorts,
+    node: NodeId,
+    listener: StreamListener,
+    isFollowed: (shard: ShardId) => boolean,
+  ) {
+    this.#isFollowed = isFollowed;
     this.#ports = ports;
     this.#node = node;
     this.#listener = listener;
@@ -68,6 +75,9 @@ export class PollConnection implements NearConnection {
     const { polls, clock } = this.#ports;
     for (const [shard, position] of this.#requested) this.#positions.set(shard, position);
     this.#requested.clear();
+    for (const shard of this.#positions.keys()) {
+      if (!this.#isFollowed(shard)) this.#positions.delete(shard);
+    }
     const echoed = { following: this.#subscriptionId, answers: this.#probe, mark: 0 };
     const isLong = this.#probe === 0 && polls.hasLongPolls;
     const poll = { positions: [...this.#positions.values()], isLong };

@@ -9,20 +9,13 @@ import type { Reply } from "../../../resp/reply.js";
 import type { PeerRows, Peers, PubSubMessage, Viewer } from "../peers.js";
 import { Deliveries, type Delivery } from "./deliveries.js";
 import { PatternIndex } from "./pattern-index.js";
-import {
-  type ChannelKind,
-  type Counts,
-  channelKinds,
-  RemoteSubscribers,
-} from "./remote-subscribers.js";
+import { RemoteSubscribers } from "./remote-subscribers.js";
+import { type ChannelKind, type Counts, channelKinds, nameBytes } from "./subscriber-updates.js";
 
 export type { ChannelKind };
 
 /** A client's subscriptions, by kind. Names as in {@link textOf}. */
 export type Followed = { readonly [Kind in ChannelKind]: Set<string> };
-
-/** The approximate memory overhead per name. */
-const nameBytes = 200;
 
 export type Subscriber = {
   readonly kind: "cluster" | "proxy";
@@ -91,11 +84,11 @@ export class PubSub {
     }
   }
 
-  /** Sends messages to all nodes. Resolves with the number of subscribers that got them. */
+  /** Sends messages to their subscribers on all nodes. Resolves with the number that got them. */
   async publish(messages: readonly PubSubMessage[]): Promise<number> {
     const [local, remote] = await Promise.all([
       this.deliver(messages),
-      this.#peers.publish(messages),
+      this.#peers.publish(messages, this.remote.recipientFilter(messages)),
     ]);
     return local + remote;
   }

@@ -1,63 +1,38 @@
-// Replicates each node's subscriber counts to the other nodes (cluster version 4). A script runs on
-// the primary of its keys and cannot wait for the network, yet its PUBLISH must count the
-// subscribers. Each peer has one update in flight. If that is lost, or either process restarts, the
-// full state is resent.
+// This node's tables of the other nodes' subscribers (cluster version 4). They decide which nodes a
+// message skips (PROTOCOL §16), and let PUBLISH count subscribers in a script, which cannot wait
+// for the network.
 
-import {
-  bytes,
-  counter,
-  enumOf,
-  flag,
-  list,
-  struct,
-  text,
-  type ValueOf,
-} from "../../../base/shape.js";
 import { distantPast, type Instant, isSameInterval } from "../../../base/time.js";
 import { matchesGlob } from "../../../model/glob.js";
 import type { NodeId } from "../../../model/ids.js";
 import type { ShardMap } from "../../../model/shard-map.js";
-import { bytesOf, textOf } from "../../../redis/types/args.js";
+import { textOf } from "../../../redis/types/args.js";
 import { PatternIndex } from "./pattern-index.js";
+import {
+  type ChannelKind,
+  type Counts,
+  type CountsUpdate,
+  type LeaseRequest,
+  nameBytes,
+  nameLengthMax,
+  SubscriberUpdates,
+  type SubscriberUpdatesOptions,
+  tableLeaseMs,
+} from "./subscriber-updates.js";
 
-export const channelKinds = ["channel", "pattern", "shard"] as const;
-/** Channels, patterns and sharded channels have separate name spaces. */
-export type ChannelKind = (typeof channelKinds)[number];
-
-/** A name's subscriber counts by user. An empty user name has unrestricted access. */
-const counts = list(struct({ user: text(), count: counter() }));
-export type Counts = ValueOf<typeof counts>;
-
-export const countsUpdate = struct({
-  node: text<NodeId>(),
-  incarnation: counter(),
-  /** Whether this update replaces all earlier state. */
-  isFirst: flag,
-  rows: list(struct({ of: enumOf(channelKinds), name: bytes, counts })),
-});
-export type CountsUpdate = ValueOf<typeof countsUpdate>;
-
-export type RemoteSubscribersOptions = {
-  readonly self: NodeId;
-  readonly map: () => ShardMap;
-  /** The nodes that can be sent an update now. */
-  readonly reachable: () => readonly NodeId[];
+export type RemoteSubscribersOptions = SubscriberUpdatesOptions & {
   /** Whether all nodes propagate a subscription to keyspace notifications before confirming it. */
   readonly confirmsSubscriptions: () => boolean;
-  /** Resolves with whether the node has received it. */
-  readonly send: (to: NodeId, update: CountsUpdate) => Promise<boolean>;
-  readonly names: (kind: ChannelKind) => Iterable<string>;
-  readonly counts: (kind: ChannelKind, name: string) => Counts;
+  /** Resolves with whether the node has granted the lease. */
+  readonly requestLease: (from: NodeId, request: LeaseRequest) => Promise<boolean>;
+  /** Registers a listener for lost messages and connections. */
+  readonly onLoss: (listener: (node: NodeId) => void) => void;
 };
 
-/** The updates not yet sent to one peer. */
-type Outgoing = {
-  /** The incarnations of both processes. */
-  readonly pair: string;
-  readonly changed: Record<ChannelKind, Set<string>>;
-  isFirst: boolean;
-  inFlight: Promise<void> | undefined;
-};
+type Destination = { readonly channel: Uint8Array; readonly isSharded: boolean };
+
+/** Until a lease ends, the table has every subscription that its node has confirmed. */
+type Lease = { until: number; renewAt: number };
 
 type Table = {
   readonly incarnation: number;
@@ -66,19 +41,24 @@ type Table = {
   readonly shard: Map<string, Counts>;
   readonly eventNames: Set<string>;
   bytes: number;
+  /** False if it has missed the first update, or dropped a name. */
+  isComplete: boolean;
 };
 
-/** The memory overhead per name. */
-const nameBytes = 200;
 const checkMs = 500;
-const updateBytesMax = 256 * 1024;
+/** How long a subscription to keyspace notifications waits for an unresponsive node. */
+const eventWaitMs = 1000;
+/** The delay before a refused lease is requested again. */
+const leaseRetryMs = 250;
+/** After this many patterns in one batch, the receivers do the matching, since they can yield. */
+const matchesMax = 4096;
 /** The size limit of one node's name table. Further names are not counted. */
 const tableBytesMax = 32 * 1024 * 1024;
-/** Longer names are not replicated. */
-const nameLengthMax = 64 * 1024;
 
 /** A node asks for expiry reports by announcing this sharded channel, which no pattern matches. */
 const expiryChannel = "\0holdfast:expired";
+/** A node announces this pattern in place of channels and patterns that are too long. */
+const anyChannel = "*";
 
 /** Whether a subscription may receive keyspace notifications. */
 export function mayMatchEvents(kind: ChannelKind, name: string): boolean {
@@ -92,10 +72,12 @@ export class RemoteSubscribers {
   /** The nodes that want reports of expired keys; see expiry-reports.ts. */
   readonly expiryRecipients = new Set<NodeId>();
   readonly #options: RemoteSubscribersOptions;
-  readonly #outgoing = new Map<NodeId, Outgoing>();
+  readonly #updates: SubscriberUpdates;
+  readonly #leases = new Map<NodeId, Lease>();
   readonly #tables = new Map<NodeId, Table>();
   #checkedAt: Instant = distantPast;
-  #isScheduled = false;
+  /** The local names that {@link anyChannel} stands for. */
+  readonly #longNames = { channel: new Set<string>(), pattern: new Set<string>() };
   /** The local names that may match keyspace notifications. */
   readonly #eventNames = new Set<string>();
   /** The result of {@link hasEventSubscribers}, for one shard map. */
@@ -103,18 +85,28 @@ export class RemoteSubscribers {
 
   constructor(options: RemoteSubscribersOptions) {
     this.#options = options;
+    this.#updates = new SubscriberUpdates({
+      ...options,
+      names: (kind) => [...this.#markers(kind), ...options.names(kind)],
+      counts: (kind, name) => {
+        const counts = options.counts(kind, name);
+        const isMarker = counts.length === 0 && this.#markers(kind).includes(name);
+        return isMarker ? [{ user: "", count: 0 }] : counts;
+      },
+    });
+    // ⚑ loss-ends-table-lease
+    options.onLoss((node) => this.#leases.delete(node));
   }
 
   /** Records a change in a name's local subscribers. */
   changed(kind: ChannelKind, name: string): void {
     this.#recordEventName(this.#eventNames, kind, name, () => this.#options.counts(kind, name));
-    for (const { changed } of this.#outgoing.values()) changed[kind].add(name);
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    process.nextTick(() => {
-      this.#isScheduled = false;
-      this.#send();
-    });
+    if (name.length <= nameLengthMax) this.#updates.changed(kind, name);
+    else if (kind !== "shard") {
+      if (this.#options.counts(kind, name).length > 0) this.#longNames[kind].add(name);
+      else this.#longNames[kind].delete(name);
+      this.#updates.changed("pattern", anyChannel);
+    }
   }
 
   /** Starts or ends the reports of expired keys to this node. */
@@ -130,9 +122,11 @@ export class RemoteSubscribers {
     else this.expiryRecipients.delete(node);
   }
 
-  #countsOf(kind: ChannelKind, name: string): Counts {
-    if (kind !== "shard" || name !== expiryChannel) return this.#options.counts(kind, name);
-    return this.expiryRecipients.has(this.#options.self) ? [{ user: "", count: 0 }] : [];
+  /** The names that are announced even without a subscriber. */
+  #markers(kind: ChannelKind): string[] {
+    if (kind === "shard" && this.expiryRecipients.has(this.#options.self)) return [expiryChannel];
+    const { channel, pattern } = this.#longNames;
+    return kind === "pattern" && channel.size + pattern.size > 0 ? [anyChannel] : [];
   }
 
   /** Whether any client in the cluster may be subscribed to keyspace notifications. */
@@ -150,13 +144,57 @@ export class RemoteSubscribers {
     return hasSubscribers;
   }
 
-  /** Resolves when the reachable nodes know of all changes so far, or have failed to respond. */
-  async awaitPropagation(): Promise<void> {
-    this.#send();
-    // The update in flight may be an earlier one.
-    for (let round = 0; round < 2; round++) {
-      await Promise.all([...this.#outgoing.values()].map(({ inFlight }) => inFlight));
-    }
+  /**
+   * Resolves when the subscriptions so far may be confirmed; undefined means now.
+   * @param isForEvents wait for all nodes, which generate keyspace events only for known subscribers
+   */
+  awaitPropagation(isForEvents: boolean): Promise<unknown> | undefined {
+    return this.#updates.awaitPropagation(isForEvents ? eventWaitMs : 0);
+  }
+
+  grantLease(request: LeaseRequest): Promise<boolean> {
+    return this.#updates.grantLease(request);
+  }
+
+  /**
+   * Returns a test for whether a node may have a subscriber for any of these messages. Only the
+   * test renews leases, so a node that does not publish sends nothing.
+   */
+  recipientFilter(messages: readonly Destination[]): (node: NodeId) => boolean {
+    if (messages.some(({ channel }) => channel.length > nameLengthMax)) return () => true;
+    const now = this.#options.clock.now();
+    const named = messages.map((one) => ({ name: textOf(one.channel), ...one }));
+    let matches = 0;
+    const hasSubscriber = (table: Table): boolean =>
+      named.some(({ name, channel, isSharded }) => {
+        if (isSharded) return table.shard.has(name);
+        if (table.channel.has(name)) return true;
+        for (const { glob } of table.pattern.candidates(name)) {
+          if (++matches > matchesMax || matchesGlob(glob, channel)) return true;
+        }
+        return false;
+      });
+    return (node) => {
+      const table = this.#tables.get(node);
+      if (table === undefined || (table.bytes > 0 && hasSubscriber(table))) return true;
+      return this.#leaseOn(node, table, now).until <= now || !table.isComplete;
+    };
+  }
+
+  /** Returns the lease on a table, and renews it in the background if that is due. */
+  #leaseOn(node: NodeId, { isComplete, bytes }: Table, now: Instant): Lease {
+    const lease = this.#leases.get(node) ?? { until: now, renewAt: now };
+    const mayOverflowAgain = !isComplete && bytes > tableBytesMax / 2;
+    if (now < lease.renewAt || mayOverflowAgain) return lease;
+    this.#leases.set(node, lease);
+    lease.renewAt = Number.POSITIVE_INFINITY;
+    const { self, requestLease } = this.#options;
+    // If the lease is given up meanwhile, the response changes an object that is no longer used.
+    void requestLease(node, { node: self, isIncomplete: !isComplete }).then((isGranted) => {
+      if (isGranted) lease.until = now + tableLeaseMs;
+      lease.renewAt = now + (isGranted ? tableLeaseMs / 2 : leaseRetryMs);
+    });
+    return lease;
   }
 
   #recordEventName(
@@ -175,56 +213,7 @@ export class RemoteSubscribers {
   tick(now: Instant): void {
     if (isSameInterval(this.#checkedAt, now, checkMs)) return;
     this.#checkedAt = now;
-    this.#send();
-  }
-
-  #send(): void {
-    const { self, map, reachable, names } = this.#options;
-    const { nodes } = map();
-    const incarnation = nodes.get(self)?.incarnation ?? 0;
-    const peers = new Set(reachable());
-    for (const node of this.#outgoing.keys()) if (!peers.has(node)) this.#outgoing.delete(node);
-    for (const node of peers) {
-      const pair = `${incarnation} ${nodes.get(node)?.incarnation}`;
-      let outgoing = this.#outgoing.get(node);
-      if (outgoing?.pair !== pair) {
-        const all = (kind: ChannelKind): Set<string> => new Set(names(kind));
-        const changed = { channel: all("channel"), pattern: all("pattern"), shard: all("shard") };
-        if (this.expiryRecipients.has(self)) changed.shard.add(expiryChannel);
-        outgoing = { pair, changed, isFirst: true, inFlight: undefined };
-        this.#outgoing.set(node, outgoing);
-      }
-      this.#sendTo(node, outgoing, incarnation);
-    }
-  }
-
-  #sendTo(node: NodeId, outgoing: Outgoing, incarnation: number): void {
-    if (outgoing.inFlight || this.#outgoing.get(node) !== outgoing) return;
-    const { isFirst } = outgoing;
-    const rows = this.#takeRows(outgoing);
-    if (rows.length === 0 && !isFirst) return;
-    outgoing.isFirst = false;
-    const update = { node: this.#options.self, incarnation, isFirst, rows };
-    outgoing.inFlight = this.#options.send(node, update).then((hasArrived) => {
-      outgoing.inFlight = undefined;
-      if (hasArrived) this.#sendTo(node, outgoing, incarnation);
-      else this.#outgoing.delete(node);
-    });
-  }
-
-  #takeRows({ changed }: Outgoing): CountsUpdate["rows"] {
-    const rows: CountsUpdate["rows"][number][] = [];
-    let size = 0;
-    for (const of of channelKinds) {
-      for (const name of changed[of]) {
-        if (size > updateBytesMax) return rows;
-        changed[of].delete(name);
-        if (name.length > nameLengthMax) continue;
-        size += nameBytes + name.length;
-        rows.push({ of, name: bytesOf(name), counts: this.#countsOf(of, name) });
-      }
-    }
-    return rows;
+    this.#updates.send();
   }
 
   receive({ node, incarnation, isFirst, rows }: CountsUpdate): void {
@@ -232,12 +221,15 @@ export class RemoteSubscribers {
     for (const known of this.#tables.keys()) {
       if (nodes.get(known)?.state !== "GONE") continue;
       this.#tables.delete(known);
+      this.#leases.delete(known);
       this.expiryRecipients.delete(known);
     }
     let table = this.#tables.get(node);
     if (table === undefined || isFirst) {
       const names = { channel: new Map(), pattern: new PatternIndex<Counts>(), shard: new Map() };
-      table = { incarnation, bytes: 0, eventNames: new Set(), ...names };
+      table = { incarnation, bytes: 0, isComplete: isFirst, eventNames: new Set(), ...names };
+      // ⚑ new-table-has-no-lease
+      this.#leases.delete(node);
       this.#events = undefined;
       this.#tables.set(node, table);
     }
@@ -245,7 +237,11 @@ export class RemoteSubscribers {
       const name = textOf(row.name);
       this.#recordEventName(table.eventNames, row.of, name, () => row.counts);
       if (table[row.of].delete(name)) table.bytes -= nameBytes + name.length;
-      if (row.counts.length === 0 || table.bytes > tableBytesMax) continue;
+      if (row.counts.length === 0) continue;
+      if (table.bytes > tableBytesMax && name !== expiryChannel) {
+        table.isComplete = false;
+        continue;
+      }
       table[row.of].set(name, row.counts);
       table.bytes += nameBytes + name.length;
     }

@@ -1,9 +1,9 @@
-// Delivers the changes of all shards while a client of this node uses CLIENT TRACKING. It
+// Delivers the changes of the shards in which clients of this node track keys (CLIENT TRACKING). It
 // subscribes as a near cache does, and reports the slots in which it may have missed a change.
 
-import type { NodeId, ShardId, Slot } from "../../../model/ids.js";
+import { epoch, type NodeId, type ShardId, type Slot } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
-import type { Shard, ShardMap } from "../../../model/shard-map.js";
+import type { Shard, ShardMap, SlotRange } from "../../../model/shard-map.js";
 import { slotCount } from "../../../model/slot.js";
 import { InvalidationFollower } from "../../../near/invalidation-follower.js";
 import type { StreamResponse } from "../../../near/near-stream.js";
@@ -19,16 +19,28 @@ export type ShardChanges = Pick<NearUpdate, "events"> & {
 };
 
 export type TrackingConsumer = {
+  /** Whether a client may have cached a key of these slots. */
+  readonly tracksAny: (slots: SlotRange) => boolean;
   readonly onChanges: (changes: ShardChanges) => void;
   /** Any key in these slots may have changed. */
   readonly onGap: (hasSlot: (slot: Slot) => boolean) => void;
 };
 
-type TrackingSource = PollPorts & { readonly map: () => ShardMap };
+type TrackingSource = PollPorts & { readonly self: NodeId; readonly map: () => ShardMap };
+
+/** Reads that wait for the first proof of a shard. */
+type Starting = {
+  readonly slot: Slot;
+  readonly until: number;
+  readonly ready: Promise<void>;
+  readonly done: () => void;
+};
 
 const tickMs = 50;
 /** Freshness proofs are renewed when the oldest reaches this age. */
 const renewalMs = 200;
+/** How long a shard is followed without tracked keys, since clients read invalidated keys again. */
+const lingerMs = 5000;
 const stalenessMs = limits.nearStalenessMs;
 const unproven = Number.NEGATIVE_INFINITY;
 
@@ -37,7 +49,15 @@ export class TrackingFeed {
   readonly #consumer: TrackingConsumer;
   /** When each slot's proof of freshness expires. Shard IDs would not survive resharding. */
   readonly #freshUntil = new Float64Array(slotCount).fill(unproven);
-  /** The minimum of `#freshUntil`. */
+  /** Until when each slot's shard is followed. */
+  readonly #wantedUntil = new Float64Array(slotCount).fill(unproven);
+  #followed = new Map<ShardId, Shard>();
+  /** The followed shards, and those that the follower has yet to unsubscribe from. */
+  #selected: Shard[] = [];
+  /** The map that they were selected from; undefined if they must be selected again. */
+  #selectedFrom: ShardMap | undefined;
+  readonly #starting = new Map<ShardId, Starting>();
+  /** The minimum of `#freshUntil` in the followed shards. */
   #allFreshUntil = unproven;
   /** Proofs that expired by this time have been reported. */
   #checkedAt = unproven;
@@ -54,6 +74,7 @@ export class TrackingFeed {
     if (this.#follower !== undefined) return;
     const { map, clock } = this.#source;
     const positions = new ShardPositions(map, {});
+    const select = (): readonly Shard[] => this.#select(positions);
     this.#follower = new InvalidationFollower<Shard>({
       consumer: {
         shard: (id, slots) => positions.shard(id, slots),
@@ -73,7 +94,7 @@ export class TrackingFeed {
       router: {
         get map() {
           // A node never changes its cluster.
-          return { clusterId: "", shards: map().shards };
+          return { clusterId: "", shards: select() };
         },
         primaryAddress: ({ primary }) => primary?.node,
       },
@@ -82,16 +103,20 @@ export class TrackingFeed {
           message(response);
           if (response.answers !== 0) this.#extendProofs(positions);
         };
-        return new PollConnection(this.#source, node as NodeId, { message: receive, ended });
+        return new PollConnection(
+          this.#source,
+          node as NodeId,
+          { message: receive, ended },
+          (shard) => this.#followed.has(shard),
+        );
       },
-      // With a filter, the follower closes its connections to former primaries.
-      follows: () => true,
+      follows: ({ id }) => this.#followed.has(id),
       now: () => clock.now(),
       stalenessMs,
       reconnectMs: 0,
       initialRequest: {},
     });
-    this.#tick(positions);
+    this.#tick();
   }
 
   stop(): void {
@@ -99,13 +124,43 @@ export class TrackingFeed {
     this.#follower?.close();
     this.#follower = undefined;
     this.#freshUntil.fill(unproven);
+    this.#wantedUntil.fill(unproven);
+    this.#followed.clear();
     this.#allFreshUntil = unproven;
     this.#release(Number.POSITIVE_INFINITY);
+    this.#releaseReads(Number.POSITIVE_INFINITY);
+  }
+
+  /**
+   * Follows a slot's shard. If that has just begun, a read should await the result: the slot is not
+   * covered until then, so the key would be invalidated at once.
+   */
+  follow(slot: Slot): Promise<void> | undefined {
+    if (this.#follower === undefined) return undefined;
+    const { map, clock, timers } = this.#source;
+    const now = clock.now();
+    this.#wantedUntil[slot] = now + lingerMs;
+    if (this.covers(slot)) return undefined;
+    const { shards, slotTable } = map();
+    const id = shards[slotTable[slot] ?? -1]?.id;
+    if (id === undefined) return undefined;
+    if (this.#followed.has(id) || this.#starting.has(id)) return this.#starting.get(id)?.ready;
+    let done = (): void => undefined;
+    const ready = new Promise<void>((resolve) => {
+      done = resolve;
+    });
+    this.#starting.set(id, { slot, until: now + stalenessMs, ready, done });
+    // The reads of one turn share a subscription request.
+    if (this.#selectedFrom !== undefined) timers.soon(() => this.#follower?.reconcile());
+    this.#selectedFrom = undefined;
+    return ready;
   }
 
   /** Resolves once all changes up to now are delivered, or their slots are reported as missed. */
   catchUp(): Promise<void> {
     if (this.#follower === undefined) return Promise.resolve();
+    this.#reconcile();
+    if (this.#followed.size === 0) return Promise.resolve();
     return new Promise((done) => {
       this.#waiting.push({ until: this.#source.clock.now() + stalenessMs, done });
       // Concurrent callers share the next probe, since a stream remembers only a few.
@@ -118,15 +173,57 @@ export class TrackingFeed {
     return (this.#freshUntil[slot] ?? unproven) > this.#checkedAt;
   }
 
-  #tick(positions: ShardPositions): void {
-    const { timers, clock } = this.#source;
-    this.#timer = timers.after(tickMs, () => this.#tick(positions));
+  #reconcile(): void {
+    this.#selectedFrom = undefined;
+    this.#follower?.reconcile();
+  }
+
+  /** Decides which shards to follow. The follower calls this whenever it reconciles its streams. */
+  #select(positions: ShardPositions): readonly Shard[] {
+    const map = this.#source.map();
+    if (map === this.#selectedFrom) return this.#selected;
+    this.#selectedFrom = map;
     positions.dropMerged();
+    const before = this.#followed;
+    const now = this.#source.clock.now();
+    this.#followed = new Map();
+    for (const shard of map.shards) {
+      const { id, slots } = shard;
+      if (this.#isWanted(shard, now)) {
+        this.#followed.set(id, shard);
+        continue;
+      }
+      this.#freshUntil.fill(unproven, slots.lo, slots.hi + 1);
+      // If it is followed again, it starts at the end of its log.
+      const position = positions.shard(id, slots);
+      position.epoch = epoch(0);
+      position.freshUntil = unproven;
+    }
+    this.#selected = map.shards.filter(({ id }) => this.#followed.has(id) || before.has(id));
+    this.#allFreshUntil = this.#oldestProof();
+    return this.#selected;
+  }
+
+  #isWanted({ slots, primary }: Shard, now: number): boolean {
+    // ⚑ tracked-shard-is-followed
+    const isTracked = this.#consumer.tracksAny(slots);
+    if (isTracked) this.#wantedUntil[slots.lo] = now + lingerMs;
+    // Local shards cost no messages, and report a flush to clients without tracked keys.
+    if (primary?.node === this.#source.self) return true;
+    for (let slot: number = slots.lo; slot <= slots.hi; slot++) {
+      if ((this.#wantedUntil[slot] ?? unproven) > now) return true;
+    }
+    return false;
+  }
+
+  #tick(): void {
+    const { timers, clock } = this.#source;
+    this.#timer = timers.after(tickMs, () => this.#tick());
+    this.#reconcile();
     const now = clock.now();
     const [waiter] = this.#waiting;
     const needsRenewal = now >= this.#allFreshUntil - stalenessMs + renewalMs;
     if (needsRenewal || waiter !== undefined) this.#follower?.tick();
-    else this.#follower?.reconcile();
     // A caller that times out must also be notified of the slots that were reported before its
     // call.
     const hasTimedOut = waiter !== undefined && waiter.until <= now;
@@ -139,6 +236,7 @@ export class TrackingFeed {
       this.#consumer.onGap((slot) => hasExpired(this.#freshUntil[slot]));
     }
     this.#release(now);
+    this.#releaseReads(now);
   }
 
   #extendProofs(positions: ShardPositions): void {
@@ -150,10 +248,27 @@ export class TrackingFeed {
         if ((bySlot[slot] ?? unproven) < freshUntil) bySlot[slot] = freshUntil;
       }
     }
+    this.#allFreshUntil = this.#oldestProof();
+    this.#releaseReads(this.#checkedAt);
+    if (this.#release(this.#allFreshUntil) && this.#waiting.length > 0) this.#follower.tick();
+  }
+
+  #oldestProof(): number {
     let min = Number.POSITIVE_INFINITY;
-    for (let slot = 0; slot < slotCount; slot++) min = Math.min(min, bySlot[slot] ?? unproven);
-    this.#allFreshUntil = min;
-    if (this.#release(min) && this.#waiting.length > 0) this.#follower.tick();
+    for (const { slots } of this.#followed.values()) {
+      for (let slot: number = slots.lo; slot <= slots.hi; slot++) {
+        min = Math.min(min, this.#freshUntil[slot] ?? unproven);
+      }
+    }
+    return min;
+  }
+
+  #releaseReads(now: number): void {
+    for (const [id, { slot, until, done }] of this.#starting) {
+      if (until > now && !this.covers(slot)) continue;
+      this.#starting.delete(id);
+      done();
+    }
   }
 
   /** Resolves the waits that end by this time. Returns whether there were any. */

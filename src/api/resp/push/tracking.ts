@@ -10,6 +10,7 @@ import type { OneSlots } from "../../../service/one-slots.js";
 import type { ExpiredKey } from "./expiry-reports.js";
 import type { OwnChanges, ShardRecord } from "./own-changes.js";
 import type { RemoteSubscribers } from "./remote-subscribers.js";
+import { TrackedSlots } from "./tracked-slots.js";
 import type { ShardChanges, TrackingConsumer, TrackingFeed } from "./tracking-feed.js";
 
 export type TrackingMode = "default" | "optin" | "optout" | "bcast";
@@ -72,6 +73,7 @@ export class Tracking {
   readonly #starting = new Set<Tracker>();
   /** The readers of each key, by namespace and key. */
   readonly #readers = new Map<string, Map<Tracker, TrackedRead>>();
+  readonly #trackedSlots: TrackedSlots;
   /** Keys by expiry bucket. */
   readonly #expiring = new Map<number, Set<string>>();
   /** The number of change reports from the feed. */
@@ -87,7 +89,9 @@ export class Tracking {
   ) {
     this.#remote = remote;
     this.#slots = slots;
+    this.#trackedSlots = new TrackedSlots(slots);
     this.#feed = feed({
+      tracksAny: (range) => this.#broadcast.size > 0 || this.#trackedSlots.hasAny(range),
       onChanges: (changes) => {
         this.#changes++;
         this.#apply(changes);
@@ -124,6 +128,11 @@ export class Tracking {
     if (this.#trackers.size > 0) await this.#feed.catchUp();
   }
 
+  /** Call before a read that a client will cache, and delay the read until the result resolves. */
+  prepareRead(slot: Slot): Promise<void> | undefined {
+    return this.#feed.follow(slot);
+  }
+
   /** Enables tracking. Once it resolves, the client is notified of all later changes only. */
   async begin(tracker: Tracker): Promise<void> {
     this.#feed.start();
@@ -142,7 +151,7 @@ export class Tracking {
     this.#remote.requestExpiries(this.#broadcast.size > 0);
     for (const [name, readers] of this.#readers) {
       readers.delete(tracker);
-      if (readers.size === 0) this.#readers.delete(name);
+      if (readers.size === 0) this.#dropKey(name);
     }
     if (this.#trackers.size + this.#starting.size > 0) return;
     this.#feed.stop();
@@ -268,7 +277,12 @@ export class Tracking {
   #removeReader(tracker: Tracker, name: string): void {
     const readers = this.#readers.get(name);
     readers?.delete(tracker);
-    if (readers?.size === 0) this.#readers.delete(name);
+    if (readers?.size === 0) this.#dropKey(name);
+  }
+
+  #dropKey(name: string): void {
+    this.#readers.delete(name);
+    this.#trackedSlots.delete(name);
   }
 
   #record(tracker: Tracker, name: string, version?: Sequence): void {
@@ -276,6 +290,7 @@ export class Tracking {
     if (!this.#trackers.has(tracker)) return;
     const readers = this.#readers.get(name) ?? new Map<Tracker, TrackedRead>();
     this.#readers.set(name, readers);
+    this.#trackedSlots.add(name, itemNameOf(name));
     if (!readers.has(tracker))
       readers.set(tracker, { version, changedAt: 0, expiryBucket: undefined });
     this.#enforceLimit();
@@ -285,7 +300,7 @@ export class Tracking {
     for (const oldest of this.#readers.keys()) {
       if (this.#readers.size <= this.#keysMax) return;
       this.#invalidateKey(oldest);
-      this.#readers.delete(oldest);
+      this.#dropKey(oldest);
     }
   }
 
@@ -350,18 +365,15 @@ export class Tracking {
         if (entry.version === undefined) entry.changedAt = Number.POSITIVE_INFINITY;
         else readers.delete(tracker);
       }
-      if (readers.size === 0) this.#readers.delete(name);
+      if (readers.size === 0) this.#dropKey(name);
     }
     for (const tracker of notified) this.#scheduleFlush(tracker);
   }
 
   /** Invalidates all keys in these slots, or only those of one namespace. */
   #invalidateSlots(hasSlot: (slot: Slot) => boolean, only?: string): void {
-    for (const name of [...this.#readers.keys()]) {
-      const { namespace, key } = itemNameOf(name);
-      if (only !== undefined && namespace !== only) continue;
-      const slot = this.#slots.slotsOf(namespace)(bytesOf(key));
-      if (hasSlot(slot)) this.#invalidateKey(name);
+    for (const name of this.#trackedSlots.namesIn(hasSlot)) {
+      if (only === undefined || itemNameOf(name).namespace === only) this.#invalidateKey(name);
     }
     for (const tracker of this.#trackers) {
       if (tracker.mode !== "bcast") continue;
@@ -382,6 +394,9 @@ export class Tracking {
   }
 
   #expire(): void {
+    for (const namespace of this.#trackedSlots.takeRemapped()) {
+      this.#invalidateSlots(() => true, namespace);
+    }
     const now = Math.floor(performance.now() / bucketMs);
     for (const [bucket, due] of this.#expiring) {
       if (bucket > now) continue;

@@ -11,7 +11,11 @@ import { matchesGlob } from "../../../../src/model/glob.js";
 import { textOf } from "../../../../src/redis/types/args.js";
 
 const noPeers = {
-  forSubscriberCounts: () => ({ map: () => ({ nodes: new Map() }), reachable: () => [] }),
+  forSubscriberCounts: () => ({
+    map: () => ({ nodes: new Map() }),
+    reachable: () => [],
+    onLoss: () => undefined,
+  }),
   broadcast: async () => 0,
 } as unknown as Peers;
 
