@@ -146,7 +146,7 @@ export class RemoteSubscribers {
 
   /**
    * Resolves when the subscriptions so far may be confirmed; undefined means now.
-   * @param isForEvents wait for all nodes, which generate keyspace events only for known subscribers
+   * @param isForEvents wait for all nodes, which generate events only for known subscribers
    */
   awaitPropagation(isForEvents: boolean): Promise<unknown> | undefined {
     return this.#updates.awaitPropagation(isForEvents ? eventWaitMs : 0);
