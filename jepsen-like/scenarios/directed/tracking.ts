@@ -93,8 +93,11 @@ const onDemand: Directed = {
   name: "tracking-on-demand",
   rule: "ADR 14 a node polls exactly the primaries of its tracked keys",
   script(stage) {
-    const { shard, primary, backups } = pickRoles(stage);
-    const [node] = backups;
+    // The leader first balances the primaries.
+    stage.runFor(20_000);
+    const shard = 0;
+    const primary = stage.primary(shard);
+    const [node = primary] = stage.others(primary);
     const key = stage.keyIn(shard);
     const { polls } = stage.running(node).invalidation;
     const polled = new Set<string>();
