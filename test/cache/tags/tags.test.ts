@@ -187,3 +187,32 @@ describe("other replicas", () => {
     expect(shard.engine.bytesHeld()).toBeLessThanOrEqual(4 * pageBytes);
   });
 });
+
+describe("when the tag table of a large shard is full", () => {
+  function fullShard(): Shard {
+    const shard = new Shard({ limits: { tagsRememberedMax: 512 } });
+    shard.recordsPerCheck = Number.POSITIVE_INFINITY;
+    for (const key of numberedNames(4000)) shard.send(setRequest(key, "v", { tags: ["all"] }));
+    shard.send(invalidateRequest(["all"]));
+    for (const tag of numberedNames(1000)) {
+      if (shard.store.isSweepOverdue) break;
+      shard.sweep(0);
+      shard.send(invalidateRequest([tag]));
+    }
+    return shard;
+  }
+
+  it("an invalidation leaves most of its sweep to the background", () => {
+    const shard = fullShard();
+    expect(shard.store.isSweepOverdue).toBe(true);
+    expect(shard.stats()?.items).toBeGreaterThan(3700);
+    shard.sweep(1000);
+    expect(shard.store.isSweepOverdue).toBe(false);
+  });
+
+  it("invalidations take over if the background does not keep up", () => {
+    const shard = fullShard();
+    for (const tag of numberedNames(160, "later")) shard.send(invalidateRequest([tag]));
+    expect(shard.stats()?.items).toBeLessThan(500);
+  });
+});
