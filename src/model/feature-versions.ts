@@ -107,6 +107,8 @@ export const introducedIn = {
   subscriberLeases: 6,
   /** Moves between slots hold both keys. */
   keyHolds: 6,
+  /** History events have the old and new value of each setting, and who started an operation. */
+  detailedHistory: 6,
   oneSlotDatabases: 6,
   /** Primaries decide whether cleanup may remove an item, and mark the copies of clients. */
   copyRules: 6,

@@ -83,6 +83,8 @@ it("shows keys in notifications and in SLOWLOG only to readers of their database
   const reader = await open("visitor", [{ role: "reader", namespaces: "default" }]);
   await expect(reader.config("SET", "notify-keyspace-events", "EA")).rejects.toThrow("NOPERM");
   await writer.config("SET", "notify-keyspace-events", "E$", "slowlog-log-slower-than", 0);
+  const events = await secure.admin.admin.history();
+  expect(events.findLast(({ reason }) => reason.includes("keyspace_events"))?.by).toBe("keeper");
   const subscriber = reader.duplicate();
   await subscriber.psubscribe("*");
   const received = once(subscriber, "pmessage");

@@ -68,6 +68,7 @@ const formatters: Readonly<Record<HistoryKind, Formatter>> = {
     (row, shards) =>
       `${shards} failed over to a stale replica on ${row.to}; no other was left${because(row)}.`,
   ],
+  "operation-start": ["move", ({ reason }) => `A ${reason} was requested.`],
   "hand-over": [
     "move",
     (row, shards) => `${shards} switched primary from ${row.from} to ${row.to} without loss.`,
@@ -99,7 +100,7 @@ const formatters: Readonly<Record<HistoryKind, Formatter>> = {
   ],
   leader: ["cluster", ({ to }) => `${to || "A node"} became the Raft leader.`],
   voters: ["cluster", ({ to }) => `The Raft voters are now ${to.replaceAll(",", ", ")}.`],
-  "namespace-create": ["policy", ({ to }) => `Namespace ${to} was created.`],
+  "namespace-create": ["policy", (row) => `Namespace ${row.to} was created${because(row)}.`],
   "namespace-set": ["policy", (row) => `Settings of ${row.to} changed${because(row)}.`],
   "memory-move": ["policy", (row) => `Memory moved from ${row.from} to ${row.to}${because(row)}.`],
   "namespace-flush": ["policy", ({ to }) => `Namespace ${to} was flushed.`],

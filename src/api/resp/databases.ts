@@ -111,7 +111,11 @@ export class Databases {
   }
 
   /** Changes settings of a namespace for CONFIG SET. Resolves with the reason if that fails. */
-  configure(name: string, changes: Partial<NamespaceConfig>): Promise<CacheError | undefined> {
+  configure(
+    name: string,
+    changes: Partial<NamespaceConfig>,
+    by: string | undefined,
+  ): Promise<CacheError | undefined> {
     const { namespaces, clusterVersion: present } = this.#options.node.state;
     const record = namespaces.get(name);
     if (record === undefined) {
@@ -136,7 +140,7 @@ export class Databases {
       isConfigSet: true,
     } as const;
     return new Promise((resolve) => {
-      this.#options.admin.change(command, this.#changeOptions(), (changed) => {
+      this.#options.admin.change(command, { ...this.#changeOptions(), by }, (changed) => {
         resolve(changed.ok ? undefined : changed.error);
       });
     });

@@ -67,6 +67,7 @@ const aliases: Readonly<Record<string, string>> = {
 
 /** The client state needed to read or change a setting. */
 type Client = {
+  readonly caller: { readonly name: string | undefined } | undefined;
   readonly namespace: string;
   readonly services: { readonly databases: Databases };
   denial(action: Action, namespace?: string): ErrorReply | undefined;
@@ -118,7 +119,7 @@ const keyspaceEventsSetting: LiveSetting = {
     for (const [, namespace] of databases.all()) {
       if (!mayChangeEvents(client, namespace)) continue;
       const keyspaceEvents = parseEventFlags(value) ?? "none";
-      const failure = await databases.configure(namespace, { keyspaceEvents });
+      const failure = await databases.configure(namespace, { keyspaceEvents }, client.caller?.name);
       if (failure !== undefined) throw new CommandError(errorOf(failure).text);
     }
   },
@@ -135,13 +136,17 @@ const evictionSetting: LiveSetting = {
     const resolved = resolvePolicy(value, namespace, services.databases.configOf(namespace));
     return "problem" in resolved ? resolved.problem : undefined;
   },
-  write: async (value, { services: { databases }, namespace }) => {
+  write: async (value, { services: { databases }, namespace, caller }) => {
     if (value.toLowerCase() === redisPolicyOf(databases.configOf(namespace))) return;
     if (databases.isUnused(namespace)) await databases.create(namespace);
     // The namespace may have been changed meanwhile.
     const resolved = resolvePolicy(value, namespace, databases.configOf(namespace));
     if ("problem" in resolved) throw new CommandError(`ERR ${resolved.problem}`);
-    const failure = await databases.configure(namespace, { eviction: resolved.policy });
+    const failure = await databases.configure(
+      namespace,
+      { eviction: resolved.policy },
+      caller?.name,
+    );
     if (failure !== undefined) throw new CommandError(errorOf(failure).text);
   },
 };

@@ -18,6 +18,7 @@ import {
   applyHandOverShard,
   applyTransfer,
 } from "./hand-over.js";
+import { recordStartedOperations } from "./history-details.js";
 import { applyAddLinks, applyPutIncomingLink, applyRemoveLink } from "./links.js";
 import { applyEndLockWait, applyRaiseLockTtl } from "./lock-waits.js";
 import { applyReportLoss, applyReportStale } from "./losses.js";
@@ -83,6 +84,7 @@ export function applyCommand(
     ? outcome
     : { ...outcome, message: messageForVersion(state.clusterVersion, outcome.message) };
   if (result.ok) {
+    if (by !== undefined) recordStartedOperations(draft, state);
     settleOperations(draft, state);
     updateRecoverySets(draft, state);
     const { nodes, namespaces, settings } = draft;

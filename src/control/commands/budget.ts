@@ -13,6 +13,7 @@ import type { ControlState, NamespaceRecord, NodeRecord } from "../state/control
 import type { Draft } from "../state/draft.js";
 import { holdsItems } from "../state/registry.js";
 import { isAtSite, type Site, sitesOf } from "../state/sites.js";
+import { recordResize } from "./history-details.js";
 import type { Refusal } from "./outcome.js";
 
 /** The fragmentation reserve, as a percentage of the budgets. */
@@ -239,7 +240,7 @@ export function resizeAutoNamespaces(draft: Draft): void {
     const config = { ...namespace.config, maxBytes };
     draft.putNamespace({ ...namespace, version: draft.index, config });
     const reason = `max_bytes is ${maxBytes}: that fits beside the other namespaces`;
-    draft.record({ kind: "namespace-set", to: namespace.name, reason });
+    recordResize(draft, namespace, maxBytes, reason);
   }
 }
 
@@ -300,7 +301,7 @@ export function resizeDefaultNamespace(draft: Draft, before: Settings): void {
   const config = { ...first.config, maxBytes };
   draft.putNamespace({ ...first, version: draft.index, config });
   const reason = `max_bytes is ${maxBytes}: that fits where the copies belong`;
-  draft.record({ kind: "namespace-set", to: first.name, reason });
+  recordResize(draft, first, maxBytes, reason);
 }
 
 /**
@@ -319,9 +320,6 @@ export function clampDefaultNamespace(draft: Draft): void {
     version: draft.index,
     config: { ...first.config, maxBytes },
   });
-  draft.record({
-    kind: "namespace-set",
-    to: first.name,
-    reason: `max_bytes cut to ${maxBytes}: the nodes have ${available} bytes of memory`,
-  });
+  const reason = `max_bytes cut to ${maxBytes}: the nodes have ${available} bytes of memory`;
+  recordResize(draft, first, maxBytes, reason);
 }

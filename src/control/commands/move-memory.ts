@@ -2,10 +2,12 @@
 // constant and no third namespace can claim it in between.
 
 import { isVolatile, type NamespaceConfig } from "../../model/namespace-config.js";
+import { formatSize } from "../../model/quantity.js";
 import type { NamespaceRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
 import { automaticBytesMin, budgetRefusal } from "./budget.js";
 import type { CommandResult, MoveMemory } from "./command.js";
+import { hasDetailedHistory } from "./history-details.js";
 import { done, refused } from "./outcome.js";
 
 /** The minimum `max_bytes` of any namespace. */
@@ -43,12 +45,14 @@ export function applyMoveMemory(draft: Draft, command: MoveMemory): CommandResul
     if (refusal) return refused(draft, refusal.code, refusal.message);
     draft.putNamespace({ ...namespace, version: draft.index, config });
   }
+  const size =
+    hasDetailedHistory(draft) && bytes % 1024 === 0 ? formatSize(bytes) : `${bytes} bytes`;
   const suffix = reason === "" ? "" : `, ${reason}`;
   draft.record({
     kind: "memory-move",
     from: from.name,
     to: to.name,
-    reason: `${bytes} bytes${suffix}`,
+    reason: `${size}${suffix}`,
   });
   return done(draft);
 }

@@ -16,6 +16,7 @@ import type {
   FlushNamespace,
   SetNamespace,
 } from "./command.js";
+import { creationText, hasDetailedHistory, namespaceChangeText } from "./history-details.js";
 import { oneSlotRefusal } from "./one-slot-budget.js";
 import { done, type Refusal, refused } from "./outcome.js";
 import { updateOverrides } from "./overrides.js";
@@ -60,7 +61,8 @@ export function addNamespace(draft: Draft, name: string, config: NamespaceConfig
     ...readMode,
     ...linkFields(draft, config),
   });
-  draft.record({ kind: "namespace-create", to: name });
+  const reason = hasDetailedHistory(draft) ? creationText(draft, config) : "";
+  draft.record({ kind: "namespace-create", to: name, reason });
   return id;
 }
 
@@ -107,8 +109,11 @@ export function replaceConfig(
     config.writePolicy === "write_behind";
   const generation = namespace.generation + (isRemapped || startsWriteBehind ? 1 : 0);
   const linked = namespace.config.link === "none" && linkFields(draft, config);
-  draft.putNamespace({ ...namespace, version: draft.index, generation, config, ...linked });
-  draft.record({ kind: "namespace-set", to: namespace.name });
+  const before = draft.namespaces.get(namespace.name) ?? namespace;
+  const after = { ...namespace, version: draft.index, generation, config, ...linked };
+  draft.putNamespace(after);
+  const reason = hasDetailedHistory(draft) ? namespaceChangeText(before, after) : "";
+  draft.record({ kind: "namespace-set", to: namespace.name, reason });
 }
 
 /** Data lost before a namespace was linked does not cause a gap in its links. */

@@ -6,6 +6,7 @@ import { nextLeaseStep, withAdaptiveLease } from "../lease/length.js";
 import type { Draft } from "../state/draft.js";
 import { resizeDefaultNamespace, settingsRefusal } from "./budget.js";
 import type { ChangeSettings, CommandResult, StepLease } from "./command.js";
+import { hasDetailedHistory, settingsChangeText } from "./history-details.js";
 import { withLinks } from "./links.js";
 import { conflict, done, type Refusal, refused } from "./outcome.js";
 import { placementRefusal, regionChange, withRegionTimeouts } from "./region-settings.js";
@@ -44,7 +45,7 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
   }
   const misplaced = settings.home === "" ? undefined : placementRefusal(draft, before);
   if (misplaced !== undefined) return refused(draft, misplaced.code, misplaced.message);
-  const changes = [
+  const releasedTexts = [
     leaseMs === undefined ? [] : [`lease ${before.leaseGoalMs ?? before.leaseMs} → ${leaseMs} ms`],
     leaseUsualMs === undefined ? [] : ["the leader's machine is slow"],
     copies === undefined ? [] : [`copies ${before.copies} → ${copies}`],
@@ -59,7 +60,10 @@ export function applyChangeSettings(draft: Draft, command: ChangeSettings): Comm
     redisEvents === undefined ? [] : [`redis_events ${redisEvents}`],
     regions.changes,
   ];
-  draft.record({ kind: "settings", reason: changes.flat().join(", ") });
+  const reason = hasDetailedHistory(draft)
+    ? settingsChangeText(before, settings)
+    : releasedTexts.flat().join(", ");
+  if (reason !== "" || !hasDetailedHistory(draft)) draft.record({ kind: "settings", reason });
   return done(draft);
 }
 

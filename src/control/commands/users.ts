@@ -22,6 +22,7 @@ import type {
   DeleteUser,
   RevokeAccess,
 } from "./command.js";
+import { hasDetailedHistory } from "./history-details.js";
 import { done, refused } from "./outcome.js";
 
 export function applyCreateUser(draft: Draft, { name, grants }: CreateUser): CommandResult {
@@ -65,8 +66,11 @@ export function applyChangeGrants(draft: Draft, command: ChangeGrants): CommandR
   if (problem !== undefined) return refused(draft, "INVALID_ARGUMENT", problem);
   draft.putUser({ ...user, grants });
   if (add.length > 0) draft.record({ kind: "user-grant", to: name, reason: grantsText(add) });
-  if (remove.length > 0)
-    draft.record({ kind: "user-revoke", to: name, reason: grantsText(remove) });
+  const revoked = hasDetailedHistory(draft)
+    ? applyGrantChange(user.grants, { add: [], remove: grants })
+    : remove;
+  if (revoked.length > 0)
+    draft.record({ kind: "user-revoke", to: name, reason: grantsText(revoked) });
   return done(draft);
 }
 

@@ -20,6 +20,7 @@ export type HistoryKind =
   | "restore"
   | "durable-loss"
   | "recovery-wait"
+  | "operation-start"
   | "hand-over"
   | "hand-over-aborted"
   | "move"
