@@ -31,8 +31,10 @@ import { addShard } from "./commands/shard.js";
 import { addSize } from "./commands/size.js";
 import { addStatus } from "./commands/status.js";
 import { addUser } from "./commands/user.js";
+import { addVersion } from "./commands/version.js";
 import { Context, type DurationArgument, type GlobalOptions } from "./context.js";
 import { type ExitCode, exitCodes, toFailure, UsageError } from "./exit-code.js";
+import { nextStep, withEquivalent } from "./hints.js";
 import { coloursFor } from "./output/colour.js";
 import { type OutputFormat, outputFormats, structuredText } from "./output/json.js";
 import { malformedArgument, type Terminal } from "./terminal.js";
@@ -74,8 +76,7 @@ export async function runCachectl(args: readonly string[], terminal: Terminal): 
     await program.parseAsync([...args], { from: "user" });
     return code;
   } catch (error) {
-    const verbNames = program.commands.map((command) => command.name());
-    const reported = reportFailure(withHint(error, args, verbNames), args, terminal);
+    const reported = reportFailure(withEquivalent(error, program.args), args, terminal);
     return reported === exitCodes.failed ? failureCode : reported;
   }
 }
@@ -137,6 +138,7 @@ export function makeProgram(terminal: Terminal, register: RegisterVerb): Command
   addReplay(program, register);
   addBench(program, register);
   addSize(program, register);
+  addVersion(program, register);
   addCompletion(program);
   return program;
 }
@@ -184,7 +186,8 @@ function reportFailure(error: unknown, args: readonly string[], terminal: Termin
   const secret = failure.code === "USAGE" ? argv : argv.filter((arg) => /:\/|\/\//.test(arg));
   const line = oneLine(redactInput(failure.message, secret));
   const code = failure.code === "USAGE" ? "" : ` [${failure.code}]`;
-  if (!printedHelp) terminal.err(`cachectl: ${red(line)}${code}\n`);
+  const next = nextStep(failure);
+  if (!printedHelp) terminal.err(`cachectl: ${red(line)}${next ? `; ${next}` : ""}${code}\n`);
   const format = outputFormats.find((one) => one !== "table" && requestsFormat(one, args));
   if (format !== undefined) {
     const { outcome } = failure;
@@ -193,40 +196,6 @@ function reportFailure(error: unknown, args: readonly string[], terminal: Termin
       terminal.out(structuredText(shown, format, terminal.outIsTerminal));
   }
   return failure.exitCode;
-}
-
-/** Commands of other tools, and their equivalents here. */
-const equivalents: Readonly<Record<string, string>> = {
-  del: "delete",
-  rm: "delete",
-  unlink: "delete",
-  incr: "`cachectl get` and `set`; for counters, use the SDK's `increment` or Redis INCR",
-  decr: "`cachectl get` and `set`; for counters, use the SDK's `increment` or Redis DECR",
-  ls: "keys",
-  list: "keys",
-  scan: "keys",
-  flush: "namespace flush default",
-  flushall: "namespace flush default",
-  flushdb: "namespace flush default",
-  info: "status",
-  ping: "health",
-  expire: "ttl",
-  nodes: "node list",
-  shards: "shard list",
-  namespaces: "namespace list",
-};
-
-/**
- * Suggests the equivalent of another tool's command, unless it is a subcommand, as in `node ls`.
- */
-function withHint(error: unknown, args: readonly string[], verbNames: readonly string[]): unknown {
-  const isUnknown = error instanceof CommanderError && error.code === "commander.unknownCommand";
-  const verb = isUnknown ? (/'(.+?)'/.exec(error.message)?.[1] ?? "") : "";
-  const equivalent = Object.hasOwn(equivalents, verb) ? equivalents[verb] : undefined;
-  const before = args.slice(0, args.indexOf(verb));
-  if (equivalent === undefined || before.some((arg) => verbNames.includes(arg))) return error;
-  const argv = equivalent.startsWith("`") ? equivalent : `\`cachectl ${equivalent}\``;
-  return new UsageError(`unknown command \`cachectl ${verb}\`; try ${argv}`);
 }
 
 function oneLine(message: string): string {

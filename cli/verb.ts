@@ -2,8 +2,9 @@
 // parse error ends the command with a one-line message and exit code 2.
 
 import type { Command } from "commander";
-import { InvalidArgumentError } from "commander";
+import { InvalidArgumentError, Option } from "commander";
 import { limits } from "../src/model/limits.js";
+import { findChoice } from "../src/model/namespace-schema.js";
 import { parseDuration, parseSize } from "../src/model/quantity.js";
 import type { Context, DurationArgument } from "./context.js";
 import { type ExitCode, UsageError } from "./exit-code.js";
@@ -53,7 +54,7 @@ export function choiceOption<Choice extends string>(
   choices: readonly Choice[],
 ): (text: string) => Choice {
   return (text) => {
-    const choice = choices.find((one) => one === text.toLowerCase());
+    const choice = findChoice(choices, text);
     if (choice !== undefined) return choice;
     throw new InvalidArgumentError(`Expected one of ${choices.join(", ")}.`);
   };
@@ -81,4 +82,10 @@ export function operationArgument(text: string): number {
 /** A required argument, which commander has checked. */
 export function argument(call: Call<unknown>, index: number): string {
   return call.args[index] ?? "";
+}
+
+/** Accepts `--wait` on a command that waits anyway, since other commands need it. */
+export function withDefaultWait(command: Command): Command {
+  const wait = new Option("--wait", "wait for completion (the default)");
+  return command.addOption(wait.conflicts("detach"));
 }

@@ -8,15 +8,17 @@ import {
   clusterSettingNames,
   parseClusterSettings,
 } from "../../src/model/cluster-settings.js";
+import { canonicalName } from "../../src/model/namespace-schema.js";
 import type { ClusterSettingsView, VersionView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
+import { committedText } from "../output/changes.js";
 import { helpSection } from "../output/help.js";
-import { durationText, propertyTable, sizeText } from "../output/table.js";
+import { bytesText, durationText, propertyTable } from "../output/table.js";
 import { OutputError } from "../terminal.js";
 import { argument, type RegisterVerb } from "../verb.js";
 import { regionTexts } from "./region.js";
-import { showSettingsPlan } from "./settings-plan.js";
+import { plannedChange, showSettingsPlan } from "./settings-plan.js";
 
 export function addCluster(program: Command, register: RegisterVerb): void {
   const cluster = program
@@ -24,7 +26,7 @@ export function addCluster(program: Command, register: RegisterVerb): void {
     .description("manage cluster settings, version and backups");
   const get = cluster.command("get").description("show all cluster settings, or one");
   register(get.argument("[setting]", clusterSettingNames.join(", ")), async (context, call) => {
-    const [name] = call.args;
+    const [name] = call.args.map(canonicalName);
     const view = await fetchSettings(context);
     if (name === undefined) return show(context, view);
     const record: Readonly<Record<string, unknown>> = settingsRecord(view);
@@ -32,7 +34,7 @@ export function addCluster(program: Command, register: RegisterVerb): void {
       const names = clusterSettingNames.join(", ");
       throw new UsageError(`unknown setting "${name}"; valid settings: ${names}`);
     }
-    const value = settingTexts(view).find(([setting]) => setting === name)?.[1] ?? "";
+    const value = settingTexts(view).find(([setting]) => setting === name)?.[1] ?? "none";
     return context.emit({ [name]: record[name] }, () => String(value));
   });
   addSet(cluster, register);
@@ -50,12 +52,15 @@ function addSet(cluster: Command, register: RegisterVerb): void {
   register<{ readonly dryRun?: boolean }>(set, async (context, call) => {
     const settings = parseAssignments(call.args);
     const { dryRun } = call.options;
+    const showsChange = !dryRun && context.options.output === "table";
+    const change = showsChange ? await plannedChange(context, settings) : undefined;
     await context.change(
       "changing settings",
       context.client.admin.setCluster(settings, { dryRun }),
     );
     const view = await fetchSettings(context);
-    return dryRun ? showSettingsPlan(context, settings, clusterRecord(view)) : show(context, view);
+    if (dryRun) return showSettingsPlan(context, settings, clusterRecord(view));
+    return context.emit(clusterRecord(view), () => (change ? committedText(change) : ""));
   });
 }
 
@@ -91,7 +96,7 @@ function addBackup(cluster: Command, register: RegisterVerb): void {
     const bytes = content.length;
     return context.emit(
       { file, bytes },
-      () => `wrote ${sizeText(bytes)} to ${file}; the backup contains no cached items`,
+      () => `wrote ${bytesText(bytes)} to ${file}; the backup contains no cached items`,
     );
   });
 }
@@ -183,7 +188,7 @@ function parseAssignments(args: readonly string[]): Readonly<Record<string, stri
   const settings: Record<string, string> = {};
   for (const arg of args) {
     const equals = arg.indexOf("=");
-    const name = arg.slice(0, equals).trim().toLowerCase().replace("-", "_");
+    const name = canonicalName(arg.slice(0, equals));
     if (equals <= 0) throw new UsageError(`"${arg}" is not of the form setting=value`);
     if (Object.hasOwn(settings, name)) throw new UsageError(`${name} is specified twice`);
     settings[name] = arg.slice(equals + 1);

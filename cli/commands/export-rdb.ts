@@ -5,7 +5,7 @@ import type { ExportReport, RdbExport } from "../../src/exporter/rdb-export.js";
 import { slotCount } from "../../src/model/slot.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
-import { countText, sizeText, table } from "../output/table.js";
+import { bytesText, countText, table } from "../output/table.js";
 import { argument, type Call, choiceOption, type RegisterVerb } from "../verb.js";
 
 type Options = {
@@ -82,9 +82,9 @@ function reportText(file: string, { namespaces, bytes, warnings }: ExportReport)
     ...(damaged > 0 ? [`${name}: left out ${damaged} damaged collections`] : []),
   ]);
   return [
+    `wrote ${file} (${bytesText(bytes)})`,
     table([{ head: "DB" }, { head: "NAMESPACE" }, { head: "KEYS", align: "right" }], rows),
     ...notices,
     ...warnings.map((warning) => `warning: ${warning}`),
-    `wrote ${file} (${sizeText(bytes)})`,
   ].join("\n");
 }

@@ -28,21 +28,18 @@ export function addHistory(program: Command, register: RegisterVerb): void {
           { head: "TIME" },
           { head: "EVENT" },
           { head: "SHARDS" },
-          { head: "FROM" },
-          { head: "TO" },
           ...(hasUsers ? [{ head: "USER" }] : []),
-          { head: "REASON" },
+          { head: "DETAILS" },
         ],
         rows.map((row) => [
           row.index,
           timeText(row.time),
           row.kind,
           rangesText(row.shards) || "–",
-          row.from || "–",
-          row.to || "–",
           ...(hasUsers ? [row.by || "–"] : []),
-          row.reason || "–",
+          detailsText(row) || "–",
         ]),
+        "no events",
       ),
     );
   });
@@ -64,5 +61,18 @@ function eventLine({ index, time, kind, shards, from, to, by, reason }: HistoryV
   const details = Object.entries({ shards: rangesText(shards), from, to, user: by })
     .filter(([, value]) => value !== "")
     .map(([name, value]) => `${name}=${value}`);
-  return [index, timeText(time), kind.padEnd(16), ...details, reason].join("  ").trimEnd();
+  return [index, timeText(time), kind.padEnd(16), ...details, printable(reason)]
+    .join("  ")
+    .trimEnd();
+}
+
+/** For example "n1 → n2: no heartbeat" or "default: eviction lru → lfu". */
+function detailsText({ from, to, reason }: HistoryView): string {
+  const subject = [...new Set([from, to])].filter(Boolean).join(" → ");
+  return [subject, printable(reason)].filter(Boolean).join(": ");
+}
+
+/** A reason may be another user's text, which must not forge a row or control the terminal. */
+function printable(reason: string): string {
+  return reason.replace(/\p{Cc}/gu, " ");
 }

@@ -1,7 +1,7 @@
 // `cachectl hotkeys`: lists the keys that account for a large share of their node's load.
 
-import type { Command } from "commander";
-import type { HotKeyView } from "../../src/sdk/index.js";
+import { type Command, Option } from "commander";
+import type { HotKeyView, NamespaceView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import type { ExitCode } from "../exit-code.js";
 import { jsonBytes } from "../output/json.js";
@@ -16,7 +16,8 @@ export function addHotKeys(program: Command, register: RegisterVerb): void {
   const hotKeys = program
     .command("hotkeys")
     .description("list keys that dominate a node's load, hottest first")
-    .option("--watch", "refresh every second until Ctrl-C; JSON output is one line per refresh");
+    .option("--watch", "refresh every second until Ctrl-C; JSON output is one line per refresh")
+    .addOption(new Option("-w").implies({ watch: true }).hideHelp());
   register<{ watch?: boolean }>(hotKeys, async (context, call) => {
     if (call.options.watch !== true) return show(context);
     let stop = (): void => undefined;
@@ -44,8 +45,11 @@ async function show(context: Context): Promise<ExitCode> {
   const report = await context.query("hot keys", (admin, options) => admin.hotKeys(options));
   const { keys, silentNodes } = report;
   const value = { keys: keys.map((hotKey) => ({ ...hotKey, ...keyFields(hotKey) })), silentNodes };
+  const needsSettings = keys.length > 0 && context.options.output === "table";
+  // The settings only explain the report, so it does not fail for lack of them.
+  const namespaces = needsSettings ? await context.client.admin.namespaces().catch(() => []) : [];
   return context.emit(value, () => {
-    const shown = keys.length === 0 ? "no hot keys" : hotKeysTable(keys);
+    const shown = keys.length === 0 ? "no hot keys" : hotKeysTable(keys, namespaces);
     if (silentNodes.length === 0) return shown;
     const missing = `No response from ${silentNodes.join(", ")}; their hot keys are not shown.`;
     return `${context.colours.red(missing)}\n\n${shown}`;
@@ -57,7 +61,7 @@ function keyFields({ key }: HotKeyView) {
   return { key: value, encoding };
 }
 
-function hotKeysTable(keys: readonly HotKeyView[]): string {
+function hotKeysTable(keys: readonly HotKeyView[], namespaces: readonly NamespaceView[]): string {
   const right = (head: string) => ({ head, align: "right" }) as const;
   return table(
     [
@@ -78,7 +82,31 @@ function hotKeysTable(keys: readonly HotKeyView[]): string {
       hotKey.writes,
       sizeText(hotKey.bytes),
       durationText(hotKey.sinceMs),
-      hotKey.keptNear ? "near cache" : "spread reads",
+      mitigationText(
+        hotKey,
+        keys,
+        namespaces.find(({ name }) => name === hotKey.namespace),
+      ),
     ]),
   );
+}
+
+/** Claims only what the report shows: `keptNear` merely permits a near cache. */
+export function mitigationText(
+  hotKey: HotKeyView,
+  all: readonly HotKeyView[],
+  namespace: Pick<NamespaceView, "config" | "readModeWaits"> | undefined,
+): string {
+  const rows = all.filter(
+    (one) => one.namespace === hotKey.namespace && Buffer.compare(one.key, hotKey.key) === 0,
+  );
+  if (rows.some(({ nearReads }) => nearReads > 0)) return "near cache";
+  const readers = rows.filter(({ reads }) => reads > 0).length;
+  if (readers > 1) return `reads spread over ${readers} nodes`;
+  if (hotKey.writes > hotKey.reads) return "none: writes need the primary; split the key";
+  if (namespace === undefined) return "none observed";
+  const mode = namespace.readModeWaits ? "linearizable" : namespace.config.readMode;
+  return mode === "linearizable" || mode === "session"
+    ? `none: read_mode is ${mode}; set read_mode=bounded to spread reads`
+    : "none observed; use the SDK, or connect clients to several nodes";
 }

@@ -176,11 +176,17 @@ function reportText(reports: readonly DatabaseReport[]): string {
   ]);
   const notices = reports.flatMap(({ namespace, kept, evicted, missing, skippedKeys }) => [
     ...skippedKeys.map((example) => `${namespace}: skipped ${example}`),
-    ...(kept > 0 ? [`${namespace}: ${kept} existing keys kept; --replace overwrites them`] : []),
+    ...(kept > 0
+      ? [`${namespace}: ${countText(kept, "existing key")} kept; --replace overwrites them`]
+      : []),
     ...(evicted > 0 ? [`${namespace}: evicted ${evicted} items; increase its max_bytes`] : []),
     ...(missing > 0 ? [`${namespace}: ${missing} source keys are not in the cluster`] : []),
   ]);
+  const total = (name: "copied" | "skipped"): number =>
+    reports.reduce((sum, report) => sum + report[name], 0);
+  const skipped = total("skipped") === 0 ? "" : `, skipped ${total("skipped")}`;
   return [
+    `imported ${countText(total("copied"), "key")}${skipped}`,
     table([{ head: "DB" }, { head: "NAMESPACE" }, ...heads], rows),
     ...notices,
     ...reports.flatMap((report) => [...restoreNotices(report)]),
@@ -330,9 +336,15 @@ async function finishAll(context: Context, { force = false }: ForceOption): Prom
   await context.confirm(
     `Permanently stop replicating ${namespaces.join(", ")} to the source server?`,
   );
+  const lines: string[] = [];
   for (const namespace of namespaces) {
-    await context.change("finishing the import", finishImport(context.client, namespace, force));
+    const work = finishImport(context.client, namespace, force);
+    const outcome = await context.change("finishing the import", work);
+    const effect =
+      outcome === "aborted"
+        ? "the namespace was emptied, so keep the source server"
+        : "the source server is no longer needed";
+    lines.push(`${namespace}: migration ${outcome}; ${effect}`);
   }
-  const text = `${namespaces.join(", ")}: the source server is no longer needed`;
-  return context.emit({ namespaces, phase: "finished" }, () => text);
+  return context.emit({ namespaces, phase: "finished" }, () => lines.join("\n"));
 }

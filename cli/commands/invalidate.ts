@@ -7,8 +7,10 @@ import type { InvalidationTrace, ReachedView, Receipt } from "../../src/sdk/inde
 import { confirmRemoval } from "../confirm-removal.js";
 import type { Context } from "../context.js";
 import { UsageError } from "../exit-code.js";
+import { hasPattern } from "../hints.js";
 import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
-import { durationText, propertyTable, table } from "../output/table.js";
+import { namesText } from "../output/key-text.js";
+import { countText, durationText, propertyTable, table } from "../output/table.js";
 import { argument, choiceOption, collect, type RegisterVerb } from "../verb.js";
 
 const waitLevels = ["primary", "in-sync", "region", "all"] as const;
@@ -25,7 +27,7 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
   const invalidate = program
     .command("invalidate")
     .description("invalidate items by key, tag or namespace")
-    .argument("[key...]")
+    .argument("[key...]", "exact keys; patterns are not expanded")
     .option("--tag <tag>", "invalidate all items with this tag (repeatable)", collect)
     .option("--all", "invalidate the whole namespace")
     .option("--all-namespaces", "apply --tag to every namespace")
@@ -57,7 +59,10 @@ export function addInvalidate(program: Command, register: RegisterVerb): void {
       const receipt = await context.change("invalidating", requested);
       const namespace = allNamespaces ? null : context.namespace;
       const record = { ...receiptRecord(receipt), namespace };
-      return context.emit(record, () => receiptText(context, receipt, namespace));
+      return context.emit(
+        record,
+        () => `${resultText(keys, call.options, namespace)}; ${receiptText(receipt)}`,
+      );
     },
     { namespace: true },
   );
@@ -112,16 +117,23 @@ function receiptRecord(receipt: Receipt) {
 }
 
 /** @param namespace null means all namespaces */
-function receiptText(context: Context, receipt: Receipt, namespace: string | null): string {
+function resultText(keys: readonly string[], flags: Flags, namespace: string | null): string {
+  const { tag: tags = [], all, soft, keyFile } = flags;
+  const named = tags.length > 0 ? namesText("tag", tags) : namesText("key", keys, keyFile);
+  const what = all ? "all items" : named;
+  const where = namespace === null ? "all namespaces" : `namespace ${namespace}`;
+  const result = soft ? `marked ${what} as stale in ${where}` : `invalidated ${what} in ${where}`;
+  if (hasPattern(tags)) return `${result} (patterns are not expanded; repeat --tag for each tag)`;
+  return hasPattern(keys) ? `${result} (patterns are not expanded; use --tag or --all)` : result;
+}
+
+function receiptText(receipt: Receipt): string {
   const shards = [...new Set(receipt.shards.map((part) => part.shard))];
   const copies = Math.min(...receipt.shards.map((part) => part.achieved));
   const what = shards.length === 1 ? "shard" : "shards";
-  const done = context.colours.green("done");
-  const where = namespace === null ? "all namespaces" : `namespace ${namespace}`;
-  const parts = `${shards.length} ${what} (${rangesText(shards)})`;
-  const replicas = `at least ${copies} ${copies === 1 ? "replica" : "replicas"} each`;
+  const replicas = `at least ${countText(copies, "replica")} of ${what} ${rangesText(shards)}`;
   const regions = Object.entries(receipt.regionsMs ?? {});
   const regionTimes = regions.map(([region, ms]) => `${region} after ${ms} ms`).join(", ");
-  const line = `${done} in ${where} on ${parts}, ${replicas}; receipt ${receipt.id}`;
+  const line = `applied on ${replicas}; receipt ${receipt.id}`;
   return regions.length < 2 ? line : `${line}\napplied in ${regionTimes}`;
 }

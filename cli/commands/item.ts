@@ -7,7 +7,9 @@ import { parseDuration } from "../../src/model/quantity.js";
 import type { SetOptions } from "../../src/sdk/index.js";
 import type { Context, DurationArgument } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
+import { hasPattern, resourceHint } from "../hints.js";
 import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
+import { namesText } from "../output/key-text.js";
 import { countText, durationText } from "../output/table.js";
 import {
   argument,
@@ -46,6 +48,7 @@ function addGet(program: Command, register: RegisterVerb): void {
       const lookup = await context.withProgress(readingFrom(context), pending);
       if (lookup.status === "MISS") {
         context.note(`cachectl: no such key in namespace ${context.namespace}`);
+        noteMistake(context, "get", call);
         context.emit({ status: "MISS", key, value: null }, () => "");
         return exitCodes.notFound;
       }
@@ -68,6 +71,7 @@ type SetFlags = KeyFileFlag & {
 function addSet(program: Command, register: RegisterVerb): void {
   const set = program
     .command("set")
+    .alias("put")
     .description("write an item; exit code 1 if its condition is not met")
     .argument("<key>")
     .argument("<value>", "the value; `-` reads stdin")
@@ -97,11 +101,15 @@ function addSet(program: Command, register: RegisterVerb): void {
       const result = await context.change(writingInto(context), items.set(key, value, options));
       const { stored, version, achieved } = result;
       const status = stored ? "STORED" : "CONDITION_NOT_MET";
+      const name = namesText("key", [key], call.options.keyFile);
+      const item = `${name} in namespace ${context.namespace}`;
+      const current = version === 0 ? "does not exist" : `exists with version ${version}`;
       context.emit({ status, key, version, achieved }, () =>
         stored
-          ? `stored, version ${version}, on ${achieved} ${achieved === 1 ? "replica" : "replicas"}`
-          : `not stored: condition not met (current version: ${version})`,
+          ? `stored ${item}, version ${version}, on ${countText(achieved, "replica")}`
+          : `not stored: condition not met; the key ${current}`,
       );
+      noteMistake(context, "set", call);
       return stored ? exitCodes.ok : exitCodes.failed;
     },
     inNamespace,
@@ -132,6 +140,7 @@ function setOptions(context: Context, flags: SetFlags): SetOptions {
 function addDelete(program: Command, register: RegisterVerb): void {
   const remove = program
     .command("delete")
+    .alias("del")
     .description("delete items, and with a write policy also their rows in the origin database")
     .argument("<key...>")
     .option("--key-file", keyFileHelp);
@@ -149,15 +158,22 @@ function addDelete(program: Command, register: RegisterVerb): void {
       const config = (await view)?.config;
       const writePolicy = config?.writePolicy === "cache" ? undefined : config?.writePolicy;
       const result = { deleted, keys, ...(writePolicy && { writePolicy }) };
-      return context.emit(result, () => deletionText(deleted, keys.length, config));
+      context.emit(result, () => deletionText(context, deleted, keys.length, config));
+      if (deleted < keys.length) noteMistake(context, "delete", call);
+      return exitCodes.ok;
     },
     inNamespace,
   );
 }
 
 /** An origin does not report whether it had the row. */
-function deletionText(existed: number, total: number, config: NamespaceConfig | undefined): string {
-  const plain = `deleted ${existed} of ${total}`;
+function deletionText(
+  { namespace }: Context,
+  existed: number,
+  total: number,
+  config: NamespaceConfig | undefined,
+): string {
+  const plain = `deleted ${existed} of ${countText(total, "key")} in namespace ${namespace}`;
   if (config === undefined)
     return `${plain}; with a write policy, the origin's rows are deleted too`;
   const keys = `${countText(total, "key")} from the origin database (${existed} cached)`;
@@ -192,15 +208,27 @@ function addTtl(program: Command, register: RegisterVerb): void {
       const exists = lookup?.status === "HIT" || touched?.touched === true;
       const remainingMs = lookup?.status === "HIT" ? lookup.ttlMs : touched?.ttlMs;
       if (!exists) context.note(`cachectl: no such key in namespace ${context.namespace}`);
+      if (!exists) noteMistake(context, "ttl", call);
       const status = exists ? (touched === undefined ? "HIT" : "TOUCHED") : "MISS";
       context.emit({ status, key, ttlMs: remainingMs ?? null }, () => {
         if (!exists) return "";
-        return remainingMs === undefined ? "does not expire" : durationText(remainingMs);
+        if (remainingMs === undefined) return touched ? "removed the TTL" : "does not expire";
+        return `${touched ? "set the TTL to " : ""}${durationText(remainingMs)}`;
       });
       return exists ? exitCodes.ok : exitCodes.notFound;
     },
     inNamespace,
   );
+}
+
+/** Any text is a valid key, so a command line that meant something else still runs. */
+function noteMistake(context: Context, verb: string, { args, options }: Call<KeyFileFlag>): void {
+  if (options.keyFile) return;
+  const hint =
+    verb !== "set" && hasPattern(args)
+      ? "patterns are not expanded; `cachectl keys` lists the keys that match one"
+      : resourceHint(verb, args);
+  if (hint !== undefined) context.note(`cachectl: ${hint}`);
 }
 
 async function keyOf(context: Context, call: Call<KeyFileFlag>): Promise<string> {

@@ -36,6 +36,10 @@ export function addKeys(program: Command, register: RegisterVerb): void {
         list(),
       );
       if (isTruncated) context.note(`cachectl: output truncated at ${limit} keys; raise --limit`);
+      if (keys.length === 0 && context.options.output === "table") {
+        const what = (options.pattern ?? prefix) === undefined ? "keys" : "matching keys";
+        context.note(`cachectl: no ${what} in namespace ${context.namespace}`);
+      }
       const rows = keys.map((key) => {
         const { value, encoding } = jsonBytes(typeof key === "string" ? Buffer.from(key) : key);
         return { key: value, encoding };

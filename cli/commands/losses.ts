@@ -1,7 +1,8 @@
 // `cachectl losses`: lists the writes that were, or may have been, lost in failovers.
 
 import type { Command } from "commander";
-import { table, timeText } from "../output/table.js";
+import type { LossView } from "../../src/sdk/index.js";
+import { countText, table, timeText } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 
 const unknownText =
@@ -27,6 +28,26 @@ function staleText(namespaces: readonly string[]): string {
 function outOfSyncText(regions: readonly string[]): string {
   const names = regions.join(", ");
   return `Region ${names} is out of sync: new writes may not survive a region failure.`;
+}
+
+function summaryText(losses: readonly LossView[]): string {
+  if (losses.length === 0) return "no losses recorded";
+  const shardsWith = (matches: (loss: LossView) => boolean): number =>
+    new Set(losses.filter(matches).map(({ shard }) => shard)).size;
+  const lost = losses.reduce(
+    (sum, one) => sum + (one.lostCount === "unknown" ? 0 : one.lostCount),
+    0,
+  );
+  const emptied = shardsWith(({ isEmptied }) => isEmptied);
+  const unknown = shardsWith(({ isEmptied, lostCount }) => !isEmptied && lostCount === "unknown");
+  const durable = shardsWith((loss) => loss.durable === "lossy" || loss.durable === "lost");
+  const parts = [
+    durable > 0 && `${countText(durable, "shard")} did not fully recover durable data`,
+    lost > 0 && `${countText(lost, "write")} lost`,
+    emptied > 0 && `${countText(emptied, "shard")} lost all cached items`,
+    unknown > 0 && `${countText(unknown, "shard")} may have lost recent writes`,
+  ];
+  return parts.filter(Boolean).join("; ") || "no writes were lost in these events";
 }
 
 export function addLosses(program: Command, register: RegisterVerb): void {
@@ -77,7 +98,7 @@ export function addLosses(program: Command, register: RegisterVerb): void {
       if (outcomes.size > 0) notes.push([...outcomes].map((one) => durableTexts[one]).join("\n"));
       if (losses.some(({ unconfirmed }) => unconfirmed)) notes.push(unconfirmedText);
       if (leftOut.length > 0) notes.push(yellow(outOfSyncText(leftOut)));
-      return [rows, ...notes].join("\n\n");
+      return [summaryText(losses), ...(losses.length > 0 ? [rows] : []), ...notes].join("\n\n");
     });
   });
 }

@@ -11,18 +11,20 @@ import {
 } from "../../src/model/namespace-config.js";
 import {
   assignmentProblems,
+  canonicalName,
+  canonicalValue,
   configTexts,
   configToApi,
   namespaceNameProblem,
   parseNamespaceAssignments,
 } from "../../src/model/namespace-schema.js";
-import { fieldChanges } from "../../src/model/policy.js";
+import { fieldChanges, type PolicyChange } from "../../src/model/policy.js";
 import { parseDuration } from "../../src/model/quantity.js";
 import { CacheError, type ChangeView, type NamespaceView } from "../../src/sdk/index.js";
 import { confirmRemoval } from "../confirm-removal.js";
 import type { Context } from "../context.js";
 import { type ExitCode, UsageError } from "../exit-code.js";
-import { changesText, dryRunText } from "../output/changes.js";
+import { committedText, dryRunText } from "../output/changes.js";
 import { helpSection } from "../output/help.js";
 import { durationText, propertyTable, sizeText, table } from "../output/table.js";
 import { argument, type RegisterVerb } from "../verb.js";
@@ -37,6 +39,7 @@ type CreateOption = ChangeOption & { queue?: boolean };
 export function addNamespace(program: Command, register: RegisterVerb): void {
   const namespace = program
     .command("namespace")
+    .alias("ns")
     .description("manage namespaces and their settings");
   register(namespace.command("list").description("list namespaces"), async (context) => {
     const namespaces = await context.query("namespaces", (admin, options) =>
@@ -46,6 +49,7 @@ export function addNamespace(program: Command, register: RegisterVerb): void {
   });
   const get = namespace
     .command("get")
+    .alias("describe")
     .description("show a namespace's settings")
     .argument("<name>");
   register(get, async (context, call) => {
@@ -132,7 +136,9 @@ function addFlush(namespace: Command, register: RegisterVerb): void {
     await confirmRemoval(context, "Flush", name);
     const work = context.client.admin.flushNamespace(name, { wait: false });
     const change = await context.change(`flushing ${name}`, work);
-    return showCommitted(context, { name, change, wait: true });
+    await awaitEffective(context, name, change);
+    const flushed = await awaitApplied(context, name, change);
+    return context.emit(namespaceRecord(flushed), () => `flushed namespace ${name}`);
   });
 }
 
@@ -148,7 +154,10 @@ function addDelete(namespace: Command, register: RegisterVerb): void {
     const work = context.client.admin.deleteNamespace(name);
     const change = await context.change(`deleting ${name}`, work);
     if (call.options.wait) await awaitEffective(context, name, change);
-    return context.emit({ name, deleted: true, index: change.index }, () => `deleted ${name}`);
+    return context.emit(
+      { name, deleted: true, index: change.index },
+      () => `deleted namespace ${name}`,
+    );
   });
 }
 
@@ -165,23 +174,20 @@ type CommittedChange = {
   readonly name: string;
   readonly change: ChangeView;
   readonly wait: boolean;
-  /** If given, only the settings that differ from these are shown. JSON output has all. */
+  /** Undefined for a new namespace. */
   readonly before?: NamespaceConfig;
 };
 
-/** Waits if requested, then shows the namespace. */
+/** Waits if requested, then shows what changed. JSON output has all settings. */
 async function showCommitted(
   context: Context,
   { name, change, wait, before }: CommittedChange,
 ): Promise<ExitCode> {
   if (wait) await awaitEffective(context, name, change);
   const namespace = await awaitApplied(context, name, change);
-  if (before === undefined) return show(context, namespace);
   return context.emit(namespaceRecord(namespace), () => {
     warnOfInactiveReadMode(context, namespace);
-    const fields = fieldChanges(configTexts(before), configTexts(namespace.config));
-    const update = { kind: "namespace", name, action: "update", fields } as const;
-    return changesText(context.colours, fields.length === 0 ? [] : [update]);
+    return committedText(changeOf(name, namespace.config, before));
   });
 }
 
@@ -235,8 +241,9 @@ function parseFields(assignments: readonly string[]): Record<string, string> {
   return Object.fromEntries(
     assignments.map((assignment) => {
       const equals = assignment.indexOf("=");
-      const name = assignment.slice(0, equals).trim().toLowerCase().replaceAll(".", "_");
-      return [name, assignment.slice(equals + 1)];
+      const name = canonicalName(assignment.slice(0, equals));
+      // Older nodes accept only the API spelling.
+      return [name, canonicalValue(name, assignment.slice(equals + 1))];
     }),
   );
 }
@@ -254,12 +261,17 @@ function showPlan(
   config: NamespaceConfig,
   before?: NamespaceConfig,
 ): ExitCode {
-  const differing = fieldChanges(configTexts(before ?? newNamespaceConfig), configTexts(config));
-  const fields = before ? differing : differing.map((field) => ({ ...field, from: "" }));
-  const change = { kind: "namespace", name, action: before ? "update" : "create", fields } as const;
-  const changes = before && fields.length === 0 ? [] : [change];
+  const change = changeOf(name, config, before);
+  const changes = before && change.fields.length === 0 ? [] : [change];
   const record = { dryRun: true, name, config: configToApi(config), changes };
   return context.emit(record, () => dryRunText(context.colours, changes));
+}
+
+/** A new namespace is compared with the defaults. */
+function changeOf(name: string, config: NamespaceConfig, before?: NamespaceConfig): PolicyChange {
+  const differing = fieldChanges(configTexts(before ?? newNamespaceConfig), configTexts(config));
+  const fields = before ? differing : differing.map((field) => ({ ...field, from: "" }));
+  return { kind: "namespace", name, action: before ? "update" : "create", fields };
 }
 
 function show(context: Context, namespace: NamespaceView): ExitCode {
@@ -329,7 +341,7 @@ function namespaceTable(namespaces: readonly NamespaceView[]): string {
     namespaces.map(({ name, config, configVersion, generation }) => [
       name,
       config.eviction,
-      sizeText(config.maxBytes),
+      `${sizeText(config.maxBytes)}${config.maxBytesPct > 0 ? " (auto)" : ""}`,
       config.maxItems === 0 ? "–" : config.maxItems,
       config.ttlDefaultMs === 0 ? "–" : durationText(config.ttlDefaultMs),
       config.writeConcern,

@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import { CacheError, type NodeView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { NotFoundError } from "../exit-code.js";
-import { argument, type RegisterVerb } from "../verb.js";
+import { argument, type RegisterVerb, withDefaultWait } from "../verb.js";
 import { awaitCompletion, follow, type StartOptions, withStartOptions } from "./operation.js";
 import { runRebalance } from "./rebalance.js";
 
@@ -42,7 +42,7 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
   });
   addReload(node, register);
   const remove = node.command("remove").description("drain a node and remove it permanently");
-  remove.option("--reason <text>", "reason to record in the history");
+  withDefaultWait(remove).option("--reason <text>", "reason to record in the history");
   register<{ reason?: string }>(withName(remove), async (context, call) => {
     const name = argument(call, 0);
     const { admin } = context.client;

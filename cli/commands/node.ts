@@ -9,7 +9,10 @@ import type { RegisterVerb } from "../verb.js";
 import { addNodeChanges } from "./node-change.js";
 
 export function addNode(program: Command, register: RegisterVerb): void {
-  const node = program.command("node").description("list, add, drain and remove nodes");
+  const node = program
+    .command("node")
+    .alias("member")
+    .description("list, add, drain and remove nodes");
   register(node.command("list").description("list nodes"), async (context) => {
     const nodes = await context.query("nodes", (admin, options) => admin.nodes(options));
     return context.emit(nodes.map(nodeRecord), () => nodeTable(context, nodes));

@@ -5,8 +5,14 @@ import type { Command } from "commander";
 import { CacheError, type ChangeView, type OperationView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, NotFoundError } from "../exit-code.js";
-import { bytesText, propertyTable, sizeText, table } from "../output/table.js";
-import { argument, type Call, operationArgument, type RegisterVerb } from "../verb.js";
+import { bytesText, countText, propertyTable, sizeText, table } from "../output/table.js";
+import {
+  argument,
+  type Call,
+  operationArgument,
+  type RegisterVerb,
+  withDefaultWait,
+} from "../verb.js";
 
 /** Options of every command that starts an operation. */
 export type StartOptions = {
@@ -31,10 +37,17 @@ export function addOperation(program: Command, register: RegisterVerb): void {
     const operations = await context.query("operations", (admin, options) =>
       admin.operations({ ended }, options),
     );
-    return context.emit(operations, () => operationTable(operations));
+    return context.emit(operations, () =>
+      operations.length > 0
+        ? operationTable(operations)
+        : ended
+          ? "no operations"
+          : "no running operations; --all includes finished ones",
+    );
   });
   const show = operation
     .command("show")
+    .alias("describe")
     .description("show an operation and its sub-operations")
     .argument("<id>");
   register(show, async (context, call) => {
@@ -75,7 +88,9 @@ function addCancel(operation: Command, register: RegisterVerb): void {
     );
     const index = change?.index ?? null;
     return context.emit({ id, cancelled: true, index }, () => {
-      return change === undefined ? `${id} was already cancelled` : `cancelled ${id}`;
+      return change === undefined
+        ? `operation ${id} was already cancelled`
+        : `cancelled operation ${id}`;
     });
   });
 }
@@ -123,11 +138,30 @@ export async function followToGoal(
   });
   const followed = change ?? running;
   if (followed !== undefined) return follow(context, followed, call);
-  return context.emit(goal.value, () => goal.text);
+  const empty = call.options.detach ? { operation: null, index: null } : emptyOperation;
+  return context.emit({ ...empty, ...goal.value }, () => goal.text);
 }
 
+/** Gives scripts the same JSON fields whether or not there was anything to do. */
+const emptyOperation = {
+  id: null,
+  shard: null,
+  from: null,
+  to: null,
+  node: null,
+  at: null,
+  into: null,
+  parent: null,
+  phase: "done",
+  step: "done",
+  reason: "",
+  outcome: "",
+  underWay: false,
+  progress: { moves: 0, movesTotal: 0, items: 0, itemsTotal: 0, bytes: 0, bytesTotal: 0 },
+} as const;
+
 export function withStartOptions(command: Command): Command {
-  return command
+  return withDefaultWait(command)
     .option("--detach", "print the operation ID and return without waiting")
     .option("--request-id <id>", "idempotency key: repeating it returns the same operation")
     .option("--reason <text>", "reason to record in the history");
@@ -142,12 +176,31 @@ export async function follow(
   const { id, index } = change;
   if (options.detach !== true) return showResult(context, id);
   const state = index === undefined ? "is already running" : "started";
-  return context.emit({ operation: id, index }, () => `operation ${id} ${state}`);
+  return context.emit(
+    { operation: id, index },
+    () => `operation ${id} ${state}; \`cachectl operation watch ${id}\` waits for it`,
+  );
 }
 
 async function showResult(context: Context, id: number): Promise<ExitCode> {
   const last = await awaitCompletion(context, id);
-  return context.emit(last, () => operationText(last, []));
+  return context.emit({ ...last, moves: last.progress.moves }, () => completionText(last));
+}
+
+const completedVerbs: Readonly<Record<string, string>> = {
+  move: "moved",
+  split: "split",
+  merge: "merged",
+  drain: "drained",
+  rebalance: "rebalanced",
+};
+
+function completionText(operation: OperationView): string {
+  const { id, kind, outcome, progress } = operation;
+  const verb = completedVerbs[kind] ?? `completed the ${kind} of`;
+  const copied = `copied ${itemsText(progress.items)}, ${bytesText(progress.bytes)}`;
+  const details = [`operation ${id}`, progress.items > 0 && copied, outcome].filter(Boolean);
+  return `${verb} ${targetText(operation)} (${details.join("; ")})`;
 }
 
 /**
@@ -284,6 +337,6 @@ function targetText(operation: OperationView): string {
     return `shards ${shard}, ${other} → ${shard}${more}`;
   }
   if (kind === "drain") return node ?? "–";
-  if (kind === "rebalance") return `${progress.movesTotal} shards`;
+  if (kind === "rebalance") return countText(progress.movesTotal, "shard");
   return from === null ? `shard ${shard} → ${to}` : `shard ${shard}: ${from} → ${to}`;
 }

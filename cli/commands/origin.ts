@@ -4,7 +4,7 @@
 import type { Command } from "commander";
 import type { FailedItemView, OriginWorkerView } from "../../src/sdk/index.js";
 import { exitCodes, UsageError } from "../exit-code.js";
-import { durationText, sizeText, table } from "../output/table.js";
+import { countText, durationText, sizeText, table } from "../output/table.js";
 import { argument, integerOption, type RegisterVerb } from "../verb.js";
 
 const sampleMax = 10_000;
@@ -76,7 +76,7 @@ function addFailedWrites(origin: Command, register: RegisterVerb): void {
         admin.settleFailedWrites(namespace, { action, keys }, options),
       );
       const done = { retry: "resent", drop: "discarded" }[action];
-      return context.emit(settled, () => `${settled.length} changes ${done}`);
+      return context.emit(settled, () => `${countText(settled.length, "change")} ${done}`);
     });
   }
 }

@@ -81,9 +81,9 @@ async function applyPolicy(context: Context, { options }: Call<ApplyFlags>): Pro
     const backgroundWork = "the policy is committed; the remaining shards will apply it shortly";
     await context.withProgress("waiting for every shard", awaitEffective(context), backgroundWork);
   }
-  const summary = applied === undefined ? "" : `\napplied at index ${applied.index}`;
+  const summary = applied === undefined ? "" : `applied the policy at index ${applied.index}\n`;
   const index = applied?.index ?? null;
-  return context.emit({ changes, index }, () => changesText(colours, changes) + summary);
+  return context.emit({ changes, index }, () => summary + changesText(colours, changes));
 }
 
 async function awaitEffective({ client: { admin }, waitMs }: Context): Promise<void> {

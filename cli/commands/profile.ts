@@ -52,7 +52,7 @@ export function addProfile(program: Command, register: RegisterVerb): void {
     const { env } = context.terminal;
     writeProfiles(env, { ...readProfiles(env), [name]: added });
     return context.emit({ name, file: profilesPath(env) }, () => {
-      return `added ${name}: cachectl --profile ${name} status`;
+      return `saved profile ${name}; try \`cachectl --profile ${name} status\``;
     });
   });
   register(profile.command("list").description("list profiles"), async (context) => {
@@ -72,6 +72,7 @@ export function addProfile(program: Command, register: RegisterVerb): void {
           row.ca ?? "–",
           row.credentials ?? "–",
         ]),
+        "no profiles; create one with `cachectl profile add`",
       ),
     );
   });
@@ -82,7 +83,7 @@ export function addProfile(program: Command, register: RegisterVerb): void {
     getProfile(env, name);
     const retained = Object.entries(readProfiles(env)).filter(([other]) => other !== name);
     writeProfiles(env, Object.fromEntries(retained));
-    return context.emit({ name }, () => `removed ${name}`);
+    return context.emit({ name }, () => `removed profile ${name}`);
   });
 }
 

@@ -29,8 +29,12 @@ export function addRaft(program: Command, register: RegisterVerb): void {
       }
       return context.emit(views, () => {
         const problem = quorumProblem(views);
-        const head = problem === undefined ? [] : [context.colours.red(problem)];
-        return [...head, raftTable(context, views)].join("\n\n");
+        const leader = views.find((view) => isView(view) && view.role === "leader")?.node;
+        const head =
+          problem === undefined
+            ? `${leader} is the leader, and all voters respond.`
+            : context.colours.red(problem);
+        return `${head}\n\n${raftTable(context, views)}`;
       });
     },
   );

@@ -56,7 +56,7 @@ export async function runRebalance(
     // Any rebalance that is already running satisfies the request.
     matchesOperation: ({ kind }: OperationView) => kind === "rebalance",
     isReached: async () => (await admin.planRebalance({ onto })).moves.length === 0,
-    value,
+    value: { kind: "rebalance", ...value },
     text,
   };
   return followToGoal(context, call, { request, goal });
@@ -75,7 +75,7 @@ export function showPlan(context: Context, plan: RebalanceView): ExitCode {
       ],
       plan.nodes.map(({ node, copies, primaries }) => [node, ...copies, ...primaries]),
     );
-    if (plan.moves.length === 0) return `${balance}\n\nthe cluster is balanced: nothing to move`;
+    if (plan.moves.length === 0) return `the cluster is balanced: nothing to move\n\n${balance}`;
     const moves = table(
       [
         { head: "SHARD", align: "right" },
@@ -95,6 +95,6 @@ export function showPlan(context: Context, plan: RebalanceView): ExitCode {
       ]),
     );
     const count = `${plan.moves.length} ${plan.moves.length === 1 ? "move" : "moves"}`;
-    return `${moves}\n\n${balance}\n\n${count}, ${bytesText(bytes)}`;
+    return `${count}, ${bytesText(bytes)} to copy\n\n${moves}\n\n${balance}`;
   });
 }

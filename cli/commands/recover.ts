@@ -44,9 +44,10 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
         ["namespaces", recovered.namespaces.join(", ")],
         ["nodes to rejoin", others],
       ]);
+      const result = `recovered the cluster into ${data}`;
       const start = `npx holdfast --id ${id} --data ${data}`;
-      const join = "Start the other nodes with empty data directories and --join HOST:PORT.";
-      return `${text}\n\nStart it with its usual flags: ${start} …\n${join}`;
+      const join = "Start the other nodes with empty data directories, and its address as --join.";
+      return `${result}\n${text}\n\nStart it with its usual flags: ${start} …\n${join}`;
     });
   });
 }

@@ -33,7 +33,9 @@ function addHome(region: Command, register: RegisterVerb): void {
     if (lost) {
       const { home: current, regions } = await fetchRegions(context);
       if (current === null || current === target) {
-        throw new UsageError(`--lost requires a region other than the current home (${current})`);
+        throw new UsageError(
+          `--lost requires a region other than the current home (${current ?? "none"})`,
+        );
       }
       const responding = regions.find(({ name }) => name === current)?.answering ?? [];
       if (responding.length > 0 && !dryRun) {
@@ -76,14 +78,15 @@ async function applySettings(
   await context.change("changing region settings", work);
   const view = await fetchRegions(context);
   if (dryRun) return showSettingsPlan(context, settings, { ...view, asOf: undefined });
-  return show(context, view);
+  const assignments = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
+  return show(context, view, `set ${assignments.join(" ")}; replicas move in the background`);
 }
 
 function fetchRegions(context: Context): Promise<RegionsView> {
   return context.query("regions", (admin, options) => admin.regions(options));
 }
 
-function show(context: Context, view: RegionsView): ExitCode {
+function show(context: Context, view: RegionsView, result?: string): ExitCode {
   const { regions, asOf: _, ...settings } = view;
   return context.emit({ ...settings, regions }, () => {
     const rows = table(
@@ -106,13 +109,16 @@ function show(context: Context, view: RegionsView): ExitCode {
         region.followers,
       ]),
     );
-    return view.home === null ? rows : `${propertyTable(regionTexts(view))}\n\n${rows}`;
+    const head = view.home === null ? undefined : propertyTable(regionTexts(view));
+    return [result, head, rows].filter(Boolean).join("\n\n");
   });
 }
 
 function nodesText({ colours }: Context, region: RegionsView["regions"][number]): string {
   const { nodes, answering } = region;
-  return nodes.map((id) => (answering.includes(id) ? id : colours.red(id))).join(" ");
+  return nodes
+    .map((id) => (answering.includes(id) ? id : colours.red(`${id} (unreachable)`)))
+    .join(" ");
 }
 
 /** Formats the settings as table rows. */

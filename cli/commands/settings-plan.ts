@@ -1,4 +1,4 @@
-// The output of `--dry-run` for the commands that change cluster settings.
+// Compares requested cluster settings with the current ones, for results and for `--dry-run`.
 
 import { clusterSettingTexts, parseClusterSettings } from "../../src/model/cluster-settings.js";
 import type { PolicyChange, SettingTexts } from "../../src/model/policy.js";
@@ -12,17 +12,24 @@ export async function showSettingsPlan(
   settings: SettingTexts,
   record: object,
 ): Promise<ExitCode> {
-  const current = await currentSettings(context);
-  const parsed = (name: string, text: string) =>
+  const change = await plannedChange(context, settings);
+  const changes = change.fields.length === 0 ? [] : [change];
+  return context.emit({ ...record, dryRun: true, changes }, () =>
+    dryRunText(context.colours, changes),
+  );
+}
+
+export async function plannedChange(
+  context: Context,
+  settings: SettingTexts,
+): Promise<PolicyChange> {
+  const current = await context.withProgress("fetching settings", currentSettings(context));
+  const parsed = (name: string, text: string): string =>
     JSON.stringify(parseClusterSettings({ [name]: text }));
   const fields = Object.entries(settings)
     .map(([name, to]) => ({ name, from: current[name] ?? "", to }))
     .filter(({ name, from, to }) => parsed(name, from) !== parsed(name, to));
-  const changes: PolicyChange[] =
-    fields.length === 0 ? [] : [{ kind: "cluster", name: "", action: "update", fields }];
-  return context.emit({ ...record, dryRun: true, changes }, () =>
-    dryRunText(context.colours, changes),
-  );
+  return { kind: "cluster", name: "", action: "update", fields };
 }
 
 /** Uses only requests that every release with cluster settings serves. */

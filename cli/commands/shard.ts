@@ -28,7 +28,11 @@ export function addShard(program: Command, register: RegisterVerb): void {
     const shards = await currentShards(context, []);
     return context.emit(shards.map(shardRecord), () => shardTable(context, shards));
   });
-  const show = shard.command("show").description("show a shard").argument("<id>", "shard ID");
+  const show = shard
+    .command("show")
+    .alias("describe")
+    .description("show a shard")
+    .argument("<id>", "shard ID");
   register(show, async (context, call) => {
     const id = shardArgument(argument(call, 0));
     const [view] = await currentShards(context, [id]);
@@ -71,7 +75,7 @@ function addMove(shard: Command, register: RegisterVerb): void {
           const holders: unknown[] = [primary, ...backups].map((member) => member?.node);
           return holders.includes(to) && !holders.includes(from);
         },
-        value: { shard: id, moves: 0 },
+        value: { kind: "move", shard: id, to, moves: 0 },
         text: `shard ${id} is already on ${to}`,
       };
       if (call.options.dryRun) {
@@ -164,10 +168,16 @@ function addFailover(shard: Command, register: RegisterVerb): void {
         () =>
           after === undefined
             ? `failover of shard ${id} started (operation ${change.id})`
-            : `shard ${id}: ${primaryOf(before)} → ${primaryOf(after)}`,
+            : failoverText(id, primaryOf(before), primaryOf(after)),
       );
     },
   );
+}
+
+/** An aborted handover also starts a new epoch, with the same primary. */
+function failoverText(id: number, from: string, to: string): string {
+  if (from !== to) return `failed over shard ${id}: ${from} → ${to}`;
+  return `shard ${id} did not fail over and stays on ${from}; \`cachectl history\` has the cause`;
 }
 
 /** Waits until the shard has a primary of a later epoch. */

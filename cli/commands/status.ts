@@ -9,7 +9,7 @@ import { CacheError, type ClusterStatus, type NamespaceView } from "../../src/sd
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
 import { clusterHealth, stalenessWarning } from "../output/health.js";
-import { propertyTable, sizeText, timeText } from "../output/table.js";
+import { bytesText, propertyTable, sizeText, timeText } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
 import { emitNext, watch } from "../watch.js";
 import { upgradeText } from "./cluster.js";
@@ -108,7 +108,10 @@ function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][]
   const isAvailable = nodes.some(({ region, state, pid }) => {
     return region === home && state !== "GONE" && pid !== null;
   });
-  const fix = "run `cachectl region home OTHER --lost` to fail over now";
+  const live = nodes.filter(({ state, pid }) => state !== "GONE" && pid !== null);
+  const others = new Set(live.map(({ region }) => region));
+  const target = others.size === 1 ? [...others].join() : `<${[...others].join("|")}>`;
+  const fix = `run \`cachectl region home ${target} --lost\` to fail over now`;
   const impact =
     shards.serving === shards.total
       ? "other regions are serving its shards"
@@ -122,14 +125,23 @@ function homeText({ regions, nodes, shards }: ClusterStatus): [string, string][]
 /** Explains why a full cluster holds less than its `--memory`. */
 function memoryText({ nodes, itemBytes }: ClusterStatus): [string, string][] {
   const total = nodes.reduce((sum, { pid, memoryBytes }) => sum + (pid ? memoryBytes : 0), 0);
-  if (!itemBytes || total === 0) return [];
-  const used = itemBytes / total;
-  const free = Math.max(0, itemsFraction * poolFraction - used);
-  const percent = (part: number): string => `${Math.round(100 * Math.max(0, part))}%`;
-  const grants = `${percent(itemsFraction - used - free)} for writes in flight`;
+  if (itemBytes === undefined || itemBytes === null || total === 0) return [];
+  // Namespaces of a fixed size can use part of the reserve.
+  const usable = Math.max(itemBytes, Math.floor(total * itemsFraction * poolFraction));
+  const reserved = Math.max(0, Math.round(100 * (1 - usable / total)));
+  const used = `${itemBytes === 0 ? 0 : bytesText(itemBytes)} of ${sizeText(usable)} used`;
+  return [["memory", `${used} (${sizeText(total)} in total, ${reserved}% reserved)`]];
+}
+
+/** The verdict, followed by one problem per line. */
+function healthText({ colours }: Context, status: ClusterStatus): [string, string][] {
+  const { isHealthy, problems } = clusterHealth(status);
+  const [first, ...others] = problems;
+  if (first === undefined) return [["health", colours.green("healthy")]];
+  const colour = isHealthy ? colours.yellow : colours.red;
   return [
-    ["memory", `${sizeText(total)}: ${percent(used)} items, ${percent(free)} free on some nodes`],
-    ["reserved", `${percent(1 - itemsFraction)} for fragmentation, ${grants}`],
+    ["health", colour(`${isHealthy ? "healthy" : "unhealthy"}: ${first}`)],
+    ...others.map((problem): [string, string] => ["", colour(problem)]),
   ];
 }
 
@@ -153,7 +165,6 @@ function statusText(
 ): string {
   const { green, red, yellow } = context.colours;
   const { total, serving, underReplicated } = status.shards;
-  const { isHealthy, isFlawless, summary: headline } = clusterHealth(status);
   const warning = status.asOf === undefined ? undefined : stalenessWarning(status.asOf);
   const servingText = `${serving} of ${total} serving`;
   const copies =
@@ -161,9 +172,9 @@ function statusText(
       ? green("none under-replicated")
       : yellow(`${underReplicated} under-replicated`);
   const summary = propertyTable([
+    ...healthText(context, status),
     ["cluster", status.clusterId],
     ["leader", status.leader === null ? red("none") : `${status.leader} (term ${status.term})`],
-    ["map", status.mapVersion],
     ["shards", `${serving === total ? green(servingText) : red(servingText)}, ${copies}`],
     ...homeText(status),
     ...memoryText(status),
@@ -176,9 +187,8 @@ function statusText(
   ];
   for (const [reason, count] of Object.entries(status.redisRejections ?? {})) {
     const rejected = `Redis requests rejected in the last hour (${reason}): ${count}`;
-    text.push(`${yellow(rejected)}\n  ${remedyFor(reason, namespaces)}`);
+    text.push(`${yellow(rejected)}\n  ${remedyFor(reason, namespaces, status.redisUrl)}`);
   }
-  if (warning !== undefined) text.unshift(warning);
-  if (!isFlawless) text.unshift((isHealthy ? yellow : red)(`${headline}.`));
+  if (warning !== undefined) text.splice(1, 0, red(warning));
   return text.join("\n\n");
 }

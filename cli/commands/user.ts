@@ -85,17 +85,35 @@ function addRevoke(user: Command, register: RegisterVerb): void {
       );
     }
     const grants = isCredential ? [] : parseGrants(call);
+    // Read first, since users may revoke their own permission to read this.
+    const before = isCredential ? [] : await context.withProgress("fetching users", users.list());
+    const held = before.find((one) => one.name === name)?.grants ?? [];
     const work = isCredential
       ? users.revoke(name, { tokens: allTokens ? "all" : token, certificates })
       : users.ungrant(name, grants);
     await context.change(`changing user ${name}`, work);
     const record = { name, revoked: grants, tokens: allTokens ? "all" : token, certificates };
     return context.emit(record, () =>
-      isCredential
-        ? `revoked credentials of ${name}`
-        : `${name} is no longer ${grantsText(grants)}`,
+      isCredential ? `revoked credentials of ${name}` : revocationText(name, grants, held),
     );
   });
+}
+
+/** Only an exact match is revoked, so another role may still give the same access. */
+function revocationText(
+  name: string,
+  requested: readonly GrantView[],
+  held: readonly GrantView[],
+): string {
+  const revoked = held.filter(({ role, namespaces }) =>
+    requested.some((one) => one.role === role && one.namespaces === namespaces),
+  );
+  const remaining = grantsText(held.filter((one) => !revoked.includes(one))) || "none";
+  const result =
+    revoked.length === 0
+      ? `nothing was revoked: ${name} has no role ${grantsText(requested)}`
+      : `revoked ${grantsText(revoked)} from ${name}`;
+  return `${result}; remaining roles: ${remaining}`;
 }
 
 function addToken(user: Command, register: RegisterVerb): void {

@@ -2,10 +2,10 @@
 // transfer. Each command returns once the change is committed.
 
 import type { Command } from "commander";
-import { CacheError, type RaftView } from "../../src/sdk/index.js";
+import { CacheError, type NodeView, type RaftView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
 import type { ExitCode } from "../exit-code.js";
-import { argument, type RegisterVerb } from "../verb.js";
+import { argument, type RegisterVerb, withDefaultWait } from "../verb.js";
 import { findNode } from "./node-change.js";
 import { unlessApplied } from "./operation.js";
 
@@ -17,14 +17,17 @@ const timeoutMs = 15_000;
 
 export function addVoterChanges(raft: Command, register: RegisterVerb): void {
   const add = raft.command("add").description("wait until a node has caught up with the Raft log");
-  register(add.argument("<node>", "node ID"), async (context, call) => {
+  register(withDefaultWait(add).argument("<node>", "node ID"), async (context, call) => {
     const name = argument(call, 0);
     const { state } = await findNode(context, name);
     if (state === "GONE") {
       const hint = "to rejoin, start it with an empty data directory";
       throw new CacheError("CONFLICT", `${name} was removed from the cluster; ${hint}`);
     }
-    return awaitChange(context, `${name} has caught up`, (view) => hasCaughtUp(view, name));
+    // In a quiet cluster, the log of a node that is down is not far behind either.
+    const isReady = (view: RaftView, nodes: readonly NodeView[]): boolean =>
+      hasCaughtUp(view, name) && nodes.some(({ id, pid }) => id === name && pid !== null);
+    return awaitChange(context, `${name} has caught up`, isReady);
   });
   const promote = withForceOption(
     raft.command("promote").description("promote a learner to voter"),
@@ -55,7 +58,7 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
   const transfer = raft
     .command("transfer")
     .description("transfer Raft leadership to another voter");
-  register(transfer.argument("<node>", "node ID"), async (context, call) => {
+  register(withDefaultWait(transfer).argument("<node>", "node ID"), async (context, call) => {
     const lead = argument(call, 0);
     const work = context.client.admin.changeVoters({ lead });
     await context.change(`transferring leadership to ${lead}`, work);
@@ -64,7 +67,10 @@ export function addVoterChanges(raft: Command, register: RegisterVerb): void {
 }
 
 function withForceOption(command: Command): Command {
-  return command.option("--force", "proceed even if the reachable voters would not form a quorum");
+  return withDefaultWait(command).option(
+    "--force",
+    "proceed even if the reachable voters would not form a quorum",
+  );
 }
 
 async function changeVoters(
@@ -77,10 +83,10 @@ async function changeVoters(
 ): Promise<ExitCode> {
   if (request.force === true) context.note("forced: the reachable voters may not form a quorum");
   // A former voter remains a learner, unless the node was removed altogether.
-  const isDone = ({ voters, learners }: RaftView, nodes: readonly string[]): boolean =>
+  const isDone = ({ voters, learners }: RaftView, nodes: readonly NodeView[]): boolean =>
     request.add.every((id) => voters.includes(id) && !learners.includes(id)) &&
     request.remove.every((id) => {
-      return !voters.includes(id) && (learners.includes(id) || !nodes.includes(id));
+      return !voters.includes(id) && (learners.includes(id) || !nodes.some((one) => one.id === id));
     });
   const work = context.client.admin.changeVoters(request).then(() => true);
   const changed = await unlessApplied(context.change("changing the voters", work), async () => {
@@ -96,7 +102,7 @@ async function changeVoters(
 async function awaitChange(
   context: Context,
   what: string,
-  predicate: (view: RaftView, nodes: readonly string[]) => boolean,
+  predicate: (view: RaftView, nodes: readonly NodeView[]) => boolean,
 ): Promise<ExitCode> {
   const deadline = performance.now() + (context.options.timeout ?? timeoutMs);
   const see = "see `cachectl raft status`";
@@ -125,18 +131,18 @@ async function awaitChange(
 /** Errors are ignored because the leader may have changed; the next poll queries the new one. */
 const ignoreError = (): undefined => undefined;
 
-/** The Raft status of the leader, if there is one, and the names of all nodes. */
+/** The Raft status of the leader, if there is one, and all nodes. */
 async function leaderView(context: Context): Promise<{
   readonly leader: string | null;
   readonly view: RaftView | undefined;
-  readonly nodes: readonly string[];
+  readonly nodes: readonly NodeView[];
 }> {
   const { admin } = context.client;
   const { nodes, leader } = await admin.status();
   const address = nodes.find(({ id }) => id === leader)?.address;
   const view =
     address === undefined ? undefined : await admin.raftStatus(address).catch(ignoreError);
-  return { leader, view, nodes: nodes.map(({ id }) => id) };
+  return { leader, view, nodes };
 }
 
 function hasCaughtUp(view: RaftView, name: string): boolean {

@@ -13,12 +13,13 @@ const noBorders = Object.fromEntries(
   ].map((border) => [border, ""]),
 );
 
-/** A table without a trailing newline; `(none)` when there are no rows. */
+/** A table without a trailing newline, or `emptyText` when there are no rows. */
 export function table(
   columns: readonly Column[],
   rows: readonly (readonly (string | number)[])[],
+  emptyText = "(none)",
 ): string {
-  if (rows.length === 0) return "(none)";
+  if (rows.length === 0) return emptyText;
   const output = new Table({
     head: columns.map((column) => column.head),
     colAligns: columns.map((column) => column.align ?? "left"),

@@ -305,6 +305,9 @@ export namespace cache {
             /** Requests rejected in the last hour that Redis might have accepted. */
             redisRejections: cache.v1.RedisRejections[];
 
+            /** The URL of the responding node's listener for standalone Redis clients; empty if it has none. */
+            redisUrl: string;
+
             /** GetStatusResponse recovering. */
             recovering: cache.v1.RecoveringNamespace[];
 
@@ -408,6 +411,9 @@ export namespace cache {
 
                 /** Requests rejected in the last hour that Redis might have accepted. */
                 redisRejections?: (cache.v1.RedisRejections.$Properties[]|null)|undefined;
+
+                /** The URL of the responding node's listener for standalone Redis clients; empty if it has none. */
+                redisUrl?: (string|null)|undefined;
 
                 /** GetStatusResponse recovering */
                 recovering?: (cache.v1.RecoveringNamespace.$Properties[]|null)|undefined;

@@ -351,6 +351,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.delays = $util.emptyArray;
             GetStatusResponse.prototype.itemBytes = null;
             GetStatusResponse.prototype.redisRejections = $util.emptyArray;
+            GetStatusResponse.prototype.redisUrl = "";
             GetStatusResponse.prototype.recovering = $util.emptyArray;
             GetStatusResponse.prototype.disks = $util.emptyArray;
             GetStatusResponse.prototype.linkProblems = $util.emptyArray;
@@ -438,6 +439,8 @@ export const cache = $root.cache = (() => {
                 if (message.redisRejections != null && message.redisRejections.length)
                     for (let i = 0; i < message.redisRejections.length; ++i)
                         $root.cache.v1.RedisRejections.encode(message.redisRejections[i], writer.uint32(322).fork(), _depth + 1).ldelim();
+                if (message.redisUrl != null && $Object.hasOwnProperty.call(message, "redisUrl") && message.redisUrl !== "")
+                    writer.uint32(330).string(message.redisUrl);
                 if (message.disks != null && message.disks.length)
                     for (let i = 0; i < message.disks.length; ++i)
                         $root.cache.v1.DiskStatus.encode(message.disks[i], writer.uint32(402).fork(), _depth + 1).ldelim();
@@ -639,6 +642,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.redisRejections && message.redisRejections.length))
                                 message.redisRejections = [];
                             message.redisRejections.push($root.cache.v1.RedisRejections.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 41: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.redisUrl = value;
+                            else
+                                delete message.redisUrl;
                             continue;
                         }
                     case 30: {

@@ -82,7 +82,7 @@ export async function finishImport(
   { admin }: CacheClient,
   namespace: string,
   isForced: boolean,
-): Promise<void> {
+): Promise<"finished" | "aborted"> {
   const { config, configVersion: expectVersion } = await admin.namespace(namespace);
   const isAborted = config.import === "following";
   if (isAborted && !isForced) {
@@ -96,10 +96,11 @@ export async function finishImport(
   }
   if (!isAborted) {
     await admin.setNamespace(namespace, { import: "finished" }, { expectVersion });
-    return;
+    return "finished";
   }
   // The first flush hides outdated keys; the second removes keys copied in the meantime.
   await admin.flushNamespace(namespace);
   await admin.setNamespace(namespace, { import: "finished" });
   await admin.flushNamespace(namespace);
+  return "aborted";
 }

@@ -27,7 +27,10 @@ export function keyProblem(key: Uint8Array): Problem | undefined {
   if (isPageKey(key))
     return invalid("keys of this form are reserved for the pages of large collections");
   if (length >= 1 && length <= limits.keyBytesMax) return undefined;
-  const message = `key has ${length} bytes; expected 1 to ${limits.keyBytesMax}`;
+  const message =
+    length === 0
+      ? "key must not be empty"
+      : `key has ${length} bytes; expected 1 to ${limits.keyBytesMax}`;
   return { code: "KEY_TOO_LARGE", message };
 }
 

@@ -255,7 +255,7 @@ function readValue(setting: NamespaceSetting, value: unknown): unknown {
   const text = typeof value === "string" ? value.trim().toLowerCase() : undefined;
   switch (setting.kind) {
     case "choice":
-      return text ?? value;
+      return text === undefined ? value : canonicalValue(setting.name, text);
     case "letters":
       return text === "" || text === "none" ? "none" : value;
     case "toggle":
@@ -344,5 +344,19 @@ export function includesField(field: string, names: readonly string[]): boolean 
 
 /** The API name of a setting that may be spelled as on the command line. */
 export function canonicalName(name: string): string {
-  return name.trim().toLowerCase().replaceAll(".", "_");
+  return name.trim().toLowerCase().replace(/[.-]/g, "_");
+}
+
+/** Finds a choice regardless of case, hyphens and underscores: `in-sync` matches `insync`. */
+export function findChoice<T extends string>(choices: readonly T[], text: string): T | undefined {
+  const lettersOf = (word: string): string => word.trim().toLowerCase().replace(/[_-]/g, "");
+  return choices.find((choice) => lettersOf(choice) === lettersOf(text));
+}
+
+/** The API spelling of a setting's value. Any other text is returned unchanged. */
+export function canonicalValue(name: string, text: string): string {
+  const setting = rowsByName.get(name)?.[1];
+  if (setting?.kind !== "choice") return text;
+  if (name === "write_policy" && findChoice(["cache-aside"], text)) return "cache";
+  return findChoice(setting.allowed, text) ?? text;
 }

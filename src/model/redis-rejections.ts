@@ -26,18 +26,19 @@ export function freeDatabase(namespaces: Namespaces): number {
 /**
  * How to get a single-slot database. It is a new one, since `one_slot` cannot change in a database
  * that has keys.
- * @param baseUrl the client's URL without a database number
+ * @param baseUrl the client's URL without a database number, if it is known
  */
-export function oneSlotAdvice(database: number, baseUrl = "redis://HOST:PORT"): string {
+export function oneSlotAdvice(database: number, baseUrl: string | undefined): string {
   const command = `cachectl namespace create db${database} redis_db=${database} one_slot=true`;
-  const use = `connect to the new, empty database at ${baseUrl}/${database}`;
+  const where = baseUrl ? `at ${baseUrl}/${database}` : database;
+  const use = `connect to the new, empty database ${where}`;
   return `run \`${command}\` (add --queue only for a job queue), and ${use}`;
 }
 
 /** A newer node may report other reasons. @param namespaces undefined if they are unknown */
-export function remedyFor(reason: string, namespaces?: Namespaces): string {
+export function remedyFor(reason: string, namespaces?: Namespaces, baseUrl?: string): string {
   if (reason === "cross_slot" && namespaces !== undefined) {
-    return `give the keys a common {tag}, or ${oneSlotAdvice(freeDatabase(namespaces))}`;
+    return `give the keys a common {tag}, or ${oneSlotAdvice(freeDatabase(namespaces), baseUrl)}`;
   }
   return Object.hasOwn(rejectionRemedies, reason)
     ? rejectionRemedies[reason as RejectionReason]

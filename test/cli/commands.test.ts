@@ -79,7 +79,7 @@ describe("status and node list", () => {
 
   it("print tables, in colour only on a terminal without NO_COLOR", async () => {
     const plain = await cachectl([...at, "status"]);
-    expect(plain.out).toMatch(/^cluster +f{32}\nleader +n1 \(term 4\)\n/);
+    expect(plain.out).toMatch(/^health +healthy\ncluster +f{32}\nleader +n1 \(term 4\)\n/);
     expect(plain.out).toMatch(/\nNODE +STATE +RAFT +ADDRESS.*\n(?:.*\n)?n1 +ACTIVE +leader /);
     const colour = "\u001b[";
     expect(plain.out).not.toContain(colour);
@@ -142,7 +142,7 @@ describe("namespace", () => {
     cluster.version = { clusterVersion: 3, nextVersion: 4, nextVersionWaitsFor };
     if (durable) setTimeout(() => Object.assign(cluster.version, { clusterVersion: 4 }), 1000);
     const { out, err } = await cachectl([...at, "namespace", "create", "jobs", "--queue"]);
-    expect(out).toMatch(new RegExp(`^durable +${durable}`, "m"));
+    expect(out.includes("durable: true")).toBe(durable);
     expect(err).toContain(durable ? "--queue sets durable=true" : "cannot set durable=true");
   });
 
@@ -184,7 +184,7 @@ describe("namespace", () => {
     const set = await cachectlJson([...at, "namespace", "set", "users", "max_bytes=16mb"]);
     expect(set.json).toMatchObject({ config: { eviction: "lfu", max_bytes: 16_777_216 } });
     const change = [...at, "namespace", "set", "users", "ttl_max=1h", "eviction=lfu"];
-    expect((await cachectl(change)).out).toBe("~ namespace users\n    ttl_max: none → 1h\n");
+    expect((await cachectl(change)).out).toBe("updated namespace users\n    ttl_max: none → 1h\n");
     expect((await cachectl(change)).out).toBe("no changes\n");
     const flushed = await cachectlJson([...at, "namespace", "flush", "users"]);
     expect(flushed.json).toMatchObject({ name: "users", generation: 2 });
@@ -202,7 +202,7 @@ describe("namespace", () => {
     const args = [...at, "namespace", "create", "users", "--wait", "--timeout", "300ms"];
     const { code, err } = await cachectl(args);
     expect(code).toBe(1);
-    expect(err).toMatch(/shards to apply version 101 of namespace users \[DEADLINE_EXCEEDED\]/);
+    expect(err).toMatch(/shards to apply version 101 of namespace users; .* \[DEADLINE_EXCEEDED\]/);
     expect(cluster.namespaces.has("users")).toBe(true);
   });
 
@@ -215,7 +215,7 @@ describe("namespace", () => {
     const again = await cachectl([...at, "namespace", "create", "default"]);
     expect([again.code, again.err]).toEqual([
       1,
-      "cachectl: namespace default exists [NAMESPACE_EXISTS]\n",
+      expect.stringMatching(/^cachectl: namespace default exists; .* \[NAMESPACE_EXISTS\]\n$/),
     ]);
     for (const verb of ["get", "flush", "delete"]) {
       expect((await cachectl([...at, "namespace", verb, "nope"])).code).toBe(3);
@@ -300,13 +300,13 @@ describe("items", () => {
     const invalidate = [...at, "invalidate", "--tag", "org:7"];
     expect((await cachectlJson(invalidate)).json).toMatchObject({ namespace: "default" });
     expect(await exists()).toBe(true);
-    expect((await cachectl([...invalidate, "-n", "users"])).out).toMatch(/in namespace users on/);
+    expect((await cachectl([...invalidate, "-n", "users"])).out).toMatch(/in namespace users;/);
     expect(await exists()).toBe(false);
     await store();
     const everywhere = await cachectl([...invalidate, "--all-namespaces"]);
     expect([everywhere.code, everywhere.out]).toEqual([
       0,
-      expect.stringMatching(/^done in all namespaces on 6 shards /),
+      expect.stringMatching(/^invalidated tag "org:7" in all namespaces;/),
     ]);
     expect(await exists()).toBe(false);
     expect((await cachectl([...invalidate, "--all-namespaces", "-n", "users"])).code).toBe(2);
@@ -367,7 +367,7 @@ describe("items", () => {
       appliedMs: { n1: 1, n2: 2 },
     });
     expect((await cachectl([...at, "invalidate", "--all"])).out).toMatch(
-      /^done in namespace default on 6 shards \(0–5\)/,
+      /^invalidated all items in namespace default;.* shards 0–5;/,
     );
     const traced = await cachectl([...at, "invalidation", "trace", "n1.0.1"]);
     expect(traced.out).toMatch(/near caches +web-1 3 ms/);
@@ -381,7 +381,7 @@ describe("history, losses and raft status", () => {
   it("give empty lists as [], exit 0", async () => {
     for (const verb of ["history", "losses"]) {
       expect(await cachectlJson([...at, verb])).toMatchObject({ code: 0, json: [] });
-      expect((await cachectl([...at, verb])).out).toBe("(none)\n");
+      expect((await cachectl([...at, verb])).out).toMatch(/^no (?:events|losses recorded)\n$/);
       expect(JSON.parse((await cachectl([...at, verb, "--json"])).out)).toEqual([]);
     }
   });

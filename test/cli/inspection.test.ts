@@ -90,7 +90,7 @@ it.each([
   ["cluster set return_wait=120s followers=2", "~ cluster\n    followers: 1 → 2"],
 ])("marks what %s would change", async (line, changes) => {
   const before = await client.admin.policy.export();
-  expect((await run(`${line} --dry-run`)).out).toBe(`${changes}\ndry run; nothing was changed\n`);
+  expect((await run(`${line} --dry-run`)).out).toBe(`dry run; nothing was changed\n${changes}\n`);
   expect(await client.admin.policy.export()).toEqual(before);
 });
 
@@ -112,7 +112,7 @@ it("follows the status and the history until it is interrupted", async () => {
   await client.admin.splitShard({ shard: 0 });
   await eventually(() => {
     expect(totals().at(-1)).toBe(totals()[0] + 1);
-    expect(outputs[1]?.match(/to=[ab]$|\d {2}split /gm)).toHaveLength(3);
+    expect(outputs[1]?.match(/to=[ab] {2}max_bytes=1mb$|\d {2}split /gm)).toHaveLength(3);
   });
   interrupt();
   expect(await Promise.all(runs)).toMatchObject([{ code: 130 }, { code: 130 }]);

@@ -29,11 +29,7 @@ describe("without a majority", () => {
   it("status starts with the problem and shows no dead node as active", async () => {
     const { code, out } = await cachectl([...at, "status"]);
     expect(code).toBe(0);
-    const [first] = out.split("\n");
-    expect(first).toBe(
-      "0 of 6 shards serve; 6 of 6 lack a copy; no Raft leader, so changes and failovers are " +
-        "blocked; n2, n3 do not answer.",
-    );
+    expect(out).toMatch(/^health +unhealthy: 0 of 6 shards serve\n.*\n +no Raft leader/);
     expect(out).toContain("showing node n1's view from 3m ago");
     expect(out).toMatch(/\nn1 +ACTIVE .* 0 of 2 /);
     expect(out).toMatch(/\nn3 +unreachable +– /);

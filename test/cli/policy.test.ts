@@ -145,7 +145,7 @@ it("changes a risky setting that the file names, and resets harmless ones", asyn
     "namespaces: { risky: { max_bytes: auto, eviction: none, ttl_max: 1h } }",
   );
   const { out, err } = await run("apply -f -", "namespaces: { risky: { eviction: lru } }");
-  expect(out).toMatch(/risky\n +eviction: none → lru\n +ttl_max: 1h → none\napplied/);
+  expect(out).toMatch(/risky\n +eviction: none → lru\n +ttl_max: 1h → none\n$/);
   expect(err).toContain("keeping max_bytes_pct=100");
 });
 

@@ -108,9 +108,17 @@ describe("a repeated command", () => {
       code: 0,
       out: "the cluster is balanced: nothing to move\n",
     });
-    expect((await cachectlJson([...at, "rebalance", "apply"])).json).toEqual({ moves: 0 });
+    expect((await cachectlJson([...at, "rebalance", "apply"])).json).toMatchObject({ moves: 0 });
     const added = await cachectlJson([...at, "node", "add", "n3"]);
-    expect([added.code, added.json]).toEqual([0, { node: "n3", moves: 0 }]);
+    expect([added.code, added.json]).toMatchObject([0, { node: "n3", moves: 0 }]);
+  });
+
+  it("has the same JSON fields as a command that moves something", async () => {
+    const fieldsOf = async (node: string): Promise<string[]> => {
+      const { json } = await cachectlJson([...at, "shard", "move", "1", "--to", node]);
+      return Object.keys(json as object).sort();
+    };
+    expect(await fieldsOf("n2")).toEqual(await fieldsOf("n3"));
   });
 
   it("attaches to the operation in progress", async () => {
@@ -118,7 +126,7 @@ describe("a repeated command", () => {
     const apply = [...at, "rebalance", "apply", "--detach"];
     expect(await cachectl(apply)).toMatchObject({
       code: 0,
-      out: "operation 7 is already running\n",
+      out: "operation 7 is already running; `cachectl operation watch 7` waits for it\n",
     });
   });
 

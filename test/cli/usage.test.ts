@@ -8,7 +8,7 @@ describe("an invalid command line", () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     ["nod list", /^cachectl: unknown command 'nod' \(did you mean node\?\)\n$/],
     ["node lst", /^cachectl: unknown command 'lst' \(did you mean list\?\)\n$/],
-    ["del k", /^cachectl: unknown command `cachectl del`; try `cachectl delete`\n$/],
+    ["rm k", /^cachectl: unknown command `cachectl rm`; try `cachectl delete`\n$/],
     ["incr k", /^cachectl: unknown command `cachectl incr`; try .*use the SDK's `increment`/],
     ["node ls", /^cachectl: unknown command 'ls'/],
     ["get", /^cachectl: missing required argument 'key'\n$/],

@@ -24,7 +24,7 @@ const exemptions: Record<string, Record<string, string>> = {
       time, role, command, config, module, function, script, slowlog, monitor, cluster, wait,
       waitaof, multi, discard, unwatch, publish, spublish, pubsub, subscribe, psubscribe,
       ssubscribe, unsubscribe, punsubscribe, sunsubscribe`,
-    cachectl: `status, health, history, losses, hotkeys, size, diff, completion, complete,
+    cachectl: `status, health, history, losses, hotkeys, size, diff, completion, complete, version,
       cluster get, cluster set, cluster upgrade, cluster backup, node list, node reload,
       region list, shard list, shard show, rebalance plan, operation list, operation show,
       operation watch, namespace list, namespace get, namespace create, namespace stats,

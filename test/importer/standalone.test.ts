@@ -37,7 +37,9 @@ it("advises a command and a URL that work while the database has keys", async ()
   ];
   for (const request of requests) {
     const error = String(await request(node.client()).catch(String));
-    expect(await run(node, "status")).toContain(commandIn(error));
+    const status = await run(node, "status");
+    expect(status).toContain(commandIn(error));
+    expect(status).toContain(`redis://127.0.0.1:${node.proxy}/`);
     await run(node, commandIn(error));
     const advised = new Redis(/redis:\S+/.exec(error)?.[0] ?? expect.unreachable());
     await request(advised).finally(() => advised.disconnect());

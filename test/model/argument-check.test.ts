@@ -11,7 +11,7 @@ import {
 import { limits } from "../../src/model/limits.js";
 
 it("reports the argument, its value and the allowed range", () => {
-  expect(keyProblem(new Uint8Array(0))?.message).toBe("key has 0 bytes; expected 1 to 65536");
+  expect(keyProblem(new Uint8Array(0))?.message).toBe("key must not be empty");
   expect(valueProblem(new Uint8Array(limits.valueBytesMax + 1))).toEqual({
     code: "ITEM_TOO_LARGE",
     message: "value has 8388609 bytes; at most 8388608 are allowed",

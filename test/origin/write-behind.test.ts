@@ -412,7 +412,7 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     const both = await cachectl(["origin", "drop", "carts", "1", "--all", ...endpointFlags]);
     expect(both).toMatchObject({ code: 2, err: expect.stringContaining("keys or --all") });
     const dropped = await cachectl(["origin", "drop", "carts", "1", ...endpointFlags]);
-    expect(dropped).toMatchObject({ err: "", out: "1 changes discarded\n" });
+    expect(dropped).toMatchObject({ err: "", out: "1 change discarded\n" });
     expect(await cache.admin.failedWrites("carts")).toEqual([]);
     expect(await carts().get("1")).toBeUndefined();
   });

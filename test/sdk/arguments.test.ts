@@ -89,7 +89,7 @@ describe.each(["the client", "the fake cache"])("%s", (which) => {
 
   it.each(rows(byKey))("rejects an invalid key: %s", async (_, call) => {
     const items = namespaceOf("default");
-    await expectRefused(call(items, ""), "KEY_TOO_LARGE", /^key has 0 bytes/);
+    await expectRefused(call(items, ""), "KEY_TOO_LARGE", /^key must not be empty/);
     await expectRefused(call(items, "k".repeat(65_537)), "KEY_TOO_LARGE", /^key has 65537 bytes/);
     await expectRefused(
       call(items, `user ${surrogate}`),

@@ -258,7 +258,7 @@ export class FakeAdmin {
       snapshotIndex: 0,
       voters: [...voters],
       learners: nodes.map(({ id }) => id).filter((id) => !voters.has(id)),
-      peers: [],
+      peers: this.#cluster.raftPeers,
       stateHash: "abcd",
     };
   }

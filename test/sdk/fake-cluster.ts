@@ -54,6 +54,7 @@ export class FakeCluster implements AsyncDisposable {
   /** The cluster version that nodes report. Those of the first release report none. */
   version: Partial<cache.v1.GetStatusResponse.$Properties> = {};
   readonly voters = new Set(["n1", "n2", "n3"]);
+  raftPeers: NonNullable<cache.v1.RaftStatusResponse.$Properties["peers"]> = [];
   mapVersion = 100;
   index = 100;
   sequence = 1;

@@ -97,7 +97,9 @@ describe("cachectl", () => {
     expect(refused.err).toContain("PERMISSION_DENIED");
     await run("--profile admin user revoke ana --all-tokens");
     expect((await run("--profile ana get greeting")).err).toContain("UNAUTHENTICATED");
-    expect((await run("--profile admin history")).out).toMatch(/user-revoke.* admin +all tokens/);
+    expect((await run("--profile admin history")).out).toMatch(
+      /user-revoke.* admin +ana: all tokens/,
+    );
   });
 
   it("says when roles limit an export or a benchmark", async () => {

@@ -104,6 +104,8 @@ export type ClusterStatus = VersionView & {
   readonly shardWaits?: readonly string[];
   /** Requests rejected in the last hour that Redis might have accepted, by reason. */
   readonly redisRejections?: Readonly<Record<string, number>>;
+  /** The responding node's URL for standalone Redis clients, if it reports one. */
+  readonly redisUrl?: string;
   /** The ids of the Raft voters. Older nodes report none. */
   readonly voters: readonly string[];
   /** Each node's recent delays. Older nodes report none. */
@@ -312,6 +314,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
       replicationMs: one.replicationMs ?? 0,
       isShedding: one.isShedding ?? false,
     })),
+    ...(reply.redisUrl ? { redisUrl: reply.redisUrl } : {}),
     redisRejections: Object.fromEntries(
       reply.redisRejections.map(({ reason, count }) => [reason, count]),
     ),

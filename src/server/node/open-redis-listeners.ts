@@ -3,6 +3,7 @@
 
 import type { RedisListener } from "../../api/resp/listener.js";
 import type { Logger } from "../../ports/logger.js";
+import { advertisedListener } from "../config/address.js";
 import type { NodeConfig } from "../config/node-config.js";
 
 /** The retry interval, and the number of attempts between warnings. */
@@ -34,5 +35,18 @@ export async function openRedisListeners(
   return () => {
     isStopped = true;
     for (const timer of timers.values()) clearTimeout(timer);
+  };
+}
+
+/** What the admin API reports about the listeners. */
+export function redisStatus(
+  listeners: Pick<RedisListener, "rejections">,
+  { redisProxy, advertise }: NodeConfig,
+  isSecure: boolean,
+): Pick<RedisListener, "rejections"> & { readonly redisUrl: string } {
+  const scheme = isSecure ? "rediss" : "redis";
+  return {
+    rejections: () => listeners.rejections(),
+    redisUrl: redisProxy === "" ? "" : `${scheme}://${advertisedListener(redisProxy, advertise)}`,
   };
 }

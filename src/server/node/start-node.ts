@@ -56,7 +56,7 @@ import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
 import { ExclusionDetector } from "./exclusion-detector.js";
 import { measureFlushes, measureLinks, measureNode } from "./node-gauges.js";
-import { openRedisListeners } from "./open-redis-listeners.js";
+import { openRedisListeners, redisStatus } from "./open-redis-listeners.js";
 import { notReadyReason, unhealthyReason } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
 import { StartUp } from "./start-up.js";
@@ -162,14 +162,14 @@ async function compose(
   const redis = redisListener(config, services, { ...common, node, startUp, tls });
   steps.subscribers = (audience) => redis.services.pubsub.subscribers(audience);
   const inspector = new ItemInspector({ ...services, data: redis.services.data });
-  const local = { exports: new ShardExports(node), rejections: () => redis.rejections() };
+  const local = { inspector, exports: new ShardExports(node), reload: () => reload.run() };
   const grpc = new GrpcServer({
     context: { ...common, clock: systemClock, errors: node.errors, queue: queueOf(backend.admin) },
     transport,
     cache: { keys: data.keys, region: config.region, map: () => node.map() },
     services,
     topology: topologyOf(node),
-    admin: { ...backend, ...local, inspector, reload: () => reload.run() },
+    admin: { ...backend, ...local, ...redisStatus(redis, config, tls !== undefined) },
     origins,
     imports: { gate: data.imports, redis },
     relay: relayOf(node, config, tls?.material),

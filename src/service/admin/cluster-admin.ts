@@ -155,6 +155,10 @@ export class ClusterAdmin {
     const voters = this.#node.raftStatus().membership.voters.map(({ id }) => id);
     const problem = voterSpreadProblem(nodes, home, voters);
     if (problem === undefined) return undefined;
+    const regions = [...new Set([...nodes.values()].map(({ region }) => region))].sort();
+    if (!regions.includes(home)) {
+      return `no node is in region "${home}"; known regions: ${regions.join(", ")}`;
+    }
     const others = [...nodes.keys()].filter((id) => !voters.includes(id));
     const isAutomatic = autoVoters ?? settings.autoVoters !== false;
     const wanted = { nodes, settings: { ...settings, home } };

@@ -225,7 +225,7 @@ it("waits for a primary in every kind of call, but drops a cancelled one", async
 
 describe("refusals", () => {
   const cases: [name: string, method: string, request: Message, code: string, text: RegExp][] = [
-    ["an empty key", "Get", key(""), "KEY_TOO_LARGE", /0 bytes; expected 1 to 65536/],
+    ["an empty key", "Get", key(""), "KEY_TOO_LARGE", /key must not be empty/],
     ["an oversized key", "Get", key("k".repeat(65_537)), "KEY_TOO_LARGE", /65537 bytes/],
     [
       "an unknown namespace",

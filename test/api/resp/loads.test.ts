@@ -161,7 +161,7 @@ it("rejects bad arguments, transactions and scripts, and frees the lease of a ba
     "LOAD bad LEASE 0": "LEASE is 0; expected 1 to 60000",
     "LOAD bad WAIT": "WAIT needs a number",
     "LOAD bad NX": "use HOLDFAST.LOAD key",
-    "LOAD ": "key has 0 bytes",
+    "LOAD ": "key must not be empty",
     "FILL bad 1e3 FAILED": "invalid token",
     "FILL bad ? VALUE": "syntax error",
     "FILL bad ? VALUE v EX 1 PX 1": "syntax error",

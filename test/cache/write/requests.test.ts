@@ -27,9 +27,7 @@ describe("a refusal", () => {
   it("names the key's length and its range", () => {
     const primary = shard();
     const long = "k".repeat(limits.keyBytesMax + 1);
-    expect(primary.refusal(setRequest("", "v"))).toBe(
-      "KEY_TOO_LARGE: key has 0 bytes; expected 1 to 65536",
-    );
+    expect(primary.refusal(setRequest("", "v"))).toBe("KEY_TOO_LARGE: key must not be empty");
     for (const request of [setRequest(long, ""), touchRequest(long), incrementRequest(long)]) {
       expect(primary.refusal(request)).toBe(
         "KEY_TOO_LARGE: key has 65537 bytes; expected 1 to 65536",

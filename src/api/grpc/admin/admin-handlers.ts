@@ -75,6 +75,8 @@ export type NodeBackend = AdminBackend & {
   readonly reload: () => ReloadReport;
   readonly inspector: ItemInspector;
   readonly exports: ShardExports;
+  /** Empty without a listener for standalone Redis clients. */
+  readonly redisUrl: string;
   readonly rejections: () => Promise<Readonly<Record<string, number>>>;
 };
 
@@ -132,7 +134,7 @@ function readHandlers(context: CallContext, backend: NodeBackend): UntypedServic
             reason,
             count,
           }));
-          reply.ok({ ...message, redisRejections });
+          reply.ok({ ...message, redisRejections, redisUrl: backend.redisUrl });
         });
       });
     }),
