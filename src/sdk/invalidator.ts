@@ -201,10 +201,8 @@ export class Invalidator {
     const detour = key === undefined ? detours?.anyRelay(isPrimary) : detours?.relayFor(primary);
     if (detour !== undefined && !tried.has(detour)) return detour;
     if (tried.size > 0 || (!key && tags.length === 0)) return router.pickAny(tried, now());
-    const { address } = router.route(key ? slotOf(key) : tagLogSlotOf(namespace), [], now());
-    // A node of the client's region reports a partition at once, whereas a remote one times out.
-    const isNear = router.nearby.length === 0 || router.nearby.includes(address);
-    return key || isNear ? address : router.pickAny(tried, now());
+    if (key) return router.route(slotOf(key), [], now()).address;
+    return router.coordinatorOf(tagLogSlotOf(namespace), now());
   }
 
   async #send(

@@ -254,6 +254,19 @@ export class Router {
     });
   }
 
+  /**
+   * The node to which this region's clients send the tag invalidations of a slot, so that they share
+   * rounds. It is local, since a local node reports a partition at once and a remote one times out.
+   */
+  coordinatorOf(slot: Slot, now: number): string {
+    const { address } = this.route(slot, [], now);
+    const { nearby } = this;
+    if (nearby.length === 0 || nearby.includes(address)) return address;
+    const replica = this.nearest(slot, [], now)?.address ?? "";
+    const isUsable = nearby.includes(replica) && !this.#fenced.has(replica);
+    return isUsable ? replica : this.pickAny(new Set(), now);
+  }
+
   /** Picks an untried node in round-robin order, for requests without a slot. */
   pickAny(tried: ReadonlySet<string>, now: number): string {
     return this.#pickUntried(undefined, tried, now);

@@ -168,3 +168,16 @@ describe("another cluster at the same addresses", () => {
     }
   });
 });
+
+it.each([
+  ["r", "ACTIVE", "n1:1"],
+  ["far", "ACTIVE", "n5:1"],
+  ["far", "FENCED", "n4:1"],
+] as const)("in region %s, whose read replica is %s, sends all tags to %s", (region, state, to) => {
+  const remote = [node("n4"), { ...node("n5"), state }].map((one) => ({ ...one, region: "far" }));
+  const nodes = [node("n1"), node("n3"), ...remote];
+  const shards = [{ ...shard(0, "n1", 5), followers: [member("n5")] }, shard(1, "n1", 6)];
+  const router = new Router([], new NodeHealth(), { region, zone: "a" });
+  router.updateMap(clusterMapOf({ clusterId: "c", mapVersion: mapVersion(9), shards, nodes }), 0);
+  expect([0, 1, 2].map((now) => router.coordinatorOf(low, now))).toEqual([to, to, to]);
+});
