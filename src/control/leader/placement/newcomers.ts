@@ -20,6 +20,9 @@ import { isClusterStable } from "./returned-nodes.js";
  */
 const cooldownMs: Duration = 5000;
 
+/** Each split pauses a shard and changes every client's map, so many are spread over rounds. */
+const splitsPerRoundMax = 32;
+
 const topic = "newcomers";
 
 /** Rebalances onto new nodes for one leader term. */
@@ -42,15 +45,16 @@ export class NewNodeBalancer {
     const isDue = waiting.every((one) => time.hasPassed(after(since(one), cooldownMs)));
     if (!isDue || !isClusterStable(cluster, proposals)) return;
     // ⚑ few-shards-are-split-first
-    if (!wasSplitAbandoned(waiting, cluster) && splitToDefaultCount(cluster, proposals)) return;
+    if (maySplitFor(waiting, cluster) && splitToDefaultCount(cluster, proposals)) return;
     rebalanceOnto(waiting, cluster, proposals);
   }
 }
 
-/** Whether a split was cancelled or failed since the newcomers joined. If so, none is retried. */
-function wasSplitAbandoned(newcomers: readonly RosterEntry[], { state }: LeaderView): boolean {
+/** Witnesses need no shards. A split that was cancelled or failed since the join is not retried. */
+function maySplitFor(newcomers: readonly RosterEntry[], { state }: LeaderView): boolean {
+  if (!newcomers.some(({ record }) => holdsItems(record))) return false;
   const joinedAt = Math.min(...newcomers.map(({ member }) => member.incarnation));
-  return [...state.operations.values()].some(({ kind, phase, endedAt }) => {
+  return ![...state.operations.values()].some(({ kind, phase, endedAt }) => {
     return kind === "split" && phase === "aborted" && (endedAt ?? 0) > joinedAt;
   });
 }
@@ -59,17 +63,18 @@ function wasSplitAbandoned(newcomers: readonly RosterEntry[], { state }: LeaderV
  * Splits the shards of a cluster that started small, until it has the default count for its size.
  * Returns false if it has enough, or if the count was set explicitly.
  */
-function splitToDefaultCount({ state, roster }: LeaderView, proposals: ProposalTracker): boolean {
-  const { shards, settings } = state;
-  const nodes = roster.active.filter(({ record }) => holdsItems(record)).length;
+function splitToDefaultCount(cluster: LeaderView, proposals: ProposalTracker): boolean {
+  const { shards, settings } = cluster.state;
+  const nodes = nodesSharingShards(cluster);
   const wanted = defaultShardCount(nodes);
   if (!settings.autoSplit || shards.length >= wanted) return false;
   // ⚑ chosen-shards-stay
   if (!mayHaveDefaultLayout(shards)) return false;
   // A split would wait for a joining replica, which may in turn wait for the newcomers' memory.
-  const splittable = shards.filter(({ slots, joining }) => {
-    return joining.length === 0 && slots.hi - slots.lo + 1 >= (2 * slotCount) / wanted;
-  });
+  const splittable = shards
+    .filter((shard) => shard.joining.length === 0 && widthOf(shard) >= (2 * slotCount) / wanted)
+    .sort((a, b) => widthOf(b) - widthOf(a))
+    .slice(0, splitsPerRoundMax);
   const reason = `${shards.length} shards cannot fill ${nodes} nodes evenly`;
   for (const { id, slots } of splittable) {
     const at = slot(Math.ceil((slots.lo + slots.hi + 1) / 2));
@@ -78,10 +83,24 @@ function splitToDefaultCount({ state, roster }: LeaderView, proposals: ProposalT
   return splittable.length > 0;
 }
 
+function widthOf({ slots }: Shard): number {
+  return slots.hi - slots.lo + 1;
+}
+
+/** With a home region, every region holds all shards, so only the largest one counts. */
+function nodesSharingShards({ state, roster }: LeaderView): number {
+  const counts = new Map<string, number>();
+  for (const { record } of roster.active) {
+    const group = state.settings.home === "" ? "" : record.region;
+    if (holdsItems(record)) counts.set(group, (counts.get(group) ?? 0) + 1);
+  }
+  return Math.max(0, ...counts.values());
+}
+
 /**
  * Whether the shards may derive from a small cluster's default layout; splits preserve every
- * boundary. The state does not record whether the count was explicit, so an explicit 16 or 32 also
- * matches.
+ * boundary. The state does not record whether the count was explicit, so an explicit multiple of
+ * 16 also matches.
  */
 function mayHaveDefaultLayout(shards: readonly Shard[]): boolean {
   const boundaries = new Set(shards.map(({ slots }) => slots.lo));

@@ -72,6 +72,7 @@ it.each([
   [16, 5, 64],
   [16, 10, 64],
   [32, 6, 64],
+  [64, 16, 64],
   [8, 10, 8],
 ])("splits %i shards on %i nodes into %i before moving any", (shards, count, expected) => {
   const world = cluster({ shards });
@@ -82,6 +83,34 @@ it.each([
   expect(widths).toEqual(Array(expected).fill(16_384 / expected));
   const max = Math.max(...names.map((name) => replicasOn(world, name)));
   expect(max).toBeLessThanOrEqual(Math.ceil((1.15 * 2 * expected) / count));
+});
+
+it("grows beyond 64 shards, with at most 32 splits at a time", () => {
+  const world = cluster({ nodes: 16, shards: 64 });
+  world.start("n17");
+  world.run(longMs, () => world.state.shards.length > 64 && world.state.inProgress.size === 0);
+  expect(world.state.shards).toHaveLength(96);
+  world.run(longMs, () => primariesOn(world, "n17") > 0);
+  expect(world.state.shards.map(({ slots }) => slots.hi - slots.lo + 1)).toEqual(
+    Array(128).fill(128),
+  );
+});
+
+it("splits nothing for an upgrade, a restart or a new leader", () => {
+  const world = cluster({ nodes: 17, shards: 64 });
+  world.shutDown("n17");
+  world.start("n17");
+  world.electLeader();
+  world.run(10_000);
+  expect([world.state.settings.autoSplit, world.state.shards.length]).toEqual([true, 64]);
+});
+
+it("counts only the largest region if every region holds all shards", () => {
+  const regions = ["eu", "eu", "eu", "us", "us", "us"];
+  const world = cluster({ nodes: 5, shards: 16, regions });
+  world.start("n6");
+  settle(world);
+  expect([world.state.settings.home, world.state.shards.length]).toEqual(["eu", 16]);
 });
 
 it.each([17, 24, 31])("leaves the %i shards that an operator chose as they are", (shards) => {
