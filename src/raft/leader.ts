@@ -30,6 +30,7 @@ export function becomeLeader(state: RaftState): void {
     reads: new ReadRounds(state.term),
     uncommittedBytes,
     heartbeatsSentAt: state.now,
+    learnersPausedUntil: state.now,
     retryDueAt: after(state.now, state.config.heartbeatMs),
     quorumCheckFrom: state.now,
     transfer: undefined,

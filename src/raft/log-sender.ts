@@ -3,16 +3,40 @@
 // proposals are batched.
 
 import { assert } from "../base/assert.js";
+import { after } from "../base/time.js";
 import type { LogIndex } from "../model/ids.js";
 import { logIndex } from "../model/ids.js";
 import { entryBytes } from "./log-entry.js";
+import type { GroupMember } from "./membership.js";
 import type { PeerProgress } from "./progress.js";
 import type { RaftLeadership, RaftState } from "./raft-state.js";
 import { SnapshotSender } from "./snapshot-transfer.js";
 
-/** Sends every follower what its window allows. */
+/**
+ * A failure in a large cluster causes entries in proportion to its size, and each goes to every
+ * node. A pause between sends to learners makes such entries share their messages.
+ */
+const learnerPause = { learnersMin: 16, msPerMessage: 0.25, msMax: 50 } as const;
+
+/** Sends every follower what its window allows. Voters never wait, so commits are not delayed. */
 export function replicateToFollowers(state: RaftState, leadership: RaftLeadership): void {
-  for (const progress of leadership.progress.values()) replicateTo(state, progress);
+  const { voters, votersOutgoing = [], learners } = state.memberships.current;
+  if (learners.length < learnerPause.learnersMin) {
+    for (const progress of leadership.progress.values()) replicateTo(state, progress);
+    return;
+  }
+  const replicate = ({ id }: GroupMember): void => {
+    const progress = leadership.progress.get(id);
+    if (progress !== undefined) replicateTo(state, progress);
+  };
+  voters.forEach(replicate);
+  votersOutgoing.forEach(replicate);
+  // The first message or tick after the pause sends what has accumulated.
+  if (state.now < leadership.learnersPausedUntil) return;
+  const queued = state.messages.length;
+  learners.forEach(replicate);
+  const pauseMs = (state.messages.length - queued) * learnerPause.msPerMessage;
+  leadership.learnersPausedUntil = after(state.now, Math.min(pauseMs, learnerPause.msMax));
 }
 
 /** Sends all followers a heartbeat, with the token of the running ReadIndex round, if any. */

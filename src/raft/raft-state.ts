@@ -49,6 +49,8 @@ export type RaftLeadership = {
   uncommittedBytes: number;
   /** When the followers were last sent a heartbeat, periodic or for a ReadIndex round. */
   heartbeatsSentAt: Instant;
+  /** In a large group, learners get only heartbeats before this time. */
+  learnersPausedUntil: Instant;
   /** When to repeat messages that may be lost: a transfer request, a snapshot's chunks. */
   retryDueAt: Instant;
   /** The earliest time from which check-quorum counts: the election, or the end of a pause. */

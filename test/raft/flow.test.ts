@@ -274,3 +274,23 @@ describe("recovery of a stream", () => {
     });
   });
 });
+
+it("batches a burst of entries for many learners, without delaying commits", () => {
+  const learners = Array.from({ length: 20 }, (_, at) => `n${at + 4}`);
+  const cluster = new Cluster({ learners });
+  cluster.elect("n1");
+  cluster.advance(100);
+  let messages = 0;
+  cluster.onDelivery = ({ to, kind }) => {
+    if (learners.includes(to) && kind !== "heartbeat") messages++;
+  };
+  for (let entry = 0; entry < 30; entry++) {
+    cluster.propose("n1", `entry ${entry}`);
+    cluster.run();
+  }
+  const { lastIndex, commitIndex } = cluster.status("n1");
+  expect(commitIndex).toBe(lastIndex);
+  cluster.advance(25);
+  for (const name of learners) expect(cluster.status(name).commitIndex).toBe(lastIndex);
+  expect(messages).toBe(2 * learners.length);
+});
