@@ -321,6 +321,13 @@ export function allReplicasOf(shard: Shard): readonly Member[] {
     : [...replicasOf(shard), ...shard.followers];
 }
 
+/** Whether {@link allReplicasOf} has the member. Nodes test every shard after each Raft entry. */
+export function holdsReplica(shard: Shard, member: Member): boolean {
+  const { primary, backups, joining, followers } = shard;
+  if (sameMember(primary, member) || hasMember(backups, member)) return true;
+  return hasMember(joining, member) || (followers !== undefined && hasMember(followers, member));
+}
+
 /** Returns the shard with these read replicas. */
 export function withFollowers(shard: Shard, followers: readonly Member[]): Shard {
   return { ...shard, followers: followers.length === 0 ? undefined : followers };

@@ -26,8 +26,7 @@ import {
 } from "../../control/state/control-state.js";
 import type { Epoch, MapVersion, NodeId, ShardId } from "../../model/ids.js";
 import {
-  allReplicasOf,
-  hasMember,
+  holdsReplica,
   isShardIdReused,
   isWithin,
   type Member,
@@ -510,7 +509,7 @@ export class ShardTable {
   }
 
   #isAssigned(shard: Shard): boolean {
-    return hasMember(allReplicasOf(shard), this.#options.self);
+    return holdsReplica(shard, this.#options.self);
   }
 
   #configure(shard: Shard, state: ControlState, now: Instant): void {
