@@ -3,6 +3,7 @@
 // bench:size` checks both estimates against real clusters. No I/O.
 
 import { footprintOf } from "../src/cache/footprint.js";
+import { defaultShardCount } from "../src/model/first-shards.js";
 
 export type Workload = {
   readonly items: number;
@@ -45,6 +46,9 @@ export type ClusterSize = {
   readonly regions: readonly RegionSize[];
   /** Whether a third site needs a witness node. */
   readonly needsWitness: boolean;
+  readonly shards: number;
+  /** The capacity of one namespace, by the number of concurrent calls from all clients. */
+  readonly tagInvalidations: readonly { readonly inFlight: number; readonly perSecond: number }[];
 };
 
 const mib = 1024 ** 2;
@@ -68,6 +72,12 @@ const costsUs = {
   copy: { request: 7, message: 145, kib: 6.5 },
 };
 
+/** CPU microseconds on the node that coordinates tag invalidations, also fitted to `bench:size`. */
+const coordinatorUs = {
+  perRound: { fixed: 200, node: 300, shard: 7 },
+  perTag: { fixed: 40, node: 10, localShard: 2.6 },
+};
+
 export function sizeCluster(workload: Workload): ClusterSize {
   const { items, keyBytes: key, valueBytes: value, copies, regions, survive } = workload;
   const tags = Array.from({ length: workload.tags }, () => "t".repeat(16));
@@ -81,7 +91,30 @@ export function sizeCluster(workload: Workload): ClusterSize {
   );
   const other = sizeRegion({ role: "other", copies: 1 }, maxBytes, workload);
   const others = Array.from({ length: regions - 1 }, () => other);
-  return { itemBytes, maxBytes, regions: [home, ...others], needsWitness: isSpread && regions < 3 };
+  const all = [home, ...others];
+  const shards = defaultShardCount(Math.max(...all.map(({ nodes }) => nodes)));
+  const tagInvalidations = [1, 64].map((inFlight) => {
+    const us = tagInvalidationUs({ nodes: home.nodes, shards, regions }, inFlight);
+    return { inFlight, perSecond: Number(((utilizationMax * 1e6) / us).toPrecision(2)) };
+  });
+  const needsWitness = isSpread && regions < 3;
+  return { itemBytes, maxBytes, regions: all, needsWitness, shards, tagInvalidations };
+}
+
+/**
+ * The coordinator's CPU time for one tag invalidation. It calls every node with primaries once per
+ * round, and the calls in flight share a round.
+ */
+export function tagInvalidationUs(
+  { nodes, shards, regions }: Readonly<Record<"nodes" | "shards" | "regions", number>>,
+  inFlight: number,
+): number {
+  const { perRound, perTag } = coordinatorUs;
+  // A second call to each node follows the delivery to its read replicas.
+  const passes = regions > 1 ? 2 : 1;
+  const roundUs = perRound.fixed + passes * (nodes * perRound.node + shards * perRound.shard);
+  const tagUs = perTag.fixed + nodes * perTag.node + (shards / nodes) * perTag.localShard;
+  return roundUs / inFlight + tagUs;
 }
 
 type RegionLoad = Pick<RegionSize, "role" | "copies">;

@@ -2,8 +2,7 @@
 // without contacting a cluster.
 
 import { type Command, InvalidArgumentError } from "commander";
-import { defaultShardCount } from "../../src/model/first-shards.js";
-import { limits } from "../../src/model/limits.js";
+import { arenaBytesMax, limits } from "../../src/model/limits.js";
 import { UsageError } from "../exit-code.js";
 import { bytesText, propertyTable, sizeText, table } from "../output/table.js";
 import { type ClusterSize, sizeCluster, type Workload } from "../sizing.js";
@@ -35,7 +34,9 @@ export function addSize(program: Command, register: RegisterVerb): void {
     .option("--memory <size>", "maximum item memory per node", sizeOption, 8192 * mib);
   register<Flags>(size, async (context, { options }) => {
     checkFlags(options);
-    const cluster = sizeCluster({ ...options, memoryBytesMax: options.memory });
+    // One process cannot address more, so a larger machine runs several nodes.
+    const memoryBytesMax = Math.min(options.memory, arenaBytesMax);
+    const cluster = sizeCluster({ ...options, memoryBytesMax });
     const nodes = cluster.regions.reduce((sum, region) => sum + region.nodes, 0);
     if (nodes > limits.nodesMax) {
       const max = `a cluster supports at most ${limits.nodesMax}`;
@@ -66,15 +67,9 @@ function checkFlags({ valueBytes, keyBytes, memory, survive, regions, copies }: 
   }
 }
 
-/**
- * At least four per node in a region. A power of two gives every shard the same number of slots.
- */
-function shardsFor(regions: ClusterSize["regions"]): number {
-  const nodes = Math.max(...regions.map((region) => region.nodes));
-  return Math.max(defaultShardCount(nodes), 2 ** Math.ceil(Math.log2(4 * nodes)));
-}
-
-function sizingText({ itemBytes, maxBytes, regions, needsWitness }: ClusterSize): string {
+function sizingText(cluster: ClusterSize): string {
+  const { itemBytes, maxBytes, regions, needsWitness, shards, tagInvalidations } = cluster;
+  const rates = tagInvalidations.map((one) => `${one.perSecond}/s with ${one.inFlight} in flight`);
   const right = (head: string) => ({ head, align: "right" as const });
   const heads = ["COPIES", "NODES", "--memory", "CONTAINER", "CPU"].map(right);
   const rows = regions.map((region) => [
@@ -92,7 +87,8 @@ function sizingText({ itemBytes, maxBytes, regions, needsWitness }: ClusterSize)
     propertyTable([
       ["size per item", bytesText(itemBytes)],
       ["max_bytes", `${maxBytes / mib}mb, for all namespaces together`],
-      ["--shards", `${shardsFor(regions)}, so that the nodes fill evenly`],
+      ["--shards", `${shards}, so that the nodes fill evenly`],
+      ["tag invalidations", `${rates.join(", ")}, per namespace`],
     ]),
     `Each node needs one core and a disk the size of its memory. One node is a spare.${witness}`,
   ].join("\n\n");

@@ -255,3 +255,6 @@ export const limits = {
    */
   offersMax: 256,
 } as const;
+
+/** The item memory that a process can address with the default page size, rounded down to GiB. */
+export const arenaBytesMax = 31 * 1024 ** 3;

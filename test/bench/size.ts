@@ -4,7 +4,7 @@
 
 import { type LoadPlan, SteadyLoad } from "../../cli/load/steady-load.js";
 import { table } from "../../cli/output/table.js";
-import { coresFor, sizeCluster, type Workload } from "../../cli/sizing.js";
+import { coresFor, sizeCluster, tagInvalidationUs, type Workload } from "../../cli/sizing.js";
 import { BenchCluster } from "../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../support/command-line.js";
 import { holdfastVersion, processCpuUs, residentBytes } from "../support/machine.js";
@@ -21,13 +21,22 @@ const cases = [
   { items: 15_000, valueBytes: 3000, copies: 3 },
 ];
 
+const tagLayouts = [
+  { nodes: 3, shards: 16 },
+  { nodes: 3, shards: 512 },
+  { nodes: 9, shards: 64 },
+];
+
 type Row = { valueBytes: number; what: string; predicted: number; measured: number };
 
-async function bench({ basePort, quick }: BenchOptions): Promise<BenchResult> {
+async function bench({ basePort, quick, only }: BenchOptions): Promise<BenchResult> {
   const rows: Row[] = [];
-  for (const one of cases) {
+  for (const one of only?.has("items") === false ? [] : cases) {
     const workload = { ...defaults, ...one, reads: 0, writes: 0, inFlight: 1, memoryBytesMax: 1e9 };
     rows.push(...(await measureCase(workload, { basePort, seconds: quick ? 5 : 15 })));
+  }
+  for (const layout of only?.has("tags") === false ? [] : tagLayouts) {
+    rows.push(...(await measureTags(layout, { basePort, seconds: quick ? 2 : 5 })));
   }
   const heads = ["VALUE", "WHAT", "PREDICTED", "MEASURED"].map((head) => ({ head }));
   const text = table(heads, rows.map(Object.values));
@@ -83,4 +92,37 @@ async function cpuUsPerRequest(pids: readonly number[], plan: LoadPlan): Promise
   return (used() - before) / load.operations;
 }
 
-runBench("bench:size", bench);
+/** CPU microseconds per tag invalidation on the busiest node, which is the coordinator. */
+async function measureTags(
+  layout: (typeof tagLayouts)[number],
+  { basePort, seconds }: { readonly basePort: number; readonly seconds: number },
+): Promise<Row[]> {
+  const { nodes, shards } = layout;
+  const options = { nodes, shards, basePort, memory: "256mb", leaseMs: 4000 };
+  await using cluster = await BenchCluster.start(options);
+  const pids = Array.from({ length: nodes }, (_, at) => cluster.program(`n${at + 1}`).pid ?? 0);
+  const items = cluster.client.namespace("default");
+  let tags = 0;
+  const measure = async (inFlight: number): Promise<number> => {
+    const [first, before] = [tags, pids.map(processCpuUs)];
+    const end = performance.now() + 1000 * seconds;
+    const invalidate = async (): Promise<void> => {
+      while (performance.now() < end) await items.invalidateTags([`tag:${tags++}`], longTimeout);
+    };
+    await Promise.all(Array.from({ length: inFlight }, invalidate));
+    const used = pids.map((pid, at) => processCpuUs(pid) - (before[at] ?? 0));
+    return Math.max(...used) / (tags - first);
+  };
+  const rows: Row[] = [];
+  for (const inFlight of [1, 64]) await measure(inFlight);
+  for (const inFlight of [1, 64]) {
+    const what = `µs a tag, ${nodes} nodes, ${shards} shards, ${inFlight} in flight`;
+    const predicted = tagInvalidationUs({ ...layout, regions: 1 }, inFlight);
+    const measured = await measure(inFlight);
+    log(`${what}: ${rounded(measured)}`);
+    rows.push({ valueBytes: 0, what, predicted: rounded(predicted), measured: rounded(measured) });
+  }
+  return rows;
+}
+
+runBench("bench:size", bench, ["items", "tags"]);

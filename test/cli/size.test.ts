@@ -2,7 +2,7 @@
 // down.
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { coresFor, sizeCluster, type Workload } from "../../cli/sizing.js";
+import { type ClusterSize, coresFor, sizeCluster, type Workload } from "../../cli/sizing.js";
 import { type BudgetState, largestFittingSize } from "../../src/control/commands/budget.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import { cachectl, cachectlJson } from "./run-cachectl.js";
@@ -61,6 +61,26 @@ it.each([
   const { json } = await cachectlJson(args);
   expect(shards).toBeGreaterThanOrEqual(4 * (json as { nodes: number }).nodes);
   expect((await cachectl(args)).out).toMatch(new RegExp(`^--shards +${shards},`, "m"));
+});
+
+it("recommends no more memory than a node can address", async () => {
+  const args = ["size", "--items", "10b", "--value-bytes", "100", "--memory"];
+  const { out } = await cachectl([...args, "31gb"]);
+  expect(out).toMatch(/^home +2 +146 /m);
+  expect((await cachectl([...args, "128gb"])).out).toBe(out);
+});
+
+it("reports an invalidation capacity that rises with concurrency, but not with nodes", async () => {
+  const args = (items: string) => ["size", "--items", items, "--value-bytes", "100"];
+  const ratesFor = async (items: string): Promise<number[]> => {
+    const { json } = await cachectlJson(args(items));
+    return (json as ClusterSize).tagInvalidations.map(({ perSecond }) => perSecond);
+  };
+  const [[small = 0], [single = 0, shared = 0]] = [await ratesFor("1m"), await ratesFor("1b")];
+  expect(single).toBeLessThan(small);
+  expect(shared).toBeGreaterThan(5 * single);
+  const rates = `${single}/s with 1 in flight, ${shared}/s with 64 in flight`;
+  expect((await cachectl(args("1b"))).out).toContain(rates);
 });
 
 it.each([

@@ -23,9 +23,6 @@ export type ArenaOptions = {
   readonly preallocates?: boolean;
 };
 
-/** The addressable memory with the default page size, rounded down to GiB. */
-export const arenaBytesMax = 31 * 1024 ** 3;
-
 const pageBytesMin = 1024;
 const pageBytesMax = 256 * 1024;
 

@@ -3,11 +3,10 @@
 
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import type { ClientRates } from "../../api/admission/rate-limiter.js";
-import { arenaBytesMax } from "../../cache/memory/arena.js";
 import { isValidLease } from "../../model/cluster-settings.js";
 import { defaultShardCount } from "../../model/first-shards.js";
 import { isNodeId, type NodeId } from "../../model/ids.js";
-import { limits } from "../../model/limits.js";
+import { arenaBytesMax, limits } from "../../model/limits.js";
 import { parseDuration, parseSize } from "../../model/quantity.js";
 import { defaultMemory } from "../../platform/default-memory.js";
 import { type LogLevel, logLevels } from "../../platform/log-level.js";
