@@ -45,10 +45,10 @@ export class ControlChecker {
   }
 
   /**
-   * Checks a replaced process that is still running. Its applied entries are committed too, and may
-   * not have reached any other node.
+   * Follows a process whose steps are not checked, such as a replaced one. Its applied entries are
+   * committed too, and may not have reached any other node.
    */
-  checkReplaced({ driver }: RunningNode): void {
+  observe({ driver }: RunningNode): void {
     const { state } = driver;
     if (state.appliedIndex <= this.#newest.appliedIndex) return;
     this.#checkHash(driver.self, state);

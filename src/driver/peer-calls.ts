@@ -34,7 +34,7 @@ export type CallHandler = (call: {
 }) => void;
 
 /** Append new methods: each is encoded as its index. */
-const methods = [
+export const methods = [
   "data",
   "submit",
   "read-index",

@@ -24,6 +24,8 @@ export type BenchOptions = {
   readonly processes: number;
   /** bench:mix only: measure only the cost of this many idle connections. */
   readonly idle: number;
+  /** bench:scale only: simulate complete nodes instead of only the leader. */
+  readonly full: boolean;
   /** bench:reshard only: the megabytes of values to move. With 0, the run length decides. */
   readonly megabytes: number;
   /** bench:latency only: the number of items. With 0, the run length decides. */
@@ -175,6 +177,7 @@ function benchOptions(parts: readonly string[]): BenchOptions {
     "base-port": defaultBasePort,
     only: "",
     tls: false,
+    full: false,
     processes: "1",
     idle: "0",
     megabytes: "0",

@@ -25,6 +25,8 @@ export type NearLinkOptions = {
   readonly facts: EventCounts;
   /** Whether the client receives nothing from a node for now. Its own messages arrive. */
   readonly isBlocked: (node: NodeId) => boolean;
+  /** Observes the frames of both directions. */
+  readonly onFrame?: (frame: Uint8Array) => void;
 };
 
 /** The streams of one process; created once, as in a server. */
@@ -69,10 +71,12 @@ export function nearLink(options: NearLinkOptions): NearConnect {
     const isAlive = (): boolean => !isClosed && node?.process.alive === true;
     const link = { scheduler, random, isCut, isAlive, end, stallMs };
     const up = new Channel(link, (frame) => {
+      options.onFrame?.(frame);
       node?.process.run("client", () => call.emit("data", Buffer.from(frame)));
     });
     const isHeld = (): boolean => isCut() || options.isBlocked(id);
     const down = new Channel({ ...link, isCut: isHeld }, (frame) => {
+      options.onFrame?.(frame);
       const response = cache.v1.SubscribeResponse.decode(frame);
       for (const { events, gap } of response.shards) {
         facts.nearEvents += events.length;

@@ -80,6 +80,8 @@ export type ClusterKnobs = {
   readonly release?: PeerInfo;
   /** Default: all nodes are in one region. */
   readonly regions?: RegionKnobs;
+  /** Checks nodes only in `checkAtEnd`: with hundreds, checking each step dominates the run. */
+  readonly defersChecks?: boolean;
 };
 
 export type SimClusterOptions = {
@@ -294,6 +296,10 @@ export class SimCluster {
   }
 
   checkCluster(): void {
+    if (this.knobs.defersChecks !== true) this.#checkReplicas();
+  }
+
+  #checkReplicas(): void {
     this.#replicasCompared += checkReplicasEqual(this.nodes.values(), this.shardCount);
     const processes = [...this.nodes.values()].flatMap((node) => node.processes());
     for (const running of processes) this.serving.check(running, true);
@@ -304,7 +310,11 @@ export class SimCluster {
 
   /** I20, and other checks that need the finished run. */
   checkAtEnd(): void {
-    this.checkCluster();
+    for (const node of this.knobs.defersChecks === true ? this.nodes.values() : []) {
+      this.#raft.check(node);
+      this.control.check(node);
+    }
+    this.#checkReplicas();
     for (const { running } of this.nodes.values()) if (running !== undefined) checkEngine(running);
     this.ledger.checkLosses(this.control.newest.losses);
   }
@@ -447,17 +457,22 @@ export class SimCluster {
       ended: (reason) => {
         const current = running();
         if (current === undefined) return;
-        const node = this.nodes.get(current.driver.self);
-        // The cluster no longer knows a replaced process, but it may still serve.
-        if (node?.running === current) {
-          if (raftWakeReasons.has(reason)) this.#raft.check(node);
-          this.control.check(node);
-        } else this.control.checkReplaced(current);
-        this.serving.check(current, reason === "timer");
-        this.#replies.stepEnded(current);
+        if (this.knobs.defersChecks === true) this.control.observe(current);
+        else this.#checkStep(current, reason);
         this.#appliedBefore.set(current.driver, current.driver.state.appliedIndex);
       },
     };
+  }
+
+  #checkStep(current: RunningNode, reason: WakeReason): void {
+    const node = this.nodes.get(current.driver.self);
+    // The cluster no longer knows a replaced process, but it may still serve.
+    if (node?.running === current) {
+      if (raftWakeReasons.has(reason)) this.#raft.check(node);
+      this.control.check(node);
+    } else this.control.observe(current);
+    this.serving.check(current, reason === "timer");
+    this.#replies.stepEnded(current);
   }
 
   #tap(): Parameters<typeof tapEngine>[2] {

@@ -123,7 +123,7 @@ export class SimNetwork {
   readonly #distanceMs: (from: NodeId, to: NodeId) => number;
   /** The processes of each node that can be reached: usually one, each at its own address. */
   readonly #endpoints = new Map<NodeId, readonly Endpoint[]>();
-  readonly #links = new Map<string, Link>();
+  readonly #links = new Map<NodeId, Map<NodeId, Link>>();
   #lost = 0;
   /** Disables random drops, duplicates and delays. */
   faultsDisabled = false;
@@ -234,6 +234,7 @@ export class SimNetwork {
   /** Resolves a node id to the process at the first reachable address that the source knows. */
   #endpointOf(source: Endpoint, to: NodeId): Endpoint | undefined {
     const alive = this.#processesOf(to).filter(({ process }) => process.alive);
+    if (alive.length === 1) return alive.find((one) => dials(source, one));
     const matches = (source.addresses.get(to) ?? []).flatMap((address) => {
       return alive.find((one) => one.address === address) ?? [];
     });
@@ -462,8 +463,8 @@ export class SimNetwork {
   }
 
   #link(from: NodeId, to: NodeId): Link {
-    const name = `${from}>${to}`;
-    let link = this.#links.get(name);
+    const outgoing = this.#links.get(from) ?? new Map<NodeId, Link>();
+    let link = outgoing.get(to);
     if (link === undefined) {
       link = {
         cut: undefined,
@@ -474,7 +475,7 @@ export class SimNetwork {
         held: [],
         heldBytes: 0,
       };
-      this.#links.set(name, link);
+      this.#links.set(from, outgoing.set(to, link));
     }
     return link;
   }
@@ -495,6 +496,10 @@ function areCompatible(one: Endpoint, other: Endpoint): boolean {
   return (
     supportsVersion(one.facts.versions, version) && supportsVersion(other.facts.versions, version)
   );
+}
+
+function dials(source: Endpoint, { node, address }: Endpoint): boolean {
+  return source.addresses.get(node)?.includes(address) === true;
 }
 
 function isCall({ kind }: PeerMessage): boolean {

@@ -18,7 +18,7 @@ import { respDecoder } from "../../protocols/resp-decoder.js";
 import type { AsyncRuntime } from "./async-runtime.js";
 import { SessionClient } from "./session-client.js";
 import type { SimCluster } from "./sim-cluster.js";
-import type { RunningNode } from "./sim-node.js";
+import type { RunningNode, SimNode } from "./sim-node.js";
 
 const latencyMs = 0.2;
 const chunkBytes = 64 * 1024;
@@ -29,25 +29,30 @@ export class SimRedis implements Network {
   readonly protocols: readonly Protocol[] = ["proxy", "cluster", "session"];
   readonly nodes: readonly string[];
   readonly #cluster: SimCluster;
+  readonly #runtime: AsyncRuntime;
+  readonly #perClient: number | undefined;
   readonly #listeners = new Map<string, NodeListener>();
 
   /** @param perClient a rate limit, if any */
   constructor(cluster: SimCluster, runtime: AsyncRuntime, perClient: number | undefined) {
     this.#cluster = cluster;
     this.nodes = [...cluster.nodes.keys()];
-    for (const node of cluster.nodes.values()) {
-      node.onStart = (running) => {
-        runtime.adopt(running);
-        this.#listeners.set(node.id, {
-          listener: listenerOf(running, perClient),
-          sockets: new Set(),
-        });
-      };
-      if (node.running !== undefined) node.onStart(node.running);
-      node.onEnd(() => {
-        for (const socket of this.#listeners.get(node.id)?.sockets ?? []) socket.destroy();
-      });
-    }
+    this.#runtime = runtime;
+    this.#perClient = perClient;
+    for (const node of cluster.nodes.values()) this.listenOn(node);
+  }
+
+  /** Adds the listener to a machine's current and future processes. */
+  listenOn(node: SimNode): void {
+    node.onStart = (running) => {
+      this.#runtime.adopt(running);
+      const listener = listenerOf(running, this.#perClient);
+      this.#listeners.set(node.id, { listener, sockets: new Set() });
+    };
+    if (node.running !== undefined) node.onStart(node.running);
+    node.onEnd(() => {
+      for (const socket of this.#listeners.get(node.id)?.sockets ?? []) socket.destroy();
+    });
   }
 
   nodeAt(address: string): string | undefined {

@@ -17,5 +17,5 @@ export type RegionKnobs = {
 /** How long a message travels between two regions, in addition to the base latency. */
 export function distanceMs(knobs: RegionKnobs | undefined, from: string, to: string): number {
   if (knobs === undefined || from === to) return 0;
-  return knobs.distanceMs[[from, to].sort().join(" ")] ?? 0;
+  return knobs.distanceMs[from < to ? `${from} ${to}` : `${to} ${from}`] ?? 0;
 }

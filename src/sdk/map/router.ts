@@ -255,8 +255,8 @@ export class Router {
   }
 
   /**
-   * The node to which this region's clients send the tag invalidations of a slot, so that they share
-   * rounds. It is local, since a local node reports a partition at once and a remote one times out.
+   * The node to which this region's clients send the tag invalidations of a slot, so that they
+   * share rounds. A local node reports a partition at once, whereas a remote one times out.
    */
   coordinatorOf(slot: Slot, now: number): string {
     const { address } = this.route(slot, [], now);

@@ -1,12 +1,14 @@
 // `npm run bench:scale`: what the control plane's leader has to do as the cluster grows to 500
 // nodes and 16,384 shards. The leader is the real one; nodes, network and time are simulated, and
-// only its own work is counted.
+// only its own work is counted. With `--full`, it simulates complete nodes instead (full.ts).
 
 import { table } from "../../../cli/output/table.js";
+import { UsageError } from "../../../src/server/config/flags.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { median, rounded } from "../../support/samples.js";
 import { LargeCluster } from "./cluster.js";
+import { benchFull, fullSizes } from "./full.js";
 
 /** A size and what it costs. */
 type Row = {
@@ -92,6 +94,8 @@ function measureGrowth(regions: number, options: BenchOptions) {
 }
 
 async function bench(options: BenchOptions): Promise<BenchResult> {
+  if (options.full) return benchFull(options);
+  if (options.only !== undefined) throw new UsageError("--only requires --full");
   const [single, spread] = regionCounts.map((regions) => measureGrowth(regions, options));
   if (single === undefined || spread === undefined) throw new Error("unreachable: two spreads");
   const head =
@@ -103,4 +107,4 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   };
 }
 
-runBench("bench:scale", bench);
+runBench("bench:scale", bench, fullSizes);
