@@ -7,6 +7,7 @@ import "../../src/server/engine-flags.js";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
 import { clientId } from "../../src/model/ids.js";
+import { slotOfText } from "../../src/model/slot.js";
 import type { NearConnect } from "../../src/near/invalidation-follower.js";
 import { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
@@ -46,7 +47,7 @@ type Measurement = {
   readonly items: number;
   /** Until the receipt, which confirms all in-sync replicas. */
   readonly receipt: Summary;
-  /** Until the last near cache has applied it for all shards. */
+  /** Until the last near cache has applied it for all shards with such items. */
   readonly near: Summary;
 };
 
@@ -115,8 +116,11 @@ async function measure(
   const receipts: number[] = [];
   const received: number[] = [];
   for (let round = 0; round < options.rounds; round++) {
-    const tag = `t${(options.from + round) % tags}`;
-    const all = nearCaches.waitForTag(tag);
+    const first = (options.from + round) % tags;
+    const tag = `t${first}`;
+    const length = options.items / tags;
+    const keys = Array.from({ length }, (_, at) => `item:${first + at * tags}`);
+    const all = nearCaches.waitForTag(tag, keys);
     const startedAt = performance.now();
     await items.invalidateTags([tag]);
     receipts.push(performance.now() - startedAt);
@@ -129,15 +133,17 @@ async function measure(
 class NearCacheGroup implements AsyncDisposable {
   readonly #pools: ChannelPool[] = [];
   readonly #caches: NearCache[] = [];
+  readonly #router = new Router([], new NodeHealth(), { region: "", zone: "" });
   #ticks: NodeJS.Timeout | undefined;
   #tag = "";
+  #shards: ReadonlySet<number | undefined> = new Set();
   #missing = 0;
   #done: (at: number) => void = () => undefined;
 
   /** Connects them and waits until each is subscribed to every shard. */
   static async connect({ client }: BenchCluster): Promise<NearCacheGroup> {
     const group = new NearCacheGroup();
-    const router = new Router([], new NodeHealth(), { region: "", zone: "" });
+    const router = group.#router;
     router.updateMap(client.map, 0);
     const settings = { maxBytes: 2 ** 20, maxStalenessMs: 1000, namespaces: [namespace] };
     for (let one = 0; one < nearCaches; one++) {
@@ -176,10 +182,14 @@ class NearCacheGroup implements AsyncDisposable {
     );
   }
 
-  /** Resolves with the time at which all have received a tag's invalidation in every shard. */
-  waitForTag(tag: string): Promise<number> {
+  /**
+   * Resolves with the time at which all have received a tag's invalidation in the shards of its
+   * keys. Other shards may skip it.
+   */
+  waitForTag(tag: string, keys: readonly string[]): Promise<number> {
     this.#tag = tag;
-    this.#missing = nearCaches * shardCount;
+    this.#shards = new Set(keys.map((key) => this.#router.shardOf(slotOfText(key))?.id));
+    this.#missing = nearCaches * this.#shards.size;
     return new Promise((resolve) => {
       this.#done = resolve;
     });
@@ -192,7 +202,8 @@ class NearCacheGroup implements AsyncDisposable {
         ...receive,
         message: (response) => {
           receive.message(response);
-          for (const { events } of response.shards) {
+          for (const { shard, events } of response.shards) {
+            if (!this.#shards.has(shard)) continue;
             if (events.some(({ tag }) => tag === this.#tag)) this.#missing--;
           }
           if (this.#missing === 0) this.#done(performance.now());
