@@ -171,14 +171,17 @@ function reportedValue(action: Action, value: string | undefined): unknown {
  * number, as other tools write them for their faults.
  *
  * @param name the file's name, for messages
+ * @param onSkipped called for each skipped line
  * @throws {HistoryFileError} when a line is invalid
  */
-export function readHistory(text: string, name: string): History {
+export function readHistory(text: string, name: string, onSkipped?: () => void): History {
   const reader = new Reader();
   text.split("\n").forEach((line, index) => {
     if (line.trim() === "") return;
     try {
-      reader.take(parseLine(line));
+      const fields = parseLine(line);
+      if (typeof fields["process"] === "string") onSkipped?.();
+      else reader.take(fields);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       throw new HistoryFileError(`${name}:${index + 1}: ${reason}`);
@@ -195,7 +198,7 @@ function parseLine(text: string): Record<string, unknown> {
     throw new Error(`not JSON: ${text.slice(0, 60)}`);
   }
   if (typeof line !== "object" || line === null || Array.isArray(line)) {
-    throw new Error(`a JSON object is wanted, not ${text.slice(0, 60)}`);
+    throw new Error(`expected a JSON object, not ${text.slice(0, 60)}`);
   }
   return line as Record<string, unknown>;
 }
@@ -210,7 +213,6 @@ class Reader {
   take(line: Record<string, unknown>): void {
     const { process, type, time } = line;
     if (typeof process !== "number") {
-      if (typeof process === "string") return;
       throw new Error(`process must be a number, not ${JSON.stringify(process)}`);
     }
     if (!lineTypes.includes(type)) {
@@ -329,14 +331,14 @@ function responseOf({ f }: Action, line: Record<string, unknown>): Result {
 
 function keyText(key: unknown): string {
   if (typeof key === "string" || typeof key === "number") return String(key);
-  throw new Error(`key must be a text or a number, not ${JSON.stringify(key)}`);
+  throw new Error(`key must be a string or a number, not ${JSON.stringify(key)}`);
 }
 
 function valueText(value: unknown): string {
   if ((typeof value === "string" && value !== "") || typeof value === "number") {
     return String(value);
   }
-  throw new Error(`value must be a text (not empty) or a number, not ${JSON.stringify(value)}`);
+  throw new Error(`value must be a non-empty string or a number, not ${JSON.stringify(value)}`);
 }
 
 function numberOr(value: unknown, fallback: number): number {

@@ -75,6 +75,9 @@ export type Operation = {
   error: string;
 };
 
+/** The part of an operation that the latency and throughput charts need. */
+export type Timing = Pick<Operation, "invokedAt" | "endedAt" | "ending">;
+
 /** All operations of a run, in the order in which they began. */
 export class History {
   readonly #operations: Operation[] = [];

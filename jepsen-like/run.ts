@@ -1,10 +1,17 @@
 // The command line of the suite, `npm run chaos`: reads the options and runs the requested command.
 
-import { type Options, readOptions, UsageError, usage } from "./command/options.js";
+import {
+  type Options,
+  readOptions,
+  redisClientSeeds,
+  UsageError,
+  usage,
+} from "./command/options.js";
 import { type CommandResult, finish } from "./command/print.js";
 import { HistoryFileError } from "./history-file.js";
 import { defaultScenario, simScenarios, type World } from "./scenarios/registry.js";
 import { protocolScenario, scenarioOf, scenarios, seedsPerCycle } from "./scenarios/scenarios.js";
+import { combineOutcomes } from "./verdict.js";
 
 async function main(): Promise<number> {
   const options = readOptions(process.argv.slice(2));
@@ -47,11 +54,18 @@ async function run(options: Options): Promise<number> {
     return liveCommand(options, scenario);
   }
   const { simCommand } = await import("./command/sim-command.js");
-  const sim = await simCommand(options, scenario, stopOnInterrupt());
-  if (!options.bothWorlds || sim.code === 130) return finish(sim, options.json);
-  const live = await protocols({ ...options, seeds: seedsPerCycle });
-  const summary = { ...sim.summary, live: live.summary };
-  return finish({ code: Math.max(sim.code, live.code), summary }, options.json);
+  const stop = stopOnInterrupt();
+  const sim = await simCommand(options, scenario, stop);
+  if (!options.bothWorlds || stop.aborted) return finish(sim, options.json);
+  const redis = await simCommand({ ...options, seeds: redisClientSeeds }, "redis-clients", stop);
+  const live = stop.aborted ? undefined : await protocols({ ...options, seeds: seedsPerCycle });
+  const parts = live === undefined ? [sim, redis] : [sim, redis, live];
+  const result = {
+    code: Math.max(...parts.map(({ code }) => code)),
+    summary: { ...sim.summary, redisClients: redis.summary, live: live?.summary },
+    outcome: combineOutcomes(parts.map(({ outcome }) => outcome)),
+  };
+  return finish(result, options.json);
 }
 
 async function protocols(options: Options): Promise<CommandResult> {
@@ -85,7 +99,7 @@ function reportUsageError(error: unknown): number {
   if (!isUsage) throw error;
   process.stderr.write(`${error.message}\n`);
   if (error instanceof UsageError)
-    process.stderr.write("npm run chaos -- --help names all options\n");
+    process.stderr.write("npm run chaos -- --help lists all options\n");
   return 2;
 }
 

@@ -9,31 +9,50 @@ import {
   checkHistory,
   type WorldFacts,
 } from "../invariants/history-checks.js";
-import { Violation } from "../invariants/violation.js";
+import { takeCheckCounts, Violation } from "../invariants/violation.js";
 import { runPage } from "../report/run-page.js";
 import { coldStartsIn, type RunEvent } from "../run-events.js";
 import { workloadNamespaces } from "../scenarios/workload.js";
+import { counted, hasPassed, type RunOutcome, verdictText } from "../verdict.js";
 import { readRun, writeText } from "./files.js";
 import type { Options } from "./options.js";
+import { finish, guaranteeLines } from "./print.js";
 
-/** The exit code is 1 if the history violates a guarantee. */
-export function checkCommand({ file, json, report: page }: Options): number {
-  const { history, events } = readRun(file);
+/** The exit code is 1 if the history violates a guarantee, and 2 if it has nothing to check. */
+export function checkCommand({ file, json, verbose, report: page }: Options): number {
+  let skippedLines = 0;
+  const { history, events } = readRun(file, () => skippedLines++);
+  takeCheckCounts();
   const failure = firstViolation(history, events);
-  if (page !== undefined) {
-    const failures = failure === undefined ? [] : [{ ...failure, by: failure.checker }];
-    writeText(page, runPage({ title: file, history, events, failures }));
-  }
+  const found = failure === undefined ? [] : [failure];
   const operations = history.operations.length;
-  if (json) {
-    const replay = `npm run chaos -- --check ${file}`;
-    const failures = failure === undefined ? [] : [{ ...failure, replay }];
-    process.stdout.write(`${JSON.stringify({ file, operations, failures })}\n`);
-  } else {
-    const verdict = failure === undefined ? "nothing is wrong with it" : failure.message;
-    process.stdout.write(`${file}: ${operations} operations; ${verdict}\n`);
+  // Any system could have produced a history without a successful operation.
+  const isVacuous = operations > 0 && history.operations.every(({ ending }) => ending !== "ok");
+  const outcome: RunOutcome = {
+    operations,
+    faults: events.filter(({ kind }) => kind === "fault").length,
+    checks: takeCheckCounts(),
+    failedBy: found.map(({ checker }) => checker),
+    gaps: isVacuous ? ["no operation succeeded"] : [],
+  };
+  if (page !== undefined) {
+    const failures = found.map(({ checker: by, message }) => ({ by, message }));
+    writeText(page, runPage({ title: file, history, events, failures, outcome }));
   }
-  return failure === undefined ? 0 : 1;
+  const code = hasPassed(outcome) ? 0 : failure === undefined ? 2 : 1;
+  if (!json) {
+    const skipped = `; ${counted(skippedLines, "line")} skipped because "process" is not a number`;
+    const lines = [
+      `${file}: ${counted(operations, "operation")}${skippedLines > 0 ? skipped : ""}`,
+      ...found.map(({ message }) => message),
+      ...(code === 2 ? [] : [...guaranteeLines(outcome, verbose), ""]),
+    ];
+    process.stdout.write(`${lines.join("\n")}\n`);
+  }
+  // A script that only reads `failures` must not take an empty check for a pass.
+  if (code === 2) found.push({ checker: "input", message: verdictText(outcome) });
+  const failures = found.map((one) => ({ ...one, replay: `npm run chaos -- --check ${file}` }));
+  return finish({ code, summary: { file, operations, skippedLines, failures }, outcome }, json);
 }
 
 /** The first violation of a history, if any. */

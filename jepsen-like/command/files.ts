@@ -28,8 +28,8 @@ export function writeRun(path: string, { history, events }: RecordedRun): void {
  * Reads a history and its events, if there are any.
  * @throws {UsageError} when there is no such file
  */
-export function readRun(path: string): RecordedRun {
-  const history = readHistory(readText(path), path);
+export function readRun(path: string, onSkipped?: () => void): RecordedRun {
+  const history = readHistory(readText(path), path, onSkipped);
   const eventsPath = eventsPathOf(path);
   const events = existsSync(eventsPath) ? readEvents(readText(eventsPath)) : [];
   return { history, events };
@@ -70,11 +70,13 @@ export function readPlan(path: string): Plan {
     throw new UsageError(`--plan ${path}: ${error instanceof Error ? error.message : error}`);
   }
   const isPlan = typeof plan.seed === "number" && plan.knobs && plan.workload && plan.faults;
-  if (!isPlan) throw new UsageError(`--plan ${path}: holds no plan as the shrinker writes it`);
+  if (!isPlan) throw new UsageError(`--plan ${path}: not a plan saved by the shrinker`);
   const validNames = [...faultNames, ...regionFaultNames];
   for (const { name } of plan.faults ?? []) {
     if (validNames.includes(name)) continue;
-    throw new UsageError(`--plan ${path}: no fault ${name}; there are ${validNames.join(" ")}`);
+    throw new UsageError(
+      `--plan ${path}: unknown fault ${name}; use one of ${validNames.join(" ")}`,
+    );
   }
   return plan as Plan;
 }

@@ -4,9 +4,17 @@ import { takeCheckCounts } from "../invariants/violation.js";
 import { runPage } from "../report/run-page.js";
 import { HarnessFailure, type LiveReport } from "../scenarios/live/live-report.js";
 import { runLive } from "../scenarios/live/run-live.js";
+import { hasPassed, type RunOutcome, sumOf } from "../verdict.js";
 import { makeParentDir, readRun, writeText } from "./files.js";
 import type { Options } from "./options.js";
-import { countsText, faultLines, guaranteeLines, quantilesText, verdictLines } from "./print.js";
+import {
+  countsText,
+  faultLines,
+  finish,
+  guaranteeLines,
+  quantilesText,
+  replayLines,
+} from "./print.js";
 
 /** The exit code is 1 if a check or the harness fails. */
 export async function liveCommand(options: Options, scenario: string): Promise<number> {
@@ -32,14 +40,22 @@ export async function liveCommand(options: Options, scenario: string): Promise<n
     if (json) process.stdout.write(`${JSON.stringify(harnessObject(scenario, seed, error))}\n`);
     return 1;
   }
+  const { ok, fail, info } = report.operations;
+  const outcome: RunOutcome = {
+    operations: ok + fail + info,
+    faults: sumOf(report.faults),
+    checks: takeCheckCounts(),
+    failedBy: report.failures.map(({ invariant }) => invariant),
+    gaps: ok === 0 ? ["no operation succeeded"] : [],
+  };
   if (page !== undefined && history !== undefined) {
     const failures = report.failures.map(({ invariant: by, message }) => ({ by, message }));
     const title = `live ${scenario}, seed ${seed}`;
-    writeText(page, runPage({ title, ...readRun(history), failures }));
+    writeText(page, runPage({ title, ...readRun(history), failures, outcome }));
   }
   const { events: _, ...summary } = report;
-  process.stdout.write(json ? `${JSON.stringify(summary)}\n` : liveText(report, options.verbose));
-  return report.failures.length === 0 ? 0 : 1;
+  if (!json) process.stdout.write(liveText(report, outcome, options.verbose));
+  return finish({ code: hasPassed(outcome) ? 0 : 1, summary, outcome }, json);
 }
 
 /** The harness failed. That says nothing about the cluster, but the run does not pass. */
@@ -57,7 +73,7 @@ function harnessObject(scenario: string, seed: number, { message }: Error): obje
   };
 }
 
-function liveText(report: LiveReport, verbose: boolean): string {
+function liveText(report: LiveReport, outcome: RunOutcome, verbose: boolean): string {
   const { scenario, seed, seconds, operations, availability, failures } = report;
   const { ok, fail, info } = operations;
   const gaps = availability.nemeses.map(({ name, episodes, longestGapMs, failovers }) => {
@@ -71,15 +87,15 @@ function liveText(report: LiveReport, verbose: boolean): string {
   ];
   return [
     `live ${scenario}, seed ${seed}: ${seconds} s, ` +
-      `${ok} operations ok, ${fail} failed, ${info} of unknown end`,
+      `${ok} operations ok, ${fail} failed, ${info} indeterminate`,
     ...faultLines(report.faults),
-    ...guaranteeLines(takeCheckCounts(), failures),
+    ...guaranteeLines(outcome, verbose),
     "",
     ...(verbose ? counters : []),
     ...gaps,
     `failover ${quantilesText(availability.failovers)}`,
     ...failures.map(({ message }) => message),
-    ...verdictLines(failures),
+    ...replayLines(failures),
     "",
   ].join("\n");
 }

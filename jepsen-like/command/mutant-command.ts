@@ -3,18 +3,12 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { resolve } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
-import type { Plugin } from "esbuild";
 import { catalogue } from "../mutants/catalogue.js";
-import { MarkedSource, type MutatedFile, root } from "../mutants/marked-source.js";
+import { MarkedSource } from "../mutants/marked-source.js";
 import type { Mutant, ScenarioMutant } from "../mutants/mutant.js";
-import { builtProgram } from "../pool/worker-program.js";
+import { MutantBundler } from "../mutants/mutant-bundler.js";
 import { simScenarios } from "../scenarios/registry.js";
 import { type Options, UsageError } from "./options.js";
-
-const program = fileURLToPath(new URL("./mutant-search.ts", import.meta.url));
 
 /** The exit code is 1 if the mutant was caught, and 3 if it survived the search. */
 export async function mutantCommand(options: Options): Promise<number> {
@@ -24,7 +18,8 @@ export async function mutantCommand(options: Options): Promise<number> {
   const scenarios = options.scenario === undefined ? mutant.scenarios : [options.scenario];
   const unknown = scenarios.find((name) => !simScenarios().some((one) => one.name === name));
   if (unknown !== undefined) throw new UsageError(`unknown scenario "${unknown}"; see --list`);
-  const built = await builtProgram(program, [mutationPlugin(file)]);
+  await using bundler = new MutantBundler("jepsen-like/command/mutant-search.ts");
+  const built = await bundler.build(file);
   const args = [built, scenarios.join(), ...process.argv.slice(2)];
   const child = spawn(process.execPath, args, { stdio: "inherit" });
   const [code] = (await once(child, "close")) as [number | null];
@@ -47,20 +42,4 @@ function scenarioMutant(query: string): ScenarioMutant {
 
 function nameOf({ name }: Mutant): string {
   return name;
-}
-
-/** A bundler plugin that substitutes the mutated source for the file. */
-function mutationPlugin({ path, text }: MutatedFile): Plugin {
-  const changed = resolve(root, path);
-  return {
-    name: "mutant",
-    setup: (build) => {
-      build.onLoad({ filter: /\.ts$/ }, ({ path: file }) => {
-        const source = file === changed ? text : readFileSync(file, "utf8");
-        // Modules locate their assets relative to their source, not to the bundle.
-        const url = JSON.stringify(pathToFileURL(file));
-        return { contents: source.replaceAll("import.meta.url", () => url), loader: "ts" };
-      });
-    },
-  };
 }

@@ -7,6 +7,7 @@ import { directedSeeds, swarm } from "../mutants/mutant.js";
 import { runScenario } from "../scenarios/run-scenario.js";
 import { readOptions, seedsFrom } from "./options.js";
 import { finish } from "./print.js";
+import { Progress } from "./progress.js";
 import { simCommand } from "./sim-command.js";
 
 const [names = "", ...args] = process.argv.slice(2);
@@ -32,12 +33,15 @@ function* trials(): Generator<Trial> {
 async function search(): Promise<Trial & { readonly runs: number; readonly isCaught: boolean }> {
   const deadline = performance.now() + (options.minutes ?? Number.POSITIVE_INFINITY) * 60_000;
   let last = { scenario: "", seed: 0, runs: 0, isCaught: false };
+  const progress = new Progress();
   for (const { scenario, seed } of trials()) {
+    progress.show(`run ${last.runs + 1}: ${scenario}, seed ${seed}`);
     const { failure } = await runScenario(scenario, seed);
     const isCaught = failure !== undefined && killedBy(failure) !== undefined;
     last = { scenario, seed, runs: last.runs + 1, isCaught };
     if (isCaught || performance.now() >= deadline) break;
   }
+  progress.clear();
   return last;
 }
 

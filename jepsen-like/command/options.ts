@@ -1,13 +1,18 @@
 // The options of `npm run chaos`. An error names the wrong option and the allowed values.
 
 import { type ParseArgsConfig, parseArgs } from "node:util";
+import { faultNames } from "../scenarios/redis-clients/faults.js";
 import { type World, worlds } from "../scenarios/registry.js";
 import { protocolScenario, seedsPerCycle } from "../scenarios/scenarios.js";
 import { defaultBasePort, portsOfRuns } from "../world/live/reserved-ports.js";
 
+/** The seeds of `redis-clients` in the default run: two for each of its faults. */
+export const redisClientSeeds: number = 2 * faultNames.length;
+
 /** Printed for `--help` and after a wrong option. */
-export const usage = `usage: npm run chaos -- [options]      (npm run -s chaos: no banner by npm)
-Without options: 100 simulated seeds, then ${seedsPerCycle} seeds of the live scenario protocols.
+export const usage = `usage: npm run chaos -- [options]      (npm run -s hides npm's banner)
+Without options: 100 simulated seeds of swarm and ${redisClientSeeds} of redis-clients,
+then ${seedsPerCycle} seeds of the live scenario protocols.
   --world sim|live    simulated on a virtual clock, or real processes (default sim)
   --scenario NAME     which workload and faults (default swarm, live: register-insync)
   --list              print the scenarios of the world
@@ -15,8 +20,8 @@ Without options: 100 simulated seeds, then ${seedsPerCycle} seeds of the live sc
   --first-seed N      where to begin, any 32-bit integer (default 1)
   --seed N            run this one seed
   --faults A,B        protocols: inject these faults instead of the seed's own
-  --minutes M         start no seed after so long; other live scenarios than protocols:
-                      how long faults go on (default 1)
+  --minutes M         start no seed or mutant after M minutes; in live scenarios other than
+                      protocols, the duration of the faults (default 1)
   --base-port PORT    live: first of ${portsOfRuns} ports of all runs (default ${defaultBasePort})
   --history FILE      write the run's history as JSON lines; of many seeds, that of the first
                       that failed, else of the last
@@ -24,13 +29,16 @@ Without options: 100 simulated seeds, then ${seedsPerCycle} seeds of the live sc
                       as a page
   --mutants           remove each protocol rule in turn, and expect a check to fail;
                       with --scenario, only the rules that this scenario tests
+  --part K/N          with --mutants: run only part K of N equal parts of the catalogue
+  --results FILE      with --mutants: append results to FILE, and skip the mutants that it
+                      lists as killed, so that a run can be resumed
   --mutant NAME       remove one rule and search seeds until a guarantee is violated;
                       NAME is a mutant's or a marker's (⚑ NAME)
   --plan FILE.json    run a plan, as the shrinker prints it
   --check FILE        check a history file, which may come from another tool
   --trace             print every event of the run (one seed)
-  --verbose           also print the coverage counters and the longest outage per fault;
-                      protocols: the histories of expected failures
+  --verbose           also print unevaluated guarantees, coverage counters and the longest outage
+                      per fault; protocols: the histories of expected failures
   --json              print one JSON object and nothing else
 `;
 
@@ -39,7 +47,7 @@ export type Task = "run" | "mutants" | "mutant" | "check" | "plan" | "list" | "h
 export type Options = {
   readonly task: Task;
   readonly world: World;
-  /** No option selects a run, so the protocol scenario follows the simulated seeds. */
+  /** No option selects a run, so `redis-clients` and the protocol scenario follow the swarm. */
   readonly bothWorlds: boolean;
   /** The names given to `--faults`. */
   readonly faults: readonly string[] | undefined;
@@ -54,6 +62,9 @@ export type Options = {
   readonly report: string | undefined;
   /** The name of a mutant or marker; empty if none was given. */
   readonly mutant: string;
+  /** The part of the mutant catalogue to run; `index` counts from 1. */
+  readonly part: { readonly index: number; readonly count: number };
+  readonly results: string | undefined;
   /** The file of `--check` or `--plan`. */
   readonly file: string;
   readonly trace: boolean;
@@ -80,6 +91,8 @@ const config = {
   report: { type: "string" },
   mutants: { type: "boolean", default: false },
   mutant: { type: "string" },
+  part: { type: "string" },
+  results: { type: "string" },
   plan: { type: "string" },
   check: { type: "string" },
   trace: { type: "boolean", default: false },
@@ -111,22 +124,25 @@ export function readOptions(args: readonly string[]): Options {
   const requested = values.seeds === undefined ? unbounded : countOf(values.seeds);
   const seeds = single || values.plan !== undefined ? 1 : requested;
   if (trace && seeds !== 1 && values.mutant === undefined)
-    throw new UsageError("--trace wants one seed: --seed N");
+    throw new UsageError("--trace needs one seed: --seed N");
   const many = values.seeds !== undefined && requested > 1 && !isProtocols;
   if (values.faults !== undefined && !isProtocols) {
     throw new UsageError("--faults needs --scenario protocols");
+  }
+  if (!values.mutants && (values.part ?? values.results) !== undefined) {
+    throw new UsageError("--part and --results need --mutants");
   }
   if (isProtocols && (history !== undefined || report !== undefined)) {
     throw new UsageError("--history and --report show registers, which protocols does not use");
   }
   if (world === "live" && (many || values.plan !== undefined)) {
-    throw new UsageError("--seeds and --plan are of the simulated world; a live run has one seed");
+    throw new UsageError("--seeds and --plan need --world sim; a live run has one seed");
   }
   if (world === "live" && values.mutant !== undefined) {
-    throw new UsageError("--mutant is of the simulated world");
+    throw new UsageError("--mutant needs --world sim");
   }
   if (world === "sim" && !bothWorlds && values["base-port"] !== undefined) {
-    throw new UsageError("--base-port is of the live world; the simulated one opens no port");
+    throw new UsageError("--base-port needs --world live; the simulator opens no port");
   }
   if (report !== undefined && !/\.html?$/.test(report))
     throw invalidOption("report", "a .html file", report);
@@ -143,6 +159,8 @@ export function readOptions(args: readonly string[]): Options {
     history,
     report,
     mutant: values.mutant ?? "",
+    part: partOf(values.part),
+    results: values.results,
     file: values.check ?? values.plan ?? "",
     trace,
     json,
@@ -222,6 +240,12 @@ function minutesOf(text: string): number {
   const minutes = /^\d*\.?\d+$/.test(text) ? Number(text) : 0;
   if (minutes > 0) return minutes;
   throw invalidOption("minutes", "a number above 0", text);
+}
+
+function partOf(text = "1/1"): Options["part"] {
+  const [index = 0, count = 0] = /^\d{1,6}\/\d{1,6}$/.test(text) ? text.split("/").map(Number) : [];
+  if (index >= 1 && index <= count) return { index, count };
+  throw invalidOption("part", "K/N with K from 1 to N, such as 2/4", text);
 }
 
 const basePortMax = 65_536 - portsOfRuns;

@@ -1,16 +1,22 @@
 // Prints the results of a run of seeds: as text, or as one JSON object on one line.
 
-import { guaranteeOf, guarantees } from "../invariants/guarantees.js";
+import { guarantees, labelOf } from "../invariants/guarantees.js";
 import { type Quantiles, quantilesOf } from "../scenarios/live/availability.js";
 import type { SeedReport } from "../scenarios/seed-report.js";
+import { counted, guaranteeResults, type RunOutcome, sumOf, verdictText } from "../verdict.js";
 import type { Failure, Totals } from "./totals.js";
 
-/** The exit code of a run, and its object for `--json`. */
-export type CommandResult = { readonly code: number; readonly summary: object };
+/** The exit code of a run, its object for `--json`, and the basis of its verdict. */
+export type CommandResult = {
+  readonly code: number;
+  readonly summary: object;
+  readonly outcome: RunOutcome;
+};
 
-/** Prints the object if it was requested, and returns the exit code. */
-export function finish({ code, summary }: CommandResult, json: boolean): number {
-  if (json) process.stdout.write(`${JSON.stringify(summary)}\n`);
+/** Prints the verdict, or else the object, and returns the exit code. */
+export function finish({ code, summary, outcome }: CommandResult, json: boolean): number {
+  const verdict = `${code === 130 ? "Interrupted. Result so far: " : ""}${verdictText(outcome)}`;
+  process.stdout.write(`${json ? JSON.stringify(summary) : verdict}\n`);
   return code;
 }
 
@@ -20,7 +26,7 @@ const eventsShown = 60;
 /** A failing seed as text. */
 export function failureText({ seed, failure, lastEvents, traceHash }: SeedReport): string {
   return [
-    `seed ${seed} failed by ${failure?.by} (trace ${traceHash})`,
+    `seed ${seed} failed by ${labelOf(failure?.by ?? "")} (trace ${traceHash})`,
     ...lastEvents.slice(-eventsShown).map((line) => `  ${line}`),
     failure?.message ?? "",
     "",
@@ -63,59 +69,53 @@ function availabilityObject({ availability }: Totals): object {
 /** The results of a run as text. */
 export function summaryText(totals: Totals, verbose: boolean): string {
   const { seeds, seconds, scenario, failures } = totals;
-  const missing = totals.missing();
   return [
-    `${seeds} ${seeds === 1 ? "seed" : "seeds"} of ${scenario} in ${seconds.toFixed(1)} s: ` +
+    `${counted(seeds, "seed")} of ${scenario} in ${seconds.toFixed(1)} s: ` +
       `${grouped(totals.operations)} client operations ` +
       `in ${grouped(Math.round(totals.virtualMs / 1000))} simulated seconds`,
     ...faultLines(totals.faults),
-    ...guaranteeLines(totals.checks, failures),
+    ...guaranteeLines(totals.outcome, verbose),
     ...availabilityLines(totals),
     ...(verbose ? counterLines(totals) : []),
     "",
-    ...(missing.length === 0 ? [] : [`never happened, so the run does not count: ${missing}`]),
-    ...verdictLines(failures),
+    ...replayLines(failures),
     "",
   ].join("\n");
 }
 
 export function faultLines(faults: Readonly<Record<string, number>>): string[] {
   const rows = Object.entries(faults).sort(([, a], [, b]) => b - a);
-  if (rows.length === 0)
-    return ["", "No random faults; --trace shows those of a directed scenario."];
-  const total = rows.reduce((sum, [, count]) => sum + count, 0);
+  if (rows.length === 0) return [];
   const list = wrapped(rows.map(([name, count]) => `${name} ${count}`));
-  return ["", `Faults injected: ${grouped(total)}. By kind:`, ...list];
+  return ["", `Faults injected: ${grouped(sumOf(faults))}. By kind:`, ...list];
 }
 
 type Failed = Pick<Failure, "invariant" | "replay">;
 
-export function guaranteeLines(
-  checks: Partial<Record<string, number>>,
-  failures: readonly Failed[],
-): string[] {
+export function guaranteeLines(outcome: RunOutcome, verbose: boolean): string[] {
   const lines = ["", "Guarantees, and how often each was checked:"];
   const unchecked: string[] = [];
-  for (const name of Object.keys({ ...guarantees, ...checks })) {
-    const text = guaranteeOf(name) ?? "see PROTOCOL §10";
-    const violations = failures.filter(({ invariant }) => invariant === name).length;
-    const count = Math.max(checks[name] ?? 0, violations);
-    const verdict = violations > 0 ? "VIOLATED" : "held";
-    if (count === 0) unchecked.push(name);
-    else lines.push(`  ${verdict.padEnd(8)} ${grouped(count).padStart(11)}  ${text} [${name}]`);
+  for (const { label, statement, count, result } of guaranteeResults(outcome)) {
+    if (count === 0) unchecked.push(label);
+    else
+      lines.push(`  ${result.padEnd(8)} ${grouped(count).padStart(11)}  ${statement} [${label}]`);
   }
   if (unchecked.length === 0) return lines;
-  return [...lines, "Not counted in this run (see jepsen-like/README.md):", ...wrapped(unchecked)];
+  const others = `This run did not evaluate ${counted(unchecked.length, "other guarantee")}`;
+  if (!verbose) return [...lines, `${others}; --verbose lists them.`];
+  return [...lines, `${others} (see docs/reference/invariants.md):`, ...wrapped(unchecked)];
 }
 
-export function verdictLines(failures: readonly Failed[]): string[] {
-  if (failures.length === 0) return ["no failures"];
+/** Each failure with the command that replays it. */
+export function replayLines(failures: readonly Failed[]): string[] {
+  if (failures.length === 0) return [];
   const details = failures.flatMap(({ invariant, replay }) => {
-    const guarantee = guaranteeOf(invariant);
-    const what = guarantee === undefined ? invariant : `violated ${invariant}: ${guarantee}`;
+    const statement = guarantees.get(invariant);
+    const what =
+      statement === undefined ? invariant : `violated ${labelOf(invariant)}: ${statement}`;
     return [`  ${what}`, `    ${replay}`];
   });
-  return [`${failures.length} ${failures.length === 1 ? "failure" : "failures"}:`, ...details];
+  return [`${counted(failures.length, "failure")}:`, ...details];
 }
 
 function availabilityLines({ availability }: Totals): string[] {

@@ -1,7 +1,7 @@
 // Classifies the findings of a round as new, expected or inconclusive, and formats them.
 
 import { expectedFailures, explains } from "../expected-failures.js";
-import { guaranteeOf } from "../invariants/guarantees.js";
+import { guarantees } from "../invariants/guarantees.js";
 import { dependsOnSpeed, type Finding } from "../protocols/checkers/finding.js";
 import type { RoundReport } from "../scenarios/live/protocols/protocol-run.js";
 
@@ -31,7 +31,7 @@ export function failureText(failure: ProtocolFailure): string {
   const { seed, check, invariant, injected, message, history, replay, status } = failure;
   return [
     `seed ${seed} failed by ${check} (${status}): ${message}`,
-    `  rule: ${guaranteeOf(invariant)}`,
+    `  rule: ${guarantees.get(invariant)}`,
     `  fault: ${injected ?? "not injected"}`,
     ...history.map((line) => `    ${line}`),
     `  replay: ${replay}`,

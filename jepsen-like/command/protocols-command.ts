@@ -9,8 +9,9 @@ import {
   protocolPlanOf,
 } from "../scenarios/live/protocols/plan.js";
 import { runProtocols } from "../scenarios/live/protocols/protocol-run.js";
+import { counted, hasPassed, type RunOutcome, sumOf } from "../verdict.js";
 import { type Options, seedsFrom, UsageError } from "./options.js";
-import { type CommandResult, faultLines, guaranteeLines, verdictLines } from "./print.js";
+import { type CommandResult, faultLines, guaranteeLines, replayLines } from "./print.js";
 import { failuresOf, failureText, type ProtocolFailure } from "./protocol-failures.js";
 
 /** A failure of the suite itself: no verdict on the cluster, but no clean run either. */
@@ -44,8 +45,9 @@ export async function protocolsCommand(options: Options): Promise<CommandResult>
     if (performance.now() - start > minutes * 60_000) break;
     const plan = planOf(seed, options.faults);
     seeds++;
+    const position = Number.isFinite(options.seeds) ? ` (${seeds} of ${options.seeds})` : "";
     log(
-      `seed ${seed}: ${Object.entries(plan.settings)
+      `seed ${seed}${position}: ${Object.entries(plan.settings)
         .map((one) => one.join("="))
         .join(" ")}`,
     );
@@ -78,10 +80,26 @@ export async function protocolsCommand(options: Options): Promise<CommandResult>
     harnessErrors,
     inconclusive: found.filter(({ status }) => status === "inconclusive"),
   };
-  if (!json) log(summaryText(summary));
-  const isClean =
-    summary.failures.length + harnessErrors.length === 0 && Object.keys(faults).length > 0;
-  return { code: isClean ? 0 : 1, summary };
+  if (!json) log(summaryText(summary, verbose));
+  const outcome = outcomeOf(summary);
+  return { code: hasPassed(outcome) ? 0 : 1, summary, outcome };
+}
+
+function outcomeOf(summary: ProtocolSummary): RunOutcome {
+  const faults = sumOf(summary.faults);
+  // These findings do not fail the run, but their guarantees were not verified either.
+  const doubts = [...summary.expectedFailures, ...summary.inconclusive];
+  const isVerified = (id: string): boolean => doubts.every(({ invariant }) => invariant !== id);
+  return {
+    operations: summary.operations,
+    faults,
+    checks: Object.fromEntries(Object.entries(summary.checks).filter(([id]) => isVerified(id))),
+    failedBy: summary.failures.map(({ invariant }) => invariant),
+    gaps: [
+      ...summary.harnessErrors.map(({ seed }) => `seed ${seed} could not be run`),
+      ...(faults === 0 ? ["no fault was injected"] : []),
+    ],
+  };
 }
 
 function planOf(seed: number, names: readonly string[] | undefined): ProtocolPlan {
@@ -96,22 +114,22 @@ function planOf(seed: number, names: readonly string[] | undefined): ProtocolPla
   return protocolPlanOf(seed, names?.map(faultOf));
 }
 
-function summaryText(summary: ProtocolSummary): string {
+function summaryText(summary: ProtocolSummary, verbose: boolean): string {
   const { seeds, seconds, operations, failures, expectedFailures: expected } = summary;
+  const failedBy = [...failures, ...expected].map(({ invariant }) => invariant);
   const suspect = new Set(summary.inconclusive.map(({ replay }) => `  ${replay}`));
   const replays = new Map(expected.map(({ bug, replay }) => [bug, replay]));
   return [
     "",
-    `${seeds} ${seeds === 1 ? "seed" : "seeds"} of protocols in ${seconds} s: ` +
+    `${counted(seeds, "seed")} of protocols in ${seconds} s: ` +
       `${operations.toLocaleString("en-US")} commands to real processes`,
     ...faultLines(summary.faults),
-    ...guaranteeLines(summary.checks, [...failures, ...expected]),
+    ...guaranteeLines({ ...outcomeOf(summary), checks: summary.checks, failedBy }, verbose),
     "",
     ...(replays.size === 0 ? [] : ["Known bugs that occurred (jepsen-like/expected-failures.ts):"]),
     ...[...replays].flatMap(([bug, replay]) => [`  ${bug}`, `    ${replay} --verbose`]),
     ...(suspect.size === 0 ? [] : ["Inconclusive, since the machine was saturated; repeat them:"]),
     ...suspect,
-    ...summary.harnessErrors.map(({ seed }) => `seed ${seed} could not be run; see above`),
-    ...(failures.length === 0 && replays.size > 0 ? ["no other failures"] : verdictLines(failures)),
+    ...replayLines(failures),
   ].join("\n");
 }

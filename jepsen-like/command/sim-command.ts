@@ -11,17 +11,16 @@ import { runPlan } from "../scenarios/run-seed.js";
 import { scenarioOf } from "../scenarios/scenarios.js";
 import type { RunWatch, SeedReport } from "../scenarios/seed-report.js";
 import { shrinkPlan } from "../shrink.js";
+import { counted, hasPassed, sumOf } from "../verdict.js";
 import { Recording } from "../world/sim/recording.js";
 import { readPlan, savePlan, writeRun, writeText } from "./files.js";
 import { type Options, seedsFrom } from "./options.js";
 import { type CommandResult, failureText, summaryObject, summaryText } from "./print.js";
+import { Progress } from "./progress.js";
 import { replayLine, Totals } from "./totals.js";
 
 /** Ends the run early when aborted. */
 export type Stop = Pick<AbortSignal, "aborted">;
-
-/** A long run reports its progress on standard error after this many seeds. */
-const progressSeeds = 500;
 
 /** Exit codes: 0 clean, 1 something was found, 130 interrupted. */
 export async function simCommand(
@@ -39,32 +38,45 @@ export async function simCommand(
     plan === undefined ? runScenario(scenario, seed, watch) : runPlan(plan, watch);
   /** The seed whose history or page was requested. */
   let shown = firstSeed;
+  const progress = new Progress();
   const receive = (report: FinishedJob): void => {
     totals.add(report);
     const { failure, seed } = report;
     if (totals.failures.length === (failure === undefined ? 0 : 1)) shown = seed;
     const out = json ? process.stderr : process.stdout;
+    progress.clear();
     if (failure !== undefined) out.write(failureText(report));
-    if (totals.seeds % progressSeeds === 0) process.stderr.write(progressText(totals));
+    if (seeds > 1) progress.show(progressText(totals, options));
   };
   if (seeds === 1) {
     const report = await runInProcess(options, totals.scenario, (watch) => run(firstSeed, watch));
     receive(report);
     if (!json) process.stdout.write(`trace ${report.traceHash}\n`);
   } else {
+    progress.show(progressText(totals, options));
     await runMany(options, scenario, stop, receive);
+    progress.clear();
     if (isRecorded(options)) await runInProcess(options, scenario, (watch) => run(shown, watch));
   }
   // A shrunk plan could not be replayed with the mutant.
   const minimal = stop.aborted || mutant !== "" ? undefined : minimize(totals, plan);
   const more = { ...(minimal ?? {}), ...(stop.aborted ? { interrupted: true } : {}) };
   if (!json) process.stdout.write(summaryText(totals, verbose) + minimalText(minimal));
-  const code = totals.failures.length === 0 && totals.missing().length === 0 ? 0 : 1;
-  return { code: stop.aborted ? 130 : code, summary: summaryObject(totals, more) };
+  const { outcome } = totals;
+  const code = hasPassed(outcome) ? 0 : 1;
+  return { code: stop.aborted ? 130 : code, summary: summaryObject(totals, more), outcome };
 }
 
-function progressText({ seeds, failures, seedsPerMinute }: Totals): string {
-  return `${seeds} seeds, ${failures.length} failed, ${seedsPerMinute} a minute\n`;
+function progressText(totals: Totals, options: Options): string {
+  const { scenario, seeds, seconds, operations, failures } = totals;
+  const { seeds: goal, minutes = Number.POSITIVE_INFINITY } = options;
+  const secondsLeft = Math.min((seconds / seeds) * (goal - seeds), minutes * 60 - seconds);
+  return [
+    `${scenario}: ${seeds}${Number.isFinite(goal) ? `/${goal}` : ""} seeds`,
+    `${failures.length} failed`,
+    counted(operations, "operation"),
+    ...(seeds > 0 && secondsLeft > 0 ? [`about ${Math.ceil(secondsLeft)} s left`] : []),
+  ].join(", ");
 }
 
 type SeedRun = (seed: number, watch: RunWatch) => SeedReport | Promise<SeedReport>;
@@ -96,7 +108,7 @@ async function runInProcess(
   scenario: string,
   run: (watch: RunWatch) => SeedReport | Promise<SeedReport>,
 ): Promise<FinishedJob> {
-  const { history: path, report: page, trace, json } = options;
+  const { history: path, report: page, trace, json, mutant } = options;
   const recording = isRecorded(options) ? new Recording() : undefined;
   const out = json ? process.stderr : process.stdout;
   const print = trace ? (line: string): void => void out.write(`${line}\n`) : undefined;
@@ -104,15 +116,19 @@ async function runInProcess(
   const startedAt = performance.now();
   const report = await run({ print, recording });
   const milliseconds = performance.now() - startedAt;
+  const checks = takeCheckCounts();
   if (recording !== undefined) {
-    const { history, events } = recording;
-    const { failure, seed, virtualMs: at } = report;
+    const { history, events, calls } = recording;
+    const { failure, seed, operations, virtualMs: at } = report;
     const failures = failure === undefined ? [] : [{ ...failure, at }];
-    const title = `${scenario}, seed ${seed}`;
+    const failedBy = failures.map(({ by }) => by);
+    const outcome = { operations, faults: sumOf(report.faults), checks, failedBy };
+    const title = `${scenario}, seed ${seed}${mutant === "" ? "" : `, with the mutant ${mutant}`}`;
     if (path !== undefined) writeRun(path, { history, events });
-    if (page !== undefined) writeText(page, runPage({ title, history, events, failures }));
+    if (page !== undefined)
+      writeText(page, runPage({ title, history, events, calls, failures, outcome }));
   }
-  return { ...report, checks: takeCheckCounts(), milliseconds };
+  return { ...report, checks, milliseconds };
 }
 
 type Minimal = {
@@ -132,6 +148,7 @@ function minimize(totals: Totals, given: Plan | undefined): Minimal | undefined 
   if (failure === undefined || (scenario === undefined && given === undefined)) return undefined;
   const { seed, invariant } = failure;
   const plan = given ?? (scenario === undefined ? planOf(seed) : planOfScenario(scenario, seed));
+  process.stderr.write(`Minimizing the faults of seed ${seed}, for up to a minute\n`);
   const { plan: small, runs, complete } = shrinkPlan(plan, invariant);
   const replay = `npm run chaos -- --plan ${savePlan(small)} --trace`;
   return { minimal: { seed, runs, complete, faults: small.faults, replay } };
@@ -141,8 +158,8 @@ function minimalText(minimal: Minimal | undefined): string {
   if (minimal === undefined) return "";
   const { seed, runs, complete, faults, replay } = minimal.minimal;
   return [
-    `seed ${seed} needs ${faults.length} faults ` +
-      `(${runs} runs${complete ? "" : "; more was not tried"}):`,
+    `seed ${seed} needs ${counted(faults.length, "fault")} ` +
+      `(${runs} runs${complete ? "" : "; stopped early"}):`,
     ...faults.map(({ name, at, duration }) => {
       return `  ${name} at ${Math.round(at)} ms for ${Math.round(duration)} ms`;
     }),

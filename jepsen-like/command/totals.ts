@@ -9,6 +9,7 @@ import {
 } from "../scenarios/availability.js";
 import { addCoverage, type Coverage } from "../scenarios/coverage.js";
 import { faultNames } from "../scenarios/faults.js";
+import { addCounts, type RunOutcome, sumOf } from "../verdict.js";
 
 export type Failure = {
   readonly seed: number;
@@ -52,6 +53,17 @@ export class Totals {
     return Math.ceil((this.seeds / Math.max(this.seconds, 0.001)) * 60);
   }
 
+  get outcome(): RunOutcome {
+    const missing = this.missing();
+    return {
+      operations: this.operations,
+      faults: sumOf(this.faults),
+      checks: this.checks,
+      failedBy: this.failures.map(({ invariant }) => invariant),
+      gaps: missing.length === 0 ? [] : [`required events never occurred: ${missing.join(", ")}`],
+    };
+  }
+
   /** Adds the results of a seed. */
   add(report: FinishedJob): void {
     const { seed, failure, coverage, milliseconds } = report;
@@ -80,10 +92,6 @@ export class Totals {
     const faults = faultNames.filter((name) => (this.faults[name] ?? 0) === 0);
     return [...keys.map(([key]) => key), ...faults];
   }
-}
-
-function addCounts(sums: Record<string, number>, counts: Partial<Record<string, number>>): void {
-  for (const [name, count = 0] of Object.entries(counts)) sums[name] = (sums[name] ?? 0) + count;
 }
 
 /** The command that replays a seed of a scenario. */

@@ -3,7 +3,7 @@
 
 import type { InvariantName } from "./violation.js";
 
-export const guarantees: Readonly<Record<InvariantName, string>> = {
+const checkers: Readonly<Record<Exclude<InvariantName, `I${number}`>, string>> = {
   linearizability: "the history of each in-sync key is linearizable",
   "version-order": "the versions of a key follow real-time order",
   phantom: "every value that was read had been written",
@@ -25,48 +25,87 @@ export const guarantees: Readonly<Record<InvariantName, string>> = {
   loss: "no data is lost without a cause",
   recovery: "errors are bounded, and service returns to normal under load",
   health: "health checks fail, and name the cause, while requests keep failing",
-  I1: "a Raft term has at most one leader",
-  I2: "all nodes commit the same Raft entries",
-  I3: "a new Raft leader has every committed entry",
-  I4: "nodes at the same Raft index have the same state",
-  I5: "Raft terms and commit indexes never decrease",
-  I6: "shard epochs increase, and each has one primary",
-  I7: "at most one node serves a key as primary (no split brain)",
-  I8: "messages from an old epoch are fenced",
-  I9: "replicas apply the same record at each sequence number",
-  I10: "acknowledged in-sync writes survive failover",
-  I11: "linearizable reads never see unacknowledged in-sync writes",
-  I12: "every slot belongs to exactly one shard",
-  I13: "a primary acknowledges nothing after releasing its shard",
-  I14: "a replica is dropped only after its removal is committed",
-  I15: "a replaced process has no authority",
-  I16: "a retried request takes effect at most once",
-  I17: "no primary uses old settings once a change is effective",
-  I18: "session reads are monotonic and see their own writes",
-  I19: "bounded reads respect their staleness bound",
-  I20: "every lost write is covered by a loss record",
-  I21: "replicas at the same sequence number hold the same data",
-  I22: "the cluster recovers fully once the faults end",
-  I23: "an invalidated value is never read again",
-  I25: "a database change invalidates the cached value",
-  I26: "write-behind changes reach the origin or are reported",
-  I27: "concurrent loads stay within twice the origin limit",
-  I29: "transactions and scripts are atomic",
-  I30: "hot keys are detected within two seconds",
-  I31: "a shard is not reset while an in-sync replica is reachable",
-  I32: "a lock has one holder, and fencing tokens increase",
-  I33: "rate limits admit no more than their maximum",
-  I49: "no old value is read in a linked region after its receipt",
-  I50: "linked clusters converge once their links are idle, or else within ttl_max",
-  I51: "a link has a gap only where entries were lost, and a gap spares unevictable items",
-  I52: "links fall silent, and a partition delays only its own",
-  I53: "only an operator deletes a journal that may have writes which its shard lacks",
-  I54: "a client that switches clusters reads no value that it has replaced or invalidated",
-  I55: "a client leaves only an unavailable cluster, and returns behind a barrier",
-  I56: "no value built from an invalidated one with the same tag is served as fresh",
 };
 
-/** Returns undefined for a name that is not an invariant, such as an error or the harness. */
-export function guaranteeOf(name: string): string | undefined {
-  return guarantees[name as InvariantName];
+const invariants: Readonly<Record<string, readonly [name: string, statement: string]>> = {
+  I1: ["election safety", "a Raft term has at most one leader"],
+  I2: ["log matching", "all nodes commit the same Raft entries"],
+  I3: ["leader completeness", "a new Raft leader has every committed entry"],
+  I4: ["state machine safety", "nodes at the same Raft index have the same state"],
+  I5: ["Raft monotonicity", "Raft terms and commit indexes never decrease"],
+  I6: ["epoch order", "shard epochs increase, and each has one primary"],
+  I7: ["single primary", "at most one node serves a key as primary (no split brain)"],
+  I8: ["fencing", "messages from an old epoch are fenced"],
+  I9: ["record agreement", "replicas apply the same record at each sequence number"],
+  I10: ["failover durability", "acknowledged in-sync writes survive failover"],
+  I11: ["no dirty reads", "linearizable reads never see unacknowledged in-sync writes"],
+  I12: ["slot coverage", "every slot belongs to exactly one shard"],
+  I13: ["final release", "a primary acknowledges nothing after releasing its shard"],
+  I14: ["safe removal", "a replica is dropped only after its removal is committed"],
+  I15: ["incarnation fencing", "a replaced process has no authority"],
+  I16: ["at most once", "a retried request takes effect at most once"],
+  I17: ["effective settings", "no primary uses old settings once a change is effective"],
+  I18: ["session consistency", "session reads are monotonic and see their own writes"],
+  I19: ["bounded staleness", "bounded reads respect their staleness bound"],
+  I20: ["no silent loss", "every lost write is covered by a loss record"],
+  I21: ["replica equality", "replicas at the same sequence number hold the same data"],
+  I22: ["liveness", "the cluster recovers fully once the faults end"],
+  I23: ["invalidation", "an invalidated value is never read again"],
+  I25: ["change capture", "a database change invalidates the cached value"],
+  I26: ["write-behind delivery", "write-behind changes reach the origin or are reported"],
+  I27: ["origin limit", "concurrent loads stay within twice the origin limit"],
+  I29: ["atomicity", "transactions and scripts are atomic"],
+  I30: ["hot key detection", "hot keys are detected within two seconds"],
+  I31: ["no early reset", "a shard is not reset while an in-sync replica is reachable"],
+  I32: ["mutual exclusion", "a lock has one holder, and fencing tokens increase"],
+  I33: ["rate limit", "rate limits admit no more than their maximum"],
+  I41: ["memory limit", "no write exceeds a node's item memory"],
+  I42: ["eviction order", "eviction takes cold items first, and only those that the policy allows"],
+  I44: [
+    "durability",
+    "a durable namespace keeps acknowledged in-sync writes, or reports their loss",
+  ],
+  I45: ["exact recovery", "recovery loses nothing if an intact, complete journal returns in time"],
+  I46: ["consistent recovery", "recovery yields a state that some replica once had"],
+  I49: ["regional receipt", "no old value is read in a linked region after its receipt"],
+  I50: [
+    "link convergence",
+    "linked clusters converge once their links are idle, or else within ttl_max",
+  ],
+  I51: [
+    "link gaps",
+    "a link has a gap only where entries were lost, and a gap spares unevictable items",
+  ],
+  I52: [
+    "link independence",
+    "links go idle without changes, and a partitioned region delays no other",
+  ],
+  I53: [
+    "journal retention",
+    "only an operator deletes a journal that may have writes which its shard lacks",
+  ],
+  I54: [
+    "client failover",
+    "a client that switches clusters reads no value that it has replaced or invalidated",
+  ],
+  I55: [
+    "client failback",
+    "a client leaves only an unavailable cluster, and returns behind a barrier",
+  ],
+  I56: [
+    "nested invalidation",
+    "no value built from an invalidated one with the same tag is served as fresh",
+  ],
+};
+
+/** The statement of each checker and invariant, by its identifier. */
+export const guarantees: ReadonlyMap<string, string> = new Map([
+  ...Object.entries(checkers),
+  ...Object.entries(invariants).map(([id, [, statement]]) => [id, statement] as const),
+]);
+
+/** An invariant's number with its name: "I7 single primary". Other identifiers are unchanged. */
+export function labelOf(id: string): string {
+  const name = invariants[id]?.[0];
+  return name === undefined ? id : `${id} ${name}`;
 }

@@ -54,7 +54,9 @@ export function checkHistory(
     for (const [key, operations] of history.byKey(namespace.name)) {
       checkNoPhantom(operations);
       const byEpoch = (operation: Operation): string => String(operation.answer?.epoch ?? 0);
-      countCheck("version-order");
+      // Histories from other tools have no versions to check.
+      if (operations.some(({ answer }) => Number.isFinite(answer?.version)))
+        countCheck("version-order");
       const order = checkVersionOrder(operations, namespace.insync ? () => "" : byEpoch);
       if (order !== undefined) throw new Violation("version-order", order.message);
       const cold = facts.coldStarts(namespace.name, key);

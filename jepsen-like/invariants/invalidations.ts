@@ -24,7 +24,7 @@ export function checkInvalidations(history: History, namespace: string): void {
     for (const invalidation of invalidations) {
       if (invalidation.endedAt >= read.invokedAt) continue;
       demand(!isInvalidated(read.key, answer, write, invalidation), "I23", () => {
-        return `${operationText(read)} was killed by ${operationText(invalidation)}`;
+        return `${operationText(read)} was invalidated by ${operationText(invalidation)}`;
       });
     }
   }

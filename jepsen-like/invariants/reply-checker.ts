@@ -2,7 +2,8 @@
 // entitled to serve, and its data must be sufficiently replicated (invariants I8, I10, I11, I13,
 // I20).
 
-import { type DataReply, isRead } from "../../src/model/data-request.js";
+import { fromUtf8 } from "../../src/base/bytes.js";
+import { type DataReply, type DataRequest, isRead } from "../../src/model/data-request.js";
 import type { Shard } from "../../src/model/shard-map.js";
 import type { Attempt, SimRequest } from "../world/sim/sim-listener.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";
@@ -55,24 +56,24 @@ export class ReplyChecker {
     }
     if (attempt.kind !== "reply" || query.kind !== "data") return;
     const { reply } = attempt;
-    const { epoch } = query;
+    const { epoch, request } = query;
     demand(epoch === 0 || epoch === reply.fence.epoch, "I8", () => {
       return `asked shard ${reply.fence.shard} at epoch ${epoch}, answered at ${reply.fence.epoch}`;
     });
-    const insync = this.#repliesInsync(query.request);
+    const insync = this.#repliesInsync(request);
     const sequence = writtenSequence(reply);
     if (sequence > 0) {
       this.#ledger.acked({ ...reply.fence, sequence, insync });
-      if (insync) this.#requireReplicated(node, reply, sequence);
+      if (insync) this.#requireReplicated(node, request, reply, sequence);
     }
-    const { request } = query;
     const isLinearizable =
       request.kind === "load" ||
       (request.kind === "get" && (request.readMode ?? "linearizable") === "linearizable");
     if (isLinearizable && reply.kind === "get" && reply.status === "HIT") {
-      if (this.#isInsync(request.namespace)) this.#requireReplicated(node, reply, reply.version);
+      if (this.#isInsync(request.namespace))
+        this.#requireReplicated(node, request, reply, reply.version);
     }
-    if (request.kind !== "get" || isLinearizable) this.#checkPrimary(node, reply);
+    if (request.kind !== "get" || isLinearizable) this.#checkPrimary(node, request, reply);
   }
 
   #repliesInsync(request: Extract<SimRequest, { kind: "data" }>["request"]): boolean {
@@ -85,7 +86,12 @@ export class ReplyChecker {
   }
 
   /** I11: every in-sync member has the records that an in-sync reply reveals. */
-  #requireReplicated(responder: RunningNode, reply: DataReply, sequence: number): void {
+  #requireReplicated(
+    responder: RunningNode,
+    request: DataRequest,
+    reply: DataReply,
+    sequence: number,
+  ): void {
     const { shard, epoch } = reply.fence;
     const { newest } = this.#control;
     const { state } = responder.driver;
@@ -102,13 +108,13 @@ export class ReplyChecker {
         continue;
       const last = running.driver.lastSequenceOf(shard);
       demand(last >= sequence, "I11", () => {
-        return `shard ${shard} reveals ${sequence}; in-sync ${node} is at ${last} (epoch ${epoch})`;
+        return `${replyText(request, reply)} reveals ${sequence}; in-sync ${node} is at ${last}`;
       });
     }
   }
 
   /** Checks I7, I8 and I13 if the responding node is the primary itself. */
-  #checkPrimary(node: RunningNode, reply: DataReply): void {
+  #checkPrimary(node: RunningNode, request: DataRequest, reply: DataReply): void {
     const { shard, epoch } = reply.fence;
     const replica = node.driver.shard(shard);
     const record: Shard | undefined = replica?.record;
@@ -117,14 +123,21 @@ export class ReplyChecker {
     // A process that paused after it checked its lease may respond late: that is unavoidable.
     const late = node.process.stalled;
     demand(late || node.process.observe(() => replica.hasLease()), "I7", () => {
-      return `${node.driver.self} answers for shard ${shard} at epoch ${epoch} without a lease`;
+      return `${node.driver.self} sent ${replyText(request, reply)} without a lease`;
     });
     // Replies from the step that completes the release are sent before the release is announced.
     const released = this.#released.get(node.process)?.get(shard);
     demand(released !== epoch, "I13", () => {
-      return `shard ${shard} answers at epoch ${epoch} after its release`;
+      return `${replyText(request, reply)} was sent after its release`;
     });
   }
+}
+
+/** Names the key, so that the report can show its history. */
+function replyText(request: DataRequest, { fence }: DataReply): string {
+  const key =
+    "key" in request && request.key ? ` for ${request.namespace}/${fromUtf8(request.key)}` : "";
+  return `a reply${key} from shard ${fence.shard} at epoch ${fence.epoch}`;
 }
 
 /** The sequence of the record that a mutation wrote; 0 if it had no effect. */

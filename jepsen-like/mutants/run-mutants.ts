@@ -1,14 +1,18 @@
-// Runs the mutation tests: applies every mutant to a copy of the compiled program and runs its
-// scenarios or its unit test until one fails. The unchanged program must pass the same runs.
+// Runs the mutation tests: each mutant's scenarios or unit tests run until one fails. The kill
+// counts only if the unmodified program passes the same run.
 
 import { spawn } from "node:child_process";
+import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { CompiledTree, judgeProgram } from "./compiled-tree.js";
+import { importTypeScript } from "../../test/support/node-options.js";
+import { engineOptions } from "../pool/seed-pool.js";
+import { outputFor } from "../pool/worker-program.js";
 import type { Trial, Verdict } from "./judge.js";
 import { MarkedSource, type MutatedFile, root } from "./marked-source.js";
 import { directedSeeds, type Mutant, type ScenarioMutant, swarm } from "./mutant.js";
-import type { FailedTest, TestRun } from "./test-judge.js";
+import { MutantBundler } from "./mutant-bundler.js";
+import type { FailedTest } from "./test-judge.js";
 
 /** The result of one mutant. */
 export type MutantResult = {
@@ -30,66 +34,94 @@ export type MutantOptions = {
   readonly mutants: readonly Mutant[];
   /** Mutants run concurrently; default: the number of cores. */
   readonly workers?: number;
+  /** No mutant starts after this time of `performance.now()`. */
+  readonly deadline?: number;
+  /** Called for every mutant as it ends, in no particular order. */
+  readonly onResult?: (result: MutantResult) => void;
+  /** Called with results once the unmodified program has passed the runs that killed them. */
+  readonly onConfirmed?: (results: readonly MutantResult[]) => void;
 };
 
 export type MutantsReport = {
   readonly mutants: readonly MutantResult[];
   /** Failures of the unmodified program; normally empty. */
   readonly baseline: readonly string[];
+  /** How many mutants did not start before the deadline. */
+  readonly remaining: number;
 };
 
 /** The timeout for one mutant. */
 const wallLimitMs = 300_000;
+/** Kills are confirmed in batches, which share one process. An interruption loses only a batch. */
+const batchSize = 16;
 
-/**
- * Runs the mutation tests; `onResult` is called for every mutant as it ends, in no particular
- * order.
- * @throws {Error} when a mutant does not fit its marker
- */
-export async function runMutants(
-  { mutants, workers = availableParallelism() }: MutantOptions,
-  onResult: (killed: MutantResult) => void = () => undefined,
-): Promise<MutantsReport> {
+type Finished = { readonly mutant: Mutant; readonly result: MutantResult };
+
+export async function runMutants(options: MutantOptions): Promise<MutantsReport> {
+  const {
+    mutants,
+    workers = availableParallelism(),
+    deadline = Number.POSITIVE_INFINITY,
+  } = options;
   const source = new MarkedSource();
-  const tree = new CompiledTree();
-  try {
-    const mutated = mutants.map((mutant) => ({ mutant, file: source.mutated(mutant) }));
-    const killed = new Map<string, MutantResult>();
-    await inParallel(mutated, workers, async ({ mutant, file }) => {
-      const startedAt = performance.now();
-      const outcome = await ("test" in mutant
-        ? killByTest(mutant.test, file)
-        : kill(mutant, file, tree));
-      const milliseconds = Math.round(performance.now() - startedAt);
-      const result = { name: mutant.name, rule: mutant.rule, ...outcome, milliseconds };
-      killed.set(mutant.name, result);
-      onResult(result);
-    });
-    const inOrder = mutants.flatMap(({ name }) => killed.get(name) ?? []);
-    const baseline = await runBaseline(tree.original, mutants, inOrder, workers);
-    return { mutants: inOrder, baseline };
-  } finally {
-    tree.dispose();
-  }
+  const queue = [...mutants];
+  const results = new Map<string, MutantResult>();
+  const unconfirmed: Finished[] = [];
+  const passed = new Set<string>();
+  const baseline: string[] = [];
+  const confirm = async (bundler: MutantBundler): Promise<void> => {
+    const batch = unconfirmed.splice(0);
+    const failures = await runBaseline(bundler, batch, passed);
+    baseline.push(...failures);
+    if (failures.length === 0) options.onConfirmed?.(batch.map(({ result }) => result));
+  };
+  const work = async (): Promise<void> => {
+    await using bundler = new MutantBundler("jepsen-like/mutants/judge-process.ts");
+    while (performance.now() < deadline) {
+      const mutant = queue.shift();
+      if (mutant === undefined) break;
+      const result = await runMutant(mutant, source, bundler);
+      results.set(mutant.name, result);
+      options.onResult?.(result);
+      if (unconfirmed.push({ mutant, result }) >= batchSize) await confirm(bundler);
+    }
+    await confirm(bundler);
+  };
+  await Promise.all(Array.from({ length: Math.min(workers, mutants.length) }, work));
+  const inOrder = mutants.flatMap(({ name }) => results.get(name) ?? []);
+  return { mutants: inOrder, baseline, remaining: queue.length };
 }
 
 /** Whether every mutant was killed and the unmodified program passed. */
-export function isClean({ mutants, baseline }: MutantsReport): boolean {
-  return baseline.length === 0 && mutants.every(({ killed }) => killed);
+export function isClean({ mutants, baseline, remaining }: MutantsReport): boolean {
+  return baseline.length + remaining === 0 && mutants.every(({ killed }) => killed);
 }
 
 type Outcome = Omit<MutantResult, "name" | "rule" | "milliseconds">;
 
 const noVerdict = { killed: false, seeds: 0, by: "", where: "" };
 
-async function kill(
-  mutant: ScenarioMutant,
-  file: MutatedFile,
-  tree: CompiledTree,
-): Promise<Outcome> {
-  const copy = tree.mutated(file);
-  const verdict = await runTrialsIn(copy, trialsOf(mutant));
-  tree.remove(copy);
+async function runMutant(
+  mutant: Mutant,
+  source: MarkedSource,
+  bundler: MutantBundler,
+): Promise<MutantResult> {
+  const startedAt = performance.now();
+  let outcome: Outcome;
+  try {
+    const file = source.mutated(mutant);
+    if ("test" in mutant) outcome = await killByTest(mutant.test, file);
+    else outcome = await killByScenario(mutant, await bundler.build(file));
+  } catch (error) {
+    // A mutant that no longer fits its code must not discard the results of the others.
+    outcome = { ...noVerdict, message: String(error) };
+  }
+  const milliseconds = Math.round(performance.now() - startedAt);
+  return { name: mutant.name, rule: mutant.rule, ...outcome, milliseconds };
+}
+
+async function killByScenario(mutant: ScenarioMutant, bundle: string): Promise<Outcome> {
+  const verdict = await runTrialsIn(bundle, trialsOf(mutant));
   if (typeof verdict === "string") return { ...noVerdict, message: verdict };
   const { runs: seeds, killer } = verdict;
   return {
@@ -103,7 +135,12 @@ async function kill(
 
 /** A program that merely crashes proves nothing: an assertion of the test must fail. */
 async function killByTest(test: string, file: MutatedFile): Promise<Outcome> {
-  const failed = await runTests({ tests: [test], file });
+  const copy = outputFor(file.path);
+  writeFileSync(copy, file.text);
+  const failed = await runTests([test], {
+    MUTANT_TARGET: join(root, file.path),
+    MUTANT_SOURCE: copy,
+  });
   if (typeof failed === "string") return { ...noVerdict, message: failed };
   const killer = failed.find(({ by }) => by === "AssertionError");
   const message = (killer ?? failed[0])?.message ?? "";
@@ -111,42 +148,41 @@ async function killByTest(test: string, file: MutatedFile): Promise<Outcome> {
   return { killed: true, seeds: 1, by: "unit test", where: killer.name, message };
 }
 
-/** Every directed scenario at every seed, and the swarm's seeds up to the last that killed. */
+/**
+ * Repeats the runs that killed these mutants on the unmodified program, and returns the failures.
+ * @param passed the runs that need no repetition; new ones are added
+ */
 async function runBaseline(
-  tree: string,
-  mutants: readonly Mutant[],
-  killed: readonly MutantResult[],
-  workers: number,
+  bundler: MutantBundler,
+  batch: readonly Finished[],
+  passed: Set<string>,
 ): Promise<string[]> {
-  const names = new Set(mutants.flatMap((one) => ("test" in one ? [] : one.scenarios)));
-  names.delete(swarm);
-  const swarmSeeds = killed.flatMap(({ where }) => {
-    const [scenario, seed] = where.split(" ");
-    return scenario === swarm ? [Number(seed)] : [];
-  });
-  const trials = [
-    ...[...names].flatMap((scenario) => seedsOf(scenario, directedSeeds)),
-    ...seedsOf(swarm, Math.max(0, ...swarmSeeds)),
-  ];
-  const shares = Array.from({ length: workers }, (_, worker) =>
-    trials.filter((_trial, at) => at % workers === worker),
-  );
+  const [tests, runs] = [new Set<string>(), new Set<string>()];
+  for (const { mutant, result } of batch) {
+    const [set, name] = "test" in mutant ? [tests, mutant.test] : [runs, result.where];
+    if (result.killed && !passed.has(name)) set.add(name);
+  }
   const failures: string[] = [];
-  await inParallel(shares, workers, async (share) => {
-    const verdict = await runTrialsIn(tree, share);
+  if (runs.size > 0) {
+    const trials = [...runs].map((where) => {
+      const [scenario = "", seed] = where.split(" ");
+      return { scenario, seed: Number(seed) };
+    });
+    const verdict = await runTrialsIn(await bundler.build(), trials);
     if (typeof verdict === "string") failures.push(verdict);
     else {
-      failures.push(...verdict.void);
       const { killer } = verdict;
-      if (killer !== undefined) {
-        failures.push(`${killer.scenario} ${killer.seed}: ${killer.message}`);
-      }
+      failures.push(...verdict.void);
+      if (killer) failures.push(`${killer.scenario} ${killer.seed}: ${killer.message}`);
     }
-  });
-  const tests = [...new Set(mutants.flatMap((one) => ("test" in one ? [one.test] : [])))];
-  const failed = tests.length === 0 ? [] : await runTests({ tests });
-  if (typeof failed === "string") failures.push(failed);
-  else failures.push(...failed.map(({ name, message }) => `${name}: ${message}`));
+  }
+  // One process per file, since a few slow files together could exceed the time limit.
+  for (const test of tests) {
+    const failed = await runTests([test]);
+    if (typeof failed === "string") failures.push(failed);
+    else failures.push(...failed.map(({ name, message }) => `${name}: ${message}`));
+  }
+  if (failures.length === 0) for (const name of [...tests, ...runs]) passed.add(name);
   return failures;
 }
 
@@ -164,18 +200,30 @@ function seedsOf(scenario: string, count: number): Trial[] {
 }
 
 /** Runs trials in a separate process. Returns an error message if there is no verdict. */
-function runTrialsIn(tree: string, trials: readonly Trial[]): Promise<Verdict | string> {
-  return runChild([join(tree, judgeProgram)], trials);
+function runTrialsIn(bundle: string, trials: readonly Trial[]): Promise<Verdict | string> {
+  // Each bundle runs only once, so caching its code would be wasted.
+  return runChild([...engineOptions, bundle], trials, { NODE_COMPILE_CACHE: undefined });
 }
 
 /** Runs unit tests in a separate process. Returns an error message if there is no verdict. */
-function runTests(run: TestRun): Promise<readonly FailedTest[] | string> {
-  return runChild(["--import", "tsx", join(root, "jepsen-like/mutants/test-judge.ts")], run);
+function runTests(
+  tests: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+): Promise<readonly FailedTest[] | string> {
+  return runChild(
+    [...importTypeScript, join(root, "jepsen-like/mutants/test-judge.ts")],
+    tests,
+    env,
+  );
 }
 
 /** Runs a Node.js program with this input and returns its output. */
-function runChild<Reply>(program: readonly string[], request: unknown): Promise<Reply | string> {
-  const child = spawn(process.execPath, program, { cwd: root, stdio: ["pipe", "pipe", "pipe"] });
+function runChild<Reply>(
+  program: readonly string[],
+  request: unknown,
+  env: NodeJS.ProcessEnv,
+): Promise<Reply | string> {
+  const child = spawn(process.execPath, program, { cwd: root, env: { ...process.env, ...env } });
   let output = "";
   let errors = "";
   const limit = setTimeout(() => child.kill("SIGKILL"), wallLimitMs);
@@ -189,21 +237,10 @@ function runChild<Reply>(program: readonly string[], request: unknown): Promise<
   return new Promise((resolve) => {
     child.on("close", (code, signal) => {
       clearTimeout(limit);
-      if (code === 0) resolve(JSON.parse(output) as Reply);
-      else resolve(signal === "SIGKILL" ? `no end within ${wallLimitMs} ms` : errors);
+      // Tests may print before the reply, which is the last line.
+      const reply = output.slice(output.lastIndexOf("\n") + 1);
+      if (code === 0 && reply !== "") resolve(JSON.parse(reply) as Reply);
+      else resolve(signal === "SIGKILL" ? `timed out after ${wallLimitMs} ms` : errors);
     });
   });
-}
-
-/** Processes items with bounded concurrency. */
-async function inParallel<T>(
-  items: readonly T[],
-  workers: number,
-  work: (item: T) => Promise<void>,
-): Promise<void> {
-  const queue = [...items];
-  const worker = async (): Promise<void> => {
-    for (let item = queue.shift(); item !== undefined; item = queue.shift()) await work(item);
-  };
-  await Promise.all(Array.from({ length: workers }, worker));
 }

@@ -39,7 +39,11 @@ const seedMsMaxDefault = 900_000;
 const startMsMax = 60_000;
 const deadlineParts = 30;
 /** Seeds allocate heavily and occupy every core, so extra GC threads only add contention. */
-const engineOptions = ["--max-semi-space-size=32", "--single-threaded-gc"];
+export const engineOptions: readonly string[] = [
+  "--max-semi-space-size=32",
+  "--single-threaded-gc",
+  optimizeLate,
+];
 /** How many jobs the fastest worker may be ahead of the slowest. */
 const aheadMax = 64;
 
@@ -102,7 +106,7 @@ async function work(queue: OrderedQueue, seedMsMax: number): Promise<void> {
 /** Starts a process and waits until it is ready. */
 async function start(): Promise<ChildProcess> {
   const child = fork(await workerProgram(), {
-    execArgv: [...engineOptions, optimizeLate],
+    execArgv: [...engineOptions],
     // Standard output belongs to the caller of the pool.
     stdio: ["ignore", "ignore", "inherit", "ipc"],
   });

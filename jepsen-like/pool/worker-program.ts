@@ -4,12 +4,22 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, type Plugin } from "esbuild";
+import { type BuildOptions, build } from "esbuild";
 
 const source = fileURLToPath(new URL("./seed-worker.ts", import.meta.url));
 /** Inside node_modules, so that imports resolve and Git ignores the output. */
 const cache = fileURLToPath(new URL("../../node_modules/.cache/holdfast/", import.meta.url));
 
+export const bundleOptions: BuildOptions = {
+  bundle: true,
+  platform: "node",
+  format: "esm",
+  target: "node20",
+  packages: "external",
+  logLevel: "silent",
+};
+
+let scratch: string | undefined;
 let written: Promise<string> | undefined;
 
 /** Returns the path of the worker bundle, which is deleted when this process exits. */
@@ -19,22 +29,9 @@ export function workerProgram(): Promise<string> {
 }
 
 /** Bundles `entry` and returns the output path. The file is deleted when this process exits. */
-export async function builtProgram(
-  entry: string,
-  plugins: readonly Plugin[] = [],
-): Promise<string> {
+export async function builtProgram(entry: string): Promise<string> {
   const outfile = outputFor(entry);
-  await build({
-    entryPoints: [entry],
-    outfile,
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    target: "node20",
-    packages: "external",
-    plugins: [...plugins],
-    logLevel: "silent",
-  });
+  await build({ ...bundleOptions, entryPoints: [entry], outfile });
   return outfile;
 }
 
@@ -56,9 +53,13 @@ export async function optimizedProgram(entry: string): Promise<string> {
   return file;
 }
 
-function outputFor(entry: string): string {
-  mkdirSync(cache, { recursive: true });
-  const directory = mkdtempSync(join(cache, "program-"));
-  process.on("exit", () => rmSync(directory, { recursive: true, force: true }));
-  return join(directory, `${basename(entry, ".ts")}.mjs`);
+/** A path for the bundle of `entry`, in a new directory that is deleted when this process exits. */
+export function outputFor(entry: string): string {
+  if (scratch === undefined) {
+    mkdirSync(cache, { recursive: true });
+    const directory = mkdtempSync(join(cache, "programs-"));
+    process.on("exit", () => rmSync(directory, { recursive: true, force: true }));
+    scratch = directory;
+  }
+  return join(mkdtempSync(join(scratch, "program-")), `${basename(entry, ".ts")}.mjs`);
 }

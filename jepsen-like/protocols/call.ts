@@ -1,6 +1,7 @@
 // One command with its reply: the unit of a protocol history.
 
 import { errorTable } from "../../src/model/cache-error.js";
+import type { Timing } from "../history.js";
 import type { Command, Reply, Target } from "./ports.js";
 
 export type Call = Target & {
@@ -32,6 +33,11 @@ export function succeeded({ reply }: Call): boolean {
 export function wasRejected({ reply }: Pick<Call, "reply">): boolean {
   const prefix = errorOf(reply)?.split(" ")[0];
   return prefix !== undefined && !indeterminatePrefixes.has(prefix);
+}
+
+export function timingOf(call: Call): Timing {
+  const ending = succeeded(call) ? "ok" : wasRejected(call) ? "fail" : "info";
+  return { invokedAt: call.sentAt, endedAt: call.endedAt, ending };
 }
 
 export function callText(call: Call): string {

@@ -23,7 +23,12 @@ export type ClientOptions = Target & {
   readonly onClose?: () => void;
 };
 
-type ClientContext = { readonly clock: Clock; readonly network: Network; nextId(): number };
+type ClientContext = {
+  readonly clock: Clock;
+  readonly network: Network;
+  readonly onCall?: ((call: Call) => void) | undefined;
+  nextId(): number;
+};
 
 /** Longer than a node's own deadline, so that its error arrives first. */
 const replyMsMax = 8000;
@@ -107,6 +112,7 @@ export class Client {
       this.#pending.push((reply) => {
         const call = { reply: abbreviate(reply), endedAt: clock.now(), ...sent, ...this.#target() };
         this.#options.onReply?.(call);
+        this.#context.onCall?.(call);
         resolve(call);
       });
     });

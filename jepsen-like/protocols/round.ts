@@ -25,6 +25,8 @@ export type RoundOptions = {
   /** A hash tag for each shard. The first is that of the shard with the namespace `jobs`. */
   readonly tags: readonly string[];
   readonly valueBytesMax: number;
+  /** Observes every completed call of the round's clients. */
+  readonly onCall?: ((call: Call) => void) | undefined;
 };
 
 /** Starts clients. Returns a function that runs the final reads and checks after the round. */
@@ -51,6 +53,7 @@ export class Round implements Disposable {
   readonly random: Random;
   readonly tags: readonly string[];
   readonly valueBytesMax: number;
+  readonly onCall: RoundOptions["onCall"];
   readonly #name: string;
   readonly #clients: Client[] = [];
   readonly #idle = new Map<string, Client[]>();
@@ -66,6 +69,7 @@ export class Round implements Disposable {
     this.network = options.network;
     this.random = options.random;
     this.tags = options.tags;
+    this.onCall = options.onCall;
   }
 
   get calls(): number {

@@ -78,3 +78,7 @@ export function tableHtml(head: readonly string[], rows: readonly (string | numb
     "</table>",
   ].join("\n");
 }
+
+export function verdictHtml(isPassed: boolean, text: string): string {
+  return `<p class="verdict ${isPassed ? "passed" : "failed"}">${escapeHtml(text)}</p>`;
+}

@@ -3,15 +3,19 @@
 
 import { utf8 } from "../../src/base/bytes.js";
 import { slotOf } from "../../src/model/slot.js";
-import { type History, type Operation, operationText } from "../history.js";
+import { type History, type Operation, operationText, type Timing } from "../history.js";
 import type { EpochEvent, FaultEvent, RunEvent, ServingEvent } from "../run-events.js";
 import { aftermathMs, type Gap, gapsOf } from "../scenarios/availability.js";
 import { type Quantiles, quantilesOf } from "../scenarios/live/availability.js";
+import type { RunOutcome } from "../verdict.js";
 
 export type ReportInput = {
   readonly title: string;
   readonly history: History;
   readonly events: readonly RunEvent[];
+  /** Operations outside the history, which appear only in the charts. */
+  readonly calls?: readonly Timing[];
+  readonly outcome: RunOutcome;
   /** The failures of the run. */
   readonly failures: readonly {
     readonly by: string;
@@ -49,27 +53,59 @@ export type RunData = {
   /** Operations that a failure names. */
   readonly named: readonly number[];
   readonly illegalAt: number | null;
+  /** Its shard and key come first in `shards`. */
+  readonly offender: Offender | null;
 };
 
-export function runData({ history, events, failures }: ReportInput): RunData {
+/** Where a failure occurred. Violations of internal invariants often name only a shard. */
+type Offender = { readonly shard: number; readonly key: string | null };
+
+export function runData({ history, events, calls = [], failures }: ReportInput): RunData {
   const { operations } = history;
   const times = [
-    ...operations.flatMap(({ invokedAt, endedAt }) => [invokedAt, endedAt]),
+    ...[...operations, ...calls].flatMap(({ invokedAt, endedAt }) => [invokedAt, endedAt]),
     ...events.map(({ at }) => at),
     ...failures.flatMap(({ at }) => at ?? []),
   ].filter(Number.isFinite);
   const named = failures.flatMap(({ message }) => namedIn(message));
   const epochs = events.filter((event) => event.kind === "epoch");
+  const offender = offenderOf(failures[0]?.message ?? "", operations, epochs);
+  const from = times.reduce((least, at) => Math.min(least, at), times[0] ?? 0);
   return {
-    from: times.reduce((least, at) => Math.min(least, at), Number.POSITIVE_INFINITY),
-    to: times.reduce((most, at) => Math.max(most, at), 1),
-    shards: shardsOf(operations, epochs),
+    from,
+    to: times.reduce((most, at) => Math.max(most, at), from + 1),
+    shards: shardsOf(operations, epochs, offender),
+    offender,
     faults: events.filter((event) => event.kind === "fault"),
     epochs,
     serving: events.filter((event) => event.kind === "serving"),
     named,
     illegalAt: illegalPoint(operations, failures),
   };
+}
+
+function offenderOf(
+  message: string,
+  operations: readonly Operation[],
+  epochs: readonly EpochEvent[],
+): Offender | null {
+  const [firstLine = ""] = message.split("\n");
+  const words = new Set(firstLine.split(/[:,;]?(?:\s|$)/));
+  // Checkers of the replication log know a namespace only by its number.
+  const recordKey = /\s\d+\/(\S+) at /.exec(firstLine)?.[1];
+  const isMentioned = ({ namespace, key }: Operation): boolean =>
+    key === recordKey || words.has(`${namespace}/${key}`);
+  const culprit =
+    namedIn(message)
+      .flatMap((id) => operations[id] ?? [])
+      .find(({ key }) => key !== "") ?? operations.findLast(isMentioned);
+  if (culprit !== undefined) return { shard: shardOf(culprit, epochs), key: keyName(culprit) };
+  const shard = /\bshard (\d+)/.exec(firstLine)?.[1];
+  return shard === undefined ? null : { shard: Number(shard), key: null };
+}
+
+function keyName({ namespace, key }: Operation): string {
+  return namespace === "" ? key : `${namespace}/${key}`;
 }
 
 /** The operations that the first line of a message names: `#17`. */
@@ -103,6 +139,7 @@ function illegalPoint(
 function shardsOf(
   operations: readonly Operation[],
   epochs: readonly EpochEvent[],
+  offender: Offender | null,
 ): RunData["shards"] {
   const shards = new Map<number, Map<string, TimelineBar[]>>();
   for (const { shard } of epochs) shards.set(shard, new Map());
@@ -110,7 +147,7 @@ function shardsOf(
     const id = shardOf(operation, epochs);
     const keys = shards.get(id) ?? new Map<string, TimelineBar[]>();
     shards.set(id, keys);
-    const name = `${operation.namespace}/${operation.key}`;
+    const name = keyName(operation);
     const shown = keys.get(name) ?? [];
     keys.set(name, shown);
     shown.push(timelineBar(operation));
@@ -119,10 +156,12 @@ function shardsOf(
     [...shards]
       // Operations without a shard come last.
       .sort(([a], [b]) => Number(a < 0) - Number(b < 0) || a - b)
+      .sort(([a], [b]) => Number(b === offender?.shard) - Number(a === offender?.shard))
       .map(([id, keys]) => ({
         id,
         keys: [...keys]
           .sort(([a], [b]) => (a < b ? -1 : 1))
+          .sort(([a], [b]) => Number(b === offender?.key) - Number(a === offender?.key))
           .map(([name, of]) => {
             return { name, operations: of };
           }),

@@ -1,14 +1,15 @@
-// Draws a run in the browser: operations of each key as bars, grouped by shard, the shard's epochs
-// and who served it above them, faults as bands across, and a line at the first illegal point.
-// `timelineSvg` is text from data alone; the rest of the file connects it with the page.
+// Draws a run in the browser: each key's operations as bars, grouped by shard below its epochs and
+// primaries, faults as bands, and a line at the first violation. `timelineSvg` is a pure function;
+// `connect` attaches it to the page.
 
 const left = 190;
 const laneHeight = 7;
 const labelHeight = 13;
-/** Pixels of a bar whose end nobody knows. */
+/** An upper bound for the monospace font of the labels, in pixels. */
+const characterWidth = 6.2;
+/** The width of an indeterminate operation, in pixels. */
 const openWidth = 18;
 
-/** A text inside of SVG. */
 function escapeText(text) {
   return String(text).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }
@@ -53,27 +54,47 @@ function label(x, y, text, kind = "") {
   return `<text class="${kind}" x="${x.toFixed(1)}" y="${y}">${escapeText(text)}</text>`;
 }
 
+function shortened(text, pixels) {
+  const length = Math.floor(pixels / characterWidth);
+  return text.length <= length ? text : `${text.slice(0, length - 1)}…`;
+}
+
+/** Labels on one line. Omits those that would run into a later label or out of the view. */
+function labelRow(items, y, view, kind) {
+  let limit = view.width;
+  return items
+    .sort((a, b) => a.x - b.x)
+    .reverse()
+    .flatMap(({ x, text }) => {
+      if (x + (text.length + 1) * characterWidth > limit) return [];
+      limit = x;
+      return label(x + 2, y, text, kind);
+    });
+}
+
 /** The faults: a band down to the bottom each, its name in a lane at the top. */
 function faultRows(run, view, shapes, bands) {
   const shown = run.faults.filter(({ at, until }) => clip(view, at, until) !== undefined);
-  const lanes = lanesOf(
-    shown.map(({ name, whom, at, until }) => {
-      const { x, width } = clip(view, at, until);
-      return { from: x, to: Math.max(x + width, x + (name.length + whom.length + 2) * 5.5) };
-    }),
-  );
+  const labels = shown.map(({ name, whom, at, until }) => {
+    const { x, width } = clip(view, at, until);
+    const text = shortened(`${name} ${whom}`, 360);
+    const textWidth = (text.length + 1) * characterWidth;
+    const from = Math.min(x, view.width - textWidth);
+    return { text, from, to: Math.max(x + width, from + textWidth) };
+  });
+  const lanes = lanesOf(labels);
   shown.forEach(({ name, whom, at, until }, index) => {
     const place = clip(view, at, until);
     const y = 18 + lanes[index] * labelHeight;
     const end = until === null ? "the end" : `${until.toFixed(0)} ms`;
     const title = `${name} ${whom}, ${at.toFixed(0)} ms to ${end}`;
     bands.push({ ...place, title });
-    shapes.push(label(place.x, y + 10, `${name} ${whom}`));
+    shapes.push(label(labels[index].from, y + 10, labels[index].text));
   });
   return 18 + (lanes.reduce((most, lane) => Math.max(most, lane), -1) + 1) * labelHeight + 6;
 }
 
-/** Epochs and who served, of one shard; two that served at once stand below each other. */
+/** A shard's epochs and primaries. Simultaneous primaries are drawn in separate lanes. */
 function shardRows(run, view, shard, y, shapes) {
   shapes.push(label(4, y + 10, shard < 0 ? "no shard" : `shard ${shard}`));
   const spans = run.serving
@@ -81,22 +102,24 @@ function shardRows(run, view, shard, y, shapes) {
     .map((span) => ({ ...span, until: span.until ?? run.to }))
     .filter(({ at, until }) => clip(view, at, until) !== undefined);
   const lanes = lanesOf(spans.map(({ at, until }) => ({ from: at, to: until })));
+  const labels = [];
   spans.forEach(({ node, epoch, at, until }, index) => {
     const place = clip(view, at, until);
     const top = y + 14 + lanes[index] * laneHeight;
-    shapes.push(bar(place, top, "serving", `${node} serves at epoch ${epoch}`));
-    // Where its epoch began is not to be seen.
-    if (at < view.from) shapes.push(label(place.x + 2, y + 9, `e${epoch} ${node}`));
+    shapes.push(bar(place, top, "serving", `${node} is primary at epoch ${epoch}`));
+    // Its epoch began before the view.
+    if (at < view.from) labels.push({ x: place.x, text: `e${epoch} ${node}` });
   });
   const height = 24 + Math.max(0, ...lanes) * laneHeight;
   for (const { shard: of, epoch, primary, how, at } of run.epochs) {
     const place = of === shard ? clip(view, at, at) : undefined;
     if (place === undefined) continue;
     const line = `x1="${place.x}" x2="${place.x}" y1="${y}" y2="${y + height - 2}"`;
-    const title = `epoch ${epoch}: ${primary || "nobody"} by ${how}, ${at.toFixed(0)} ms`;
+    const title = `epoch ${epoch}: ${primary || "no primary"} (${how}), ${at.toFixed(0)} ms`;
     shapes.push(`<line class="epoch" ${line}><title>${escapeText(title)}</title></line>`);
-    shapes.push(label(place.x + 2, y + 9, `e${epoch} ${primary}`));
+    labels.push({ x: place.x, text: `e${epoch} ${primary}` });
   }
+  shapes.push(...labelRow(labels, y + 9, view));
   return y + height;
 }
 
@@ -104,7 +127,7 @@ function shardRows(run, view, shard, y, shapes) {
 function keyRows(run, view, key, y, shapes) {
   const shown = key.operations.filter(({ at, until }) => clip(view, at, until ?? at) !== undefined);
   if (shown.length === 0) return y;
-  shapes.push(label(12, y + 8, key.name, "faint"));
+  shapes.push(label(12, y + 8, shortened(key.name, left - 16), "faint"));
   const places = shown.map(({ at, until }) => {
     const place = clip(view, at, until ?? at);
     return until === null ? { ...place, width: openWidth } : place;
@@ -115,7 +138,7 @@ function keyRows(run, view, key, y, shapes) {
     const kind = run.named.includes(id) ? `${ending} named` : ending;
     shapes.push(bar(places[index], y + 2 + lanes[index] * laneHeight, kind, text));
   });
-  return y + 4 + (Math.max(...lanes) + 1) * laneHeight;
+  return y + labelHeight + Math.max(...lanes) * laneHeight;
 }
 
 /** The picture of what a view shows: `{from, to}` in milliseconds, `width` in pixels. */
@@ -130,11 +153,11 @@ function timelineSvg(run, view) {
     y += 6;
   }
   const height = y + 8;
-  const grid = ticksOf(view).map((at) => {
-    const { x } = clip(view, at, at);
-    const line = `x1="${x.toFixed(1)}" x2="${x.toFixed(1)}" y1="14" y2="${height}"`;
-    return `<line class="grid" ${line}/>${label(x + 2, 10, `${(at / 1000).toFixed(2)} s`, "faint")}`;
+  const ticks = ticksOf(view).map((at) => {
+    return { x: clip(view, at, at).x, text: `${Number((at / 1000).toFixed(4))} s` };
   });
+  const grid = ticks.map(({ x }) => `<path class="grid" d="M${x.toFixed(1)} 14V${height}"/>`);
+  shapes.push(...labelRow(ticks, 10, view, "faint"));
   const back = bands.map(({ x, width, title }) => {
     const box = `x="${x.toFixed(1)}" y="14" width="${width.toFixed(1)}" height="${height - 14}"`;
     return `<rect class="fault" ${box}><title>${escapeText(title)}</title></rect>`;
@@ -142,15 +165,15 @@ function timelineSvg(run, view) {
   const illegal = run.illegalAt === null ? undefined : clip(view, run.illegalAt, run.illegalAt);
   if (illegal !== undefined) {
     const line = `x1="${illegal.x.toFixed(1)}" x2="${illegal.x.toFixed(1)}" y1="0" y2="${height}"`;
-    const title = `the first illegal point, ${run.illegalAt.toFixed(1)} ms`;
+    const title = `first violation, ${run.illegalAt.toFixed(1)} ms`;
     shapes.push(`<line class="illegal" ${line}><title>${title}</title></line>`);
   }
   const size = `width="${view.width}" height="${height}"`;
-  const parts = [...back, ...grid, ...shapes].join("\n");
+  const parts = ['<g class="bands">', ...back, "</g>", ...grid, ...shapes].join("\n");
   return `<svg xmlns="http://www.w3.org/2000/svg" ${size}>\n${parts}\n</svg>`;
 }
 
-/** What is shown first: around the illegal point, else as much as can be seen at once. */
+/** The initial view: around the first violation, or else the first 30 seconds. */
 function firstView(run) {
   const whole = { from: run.from, to: run.to };
   if (run.illegalAt !== null) {
@@ -176,8 +199,8 @@ function connect() {
   const actions = {
     earlier: () => move(view.from - (view.to - view.from) / 2, view.to - (view.to - view.from) / 2),
     later: () => move(view.from + (view.to - view.from) / 2, view.to + (view.to - view.from) / 2),
-    closer: () => move(view.from + (view.to - view.from) / 4, view.to - (view.to - view.from) / 4),
-    wider: () => move(view.from - (view.to - view.from) / 2, view.to + (view.to - view.from) / 2),
+    zoomIn: () => move(view.from + (view.to - view.from) / 4, view.to - (view.to - view.from) / 4),
+    zoomOut: () => move(view.from - (view.to - view.from) / 2, view.to + (view.to - view.from) / 2),
     whole: () => move(run.from, run.to),
     illegal: () => move(run.illegalAt - 300, run.illegalAt + 100),
   };
@@ -189,7 +212,7 @@ function connect() {
     view.shard = chosen.value === "" ? undefined : Number(chosen.value);
     draw();
   });
-  // A click in the picture brings that moment to the middle, twice as large.
+  // A double click centers that moment and zooms in.
   drawing.addEventListener("dblclick", (event) => {
     const share =
       (event.clientX - drawing.getBoundingClientRect().left - left) / (view.width - left);

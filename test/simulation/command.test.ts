@@ -5,8 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
+import { selectMutants } from "../../jepsen-like/command/mutants-command.js";
 import { readOptions, seedsFrom } from "../../jepsen-like/command/options.js";
 import { Totals } from "../../jepsen-like/command/totals.js";
+import { catalogue } from "../../jepsen-like/mutants/catalogue.js";
 import { noAvailability } from "../../jepsen-like/scenarios/availability.js";
 import { noCoverage } from "../../jepsen-like/scenarios/coverage.js";
 import { faultNames } from "../../jepsen-like/scenarios/faults.js";
@@ -59,6 +61,11 @@ describe("the options", () => {
     expect([...seedsFrom(-2, 3)]).toEqual([-2, -1, 0]);
   });
 
+  it("divide the mutant catalogue without gaps or overlaps", () => {
+    const part = (index: number) => selectMutants(readOptions(["--mutants", `--part=${index}/7`]));
+    expect([1, 2, 3, 4, 5, 6, 7].flatMap(part)).toEqual(catalogue);
+  });
+
   it("move the ports of a live run", () => {
     expect(readOptions(["--world", "live"]).basePort).toBe(12_000);
     expect(readOptions(["--world", "live", "--base-port", "20000"]).basePort).toBe(20_000);
@@ -85,10 +92,12 @@ describe("the options", () => {
       ["--world", "live", "--base-port", "80"],
       '--base-port must be a port, 1024 to 64536, not "80"',
     ],
-    [["--seeds", "5", "--base-port", "13000"], "--base-port is of the live world"],
+    [["--seeds", "5", "--base-port", "13000"], "--base-port needs --world live"],
+    [["--part", "1/2"], "--part and --results need --mutants"],
+    [["--mutants", "--part", "3/2"], "--part must be K/N"],
     [["--faults", "kill"], "--faults needs --scenario protocols"],
     [["--scenario", "protocols", "--history", "x"], "--history and --report show registers"],
-    [["--trace"], "--trace wants one seed: --seed N"],
+    [["--trace"], "--trace needs one seed: --seed N"],
     [["--report", "page.pdf"], '--report must be a .html file, not "page.pdf"'],
     [["--world", "live", "--seeds", "5"], "a live run has one seed"],
     [["--sceds", "3"], "'--sceds'; allowed are --world --scenario"],
@@ -142,6 +151,33 @@ describe("the command", () => {
     expect(stdout).toMatch(/npm run chaos -- --mutant lease-last --scenario \S+ --seed \d+/);
     expect(readFileSync(page, "utf8")).toContain("I7");
     expect(code).toBe(1);
+  });
+
+  it("resumes the mutant catalogue, and retries its survivors", async () => {
+    const path = join(folder, "kills.jsonl");
+    const survivor = "vote-twice-in-a-term";
+    const earlier = catalogue.map(({ name }) => ({ name, killed: name !== survivor }));
+    const text = earlier.map((result) => `${JSON.stringify(result)}\n`).join("");
+    writeFileSync(path, text);
+    const { code, stderr } = await chaos("--mutants", "--results", path, "--json");
+    expect(stderr).toContain("Mutants: 1 to run");
+    const added = JSON.parse(readFileSync(path, "utf8").slice(text.length));
+    expect(added).toMatchObject({ name: survivor, killed: true });
+    expect(code).toBe(0);
+  });
+
+  it.each([
+    ["0", "ok", /2 lines skipped because "process" is not a number\nFailed: no operations checked/],
+    [0, "info", /Failed: no operation succeeded/],
+  ])("fails a history with nothing to check (process %j, %s)", async (process, end, message) => {
+    const path = join(folder, "vacuous.jsonl");
+    const lines = ["invoke", end].map((type, time) => {
+      return JSON.stringify({ process, type, time, f: "write", key: "x", value: 1 });
+    });
+    writeFileSync(path, lines.join("\n"));
+    const { code, stdout } = await chaos("--check", path);
+    expect(stdout).toMatch(message);
+    expect(code).toBe(2);
   });
 
   it("suggests similar mutants for an unknown name", async () => {

@@ -172,7 +172,7 @@ describe("reading an external history", () => {
 
   it.each([
     ["{", /file:2: not JSON: \{/],
-    ["[]", /file:2: a JSON object is wanted/],
+    ["[]", /file:2: expected a JSON object/],
     ['{"type":"ok"}', /file:2: process must be a number/],
     ['{"process":0,"type":"done","time":2}', /file:2: type must be invoke, ok, fail or info/],
     ['{"process":0,"type":"ok","time":"2"}', /file:2: time must be a number of milliseconds/],
@@ -185,8 +185,11 @@ describe("reading an external history", () => {
     ],
     ['{"process":3,"type":"invoke","f":"pop","key":1,"time":2}', /f must be get \(read\), .*"pop"/],
     ['{"process":3,"type":"invoke","f":"cas","key":1,"value":3,"time":2}', /\[from, to\], not 3/],
-    ['{"process":3,"type":"invoke","f":"read","time":2}', /key must be a text or a number/],
-    ['{"process":3,"type":"invoke","f":"write","key":1,"time":2}', /value must be a text/],
+    ['{"process":3,"type":"invoke","f":"read","time":2}', /key must be a string or a number/],
+    [
+      '{"process":3,"type":"invoke","f":"write","key":1,"time":2}',
+      /value must be a non-empty string/,
+    ],
   ])("reports the invalid line %s", (line, message) => {
     expect(() => readHistory(`${invoke}\n${line}\n`, "file")).toThrow(message);
   });

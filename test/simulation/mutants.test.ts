@@ -85,7 +85,18 @@ describe("gate", () => {
     expect(text).toContain("harmless survived");
     expect(isClean(report)).toBe(false);
     expect(isClean({ ...report, mutants: report.mutants.slice(0, 2) })).toBe(true);
-    expect(isClean({ mutants: report.mutants.slice(0, 2), baseline: ["it fails"] })).toBe(false);
+    expect(
+      isClean({ ...report, mutants: report.mutants.slice(0, 2), baseline: ["it fails"] }),
+    ).toBe(false);
+  });
+
+  it("kills a mutant with a unit test, which passes without it", async () => {
+    const test = "test/replication/lineage.test.ts";
+    const mutants = catalogue.filter((one) => "test" in one && one.test === test).slice(0, 1);
+    expect(await runMutants({ mutants })).toMatchObject({
+      mutants: [{ killed: true, by: "unit test" }],
+      baseline: [],
+    });
   });
 
   it("refuses a mutant whose marker is not there, or marks something else", () => {

@@ -55,7 +55,13 @@ function runOf(failures: ReportInput["failures"] = []): ReportInput {
     { kind: "epoch", at: 800, ...all, epoch: 9, primary: "n2", how: "failover" },
     { kind: "serving", at: 810, until: null, shard: 0, epoch: 9, node: "n2" },
   ];
-  return { title: `seed ${hostile}`, history, events, failures };
+  const outcome = {
+    operations: 4,
+    faults: 1,
+    checks: { I7: 3 },
+    failedBy: failures.map(({ by }) => by),
+  };
+  return { title: `seed ${hostile}`, history, events, failures, outcome };
 }
 
 const illegal = {
@@ -83,14 +89,36 @@ describe("the page of a run", () => {
     expect(runPage(runOf())).not.toContain('id="illegal"');
   });
 
+  it("opens with the verdict, then the offending key, then the charts", () => {
+    expect(runPage(runOf())).toMatch(/<\/h1>\s*<p class="verdict passed">Passed: .*\s*<h2>Latency/);
+    expect(runPage(runOf([illegal]))).toMatch(
+      /verdict failed">[^<]*<\/p>\s*<h2>Offending key: strict\/a<.*<mark>#3 .*id="charts"/s,
+    );
+    expect(runData(runOf([illegal])).shards[0]?.keys[0]?.name).toBe("strict/a");
+    const pageOf = (message: string) => runPage(runOf([{ by: "I7", message }]));
+    expect(pageOf("n1 and n2 serve shard 0")).toContain("Offending shard: 0");
+    expect(pageOf("shard 0: strict/a is lost")).toContain("Offending key: strict/a");
+    expect(pageOf("shard 0: set 2/a at 17 was acked")).toContain("Offending key: strict/a");
+    expect(pageOf("#2 is wrong")).not.toContain("<script>alert");
+  });
+
+  it("plots each operation's latency, the throughput and the faults", () => {
+    const [svg = ""] = /<svg id="charts".*?<\/svg>/s.exec(runPage(runOf())) ?? [];
+    const [, fast, slow] = /points ok" d="M\d+ (\d+)h0M\d+ (\d+)h0"/.exec(svg) ?? [];
+    expect(Number(slow)).toBeLessThan(Number(fast));
+    expect(svg.match(/class="rate /g)).toHaveLength(3);
+    expect(svg).toContain(">kill-primary</text>");
+    expect(svg).not.toMatch(/NaN|undefined|Infinity/);
+  });
+
   it("reports the violation and how long shards were unavailable", () => {
     const page = runPage(runOf([illegal]));
-    expect(page).toContain("Failed by linearizability");
+    expect(page).toContain("Failed: violation of linearizability");
     expect(page).toContain("stuck at #3 #2");
     // The outage lasts from the call at 210, which timed out, to the call at 300, which succeeded
     // in the new epoch.
     expect(page).toMatch(/kill-primary<\/td><td class="number">1<\/td><td class="number">890/);
-    expect(page).toMatch(/1 failovers that calls had to wait for, p50 890 ms/);
+    expect(page).toMatch(/Requests waited for 1 failover: p50 890 ms/);
   });
 });
 
@@ -142,6 +170,24 @@ describe("the timeline", () => {
     expect(svg).toContain('class="info named"');
   });
 
+  it.each([600, 1190])("keeps crowded labels apart and within a width of %i", (width) => {
+    const run = runOf();
+    const events = run.events.flatMap((event) =>
+      Array.from({ length: 20 }, (_, i) => ({ ...event, at: event.at + i * i * 2 })),
+    );
+    const svg = draw(runData({ ...run, events }), { ...view, width }).replace(/&#\d+;/g, "_");
+    const boxes = [...svg.matchAll(/x="([\d.]+)" y="(\d+)">([^<]*)<\/text>/g)].map(
+      ([, x, y, text = ""]) => ({ from: Number(x), to: Number(x) + 6 * text.length, y: Number(y) }),
+    );
+    expect(boxes.length).toBeGreaterThan(25);
+    for (const a of boxes) {
+      expect(a.to).toBeLessThanOrEqual(width);
+      expect(
+        boxes.filter((b) => Math.abs(a.y - b.y) < 12 && a.from < b.to && b.from < a.to),
+      ).toEqual([a]);
+    }
+  });
+
   it("shows nothing that lies outside of the view or in another shard", () => {
     expect(draw(runData(runOf()), { ...view, from: 1500, to: 2500 })).not.toContain('class="ok"');
     expect(draw(runData(runOf()), { ...view, shard: 4 })).not.toContain('class="serving"');
@@ -156,10 +202,11 @@ it("shows every mutant and names the survivors on the mutation report", () => {
       { ...mutant, name: hostile, killed: false, by: "", message: "nobody noticed" },
     ],
     baseline: ["swarm 1: I9"],
+    remaining: 0,
   });
   expect(page).toContain("1 of 2 mutants killed");
-  expect(page).toContain("<td>no-freeze</td><td>§4</td><td>I7</td>");
+  expect(page).toContain("<td>no-freeze</td><td>§4</td><td>I7 single primary</td>");
   expect(page).toContain("survived. nobody noticed");
-  expect(page).toContain("The program as it is fails: swarm 1: I9");
+  expect(page).toContain("The unmodified program fails: swarm 1: I9");
   expect(page).not.toContain("<script>alert");
 });

@@ -10,6 +10,9 @@ const { transformSync, version } = createRequire(import.meta.url)("esbuild");
 const cache = fileURLToPath(new URL("../../node_modules/.cache/typescript/", import.meta.url));
 mkdirSync(cache, { recursive: true });
 
+// Mutation testing loads one source file from another path.
+const { MUTANT_TARGET: mutantTarget, MUTANT_SOURCE: mutantSource } = process.env;
+
 export function resolve(specifier, context, next) {
   const { parentURL = "" } = context;
   if (/^\..*\.js$/.test(specifier) && isTypeScript(parentURL)) {
@@ -29,7 +32,7 @@ function isTypeScript(url) {
 }
 
 function compile(path) {
-  const source = readFileSync(path, "utf8");
+  const source = readFileSync(path === mutantTarget ? mutantSource : path, "utf8");
   const options = {
     loader: "ts",
     target: "node20",

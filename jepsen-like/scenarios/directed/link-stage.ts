@@ -248,7 +248,7 @@ export class LinkStage {
     for (const end = stage.now + settleMsMax; !this.regions.map(holds).every(Boolean); ) {
       if (stage.now >= end) {
         const missing = this.regions.map(({ cluster }) => missingForLiveness(cluster) ?? "whole");
-        stage.demand(false, by, `never came: ${what} (${missing.join("; ")})`);
+        stage.demand(false, by, `timed out: ${what} (${missing.join("; ")})`);
       }
       stage.runFor(50);
     }

@@ -15,7 +15,7 @@ import type { Operation } from "../../history.js";
 import { checkHistory } from "../../invariants/history-checks.js";
 import { missingForLiveness } from "../../invariants/liveness.js";
 import { demand, type InvariantName, Violation } from "../../invariants/violation.js";
-import type { Recording } from "../../world/sim/recording.js";
+import { type Recording, sampleMs } from "../../world/sim/recording.js";
 import { type Intent, SimClient } from "../../world/sim/sim-client.js";
 import { SimCluster, type SimClusterOptions } from "../../world/sim/sim-cluster.js";
 import type { CutMode } from "../../world/sim/sim-network.js";
@@ -57,10 +57,12 @@ export class Stage {
   readonly #recording: Recording | undefined;
   readonly #seed: number;
   readonly #paused: RunningNode["process"][] = [];
+  readonly #faults: Record<string, number> = {};
   #pausedMs = 0;
   #clients = 0;
   #values = 0;
   #clusterCheckAt = 0;
+  #sampleAt = 0;
 
   constructor(
     options: Pick<SimClusterOptions, "seed" | "knobs" | "recording" | "scheduler"> &
@@ -95,7 +97,9 @@ export class Stage {
   boot(): void {
     const { nodes } = this.cluster;
     const others = [...nodes.values()].slice(1);
-    const rules = others.map((from) => this.drop({ from, raft: ({ kind }) => kind === "vote" }));
+    const rules = others.map((from) =>
+      this.#wire.add("drop", { from, raft: ({ kind }) => kind === "vote" }),
+    );
     this.cluster.bootAll();
     this.until("a leader", () => this.cluster.leader()?.running?.driver.leader !== undefined);
     for (const rule of rules) rule.discard();
@@ -185,14 +189,14 @@ export class Stage {
 
   /** Runs event by event until the condition holds; if it never does, the run is inconclusive. */
   until(what: string, holds: () => boolean, withinMs = limitMs): void {
-    if (!this.#runUntil(holds, withinMs)) throw new NotReached(`never came: ${what}`);
+    if (!this.#runUntil(holds, withinMs)) throw new NotReached(`timed out waiting for: ${what}`);
   }
 
   /** Runs event by event until the condition holds, as the protocol promises (I22). */
   eventually(what: string, holds: () => boolean, withinMs = limitMs): void {
     if (this.#runUntil(holds, withinMs)) return;
     const missing = missingForLiveness(this.cluster) ?? "nothing else";
-    throw new Violation("I22", `never came: ${what}; missing: ${missing}`);
+    throw new Violation("I22", `timed out waiting for: ${what}; missing: ${missing}`);
   }
 
   /** Asserts a protocol guarantee. */
@@ -202,7 +206,7 @@ export class Stage {
 
   /** Checks a precondition of the script; if it does not hold, the run is inconclusive. */
   assume(holds: boolean, what: string): void {
-    if (!holds) throw new NotReached(`does not hold: ${what}`);
+    if (!holds) throw new NotReached(`precondition failed: ${what}`);
   }
 
   /** Writes a line into the trace. */
@@ -364,11 +368,13 @@ export class Stage {
 
   /** Drops messages from now on; "strip" keeps the other messages of a replication frame. */
   drop(match: Match, how: "drop" | "strip" = "drop"): Rule {
+    this.#recordMessageFault("drop-messages", match);
     return this.#wire.add(how, match);
   }
 
   /** Holds messages from now on until they are released. */
   hold(match: Match): Rule {
+    this.#recordMessageFault("delay-messages", match);
     return this.#wire.add("hold", match);
   }
 
@@ -380,6 +386,10 @@ export class Stage {
   /** Cuts nodes off from others in both directions. */
   cut(some: readonly SimNode[], others: readonly SimNode[], mode: CutMode = "drop"): void {
     for (const a of some) for (const b of others) this.#cutBothWays(a, b, mode);
+    const sides = [some, others].map((side) => side.map(({ id }) => id).join());
+    this.#recordFault("partition", sides.join(" | "), () =>
+      some.some((a) => others.some((b) => this.cluster.network.isCut(a.id, b.id))),
+    );
   }
 
   /** Restores the links between two groups of nodes. */
@@ -400,6 +410,7 @@ export class Stage {
     this.#paused.push(process);
     this.#pausedMs -= this.now;
     this.note(`${node.id} stands still`);
+    this.#recordFault("pause", node.id, () => this.#paused.includes(process));
   }
 
   resume(node: SimNode): void {
@@ -416,6 +427,7 @@ export class Stage {
   kill(node: SimNode): void {
     node.kill("lost");
     this.note(`${node.id} is killed`);
+    this.#recordFault("kill", node.id, () => node.running === undefined);
   }
 
   /** Heals everything, asserts that the cluster becomes healthy (I22), and runs all checks. */
@@ -440,6 +452,13 @@ export class Stage {
     return missingForLiveness(this.cluster) === undefined;
   }
 
+  /** Updates the recording, if there is one. Code that runs events itself must call this. */
+  sampleIfDue(): void {
+    if (this.#recording === undefined || this.now < this.#sampleAt) return;
+    this.#sampleAt = this.now + sampleMs;
+    this.#recording.sample(this.cluster);
+  }
+
   /** The results of the run. */
   report(failure: SeedReport["failure"]): SeedReport {
     const { cluster } = this;
@@ -456,7 +475,7 @@ export class Stage {
       virtualMs: cluster.now,
       steps: cluster.scheduler.steps,
       operations: cluster.history.operations.length,
-      faults: {},
+      faults: this.#faults,
       coverage: coverageOf(cluster),
       availability: availabilityOf(cluster, []),
       lastEvents:
@@ -464,6 +483,16 @@ export class Stage {
           ? []
           : events.sort((a, b) => Number.parseFloat(a) - Number.parseFloat(b)),
     };
+  }
+
+  #recordFault(name: string, whom: string, isActive: () => boolean): void {
+    this.#faults[name] = (this.#faults[name] ?? 0) + 1;
+    this.#recording?.faultWhile(name, whom, this.now, isActive);
+  }
+
+  #recordMessageFault(name: string, match: Match): void {
+    const link = `${match.from?.id ?? "any"} → ${match.to?.id ?? "any"}`;
+    this.#recordFault(name, link, () => this.#wire.has(match));
   }
 
   #runOnLeader(invoke: (running: RunningNode, options: AdminChangeOptions) => void): void {
@@ -509,6 +538,7 @@ export class Stage {
       this.#clusterCheckAt = this.now + 1000;
       this.cluster.checkCluster();
     }
+    this.sampleIfDue();
     return ran;
   }
 }

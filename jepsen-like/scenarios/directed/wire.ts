@@ -92,6 +92,11 @@ export class Wire {
     };
   }
 
+  /** Whether the rule that was added with this match is still in force. */
+  has(match: Match): boolean {
+    return this.#rules.some((rule) => rule.match === match);
+  }
+
   /** Ends all rules and releases their messages. */
   clear(): void {
     for (const { held } of this.#rules.splice(0)) {

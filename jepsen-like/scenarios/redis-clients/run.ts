@@ -6,6 +6,7 @@ import { Random } from "../../../src/base/random.js";
 import type { NamespaceId } from "../../../src/model/ids.js";
 import { namespaceSlotOf } from "../../../src/model/one-slot.js";
 import { settingsForLease } from "../../../src/model/settings.js";
+import { timingOf } from "../../protocols/call.js";
 import type { Finding } from "../../protocols/checkers/finding.js";
 import { type Clock, sleep } from "../../protocols/ports.js";
 import { nth, Round } from "../../protocols/round.js";
@@ -35,7 +36,7 @@ const valueBytesMax = 70_000;
 export async function runRedisClients(
   scenario: string,
   seed: number,
-  { print }: RunWatch = {},
+  { print, recording }: RunWatch = {},
 ): Promise<SeedReport> {
   const fault = faultNames.find((name) => scenario.endsWith(`:${name}`)) ?? nth(faultNames, seed);
   const { settings } = protocolPlanOf(seed, []);
@@ -43,12 +44,18 @@ export async function runRedisClients(
     ...directedKnobs(seed),
     settings: { ...settingsForLease(settings.leaseMs), copies: 2 },
   };
-  const stage = new Stage({ seed, knobs, print });
-  const faults = { [fault]: 1 };
+  const stage = new Stage({ seed, knobs, print, recording });
+  const faults = fault === "none" ? {} : { [fault]: 1 };
   try {
     stage.boot();
     const shard = setUp(stage, settings);
-    const { findings, calls } = await runClients(stage, { seed, settings, fault, shard });
+    const { findings, calls } = await runClients(stage, {
+      seed,
+      settings,
+      fault,
+      shard,
+      recording,
+    });
     const text = findings.flatMap(({ check, message, history }) => [
       `${check} under ${fault}: ${message}`,
       ...history,
@@ -88,13 +95,14 @@ type Plan = {
   readonly settings: Settings;
   readonly fault: SimFaultName;
   readonly shard: number;
+  readonly recording: RunWatch["recording"];
 };
 
 async function runClients(
   stage: Stage,
   plan: Plan,
 ): Promise<{ findings: Finding[]; calls: number }> {
-  const { seed, settings, shard } = plan;
+  const { seed, settings, shard, recording } = plan;
   const { cluster } = stage;
   const { scheduler } = cluster;
   const clock: Clock = {
@@ -117,6 +125,7 @@ async function runClients(
     name: "r",
     tags,
     valueBytesMax,
+    onCall: (call) => recording?.calls.push(timingOf(call)),
   });
   const running = runRound(round, {
     inject: () => inject(stage, clock, plan),
@@ -126,13 +135,14 @@ async function runClients(
     extras: [renames],
     fullCache: false,
   });
-  return { findings: await runtime.run(running, roundMsMax), calls: round.calls };
+  const findings = await runtime.run(running, roundMsMax, () => stage.sampleIfDue());
+  return { findings, calls: round.calls };
 }
 
 async function inject(
   stage: Stage,
   clock: Clock,
-  { seed, settings, fault, shard }: Plan,
+  { seed, settings, fault, shard, recording }: Plan,
 ): Promise<InjectedFault> {
   const { cluster } = stage;
   const primary = stage.primary(shard);
@@ -154,6 +164,7 @@ async function inject(
     leaseMs: settings.leaseMs,
   });
   const until = stage.now;
+  if (fault !== "none") recording?.fault(fault, victim?.id ?? "", from)(until);
   stage.note("heal");
   cluster.network.heal();
   cluster.bootAll();

@@ -68,7 +68,7 @@ export class AsyncRuntime implements Disposable {
    * Runs the world until the work has ended.
    * @throws {Error} if that takes longer than the limit
    */
-  async run<T>(work: Promise<T>, limitMs: number): Promise<T> {
+  async run<T>(work: Promise<T>, limitMs: number, afterEvent?: () => void): Promise<T> {
     const cluster = this.#cluster;
     const end = cluster.now + limitMs;
     let isDone = false;
@@ -81,6 +81,7 @@ export class AsyncRuntime implements Disposable {
       if (!cluster.scheduler.runNext(end)) throw new Error(`no end within ${limitMs} virtual ms`);
       // A tick that a microtask schedules runs after all other microtasks.
       await new Promise<void>((resolve) => nextTick(resolve));
+      afterEvent?.();
       this.#current = undefined;
       if (cluster.now < checkAt) continue;
       checkAt = cluster.now + clusterCheckMs;

@@ -2,7 +2,7 @@
 // nodes. It only observes, so recording does not change the run.
 
 import type { ControlState } from "../../../src/control/state/control-state.js";
-import { History } from "../../history.js";
+import { History, type Timing } from "../../history.js";
 import type { FaultEvent, RunEvent, ServingEvent } from "../../run-events.js";
 import type { SimNode } from "./sim-node.js";
 
@@ -13,7 +13,10 @@ export class Recording {
   readonly events: RunEvent[] = [];
   /** The run's own history once it has begun. */
   history = new History();
+  /** The calls of the protocol workloads, which are not part of the history. */
+  readonly calls: Timing[] = [];
   readonly #serving = new Map<string, ServingEvent>();
+  readonly #openFaults = new Map<(until: number) => void, () => boolean>();
 
   /** Records the start of a fault. The returned function records its end. */
   fault(name: string, whom: string, at: number): (until: number) => void {
@@ -22,6 +25,11 @@ export class Recording {
     return (until) => {
       event.until = until;
     };
+  }
+
+  /** Records a fault that lasts until a sample finds that it is no longer active. */
+  faultWhile(name: string, whom: string, at: number, isActive: () => boolean): void {
+    this.#openFaults.set(this.fault(name, whom, at), isActive);
   }
 
   /** Records the epochs that began with a change of the control state. */
@@ -44,9 +52,14 @@ export class Recording {
     }
   }
 
-  /** Samples the serving nodes. */
+  /** Samples the open faults and the serving nodes. */
   sample(cluster: { readonly now: number; readonly nodes: ReadonlyMap<string, SimNode> }): void {
     const { now } = cluster;
+    for (const [end, isActive] of this.#openFaults) {
+      if (isActive()) continue;
+      end(now);
+      this.#openFaults.delete(end);
+    }
     const seen = new Set<string>();
     for (const { process, driver } of [...cluster.nodes.values()].flatMap((n) => n.processes())) {
       for (const replica of driver.copies()) {
