@@ -1,18 +1,29 @@
 // Redis clients against the production listener in the simulator, under each fault.
 import { expect, it } from "vitest";
+import { type FinishedJob, runJobs } from "../../jepsen-like/pool/seed-pool.js";
 import { faultNames } from "../../jepsen-like/scenarios/redis-clients/faults.js";
 import { runRedisClients } from "../../jepsen-like/scenarios/redis-clients/run.js";
+import { Recording } from "../../jepsen-like/world/sim/recording.js";
 
-it.each(faultNames)("keeps all guarantees under the fault %s", async (fault) => {
-  const seed = 1 + faultNames.indexOf(fault);
-  const { failure, operations } = await runRedisClients(`redis-clients:${fault}`, seed);
-  expect(failure).toBeUndefined();
-  expect(operations).toBeGreaterThan(500);
+it("keeps all guarantees in two seeds of each fault", async () => {
+  const jobs = [...faultNames, ...faultNames].map((fault, index) => {
+    return { scenario: `redis-clients:${fault}`, seed: 1 + index };
+  });
+  const reports: FinishedJob[] = [];
+  await runJobs(jobs, {}, (report) => reports.push(report));
+  for (const [index, { scenario, seed }] of jobs.entries()) {
+    const replay = `--scenario ${scenario} --seed ${seed}`;
+    expect.soft(reports[index]?.failure, replay).toBeUndefined();
+    expect.soft(reports[index]?.operations, replay).toBeGreaterThan(500);
+  }
 });
 
-it("repeats a seed exactly", async () => {
-  const trace = async () => (await runRedisClients("redis-clients:restart", 1)).traceHash;
-  expect(await trace()).toBe(await trace());
+it("repeats a seed exactly, also while recording it for a report", async () => {
+  const recording = new Recording();
+  const first = await runRedisClients("redis-clients:restart", 1);
+  const second = await runRedisClients("redis-clients:restart", 1, { recording });
+  expect(second.traceHash).toBe(first.traceHash);
+  expect(recording.calls.length).toBeGreaterThan(500);
 });
 
 it("does not let a pipelined WAIT confirm a write that no backup has", async () => {
