@@ -1,21 +1,22 @@
 // Opens a gRPC subscription to one node's InvalidationService.
 
 import type { Client, ServiceError } from "@grpc/grpc-js";
-import type { cache } from "../../gen/messages.js";
 import { invalidationServiceDefinition } from "../../gen/services.js";
 import type { NearConnect, NearConnection } from "../../near/invalidation-follower.js";
+import type { StreamResponse } from "../../near/near-stream.js";
 import { isAccessError } from "../access-errors.js";
 import { errorOfCall } from "../call/call-failure.js";
 import type { ChannelPool } from "../call/channel-pool.js";
+import { decodeResponse } from "./response-decoder.js";
 
 /** `onEnd` may be called twice: with the failure, and without it. */
 export function subscribe(
   channel: Pick<Client, "makeBidiStreamRequest">,
-  onMessage: (response: cache.v1.SubscribeResponse) => void,
+  onMessage: (response: StreamResponse) => void,
   onEnd: (failure?: ServiceError) => void,
 ): NearConnection {
-  const { path, requestSerialize, responseDeserialize } = invalidationServiceDefinition.subscribe;
-  const stream = channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
+  const { path, requestSerialize } = invalidationServiceDefinition.subscribe;
+  const stream = channel.makeBidiStreamRequest(path, requestSerialize, decodeResponse);
   stream.on("data", onMessage);
   stream.on("error", onEnd);
   stream.on("end", onEnd);

@@ -13,7 +13,7 @@ const delayMsMax = 190;
 /** A few subscribers are cheap even with a short delay. */
 const delayMsPerSubscriber = 2;
 /** The messages per timer, so that requests are served in between. */
-const groupSize = 32;
+const groupSize = 8;
 
 export class SendBudget {
   readonly #node: Pick<DataNode, "clock" | "timers">;
