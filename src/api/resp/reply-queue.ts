@@ -1,6 +1,7 @@
 // One client's queue of pending replies, which keeps them in request order and counts the memory
 // that they hold.
 
+import { textOf } from "../../redis/types/args.js";
 import type { Reply } from "../../resp/reply.js";
 import { encodedBytes } from "../../resp/reply.js";
 import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
@@ -21,6 +22,9 @@ export type ReplyEntry = {
 
 /** A longer reply is written in parts of about this size, one in each turn. */
 const partBytes = 2 * 1024 * 1024;
+
+/** The channel on which RESP2 clients receive invalidations. */
+export const invalidationChannel = "__redis__:invalidate";
 
 /** How long an invalidation may wait behind a slow or blocked command. */
 const invalidationDelayMs = 100;
@@ -100,8 +104,15 @@ export class ReplyQueue {
     const running = this.firstPending();
     if (running === undefined) return;
     const behind = this.#entries.splice(this.#entries.indexOf(running));
-    for (const entry of behind)
-      if (delayed?.has(entry)) this.push(entry.reply ?? null, running.version);
+    // A RESP2 client takes a message for a reply until its subscription is confirmed. It may only
+    // overtake the suppressed entry that delays the confirmations of other channels.
+    let acceptsMessages = running.isSuppressed;
+    for (const entry of behind) {
+      const { reply = null, version } = entry;
+      if (confirmsInvalidationChannel(reply)) acceptsMessages = false;
+      if (version === 2 && !acceptsMessages) continue;
+      if (delayed?.has(entry)) this.push(reply, running.version);
+    }
     this.#entries = this.#entries.concat(behind);
     this.#wake();
   }
@@ -163,6 +174,13 @@ export class ReplyQueue {
     for (const { bytes } of ready) this.#bytes -= bytes;
     this.#remainingParts = undefined;
   }
+}
+
+function confirmsInvalidationChannel(reply: Reply): boolean {
+  if (reply === null || typeof reply !== "object" || reply instanceof Uint8Array) return false;
+  if (isList(reply) || reply.kind !== "push") return false;
+  const [verb, name] = reply.items;
+  return verb === "subscribe" && name instanceof Uint8Array && textOf(name) === invalidationChannel;
 }
 
 /** Yields whenever the writer holds a full part. */

@@ -15,10 +15,9 @@ import type { Client } from "../client.js";
 import { mayControl } from "../client-visibility.js";
 import { OwnChanges } from "../push/own-changes.js";
 import { invalidation, type Tracker, type TrackingMode } from "../push/tracking.js";
+import { invalidationChannel } from "../reply-queue.js";
 
 const none = emptyBytes;
-/** RESP2 clients receive invalidations on this channel. */
-const invalidationChannel = "__redis__:invalidate";
 
 type TrackingOptions = Pick<Tracker, "mode" | "prefixes" | "redirect" | "isNoLoop">;
 
@@ -133,7 +132,7 @@ async function enableTracking(client: Client, options: TrackingOptions): Promise
         }
       } else if (recipient.version === 3) recipient.push(invalidation(keys), "invalidation");
       else if (recipient.subscribed.channel.has(invalidationChannel)) {
-        recipient.push(["message", invalidationChannel, keys]);
+        recipient.push(["message", invalidationChannel, keys], "invalidation");
       }
     },
   };
