@@ -1,7 +1,7 @@
 // `cachectl keys`: lists the keys of a namespace, filtered by glob pattern or prefix.
 
 import type { Command } from "commander";
-import type { KeysOptions } from "../../src/sdk/index.js";
+import { CacheError, type KeysOptions } from "../../src/sdk/index.js";
 import { exitCodes } from "../exit-code.js";
 import { jsonBytes } from "../output/json.js";
 import { integerOption, type RegisterVerb } from "../verb.js";
@@ -33,7 +33,7 @@ export function addKeys(program: Command, register: RegisterVerb): void {
       };
       const { keys, isTruncated } = await context.withProgress(
         `listing the keys of namespace ${context.namespace}`,
-        list(),
+        list().catch(throwAsRefused),
       );
       if (isTruncated) context.note(`cachectl: output truncated at ${limit} keys; raise --limit`);
       if (keys.length === 0 && context.options.output === "table") {
@@ -56,4 +56,11 @@ export function addKeys(program: Command, register: RegisterVerb): void {
     },
     { namespace: true },
   );
+}
+
+/** Listing changes nothing, so its outcome is known even after a timeout. */
+function throwAsRefused(error: unknown): never {
+  if (!(error instanceof CacheError) || error.outcome === "refused") throw error;
+  const { code, message, details } = error;
+  throw new CacheError(code, message, { outcome: "refused", details, cause: error });
 }
