@@ -75,12 +75,7 @@ export function readStale(
 }
 
 /** Fills in the result of a read that found this live item, except for its write time. */
-function readItem(
-  state: ShardState,
-  namespace: Namespace,
-  item: Handle,
-  out: ReadResult,
-): void {
+function readItem(state: ShardState, namespace: Namespace, item: Handle, out: ReadResult): void {
   const row = state.dirty.isEmpty ? undefined : unflushedRow(state, namespace, item);
   state.items.readInto(item, out);
   out.partialId = row?.partialId;
