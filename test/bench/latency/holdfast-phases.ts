@@ -8,6 +8,7 @@ import { log } from "../../support/command-line.js";
 import { keyOf, tagsOf, ttlSeconds, userTag, value } from "./items.js";
 import { until } from "./poll.js";
 import { type PathName, type Phases, Reader, sdkOf } from "./reader.js";
+import { watchThreads } from "./thread-times.js";
 
 export type Plan = {
   readonly basePort: number;
@@ -51,19 +52,22 @@ export async function measureHoldfast(
   const paths = [...new Set(restTurns)];
   const ports = { endpoint, proxyPort, redisPort: redisPort ?? 0 };
   using reader = await Reader.start({ build, items, paths, ...ports });
+  // The readers are connected to n1, and an election is not part of these phases.
+  const victim = launcher.program((await admin.status()).leader === "n2" ? "n3" : "n2");
+  const others = launcher.programs.filter((one) => one !== victim).map(({ pid = 0 }) => pid);
   const phases: Phases = {};
   const measure = async (name: keyof Phases, work: () => Promise<unknown>): Promise<void> => {
+    const threadTimes = watchThreads(others);
     const phase = await reader.during(name === "rest" ? restTurns : turns, work);
-    phases[name] = phase;
-    log(`${name}, ${phase.seconds} s: ${JSON.stringify(phase.paths.sdk)}`);
+    const threads = threadTimes();
+    phases[name] = { ...phase, threads };
+    log(`${name}, ${phase.seconds} s: ${JSON.stringify({ ...phase.paths.sdk, ...threads })}`);
   };
   await reader.during(restTurns, () => delay(phaseMs / 3));
   await measure("rest", () => delay(1.5 * phaseMs));
   await measure("invalidation", () => invalidateFor(client, phaseMs));
   await measure("move", () => moveShardAndBack(client));
 
-  // The readers are connected to n1, and an election is not part of these phases.
-  const victim = launcher.program((await admin.status()).leader === "n2" ? "n3" : "n2");
   const isHealthy = (members: Parameters<typeof problemOf>[1]) => async () =>
     problemOf(await admin.status(), members) === undefined;
   await measure("restart", async () => {

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { rounded } from "../../support/samples.js";
+import type { ThreadTimes } from "./thread-times.js";
 
 /** `empty` sends nothing: it shows the delay of the load generator, which all paths include. */
 export type PathName = "empty" | "near" | "sdk" | "proxy" | "grpc" | "redis";
@@ -24,6 +25,7 @@ export type Latency = Readonly<
 >;
 export type Phase = {
   readonly seconds: number;
+  readonly threads?: ThreadTimes;
   readonly paths: Partial<Record<PathName, Latency>>;
 };
 export type Phases = Partial<
