@@ -24,6 +24,8 @@ export function hashedTag(name: string): HashedTag {
 export type TagSkipping = {
   /** The last sequence at the last skip. As a load stamp, it may be from before that skip. */
   readonly skippedAt: number;
+  /** The number of tags on all items written in this epoch. */
+  readonly tagsWritten: number;
   /** Whether {@link build} has started a scan that needs further calls. */
   readonly isScanning: boolean;
   /** Discards everything, because the epoch has ended. */

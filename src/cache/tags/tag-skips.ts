@@ -40,6 +40,7 @@ const capacityPerItemMax = 16;
 
 export class TagSkips implements TagSkipping {
   skippedAt = -1;
+  tagsWritten = 0;
   readonly #host: Host;
   #filter: TagFilter | undefined = undefined;
   #next: Build | undefined = undefined;
@@ -62,6 +63,7 @@ export class TagSkips implements TagSkipping {
   reset(): void {
     this.#setFilters(undefined, undefined);
     this.skippedAt = -1;
+    this.tagsWritten = 0;
     this.#stamps.clear();
     this.#discarded.clear();
     this.#allSkippedAt = noSequence;
@@ -69,6 +71,7 @@ export class TagSkips implements TagSkipping {
 
   /** Call this for every item that is written. */
   recordWrite({ seed }: TagOwner, tags: readonly string[]): void {
+    this.tagsWritten += tags.length;
     if (this.#filter === undefined && this.#next === undefined) return;
     for (const tag of tags) {
       const hash = hash32(utf8(tag)) ^ seed;

@@ -1,5 +1,6 @@
 // Skips the tags of an invalidation that no item in a primary's shard can have (PROTOCOL §C3). The
-// first invalidation starts the scan that builds the tag filter, so other workloads pay nothing.
+// filter is built at the first invalidation, or once many tags were written, so that workloads
+// without tags pay nothing.
 
 import type { Instant } from "../../base/time.js";
 import type { NamespaceId, Sequence, Slot } from "../../model/ids.js";
@@ -20,6 +21,8 @@ export type TagProbe = {
 };
 
 const itemsPerStep = 64;
+/** With fewer tags, a scan is short enough to start at the first invalidation. */
+const earlyBuildTags = 8192;
 const noTags: readonly string[] = [];
 
 /** Scans the items of primaries for their tag filters, as background work. */
@@ -29,6 +32,19 @@ export class TagFilterBuilder {
 
   constructor(background: Background) {
     this.#background = background;
+  }
+
+  /** Call periodically. Until its filter is ready, a shard has to log every invalidation. */
+  prepare(driver: ShardDriver, epoch: number): void {
+    const isWorthwhile = driver.store.skips.tagsWritten >= earlyBuildTags;
+    if (isWorthwhile && driver.fastPath.servesAt(epoch)) this.update(driver);
+  }
+
+  /** Requests a filter, and activates a finished one. */
+  update(driver: ShardDriver): void {
+    const base = this.request(driver);
+    // Before the end of the scan, a replica or a journal may have items that the scan did not see.
+    if (base > 0 && isFullyReplicated(driver.replica, base)) driver.store.skips.adopt();
   }
 
   /** Starts a scan if a filter is needed. Returns the base of a finished one, and otherwise 0. */
@@ -70,9 +86,7 @@ export function skipTags(
   if (lo <= home && home <= hi) return undefined;
   const { skips } = store;
   const last = replica.last();
-  const base = filters.request(driver);
-  // Before the end of the scan, a replica or a journal may have items that the scan did not see.
-  if (base > 0 && isFullyReplicated(replica, base)) skips.adopt();
+  filters.update(driver);
   // Near caches need no record: their marks cover the whole log.
   // ⚑ barrier-awaits-replicas
   if (isBarrier && !isFullyReplicated(replica, last)) return undefined;

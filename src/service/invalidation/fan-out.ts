@@ -2,7 +2,7 @@
 // cost more than the work itself. Invalidations are idempotent, so failed parts are retried.
 // Hot path: bench:mix.
 
-import { after, earlier, type Instant } from "../../base/time.js";
+import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { CallOutcome } from "../../driver/peer-calls.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import { skipTags, type TagProbe } from "../../driver/shard/tag-skipping.js";
@@ -40,6 +40,7 @@ type Observer = Pick<DeliveryObserver, "hasOtherRecipients" | "isDelivered">;
 type Notices = Pick<RoundNotices, "take" | "receive">;
 
 const anyEpoch = 0;
+const prepareIntervalMs = 1000;
 
 /** The timeout for one node's parts. Failed parts are retried individually. */
 const responseTimeoutMs = 1000;
@@ -54,6 +55,7 @@ export class FanOut {
   readonly #observer: Observer;
   readonly #notices: Notices;
   #isStopped = false;
+  #preparedAt: Instant = distantPast;
 
   constructor(
     node: DataNode,
@@ -65,6 +67,7 @@ export class FanOut {
     this.#cache = cache;
     this.#observer = observer;
     this.#notices = notices;
+    node.onTick((now) => this.#prepareFilters(now));
     for (const { method, requestCodec, encode } of responseFormats) {
       node.calls.serve(method, ({ payload, remaining, reply }) => {
         const now = node.clock.now();
@@ -245,6 +248,17 @@ export class FanOut {
       );
       report(part, slots, at);
     });
+  }
+
+  #prepareFilters(now: Instant): void {
+    const node = this.#node;
+    if (now - this.#preparedAt < prepareIntervalMs) return;
+    this.#preparedAt = now;
+    if (node.state.clusterVersion < introducedIn.tagSkips) return;
+    for (const { id, epoch, primary } of node.map().shards) {
+      const driver = primary?.node === node.self ? node.shard(id) : undefined;
+      if (driver !== undefined) node.tagFilters.prepare(driver, epoch);
+    }
   }
 
   /** Returns undefined if every shard must log the invalidation. */

@@ -102,3 +102,31 @@ it("builds a tag filter without further invalidations, unless the epoch ends", (
   loop.run(100);
   expect(filters.request(driver)).toBe(shard.last);
 });
+
+it("prepares a filter before the first invalidation once many tags were written", () => {
+  const [loop, shard] = [new EventLoop(), new SingleShard()];
+  shard.recordsPerCheck = Number.POSITIVE_INFINITY;
+  const { store } = shard;
+  let acked = 0;
+  const replica = {
+    last: () => shard.last,
+    role: () => "primary",
+    acked: () => acked,
+    status: () => ({ copies: [] }),
+  };
+  const driver = { store, replica, fastPath: { servesAt: () => true } } as never;
+  const adopt = vi.spyOn(store.skips, "adopt");
+  const filters = new TagFilterBuilder(loop.background);
+  const isScanningAfter = (items: number) => {
+    for (let at = 0; at < items; at++) shard.send(setRequest(`k${at}`, "v", { tags: [..."abcd"] }));
+    filters.prepare(driver, 1);
+    return store.skips.isScanning;
+  };
+  expect([isScanningAfter(500), isScanningAfter(2000)]).toEqual([false, true]);
+  loop.run(100);
+  filters.prepare(driver, 1);
+  expect(adopt).not.toHaveBeenCalled();
+  acked = shard.last;
+  filters.prepare(driver, 1);
+  expect(adopt).toHaveBeenCalledOnce();
+});
