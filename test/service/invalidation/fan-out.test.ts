@@ -92,7 +92,12 @@ function setUp(refused: number, clusterVersion: number) {
     const isCutOffFrom = (): boolean => false;
     const node = { self, clock, calls: all.get(self), map: () => map, isCutOffFrom };
     const state = { clusterVersion, namespaces: new Map() };
-    const idle = { state, shard: () => undefined, onStop: () => undefined };
+    const idle = {
+      state,
+      shard: () => undefined,
+      onStop: () => undefined,
+      onTick: () => undefined,
+    };
     return new FanOut(
       { ...node, ...idle, openRounds: new OpenRounds() } as unknown as DataNode,
       { execute: (request, _options, respond) => respond(execute(request)) },
