@@ -31,7 +31,7 @@ export function addRebalance(program: Command, register: RegisterVerb): void {
       .option("--onto <node>", "move shards only to this node"),
   );
   register<OntoOption & StartOptions>(apply, (context, call) => {
-    const result = { value: { moves: 0 }, text: "the cluster is balanced: nothing to move" };
+    const result = { value: { moves: 0 }, text: "nothing to move among the active nodes" };
     return runRebalance(context, call, { onto: call.options.onto, ...result });
   });
 }
@@ -75,7 +75,7 @@ export function showPlan(context: Context, plan: RebalanceView): ExitCode {
       ],
       plan.nodes.map(({ node, copies, primaries }) => [node, ...copies, ...primaries]),
     );
-    if (plan.moves.length === 0) return `the cluster is balanced: nothing to move\n\n${balance}`;
+    if (plan.moves.length === 0) return `nothing to move among the active nodes\n\n${balance}`;
     const moves = table(
       [
         { head: "SHARD", align: "right" },

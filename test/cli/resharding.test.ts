@@ -106,7 +106,7 @@ describe("a repeated command", () => {
   it("succeeds if the cluster is balanced or the node already has its share", async () => {
     expect(await cachectl([...at, "rebalance", "apply"])).toMatchObject({
       code: 0,
-      out: "the cluster is balanced: nothing to move\n",
+      out: "nothing to move among the active nodes\n",
     });
     expect((await cachectlJson([...at, "rebalance", "apply"])).json).toMatchObject({ moves: 0 });
     const added = await cachectlJson([...at, "node", "add", "n3"]);
