@@ -23,6 +23,9 @@ const turns: readonly PathName[] = ["sdk", "proxy", "sdk", "grpc", "near", "sdk"
 /** Two nodes must hold all items after the rebuild. */
 const memoryPerItem = 320;
 const invalidationsPerSecond = 20;
+/** The load generator's own p99 on a quiet machine is well below this. */
+const disturbedMs = 1.5;
+const restAttemptsMax = 3;
 
 /** @param afterwards runs with the warm reader, while the nodes are stopped */
 export async function measureHoldfast(
@@ -64,7 +67,11 @@ export async function measureHoldfast(
     log(`${name}, ${phase.seconds} s: ${JSON.stringify({ ...phase.paths.sdk, ...threads })}`);
   };
   await reader.during(restTurns, () => delay(phaseMs / 3));
-  await measure("rest", () => delay(1.5 * phaseMs));
+  for (let left = restAttemptsMax; left > 0; left--) {
+    await measure("rest", () => delay(1.5 * phaseMs));
+    if ((phases.rest?.paths.empty?.p99 ?? 0) < disturbedMs) break;
+    log("the machine was disturbed at rest, which would make all ratios look too good");
+  }
   await measure("invalidation", () => invalidateFor(client, phaseMs));
   await measure("move", () => moveShardAndBack(client));
 
