@@ -26,6 +26,7 @@ export type TagSkipping = {
   readonly skippedAt: number;
   /** The number of tags on all items written in this epoch. */
   readonly tagsWritten: number;
+  readonly hasFilter: boolean;
   /** Whether {@link build} has started a scan that needs further calls. */
   readonly isScanning: boolean;
   /** Discards everything, because the epoch has ended. */

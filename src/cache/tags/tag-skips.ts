@@ -56,6 +56,10 @@ export class TagSkips implements TagSkipping {
     this.#stamps = new TagStamps(host.memory.tags);
   }
 
+  get hasFilter(): boolean {
+    return this.#filter !== undefined;
+  }
+
   get isScanning(): boolean {
     return this.#next?.base === noSequence;
   }

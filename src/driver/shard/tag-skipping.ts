@@ -23,20 +23,27 @@ export type TagProbe = {
 const itemsPerStep = 64;
 /** With fewer tags, a scan is short enough to start at the first invalidation. */
 const earlyBuildTags = 8192;
+/** More new tags than this between two checks indicate a bulk load. */
+const bulkTags = 1000;
 const noTags: readonly string[] = [];
 
 /** Scans the items of primaries for their tag filters, as background work. */
 export class TagFilterBuilder {
   readonly #background: Background;
   readonly #scanning = new Set<ShardDriver>();
+  readonly #tagsAtLastCheck = new WeakMap<ShardDriver, number>();
 
   constructor(background: Background) {
     this.#background = background;
   }
 
-  /** Call periodically. Until its filter is ready, a shard has to log every invalidation. */
+  /** Call this every second. Until its filter is ready, a shard has to log every invalidation. */
   prepare(driver: ShardDriver, epoch: number): void {
-    const isWorthwhile = driver.store.skips.tagsWritten >= earlyBuildTags;
+    const { tagsWritten, hasFilter } = driver.store.skips;
+    const added = tagsWritten - (this.#tagsAtLastCheck.get(driver) ?? 0);
+    this.#tagsAtLastCheck.set(driver, tagsWritten);
+    // The first filter waits for the end of a bulk load, which would outgrow it again and again.
+    const isWorthwhile = tagsWritten >= earlyBuildTags && (hasFilter || added <= bulkTags);
     if (isWorthwhile && driver.fastPath.servesAt(epoch)) this.update(driver);
   }
 

@@ -122,7 +122,7 @@ it("prepares a filter before the first invalidation once many tags were written"
     filters.prepare(driver, 1);
     return store.skips.isScanning;
   };
-  expect([isScanningAfter(500), isScanningAfter(2000)]).toEqual([false, true]);
+  expect([100, 2000, 100].map(isScanningAfter)).toEqual([false, false, true]);
   loop.run(100);
   filters.prepare(driver, 1);
   expect(adopt).not.toHaveBeenCalled();
