@@ -245,8 +245,10 @@ export function hottestHashes(state: ShardState, max: number): number[] {
     const share = Math.ceil((max * namespace.items) / Math.max(1, state.index.size));
     if (share === 0 || namespace.droppedAt !== 0) continue;
     const end = hashes.size + share;
-    const used = namespace.order.mostUsed().filter((hash) => state.index.seek(hash) !== none);
-    for (const hash of used.slice(0, share)) hashes.add(hash | 0);
+    for (const hash of namespace.order.mostUsed()) {
+      if (hashes.size === end) break;
+      if (state.index.seek(hash) !== none) hashes.add(hash | 0);
+    }
     let visits = share;
     namespace.order.visitHottest((item) => {
       if (hashes.size < end) hashes.add(state.items.computeHash(item) | 0);

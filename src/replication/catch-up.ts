@@ -17,6 +17,8 @@ const chunksInFlightMax = 2;
 /** A chunk is one step of background work on both sides, so it has about this many items. */
 const itemsPerChunk = 56;
 const chunkBytesMin = 4096;
+/** The number of hot items that are sent to a new replica before the scan. */
+const hottestMax = 4096;
 
 /** A scratch buffer for all chunks, which is safe because `send` encodes synchronously (ADR 37). */
 const buffer = new Uint8Array(2 * limits.catchUpChunkBytes);
@@ -79,6 +81,8 @@ export function sendChunks(progress: ReplicaProgress, context: CatchUpContext): 
     if (retained === "awaited" || !pacer.takeTurn(progress.member.node, head.shard)) return;
     const itemBytes = Math.ceil(progress.bytesScanned / Math.max(1, progress.itemsScanned));
     const bytes = Math.min(chunkBytes, Math.max(chunkBytesMin, itemsPerChunk * itemBytes));
+    // Listing needs a turn: it takes milliseconds, and many shards start at once.
+    progress.hottest ??= data.store.hottest(hottestMax);
     const chunk =
       progress.hottest.length > 0
         ? takeHottest(progress, data, bytes)
@@ -110,7 +114,7 @@ function takeHottest(
   data: ReplicaData,
   chunkBytes: number,
 ): Pick<ScanChunk, "items" | "skipped" | "to"> {
-  const { scanSent: from, sentAhead, hottest } = progress;
+  const { scanSent: from, sentAhead, hottest = [] } = progress;
   const hashes = [from].concat(hottest);
   const { items, taken } = data.store.itemsAtHashes(hashes, chunkBytes, buffer);
   for (const hash of hashes.slice(0, taken)) sentAhead.add(hash | 0);

@@ -36,12 +36,6 @@ const relayMsMax = 1000;
 /** How long the primary then streams to the replica directly. */
 const directMs = 10_000;
 
-/**
- * The number of hot items sent to a new replica before the scan. Finding them takes a fraction of a
- * millisecond.
- */
-const hottestMax = 4096;
-
 export type FeederOptions = {
   readonly data: ReplicaData;
   readonly outbox: Outbox;
@@ -192,7 +186,7 @@ export class Feeder {
     progress.recordRequested(now);
     const isCompared = hasItems && this.#data.store.comparesItems;
     progress.retained = isCompared ? new RetainedItems(now) : undefined;
-    progress.hottest = isCompared ? [] : this.#data.store.hottest(hottestMax);
+    progress.hottest = isCompared ? [] : undefined;
     sendTables(progress, this.contextOf(progress, now), true);
   }
 

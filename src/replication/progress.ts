@@ -54,8 +54,8 @@ export class ReplicaProgress {
   directUntil: Instant = distantPast;
   /** The scan cursor sent so far. */
   scanSent = scanEnd;
-  /** Hashes of items to send before the scan reaches them, hottest first. */
-  hottest: readonly number[] = [];
+  /** Hashes of items to send before the scan reaches them, hottest first; undefined until listed. */
+  hottest: readonly number[] | undefined = [];
   /**
    * Hashes sent ahead since the replica last reported its position. They are stored signed, since
    * larger numbers would be boxed.

@@ -1,6 +1,6 @@
 // Replica catch-up: full synchronization (tables, scan and stream), resuming from the replication
 // log, and limits.
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { epoch, sequence, shardTime } from "../../src/model/ids.js";
 import { TablesAssembler } from "../../src/replication/catch-up.js";
 import type { ReplicationMessage, Tables } from "../../src/replication/message.js";
@@ -94,6 +94,22 @@ describe("a joining replica", () => {
     expectEqual(world, "n2");
     expect(world.shard.inSync).toHaveLength(2);
     expect(count(world, "caught-up")).toBe(1);
+  });
+
+  it("makes its primary list the hottest items once, and only in a turn of background work", () => {
+    const world = populatedPrimary();
+    const { pacer, store } = world.primary;
+    using hottest = vi.spyOn(Object.getPrototypeOf(store), "hottest");
+    pacer.takeTurn = () => false;
+    world.start("n2");
+    world.join("n2");
+    world.run(100);
+    expect(count(world, "snapshot-begun")).toBe(1);
+    expect(hottest).not.toHaveBeenCalled();
+    pacer.takeTurn = () => true;
+    world.run(500);
+    expect(hottest).toHaveBeenCalledOnce();
+    expectEqual(world, "n2");
   });
 
   it("is not in sync before its scan ends, and its acks do not count", () => {

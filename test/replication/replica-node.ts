@@ -9,6 +9,7 @@ import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { ordinalOf } from "../../src/model/sequence.js";
 import { type Member, type Shard, sameMember } from "../../src/model/shard-map.js";
 import type { MutationRequest, ShardStore, TransferredItem } from "../../src/model/shard-store.js";
+import { CatchUpPacer } from "../../src/replication/catch-up-pacer.js";
 import { cloneMessage } from "../../src/replication/codec.js";
 import type { LogMemory } from "../../src/replication/log-memory.js";
 import type { ReplicationMessage } from "../../src/replication/message.js";
@@ -24,12 +25,15 @@ type Drained = {
   messages: { to: Member; message: ReplicationMessage }[];
 };
 
+const unlimited = Number.MAX_SAFE_INTEGER;
+
 /** A process that holds a replica. */
 export class ReplicaNode {
   readonly member: Member;
   readonly engine = createCacheEngine(engineOptions);
   readonly store: ShardStore;
   readonly replica: Replica;
+  readonly pacer = new CatchUpPacer({ first: unlimited, max: unlimited, min: unlimited });
   readonly #journal: Journal;
   readonly #messages: Drained["messages"] = [];
 
@@ -51,6 +55,7 @@ export class ReplicaNode {
       store,
       settings,
       logMemory,
+      pacer: this.pacer,
       send,
     });
   }
