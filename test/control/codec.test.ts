@@ -219,6 +219,7 @@ const contents: { [K in Command["kind"]]: Record<string, fc.Arbitrary<unknown>> 
     allTokens: fc.boolean(),
     certificatesBefore: counter,
   },
+  "note-request": { reason: text },
   "note-change": { of: fc.constantFrom("leader", "voters"), to: text, reason: text },
 };
 

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { runCertificates } from "../../src/server/certificates/program.js";
 import { cachectl, type Run } from "../cli/run-cachectl.js";
+import { eventually } from "../eventually.js";
 import { httpGetAs, type SecureNode, startSecureNode } from "./secure-node.js";
 
 /** Windows has no POSIX modes, and reports this one for every writable file. */
@@ -100,6 +101,18 @@ describe("cachectl", () => {
     expect((await run("--profile admin history")).out).toMatch(
       /user-revoke.* admin +ana: all tokens/,
     );
+  });
+
+  it("records who requested a change of the Raft group, unless it was refused", async () => {
+    const { leader } = await secure.admin.admin.status();
+    expect((await run(`--profile admin raft remove ${leader}`)).code).toBe(1);
+    expect((await run(`--profile admin raft transfer ${leader}`)).code).toBe(0);
+    await eventually(async () => {
+      const events = await secure.admin.admin.history();
+      expect(events.filter(({ kind }) => kind === "operation-start")).toMatchObject([
+        { by: "admin", reason: `leadership transfer (to ${leader})` },
+      ]);
+    });
   });
 
   it("says when roles limit an export or a benchmark", async () => {

@@ -34,7 +34,7 @@ import {
 } from "./namespaces.js";
 import { applySettleNewcomers } from "./newcomers.js";
 import { applyRegister, applySetNodeState, applyUnfence } from "./nodes.js";
-import { applyNoteChange } from "./note-change.js";
+import { applyNoteChange, applyNoteRequest } from "./note-change.js";
 import { refused } from "./outcome.js";
 import { applyPolicy } from "./policy.js";
 import { applyPromoteFollowers } from "./promotion.js";
@@ -173,6 +173,8 @@ function applyKind(draft: Draft, command: Command): CommandResult {
       return applySettleNewcomers(draft, command);
     case "note-change":
       return applyNoteChange(draft, command);
+    case "note-request":
+      return applyNoteRequest(draft, command);
     case "change-settings":
       return applyChangeSettings(draft, command);
     case "step-lease":

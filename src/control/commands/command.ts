@@ -381,6 +381,8 @@ const command = union({
   "remove-link": kindSince(5, struct({ name: text() })),
   /** Adds or updates an incoming link, and removes those of the clusters that it replaces. */
   "put-incoming-link": kindSince(5, struct({ link: incomingLink, replaces: list(text()) })),
+  /** Records who requested a change of leader or voters, since Raft's own entries name no user. */
+  "note-request": kindSince(6, struct({ reason })),
 });
 
 export type Command = ValueOf<typeof command>;
@@ -428,6 +430,7 @@ export type StepLease = CommandOf<"step-lease">;
 export type LeaveRegionsOut = CommandOf<"leave-regions-out">;
 export type SettleNewcomers = CommandOf<"settle-newcomers">;
 export type NoteChange = CommandOf<"note-change">;
+export type NoteRequest = CommandOf<"note-request">;
 export type ApplyPolicy = CommandOf<"apply-policy">;
 export type AddLinks = CommandOf<"add-links">;
 export type RemoveLink = CommandOf<"remove-link">;

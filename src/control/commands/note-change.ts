@@ -3,7 +3,12 @@
 import type { NodeId, Term } from "../../model/ids.js";
 import type { ControlState } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
-import { type CommandResult, firstVersionOf, type NoteChange } from "./command.js";
+import {
+  type CommandResult,
+  firstVersionOf,
+  type NoteChange,
+  type NoteRequest,
+} from "./command.js";
 import { done } from "./outcome.js";
 
 /** The leader and voters of the control plane, as the leader sees them. */
@@ -35,5 +40,11 @@ export function missingHistoryRow(
 export function applyNoteChange(draft: Draft, { of, to, reason }: NoteChange): CommandResult {
   const from = draft.history.findLast((row) => row.kind === of)?.to ?? "";
   draft.record({ kind: of, from, to, reason });
+  return done(draft);
+}
+
+/** Adds the row that names the user. The change itself gets its row once it has happened. */
+export function applyNoteRequest(draft: Draft, { reason }: NoteRequest): CommandResult {
+  draft.record({ kind: "operation-start", reason });
   return done(draft);
 }

@@ -39,6 +39,13 @@ const request = struct({ ...voterRequest.fields, lead: nodeNameOrNone });
 export type ControlPlaneRequest = ValueOf<typeof request>;
 export const controlPlaneRequest = message(request);
 
+/** Describes a request for the history. */
+export function requestText({ add, remove, lead }: ControlPlaneRequest): string {
+  if (lead !== undefined) return `leadership transfer (to ${lead})`;
+  const parts = [...add.map((id) => `add ${id}`), ...remove.map((id) => `remove ${id}`)];
+  return `voter change (${parts.join(", ")})`;
+}
+
 /** The leader's response: an error, or undefined. */
 export const voterResponse = message(
   encodedAs<CacheError | undefined, { readonly code: string; readonly message: string }>(

@@ -9,7 +9,7 @@ import { firstVersionOf } from "../../control/commands/command.js";
 import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
 import { totalReplicas } from "../../control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
-import type { ControlPlaneRequest } from "../../driver/raft/voter-changes.js";
+import { type ControlPlaneRequest, requestText } from "../../driver/raft/voter-changes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
 import { introducedIn } from "../../model/feature-versions.js";
@@ -220,13 +220,23 @@ export class AdminService {
     });
   }
 
-  /** Changes the control plane's voters or leader; see {@link VoterChanges}. */
+  /**
+   * Changes the control plane's voters or leader; see {@link VoterChanges}.
+   * @param by the requesting user, recorded in the history
+   */
   changeVoters(
     request: ControlPlaneRequest,
     deadline: Instant,
     respond: (error: CacheError | undefined) => void,
+    by?: string,
   ): void {
-    this.#node.voters.request(request, deadline, respond);
+    this.#node.voters.request(request, deadline, (error) => {
+      respond(error);
+      if (error !== undefined || by === undefined) return;
+      // The change has been accepted, so neither a delay nor a failure here may fail the request.
+      const command: Command = { kind: "note-request", reason: requestText(request) };
+      this.change(command, { requestId: "", basisIndex: 0, deadline, by }, () => undefined);
+    });
   }
 
   /** Creates a namespace from assignments by field name. */

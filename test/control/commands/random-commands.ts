@@ -33,8 +33,8 @@ type SimulatorOnlyKind =
 
 /** One step of a sequence, before it is resolved. */
 export type Step = {
-  /** Policies have their own generator, in apply-policy.test.ts. */
-  readonly kind: Exclude<Command["kind"], "apply-policy" | SimulatorOnlyKind>;
+  /** Policies have their own generator, in apply-policy.test.ts. A note changes no state. */
+  readonly kind: Exclude<Command["kind"], "apply-policy" | "note-request" | SimulatorOnlyKind>;
   /** Random choices, each taken modulo the number of options. */
   readonly choices: readonly number[];
   /** Makes the expectation of every item stale. */

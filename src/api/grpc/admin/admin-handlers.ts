@@ -244,13 +244,14 @@ function voterHandlers(
   return {
     changeVoters: unary<cache.v1.ChangeVotersRequest, cache.v1.ChangeVotersResponse.$Properties>(
       context,
-      ({ add, remove, force, lead }, deadline, reply) => {
+      ({ add, remove, force, lead }, deadline, reply, { name: by }) => {
         const request = { add: add.map(nodeName), remove: remove.map(nodeName), force };
         const leader = lead === "" ? undefined : nodeName(lead);
-        admin.changeVoters({ ...request, lead: leader }, deadline, (error) => {
+        const respond = (error: CacheError | undefined): void => {
           if (error === undefined) reply.ok({});
           else reply.fail(error);
-        });
+        };
+        admin.changeVoters({ ...request, lead: leader }, deadline, respond, by);
       },
     ),
   };
