@@ -44,16 +44,20 @@ const nodeCommands = linesOf(`namespace create users max-bytes=8mb write_policy=
   user revoke ana reader pages; user revoke ana writer pages; user list; user token ana;
   user delete ana; origin status; origin failed default; origin retry default --all;
   origin drop default --all; origin inspect default; link status; link remove us;
-  profile list; profile add local; profile remove local`);
+  profile list; profile add local; profile remove local;
+  ~bench --seconds 1 --keys 10; ~replay DIR/trace; size --items 10m --value-bytes 1kb;
+  ~raft recover --from-snapshot DIR/backup --data DIR/recovered --id n1;
+  raft recover --from-snapshot DIR/backup --data DIR/recovered --id n1; completion tcsh`);
 
-/** These print measurements or scripts, or work offline. They have their own tests. */
-const omitted = linesOf("bench; replay; size; completion; complete; raft recover");
+/** Only shells read this output. */
+const omitted = ["complete"];
 
 let folder: string;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "holdfast-output-"));
   writeFileSync(join(folder, "policy"), "namespaces:\n  pages:\n    max_bytes: 1mb\n");
+  writeFileSync(join(folder, "trace"), "a\nb\na\n");
 });
 
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
@@ -93,6 +97,8 @@ function masked(text: string): string {
     .replace(/(?<=127\.0\.0\.1:)\d+/g, "#####")
     .replace(/\d{4}-\d\d-\d\d [\d:]{8}[+-][\d:]{5}/g, "YYYY-MM-DD hh:mm:ss+00:00")
     .replace(/^cachectl \d.*/, "cachectl VERSION")
+    .replace(/\b[0-9a-f]{32}\.[0-9a-f]{32}\b|(?<=(?:bench|replay)-)[0-9a-f]{8}/g, "ID")
+    .replace(/(?<=^longest outage +)\S.*/m, "#")
     .replace(/^hf_.*/, "TOKEN");
 }
 
