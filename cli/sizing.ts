@@ -2,7 +2,7 @@
 // memory and CPU for a workload. Memory is computed from the engine's item footprints; `npm run
 // bench:size` checks both estimates against real clusters. No I/O.
 
-import { footprintOf } from "../src/cache/footprint.js";
+import { footprintOf } from "../src/core/cache/footprint.js";
 import { defaultShardCount } from "../src/model/first-shards.js";
 
 export type Workload = {

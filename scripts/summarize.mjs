@@ -14,7 +14,9 @@ const permittedSkips = [
   // It needs a Node.js without zstd.
   /^test\/sdk\/compression\.test\.ts > says that this Node\.js has no zstd/,
   // Public traces are not part of the repository.
-  ...(existsSync("../shared/traces") ? [] : [/^test\/cache\/(?:(?:order-)?hit-ratio|curve)\./]),
+  ...(existsSync("../shared/traces")
+    ? []
+    : [/^test\/core\/cache\/(?:(?:order-)?hit-ratio|curve)\./]),
 ];
 
 function readFiles(path) {

@@ -1,8 +1,8 @@
 // `cachectl export rdb`: writes the items of a cluster or of a data directory to an RDB file.
 
 import type { Command } from "commander";
-import type { ExportReport, RdbExport } from "../../src/exporter/rdb-export.js";
 import { slotCount } from "../../src/model/slot.js";
+import type { ExportReport, RdbExport } from "../../src/workers/exporter/rdb-export.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
 import { bytesText, countText, table } from "../output/table.js";
@@ -39,7 +39,7 @@ async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCod
     throw new UsageError("--allow-incomplete requires --from-data");
   }
   // The other commands should not have to load the cache engine.
-  const exporter = await import("../../src/exporter/rdb-export.js");
+  const exporter = await import("../../src/workers/exporter/rdb-export.js");
   const interruption = new AbortController();
   using progress = context.progress({ what: "exporting slots", total: slotCount });
   using target = new exporter.RdbExport(file, {
@@ -65,10 +65,10 @@ async function exportRdb(context: Context, call: Call<Options>): Promise<ExitCod
 
 async function exportItems(context: Context, target: RdbExport, options: Options): Promise<void> {
   if (options.fromData === undefined) {
-    const { exportCluster } = await import("../../src/exporter/from-cluster.js");
+    const { exportCluster } = await import("../../src/workers/exporter/from-cluster.js");
     return exportCluster(await context.connected(), target);
   }
-  const { DataExport } = await import("../../src/exporter/from-data.js");
+  const { DataExport } = await import("../../src/workers/exporter/from-data.js");
   return new DataExport(options.fromData, target, options.allowIncomplete === true).run();
 }
 

@@ -19,7 +19,7 @@ import {
   importServer,
   listImports,
   slotWarning,
-} from "../../src/importer/index.js";
+} from "../../src/workers/importer/index.js";
 import type { Context } from "../context.js";
 import { type ExitCode, exitCodes, NotFoundError, UsageError } from "../exit-code.js";
 import type { ProgressBar } from "../output/progress.js";

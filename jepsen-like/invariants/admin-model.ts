@@ -3,7 +3,7 @@
 // log indexes in the responses, and with the final state. Repeated requests must have had one
 // effect.
 
-import type { HandOverRecord } from "../../src/control/state/operation.js";
+import type { HandOverRecord } from "../../src/core/control/state/operation.js";
 import {
   type AdminHistory,
   type AdminOperation,

@@ -3,7 +3,7 @@
 // cluster's data loss record covers it.
 
 import { utf8 } from "../../src/base/bytes.js";
-import type { LossRecord } from "../../src/control/state/control-state.js";
+import type { LossRecord } from "../../src/core/control/state/control-state.js";
 import type { SlotRange } from "../../src/model/shard-map.js";
 import { slotOf } from "../../src/model/slot.js";
 import { type Operation, operationText } from "../history.js";

@@ -2,8 +2,8 @@
 // replica that only other nodes can reach, in a region that is recovering from a partition, or on a
 // node that shut down gracefully and is expected back.
 
-import type { ControlState } from "../../src/control/state/control-state.js";
-import { isCurrent, isEligible } from "../../src/control/state/registry.js";
+import type { ControlState } from "../../src/core/control/state/control-state.js";
+import { isCurrent, isEligible } from "../../src/core/control/state/registry.js";
 import type { NodeId, ShardId } from "../../src/model/ids.js";
 import type { Member, Shard } from "../../src/model/shard-map.js";
 import type { SimNetwork } from "../world/sim/sim-network.js";

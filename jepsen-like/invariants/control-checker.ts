@@ -2,9 +2,12 @@
 // indexes must have equal states (invariants I4, I5, I6, I12, I15). Also gives the other checkers
 // the newest state.
 
-import { type ControlState, initialControlState } from "../../src/control/state/control-state.js";
-import { findStateViolation, findViolation } from "../../src/control/state/invariants.js";
-import { stateHash } from "../../src/control/state/state-hash.js";
+import {
+  type ControlState,
+  initialControlState,
+} from "../../src/core/control/state/control-state.js";
+import { findStateViolation, findViolation } from "../../src/core/control/state/invariants.js";
+import { stateHash } from "../../src/core/control/state/state-hash.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { lastRenumbering } from "../../src/model/shard-map.js";
 import type { RunningNode, SimNode } from "../world/sim/sim-node.js";

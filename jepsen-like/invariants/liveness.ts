@@ -1,9 +1,14 @@
 // Checks that the cluster recovers fully within a time limit once all faults have ended (invariant
 // I22), and reports what has not recovered.
 
-import type { ControlState } from "../../src/control/state/control-state.js";
-import { holdsItems } from "../../src/control/state/registry.js";
-import { countAtSite, isAtSite, sitesOf, totalReplicas } from "../../src/control/state/sites.js";
+import type { ControlState } from "../../src/core/control/state/control-state.js";
+import { holdsItems } from "../../src/core/control/state/registry.js";
+import {
+  countAtSite,
+  isAtSite,
+  sitesOf,
+  totalReplicas,
+} from "../../src/core/control/state/sites.js";
 import type { NodeId } from "../../src/model/ids.js";
 import { allReplicasOf, followersOf, type Shard } from "../../src/model/shard-map.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";

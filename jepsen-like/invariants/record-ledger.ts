@@ -2,7 +2,7 @@
 // and which were acknowledged to clients. From this it detects diverged replicas, and lost or
 // duplicated writes (invariants I9, I10, I16, I20).
 
-import type { LossRecord } from "../../src/control/state/control-state.js";
+import type { LossRecord } from "../../src/core/control/state/control-state.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { ordinalOf } from "../../src/model/sequence.js";
 import { demand } from "./violation.js";

@@ -43,7 +43,7 @@ export const coordinationMutants: readonly Mutant[] = [
     rule: "§11 a recovered cluster reuses no sequence of epochs unknown to the surviving voter",
     at: "recovery-above-old-ordinals",
     change: replaced("laterOrdinal(shard.ordinal)", "shard.ordinal"),
-    test: "test/control/state/recovery.test.ts",
+    test: "test/core/control/state/recovery.test.ts",
   },
   {
     name: "lost-lock-renewed",
@@ -71,14 +71,14 @@ export const coordinationMutants: readonly Mutant[] = [
     rule: "§17 a request that was blocked acquires nothing",
     at: "woken-waiter-takes-nothing",
     change: replaced("isIdle || items.hasWaited", "isIdle"),
-    test: "test/cache/locks.test.ts",
+    test: "test/core/cache/locks.test.ts",
   },
   {
     name: "lock-flushed",
     rule: "§17 a lock in use survives the invalidation of its namespace",
     at: "locks-survive-flushes",
     change: replaced("isLockInUse(items.fields(item).value)", "false"),
-    test: "test/cache/locks.test.ts",
+    test: "test/core/cache/locks.test.ts",
   },
   {
     name: "lock-evicted",
@@ -106,7 +106,7 @@ export const coordinationMutants: readonly Mutant[] = [
     rule: "I23 an invalidation with wait=all waits for proxy and CDN purges",
     at: "pages-never-expire",
     change: replaced("neverLapses ?", "false ?"),
-    test: "test/purge/purge.test.ts",
+    test: "test/workers/purge/purge.test.ts",
   },
   {
     name: "joined-marks-end-early",

@@ -48,6 +48,6 @@ export const plainMutants: readonly Mutant[] = [
     rule: "§5 at most once: the outcome is in the record itself, so it survives failover",
     at: "outcome-in-plain-record",
     change: valued("1"),
-    test: "test/replication/plain-record.test.ts",
+    test: "test/core/replication/plain-record.test.ts",
   },
 ];

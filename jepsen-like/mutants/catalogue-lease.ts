@@ -116,7 +116,7 @@ export const leaseMutants: readonly Mutant[] = [
     rule: "§6.4 noServeBefore ⚑",
     at: "wait-outlasts-the-epoch",
     change: replaced("later(bound, change.leaseEnd(old))", "change.leaseEnd(old)"),
-    test: "test/control/leader/coordinator-serve-times.test.ts",
+    test: "test/core/control/leader/coordinator-serve-times.test.ts",
   },
   {
     name: "grants-not-counted",

@@ -33,7 +33,7 @@ export const memoryMutants: readonly Mutant[] = [
     rule: "§C2 a lower limit frees memory only once it is confirmed",
     at: "lower-limit-is-confirmed",
     change: valued("outstanding.slice(-1)"),
-    test: "test/cache/budget/room-plan.test.ts",
+    test: "test/core/cache/budget/room-plan.test.ts",
   },
   {
     name: "write-waits-for-a-silent-node",
@@ -88,7 +88,7 @@ export const memoryMutants: readonly Mutant[] = [
     rule: "§C2 a replica starts to sync only once its node has enough memory",
     at: "room-before-filling",
     change: valued("true"),
-    test: "test/cache/budget/room-plan.test.ts",
+    test: "test/core/cache/budget/room-plan.test.ts",
   },
   {
     name: "removed-replica-keeps-memory",
@@ -119,7 +119,7 @@ export const memoryMutants: readonly Mutant[] = [
     rule: "§C2 nothing is evicted for a read replica",
     at: "followers-displace-nothing",
     change: valued("[]"),
-    test: "test/cache/budget/room-plan.test.ts",
+    test: "test/core/cache/budget/room-plan.test.ts",
   },
   {
     name: "lasting-item-is-evicted",

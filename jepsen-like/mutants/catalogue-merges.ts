@@ -74,21 +74,21 @@ export const mergeMutants: readonly Mutant[] = [
     rule: "§7 stale items remain stale after a merge",
     at: "merged-stale-stays-stale",
     change: valued("undefined"),
-    test: "test/cache/merge.test.ts",
+    test: "test/core/cache/merge.test.ts",
   },
   {
     name: "merge-undoes-a-flush",
     rule: "§7 a part that was released before a flush is flushed, too",
     at: "merged-parts-are-flushed",
     change: dropped,
-    test: "test/cache/merge.test.ts",
+    test: "test/core/cache/merge.test.ts",
   },
   {
     name: "merge-spares-dirty-items",
     rule: "§14 an invalidated dirty item is removed once it is flushed",
     at: "merged-dirty-stays-killed",
     change: without(2, { of: 2 }),
-    test: "test/cache/merge.test.ts",
+    test: "test/core/cache/merge.test.ts",
   },
   {
     name: "merge-ignores-clocks",
@@ -111,7 +111,7 @@ export const mergeMutants: readonly Mutant[] = [
     rule: "§7 items keep their ages, although two parts have the same versions",
     at: "merged-ages-stay",
     change: alwaysTrue,
-    test: "test/cache/merge.test.ts",
+    test: "test/core/cache/merge.test.ts",
   },
   {
     name: "merge-forgets-losses",

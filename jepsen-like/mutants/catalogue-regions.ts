@@ -122,7 +122,7 @@ export const regionMutants: readonly Mutant[] = [
     rule: "§13 a read replica is removed only once its replacement has caught up",
     at: "follower-arrives-first",
     change: alwaysTrue,
-    test: "test/control/leader/coordinator-regions.test.ts",
+    test: "test/core/control/leader/coordinator-regions.test.ts",
   },
   {
     name: "values-cross-twice",
@@ -153,7 +153,7 @@ export const regionMutants: readonly Mutant[] = [
     rule: "§13 a new leader also waits for the replicas of a previously fenced region",
     at: "timeout-outlives-its-leader",
     change: valued("false"),
-    test: "test/control/leader/coordinator-regions.test.ts",
+    test: "test/core/control/leader/coordinator-regions.test.ts",
   },
   {
     name: "region-not-awaited",
@@ -200,6 +200,6 @@ export const regionMutants: readonly Mutant[] = [
     rule: "§13 primaries return once their home region has been healthy for a while",
     at: "failback-waits-for-stability",
     change: whenTrueOnly,
-    test: "test/control/leader/coordinator-regions.test.ts",
+    test: "test/core/control/leader/coordinator-regions.test.ts",
   },
 ];

@@ -214,14 +214,14 @@ const rewind: readonly Mutant[] = [
     rule: "§6.6 a session loses only the writes that the new epoch did not inherit",
     at: "inherited-is-not-lost",
     change: replaced("> next.inherited", ">= next.inherited"),
-    test: "test/replication/lineage.test.ts",
+    test: "test/core/replication/lineage.test.ts",
   },
   {
     name: "inherited-window-without-floor",
     rule: "§5 a replica catches up from the log only if there is no gap",
     at: "inherited-window-has-a-floor",
     change: replaced("first === other.#start ? other.floor", "true ? other.floor"),
-    test: "test/replication/replication-log.test.ts",
+    test: "test/core/replication/replication-log.test.ts",
   },
   {
     name: "drop-of-a-copy-that-joined-anew",
@@ -242,7 +242,7 @@ const rewind: readonly Mutant[] = [
     rule: "§5 a replica frees only items invalidated at or below ackedSequence",
     at: "sweep-below-acked",
     change: replaced("sweep(this.sweepable", "sweep(this.last"),
-    test: "test/replication/rewind.test.ts",
+    test: "test/core/replication/rewind.test.ts",
   },
   {
     name: "inherited-readable-at-once",
@@ -322,14 +322,14 @@ const replicas: readonly Mutant[] = [
     rule: "§7 a replica's tables come from a single export",
     at: "tables-of-one-export",
     change: without(1, { of: 4 }),
-    test: "test/replication/catch-up.test.ts",
+    test: "test/core/replication/catch-up.test.ts",
   },
   {
     name: "table-parts-out-of-order",
     rule: "§7 a replica's tables have all their parts",
     at: "tables-of-one-export",
     change: without(3, { of: 4 }),
-    test: "test/replication/catch-up.test.ts",
+    test: "test/core/replication/catch-up.test.ts",
   },
   {
     name: "key-stamps-not-in-tables",
@@ -403,14 +403,14 @@ const tags: readonly Mutant[] = [
     rule: "§6.5 after a rewind, items are rechecked against invalidations",
     at: "survivors-checked-again",
     change: dropped,
-    test: "test/cache/tags/tags.test.ts",
+    test: "test/core/cache/tags/tags.test.ts",
   },
   {
     name: "lost-records-taken-for-acked",
     rule: "§5 a replica frees only items invalidated by replicated records",
     at: "acked-of-this-lineage",
     change: alwaysTrue,
-    test: "test/replication/rewind.test.ts",
+    test: "test/core/replication/rewind.test.ts",
   },
 ];
 

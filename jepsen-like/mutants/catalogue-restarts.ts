@@ -49,7 +49,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§6.4 a restarted successor does not shorten the wait for its predecessors' leases",
     at: "sealed-alone",
     change: replaced(" && replica.alone", ""),
-    test: "test/control/commands/apply-nodes.test.ts",
+    test: "test/core/control/commands/apply-nodes.test.ts",
   },
   {
     name: "tail-is-not-awaited",
@@ -80,7 +80,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a full sync keeps only unchanged items",
     at: "kept-item-is-the-same",
     change: without(1, { of: 2 }),
-    test: "test/replication/catch-up.test.ts",
+    test: "test/core/replication/catch-up.test.ts",
   },
   {
     name: "outage-is-trusted",
@@ -111,21 +111,21 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a replica keeps invalidated items until the invalidation cannot be rolled back",
     at: "checkpoint-includes-dead-items",
     change: replaced("walkAll(at, partBytes, scratch, only)", "walk(at, partBytes)"),
-    test: "test/replication/sealed-replica.test.ts",
+    test: "test/core/replication/sealed-replica.test.ts",
   },
   {
     name: "restored-copy-rewinds-tags",
     rule: "§12 a replica that was read from a file does not rewind across a tag's invalidation",
     at: "restored-tags-stay",
     change: replaced(", tagChangedAt", ""),
-    test: "test/replication/sealed-replica.test.ts",
+    test: "test/core/replication/sealed-replica.test.ts",
   },
   {
     name: "given-up-copy-comes-back",
     rule: "§12 a checkpoint from before the shard's cold start is ignored",
     at: "sealed-before-a-cold-start",
     change: replaced('shard.beginning === "cold"', "false"),
-    test: "test/control/commands/apply-nodes.test.ts",
+    test: "test/core/control/commands/apply-nodes.test.ts",
   },
   {
     name: "return-is-awaited-for-ever",
@@ -148,7 +148,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a node that is drained is not awaited",
     at: "drain-ends-the-wait",
     change: without(2, { of: 2 }),
-    test: "test/control/leader/awaited-replicas.test.ts",
+    test: "test/core/control/leader/awaited-replicas.test.ts",
   },
   {
     name: "one-copy-waits",
@@ -163,7 +163,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a stopped node's replica is not reserved if that would block writes",
     at: "writes-do-not-wait",
     change: alwaysTrue,
-    test: "test/control/leader/awaited-replicas.test.ts",
+    test: "test/core/control/leader/awaited-replicas.test.ts",
   },
   {
     name: "last-copy-leaves",
@@ -177,7 +177,7 @@ export const restartMutants: readonly Mutant[] = [
     rule: "§12 a reserved replica is dropped only once its replacements are complete",
     at: "place-outlasts-the-wait",
     change: valued("true"),
-    test: "test/control/leader/awaited-replicas.test.ts",
+    test: "test/core/control/leader/awaited-replicas.test.ts",
   },
   {
     name: "stopped-copy-is-given-up",

@@ -9,7 +9,7 @@ export const stepMutants: readonly Mutant[] = [
     rule: "§16 a replica applies a group atomically",
     at: "group-fits-whole",
     change: dropped,
-    test: "test/cache/write/steps.test.ts",
+    test: "test/core/cache/write/steps.test.ts",
   },
   {
     name: "step-forgotten",
@@ -40,7 +40,7 @@ export const stepMutants: readonly Mutant[] = [
     rule: "§18 restored pages are kept until their item arrives, even if it was deleted locally",
     at: "kept-pages-await-their-item",
     change: replaced("isContinued && ", ""),
-    test: "test/cache/pages.test.ts",
+    test: "test/core/cache/pages.test.ts",
   },
   {
     name: "pages-freed-at-once",

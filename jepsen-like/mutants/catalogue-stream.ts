@@ -59,7 +59,7 @@ export const streamMutants: readonly Mutant[] = [
     rule: "§5 stream: a cumulative ack replaces only acks for the same primary and epoch",
     at: "response-stands-for-an-ack",
     change: without(1, { of: 2 }),
-    test: "test/replication/acks.test.ts",
+    test: "test/core/replication/acks.test.ts",
   },
   {
     name: "stream-ledger-of-any-process",

@@ -16,7 +16,7 @@ export const tagMutants: readonly Mutant[] = [
     rule: "C3 nothing is skipped while tagged items are deferred",
     at: "deferred-tags-are-logged",
     change: alwaysFalse,
-    test: "test/cache/tag-skips.test.ts",
+    test: "test/core/cache/tag-skips.test.ts",
   },
   {
     name: "filter-misses-writes",

@@ -11,7 +11,7 @@ import {
 } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
-const items = "test/cache/dirty-items.test.ts";
+const items = "test/core/cache/dirty-items.test.ts";
 const driver = "test/driver/shard/shard-flushes.test.ts";
 
 export const writeBehindMutants: readonly Mutant[] = [
@@ -100,7 +100,7 @@ export const writeBehindMutants: readonly Mutant[] = [
     rule: "PROTOCOL §14 a delayed batch never overwrites a newer one",
     at: "newest-batch-only",
     change: alwaysFalse,
-    test: "test/origin/write-behind.test.ts",
+    test: "test/workers/origin/write-behind.test.ts",
   },
   {
     name: "dirty-on-one-copy",
@@ -121,7 +121,7 @@ export const writeBehindMutants: readonly Mutant[] = [
     rule: "PROTOCOL §14 a change that the origin rejects stays dirty",
     at: "refused-stays-dirty",
     change: alwaysTrue,
-    test: "test/control/origin/flush-queue.test.ts",
+    test: "test/core/control/origin/flush-queue.test.ts",
   },
   {
     name: "hot-item-loses-its-turn",

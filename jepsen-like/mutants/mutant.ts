@@ -21,7 +21,7 @@ type ScenarioProof = {
 
 /** A mutant that only a unit test detects reliably, because simulations rarely reach the rule. */
 type TestProof = {
-  /** The test file: "test/near/near-table.test.ts". */
+  /** The test file: "test/protocol/near/near-table.test.ts". */
   readonly test: string;
 };
 

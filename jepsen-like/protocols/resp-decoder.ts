@@ -6,7 +6,7 @@ import {
   parseReply,
   ReplyParser,
   ServerError,
-} from "../../src/resp/reply-parser.js";
+} from "../../src/protocol/resp/reply-parser.js";
 import type { ConnectionEvents, Reply } from "./ports.js";
 
 const pushMarker = ">".charCodeAt(0);

@@ -2,8 +2,8 @@
 // data, so it can be printed and shrunk.
 
 import { Random } from "../../src/base/random.js";
+import { defaultRaftConfig, type RaftConfig } from "../../src/core/raft/config.js";
 import { settingsForLease } from "../../src/model/settings.js";
-import { defaultRaftConfig, type RaftConfig } from "../../src/raft/config.js";
 import type { ClusterKnobs } from "../world/sim/sim-cluster.js";
 import { firstRelease } from "../world/sim/sim-network.js";
 import type { DurablePlan } from "./durable-workload.js";

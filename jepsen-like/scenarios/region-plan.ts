@@ -1,8 +1,8 @@
 // Extends a seed's test plan to a cluster of two or three regions, and adds region-wide faults.
 
 import { Random } from "../../src/base/random.js";
+import { defaultRaftConfig } from "../../src/core/raft/config.js";
 import { settingsForLease } from "../../src/model/settings.js";
-import { defaultRaftConfig } from "../../src/raft/config.js";
 import { regionFaultNames } from "./faults.js";
 import type { Plan, PlannedFault } from "./plan.js";
 

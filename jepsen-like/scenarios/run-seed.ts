@@ -4,7 +4,7 @@
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
 import { instant } from "../../src/base/time.js";
-import type { HandOverRecord, Operations } from "../../src/control/state/operation.js";
+import type { HandOverRecord, Operations } from "../../src/core/control/state/operation.js";
 import type { SettingsChange } from "../../src/model/cluster-settings.js";
 import { introducedIn } from "../../src/model/feature-versions.js";
 import { slotOf } from "../../src/model/slot.js";

@@ -1,7 +1,7 @@
 // Encodes a whole replication frame at once, for tests and scenarios that make or change one. Nodes
 // write theirs message by message.
 
-import { FrameEncoder, type ReplicationFrame } from "../../src/replication/codec.js";
+import { FrameEncoder, type ReplicationFrame } from "../../src/core/replication/codec.js";
 
 /** Encodes one frame into a new buffer. */
 export function encodeFrame({ messages, ...head }: ReplicationFrame): Uint8Array {

@@ -3,15 +3,20 @@
 // bounded-staleness reads or a home region, and otherwise once a second.
 
 import { after, distantPast, type Instant, isSameInterval } from "../base/time.js";
-import type { ControlState } from "../control/state/control-state.js";
+import type { ControlState } from "../core/control/state/control-state.js";
+import { type AgeRequest, ageRequest, ageResponse } from "../core/replication/age-message.js";
+import {
+  type AgeProof,
+  AgeProofs,
+  ageOf,
+  type RequestTime,
+} from "../core/replication/age-proofs.js";
+import { AgeResponses, unservedPosition } from "../core/replication/age-responses.js";
+import { contactMs } from "../core/replication/contacts.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { allReplicasOf, type Member, sameMember } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
-import { type AgeRequest, ageRequest, ageResponse } from "../replication/age-message.js";
-import { type AgeProof, AgeProofs, ageOf, type RequestTime } from "../replication/age-proofs.js";
-import { AgeResponses, unservedPosition } from "../replication/age-responses.js";
-import { contactMs } from "../replication/contacts.js";
 import type { CallHandler, PeerCalls } from "./peer-calls.js";
 import type { RegionWatch } from "./region-watch.js";
 import type { ShardTable } from "./shard/shard-table.js";

@@ -1,8 +1,8 @@
 // Logs the leader's decisions, one line for each row of the history, so that the leader's log alone
 // explains a failover.
 
-import type { ControlState, HistoryRow } from "../control/state/control-state.js";
-import type { HistoryKind } from "../control/state/history.js";
+import type { ControlState, HistoryRow } from "../core/control/state/control-state.js";
+import type { HistoryKind } from "../core/control/state/history.js";
 import { idRanges } from "../model/id-ranges.js";
 import type { Logger } from "../ports/logger.js";
 

@@ -2,15 +2,15 @@
 // the in-sync sets, then transfers Raft leadership if it is the leader.
 
 import type { Instant } from "../base/time.js";
-import type { ControlState } from "../control/state/control-state.js";
-import { holdsItems } from "../control/state/registry.js";
+import type { ControlState } from "../core/control/state/control-state.js";
+import { holdsItems } from "../core/control/state/registry.js";
+import { majority } from "../core/raft/quorum.js";
+import type { Raft } from "../core/raft/raft.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import type { Shard } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { Timers } from "../ports/timers.js";
-import { majority } from "../raft/quorum.js";
-import type { Raft } from "../raft/raft.js";
 
 export type DepartureOptions = {
   readonly self: NodeId;

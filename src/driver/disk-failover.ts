@@ -5,8 +5,8 @@
 
 import { flag, message, struct } from "../base/shape.js";
 import { after, type Duration, distantPast, type Instant } from "../base/time.js";
-import type { ControlState } from "../control/state/control-state.js";
-import { isEligible } from "../control/state/registry.js";
+import type { ControlState } from "../core/control/state/control-state.js";
+import { isEligible } from "../core/control/state/registry.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import { hasMember, type Member, type Shard, sameMember } from "../model/shard-map.js";

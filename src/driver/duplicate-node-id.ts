@@ -3,8 +3,8 @@
 
 import { flag, message, struct, text } from "../base/shape.js";
 import { after, type Duration, type Instant } from "../base/time.js";
-import type { Command, CommandResult } from "../control/commands/command.js";
-import type { ControlState, NodeRecord } from "../control/state/control-state.js";
+import type { Command, CommandResult } from "../core/control/commands/command.js";
+import type { ControlState, NodeRecord } from "../core/control/state/control-state.js";
 import type { NodeId } from "../model/ids.js";
 import { maxLeaseDuration } from "../model/settings.js";
 import type { Member } from "../model/shard-map.js";

@@ -3,7 +3,7 @@
 // network delay.
 
 import type { Duration, Instant } from "../base/time.js";
-import type { Confirmation, Heartbeat } from "../control/lease/message.js";
+import type { Confirmation, Heartbeat } from "../core/control/lease/message.js";
 import type { NodeId } from "../model/ids.js";
 
 /** The longest gap between heartbeats, as a multiple of the interval. */

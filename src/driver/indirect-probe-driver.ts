@@ -3,7 +3,7 @@
 
 import { counter, message, struct } from "../base/shape.js";
 import { after, type Instant } from "../base/time.js";
-import type { IndirectProbeQuery, LeaseMessage } from "../control/lease/message.js";
+import type { IndirectProbeQuery, LeaseMessage } from "../core/control/lease/message.js";
 import type { Incarnation, NodeId } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import type { PeerCalls } from "./peer-calls.js";

@@ -3,19 +3,19 @@
 // learners.
 
 import type { Instant } from "../base/time.js";
-import { encodeLoggedCommand } from "../control/codec.js";
-import type { Bootstrap, Command, CommandResult } from "../control/commands/command.js";
-import { missingHistoryRow } from "../control/commands/note-change.js";
-import { Coordinator } from "../control/leader/coordinator.js";
-import type { LeaseMessage } from "../control/lease/message.js";
-import type { ControlState } from "../control/state/control-state.js";
+import { encodeLoggedCommand } from "../core/control/codec.js";
+import type { Bootstrap, Command, CommandResult } from "../core/control/commands/command.js";
+import { missingHistoryRow } from "../core/control/commands/note-change.js";
+import { Coordinator } from "../core/control/leader/coordinator.js";
+import type { LeaseMessage } from "../core/control/lease/message.js";
+import type { ControlState } from "../core/control/state/control-state.js";
+import type { Membership } from "../core/raft/membership.js";
+import type { Raft } from "../core/raft/raft.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { LogIndex, NodeId, ShardId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { Logger } from "../ports/logger.js";
-import type { Membership } from "../raft/membership.js";
-import type { Raft } from "../raft/raft.js";
 import { logDecisions } from "./decision-log.js";
 import { HeldConfirmations } from "./held-confirmations.js";
 import type { ClusterUpgrade } from "./raft/cluster-upgrade.js";

@@ -2,12 +2,12 @@
 // before every reply whether this process may serve the shard now.
 
 import { after, type Duration, distantPast, type Instant } from "../base/time.js";
-import { LeaseHolder } from "../control/lease/holder.js";
-import type { Confirmation, LeaseMessage } from "../control/lease/message.js";
-import { TakeoverWaits } from "../control/lease/takeover.js";
-import type { Origins } from "../control/origin/origins.js";
-import type { ControlState } from "../control/state/control-state.js";
-import { stateHash } from "../control/state/state-hash.js";
+import { LeaseHolder } from "../core/control/lease/holder.js";
+import type { Confirmation, LeaseMessage } from "../core/control/lease/message.js";
+import { TakeoverWaits } from "../core/control/lease/takeover.js";
+import type { Origins } from "../core/control/origin/origins.js";
+import type { ControlState } from "../core/control/state/control-state.js";
+import { stateHash } from "../core/control/state/state-hash.js";
 import { introducedIn } from "../model/feature-versions.js";
 import { idRanges } from "../model/id-ranges.js";
 import type { Epoch, MapVersion, NodeId, ShardId, Term } from "../model/ids.js";

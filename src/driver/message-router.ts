@@ -3,9 +3,9 @@
 
 import { DecodeError } from "../base/binary.js";
 import type { Instant } from "../base/time.js";
-import type { Confirmation, LeaseMessage } from "../control/lease/message.js";
-import { decodeLeaseMessage, encodeLeaseMessage } from "../control/lease/message.js";
-import type { ControlState } from "../control/state/control-state.js";
+import type { Confirmation, LeaseMessage } from "../core/control/lease/message.js";
+import { decodeLeaseMessage, encodeLeaseMessage } from "../core/control/lease/message.js";
+import type { ControlState } from "../core/control/state/control-state.js";
 import type { NodeId } from "../model/ids.js";
 import type { PeerMessage } from "../ports/peer-transport.js";
 import type { DuplicateNodeIds } from "./duplicate-node-id.js";

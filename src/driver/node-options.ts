@@ -1,6 +1,7 @@
 // The options of a node: its identity, its cluster, and its I/O interfaces (clock, disk and
 // network).
 
+import type { RaftConfig } from "../core/raft/config.js";
 import type { NodeId, StoreId } from "../model/ids.js";
 import type { Settings } from "../model/settings.js";
 import type { CacheEngine } from "../model/shard-store.js";
@@ -14,7 +15,6 @@ import type { Metrics } from "../ports/metrics.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
 import type { StepRunner } from "../ports/step-runner.js";
 import type { Timers } from "../ports/timers.js";
-import type { RaftConfig } from "../raft/config.js";
 import type { JournalTuning } from "./journal/shard-journal.js";
 import type { CompactionPolicy } from "./raft/raft-driver.js";
 

@@ -2,12 +2,12 @@
 // duration (ADR 39). ticker.ts schedules the ticks.
 
 import { after, type Duration, distantPast, earlier, type Instant } from "../base/time.js";
-import type { ControlState } from "../control/state/control-state.js";
+import type { ControlState } from "../core/control/state/control-state.js";
+import { idleTimingFor, timingForLease } from "../core/raft/config.js";
+import type { Raft } from "../core/raft/raft.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
 import type { Settings } from "../model/settings.js";
-import { idleTimingFor, timingForLease } from "../raft/config.js";
-import type { Raft } from "../raft/raft.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import type { PeerCalls } from "./peer-calls.js";
 import type { RegisteredProcess } from "./registered-process.js";

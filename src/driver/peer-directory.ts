@@ -2,10 +2,10 @@
 // Configuration files serve only for initial discovery. After that, the registry is used, and nodes
 // that have moved report their new address.
 
-import { type ControlState, initialControlState } from "../control/state/control-state.js";
+import { type ControlState, initialControlState } from "../core/control/state/control-state.js";
+import type { Membership } from "../core/raft/membership.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { NodeId } from "../model/ids.js";
-import type { Membership } from "../raft/membership.js";
 import type { NodeOptions } from "./node-options.js";
 
 export class PeerDirectory {

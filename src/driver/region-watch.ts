@@ -3,7 +3,7 @@
 // unreachable primary.
 
 import { after, type Duration, type Instant } from "../base/time.js";
-import type { ControlState } from "../control/state/control-state.js";
+import type { ControlState } from "../core/control/state/control-state.js";
 import type { NodeId } from "../model/ids.js";
 import type { Logger } from "../ports/logger.js";
 

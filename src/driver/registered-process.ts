@@ -2,10 +2,10 @@
 // replicas and its lease.
 
 import { Random } from "../base/random.js";
-import type { Command } from "../control/commands/command.js";
-import type { LeaseMessage } from "../control/lease/message.js";
-import { Origins } from "../control/origin/origins.js";
-import type { ControlState } from "../control/state/control-state.js";
+import type { Command } from "../core/control/commands/command.js";
+import type { LeaseMessage } from "../core/control/lease/message.js";
+import { Origins } from "../core/control/origin/origins.js";
+import type { ControlState } from "../core/control/state/control-state.js";
 import type { NodeId, Term } from "../model/ids.js";
 import type { Member } from "../model/shard-map.js";
 import { AgeDriver } from "./age-driver.js";

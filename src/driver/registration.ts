@@ -2,10 +2,10 @@
 // control state, and registers again if a delayed registration of an earlier process replaced it.
 
 import { after, distantPast, type Instant } from "../base/time.js";
-import type { Bootstrap, SealedReplicas } from "../control/commands/command.js";
-import type { ControlState } from "../control/state/control-state.js";
+import type { Bootstrap, SealedReplicas } from "../core/control/commands/command.js";
+import type { ControlState } from "../core/control/state/control-state.js";
+import type { GroupMember } from "../core/raft/membership.js";
 import { clusterId, type Incarnation } from "../model/ids.js";
-import type { GroupMember } from "../raft/membership.js";
 import type { NodeOptions } from "./node-options.js";
 import type { ControlMachine } from "./raft/control-machine.js";
 import type { Submitter } from "./raft/submitter.js";

@@ -3,15 +3,15 @@
 
 import { counter, double, message, struct, text } from "../base/shape.js";
 import { after, type Duration, type Instant } from "../base/time.js";
-import { type SealedReplicas, sealedReplicas } from "../control/commands/command.js";
-import type { ControlState } from "../control/state/control-state.js";
+import { type SealedReplicas, sealedReplicas } from "../core/control/commands/command.js";
+import type { ControlState } from "../core/control/state/control-state.js";
+import { CheckpointReader } from "../core/replication/checkpoint-reader.js";
+import type { RestoredReplica } from "../core/replication/sealed-replica.js";
 import { introducedIn } from "../model/feature-versions.js";
 import type { ClusterId, Sequence, ShardId, ShardTime } from "../model/ids.js";
 import { limits } from "../model/limits.js";
 import { followersOf, hasMember, type Member, type Shard } from "../model/shard-map.js";
 import type { StoreError } from "../ports/log-store.js";
-import { CheckpointReader } from "../replication/checkpoint-reader.js";
-import type { RestoredReplica } from "../replication/sealed-replica.js";
 import type { Background } from "./background.js";
 import type { NodePorts } from "./node-options.js";
 import type { ShardTable } from "./shard/shard-table.js";

@@ -10,7 +10,13 @@ import {
 } from "../model/certificate-identity.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
-import { type Chain, chainFrom, PemError, parseCertificates, parseKeyPair } from "../tls/pem.js";
+import {
+  type Chain,
+  chainFrom,
+  PemError,
+  parseCertificates,
+  parseKeyPair,
+} from "../protocol/tls/pem.js";
 
 export type TlsPaths = { readonly cert: string; readonly key: string; readonly ca: string };
 

@@ -8,8 +8,8 @@ import { coordinate, isCoordination } from "../model/coordination/coordinate.js"
 import { limits } from "../model/limits.js";
 import { sliceExceededError } from "../model/long-steps/signals.js";
 import { payloadBytes, type StepItem, type StepItems, type StepProgram } from "../model/step.js";
-import { errorReply, type Reply } from "../resp/reply.js";
-import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
+import { errorReply, type Reply } from "../protocol/resp/reply.js";
+import { encodeReplies, type RespVersion } from "../protocol/resp/reply-writer.js";
 import { keysOf, syntaxProblem } from "./commands/command.js";
 import { invoke } from "./commands/invoke.js";
 import { itemCommand } from "./commands/item-commands.js";

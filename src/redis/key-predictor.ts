@@ -3,7 +3,7 @@
 // then use `prefix .. id .. suffix` for each. A wrong guess only reads and locks a few keys
 // needlessly.
 
-import type { Reply } from "../resp/reply.js";
+import type { Reply } from "../protocol/resp/reply.js";
 import { bytesOf, textOf } from "./types/args.js";
 
 const idsMin = 16;

@@ -3,8 +3,8 @@
 
 import { emptyBytes } from "../base/bytes.js";
 import { limits } from "../model/limits.js";
-import type { Reply } from "../resp/reply.js";
-import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
+import type { Reply } from "../protocol/resp/reply.js";
+import { encodeReplies, type RespVersion } from "../protocol/resp/reply-writer.js";
 import { type ItemCommand, keysOf } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { type Args, textOf, upper } from "./types/args.js";

@@ -4,7 +4,7 @@
 import { emptyBytes } from "../base/bytes.js";
 import { CacheError } from "../model/cache-error.js";
 import { sliceExceededError } from "../model/long-steps/signals.js";
-import { errorReply, isError, type Reply } from "../resp/reply.js";
+import { errorReply, isError, type Reply } from "../protocol/resp/reply.js";
 import { keysOf, syntaxProblem } from "./commands/command.js";
 import { itemCommand } from "./commands/item-commands.js";
 import { allKeys, scanKeys } from "./commands/key-scan.js";

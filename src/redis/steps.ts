@@ -22,8 +22,8 @@ import {
 import type { ClusterVersion } from "../model/cluster-version.js";
 import { introducedIn } from "../model/feature-versions.js";
 import { codedResult, codedResultFormat } from "../model/step.js";
-import { replyOfCode } from "../resp/reply-code.js";
-import { encodeReplies, type RespVersion } from "../resp/reply-writer.js";
+import { replyOfCode } from "../protocol/resp/reply-code.js";
+import { encodeReplies, type RespVersion } from "../protocol/resp/reply-writer.js";
 import type { Args } from "./types/args.js";
 import type { TrackedKey } from "./types/items.js";
 

@@ -2,8 +2,8 @@
 // TTL for `lookup`.
 
 import { cache } from "../gen/messages.js";
-import type { NearFields } from "../near/near-item.js";
-import { type ReplyFrame, resultStatus } from "../wire/reply-frames.js";
+import type { NearFields } from "../protocol/near/near-item.js";
+import { type ReplyFrame, resultStatus } from "../protocol/wire/reply-frames.js";
 
 /** The result of `lookup`: a hit with the item's metadata, or a miss. */
 export type Lookup<Value> =

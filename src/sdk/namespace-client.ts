@@ -9,8 +9,8 @@ import type { Slot } from "../model/ids.js";
 import type { ReadMode } from "../model/namespace-config.js";
 import { slotOf } from "../model/slot.js";
 import type { SlotSequences } from "../model/slot-sequences.js";
-import { readModes } from "../wire/read-modes.js";
-import { type Encoded, noFields } from "../wire/request-frames.js";
+import { readModes } from "../protocol/wire/read-modes.js";
+import { type Encoded, noFields } from "../protocol/wire/request-frames.js";
 import type { InFlightWrites } from "./call/in-flight-writes.js";
 import { commonFields, itemBytes } from "./call/item-bytes.js";
 import {

@@ -3,7 +3,7 @@
 import { CacheError } from "../model/cache-error.js";
 import { limits } from "../model/limits.js";
 import type { ReadMode } from "../model/namespace-config.js";
-import { readModes } from "../wire/read-modes.js";
+import { readModes } from "../protocol/wire/read-modes.js";
 import { checkedInteger } from "./item-fields.js";
 import type { ReadPolicy } from "./map/read-policy.js";
 import type { Freshness } from "./near/near-reader.js";

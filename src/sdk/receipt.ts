@@ -4,7 +4,7 @@
 import { cache } from "../gen/messages.js";
 import { type Epoch, epoch, type ShardId, shardId } from "../model/ids.js";
 import type { SlotRange } from "../model/shard-map.js";
-import { slotRangeOf } from "../near/slot-range.js";
+import { slotRangeOf } from "../protocol/near/slot-range.js";
 
 /** The result of an invalidation on one shard. */
 export type ShardReceipt = {

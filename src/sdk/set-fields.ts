@@ -4,7 +4,7 @@ import { cache } from "../gen/messages.js";
 import { CacheError } from "../model/cache-error.js";
 import { noNumericOptions, numericOptionsOf } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
-import { type Encoded, encodedOf, noFields } from "../wire/request-frames.js";
+import { type Encoded, encodedOf, noFields } from "../protocol/wire/request-frames.js";
 import { type CallOptions, callOptionNames } from "./call-options.js";
 import { checkedInteger, type Ttl, tagList } from "./item-fields.js";
 import type { OptionNames } from "./unknown-options.js";

@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { rename, writeFile } from "node:fs/promises";
 import * as z from "zod";
 import { slotCount } from "../model/slot.js";
-import type { SavedPositions } from "../near/shard-positions.js";
+import type { SavedPositions } from "../protocol/near/shard-positions.js";
 
 const counter = z.int().min(0);
 const slot = counter.lt(slotCount);

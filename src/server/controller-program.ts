@@ -1,11 +1,11 @@
 // `holdfast controller`: the process that the Helm chart runs beside its StatefulSet.
 
-import { KubernetesApi } from "../kubernetes/api.js";
-import { CertificateSecrets } from "../kubernetes/certificate-secrets.js";
-import { Controller } from "../kubernetes/controller.js";
-import { RollingUpdate } from "../kubernetes/rolling-update.js";
-import { ScaleDown } from "../kubernetes/scale-down.js";
 import { openPinoLogger } from "../platform/pino-logger.js";
+import { KubernetesApi } from "../workers/kubernetes/api.js";
+import { CertificateSecrets } from "../workers/kubernetes/certificate-secrets.js";
+import { Controller } from "../workers/kubernetes/controller.js";
+import { RollingUpdate } from "../workers/kubernetes/rolling-update.js";
+import { ScaleDown } from "../workers/kubernetes/scale-down.js";
 import { issue, makeAuthority } from "./certificates/authority.js";
 import { defaultDays } from "./certificates/certificate-files.js";
 import { type FlagSpecs, type Flags, UsageError } from "./config/flags.js";

@@ -1,9 +1,9 @@
 // `holdfast link`: runs the worker that forwards invalidations to other regions' clusters.
 
-import { type LinkWorkerOptions, linkSettings } from "../link/link-options.js";
-import { type LinkStatus, LinkWorker } from "../link/link-worker.js";
 import type { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import type { Logger } from "../ports/logger.js";
+import { type LinkWorkerOptions, linkSettings } from "../workers/link/link-options.js";
+import { type LinkStatus, LinkWorker } from "../workers/link/link-worker.js";
 import { type RunningWorker, readConfig, runProgram, serveWorker } from "./worker-program.js";
 
 async function start(options: LinkWorkerOptions, logger: Logger): Promise<RunningWorker> {

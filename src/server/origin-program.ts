@@ -1,12 +1,12 @@
 // `holdfast origin`: runs an origin worker, which keeps the cache in sync with a database.
 // `holdfast origin check` only verifies the database's setup.
 
-import { checkOrigin } from "../origin/origin-check.js";
-import { type OriginOptions, originSettings } from "../origin/origin-options.js";
-import { type OriginStatus, OriginWorker } from "../origin/origin-worker.js";
 import type { PrometheusMetrics } from "../platform/prometheus-metrics.js";
 import type { Logger } from "../ports/logger.js";
-import { describeDbError } from "../postgres/database.js";
+import { checkOrigin } from "../workers/origin/origin-check.js";
+import { type OriginOptions, originSettings } from "../workers/origin/origin-options.js";
+import { type OriginStatus, OriginWorker } from "../workers/origin/origin-worker.js";
+import { describeDbError } from "../workers/postgres/database.js";
 import { type FlagSpecs, type Flags, UsageError } from "./config/flags.js";
 import type { WorkerFile } from "./config/worker-file.js";
 import {

@@ -1,8 +1,8 @@
 // `holdfast purge`: runs the worker that purges CDN and proxy caches.
 
 import type { Logger } from "../ports/logger.js";
-import { type PurgeOptions, purgeSettings } from "../purge/purge-options.js";
-import { type PurgeStatus, PurgeWorker } from "../purge/purge-worker.js";
+import { type PurgeOptions, purgeSettings } from "../workers/purge/purge-options.js";
+import { type PurgeStatus, PurgeWorker } from "../workers/purge/purge-worker.js";
 import {
   exportTotals,
   type RunningWorker,

@@ -1,6 +1,6 @@
 // The entry point of the background thread that runs a node's long Redis scripts and commands.
 
-import { runDetached } from "../cache/write/detached-view.js";
+import { runDetached } from "../core/cache/write/detached-view.js";
 import { serveSteps } from "../platform/step-thread.js";
 import { backgroundProgram } from "./step-engine.js";
 

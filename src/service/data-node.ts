@@ -1,8 +1,8 @@
 // The interface through which the services that handle data requests access their node.
 
 import type { Instant } from "../base/time.js";
-import type { Origin } from "../control/origin/origin.js";
-import type { ControlState } from "../control/state/control-state.js";
+import type { Origin } from "../core/control/origin/origin.js";
+import type { ControlState } from "../core/control/state/control-state.js";
 import type { AgeDriver } from "../driver/age-driver.js";
 import type { Background } from "../driver/background.js";
 import type { NodeDriver } from "../driver/node.js";

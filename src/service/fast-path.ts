@@ -4,7 +4,7 @@
 
 import { emptyBytes } from "../base/bytes.js";
 import { distantPast, type Instant } from "../base/time.js";
-import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
+import { type NamespaceRecord, readModeOf } from "../core/control/state/control-state.js";
 import type { ShardFastPath } from "../driver/shard/fast-path.js";
 import type { ShardTable } from "../driver/shard/shard-table.js";
 import type { DataRequest } from "../model/data-request.js";

@@ -2,7 +2,7 @@
 // `read_mode` on every listener, and a replica serves it only once it has the connection's writes.
 
 import { DecodeError, Reader, Writer } from "../base/binary.js";
-import { type NamespaceRecord, readModeOf } from "../control/state/control-state.js";
+import { type NamespaceRecord, readModeOf } from "../core/control/state/control-state.js";
 import {
   type DataReply,
   type DataRequest,

@@ -6,7 +6,7 @@ import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/drizzle.js";
 import { eventually } from "../eventually.js";
-import { noPostgresMessage, postgresBinDir } from "../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../workers/origin/own-postgres.js";
 import {
   drizzleOn as connected,
   type DrizzleDb as Db,

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/kysely.js";
 import { ResultCodec } from "../../src/adapters/query/result-codec.js";
 import { eventually } from "../eventually.js";
-import { noPostgresMessage, postgresBinDir } from "../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../workers/origin/own-postgres.js";
 import {
   type Database,
   kyselyQueries as queries,

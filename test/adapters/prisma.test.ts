@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../src/adapters/prisma.js";
 import { eventually } from "../eventually.js";
-import { noPostgresMessage, postgresBinDir } from "../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../workers/origin/own-postgres.js";
 import { isPrismaMissing, newPrisma, type TestPrisma } from "./prisma-client.js";
 import { prismaQueries as queries, prismaTables as setup } from "./prisma-queries.js";
 import { QueryFixture } from "./query/query-fixture.js";

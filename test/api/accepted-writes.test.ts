@@ -6,9 +6,9 @@ import { expect, it } from "vitest";
 import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
 import { connect } from "../../src/sdk/index.js";
+import { readCheckpoint } from "../core/replication/read-checkpoint.js";
 import { eventually } from "../eventually.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
-import { readCheckpoint } from "../replication/read-checkpoint.js";
 import { type Message, type OneNode, startOneNode } from "../server/one-node.js";
 
 /** Usually generates the typical value, so that many requests have only one unusual field. */

@@ -1,9 +1,9 @@
 // The lease expires during a batch of plain requests, so none of its responses may be sent.
 import { expect, it } from "vitest";
 import { SessionFastPath } from "../../src/api/grpc/session/fast-path.js";
-import { FrameReader } from "../../src/wire/frame-reader.js";
-import { FrameWriter } from "../../src/wire/frame-writer.js";
-import { ItemFrame } from "../../src/wire/request-frames.js";
+import { FrameReader } from "../../src/protocol/wire/frame-reader.js";
+import { FrameWriter } from "../../src/protocol/wire/frame-writer.js";
+import { ItemFrame } from "../../src/protocol/wire/request-frames.js";
 import { fastPathClient } from "../service/fast-path-client.js";
 
 /** A fast path whose process pauses after its first clock read. */

@@ -8,7 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
 import { clientId } from "../../src/model/ids.js";
 import { slotOfText } from "../../src/model/slot.js";
-import type { NearConnect } from "../../src/near/invalidation-follower.js";
+import type { NearConnect } from "../../src/protocol/near/invalidation-follower.js";
 import { ChannelPool } from "../../src/sdk/call/channel-pool.js";
 import { NodeHealth } from "../../src/sdk/call/node-health.js";
 import type { ClusterMap, NamespaceClient } from "../../src/sdk/index.js";

@@ -8,7 +8,7 @@ import { createConnection, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
 import { table } from "../../cli/output/table.js";
 import { containerBytesFor, memoryPerBudget } from "../../cli/sizing.js";
-import { plainFootprint } from "../../src/cache/footprint.js";
+import { plainFootprint } from "../../src/core/cache/footprint.js";
 import { connect } from "../../src/sdk/index.js";
 import { untilHealthy } from "../support/cluster-health.js";
 import { ClusterLauncher } from "../support/cluster-launcher.js";

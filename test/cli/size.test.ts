@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { type ClusterSize, coresFor, sizeCluster, type Workload } from "../../cli/sizing.js";
-import { type BudgetState, largestFittingSize } from "../../src/control/commands/budget.js";
+import { type BudgetState, largestFittingSize } from "../../src/core/control/commands/budget.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import { cachectl, cachectlJson } from "./run-cachectl.js";
 

@@ -7,9 +7,9 @@ import {
   decodeLoggedCommand,
   encodeControlState,
   encodeLoggedCommand,
-} from "../../src/control/codec.js";
-import { applyCommand, initialControlState } from "../../src/control/commands/apply.js";
-import { stateHash } from "../../src/control/state/state-hash.js";
+} from "../../src/core/control/codec.js";
+import { applyCommand, initialControlState } from "../../src/core/control/commands/apply.js";
+import { stateHash } from "../../src/core/control/state/state-hash.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import { fromText, sampleOf } from "./byte-files.js";
 import { formats, upgradeSample } from "./formats.js";

@@ -3,7 +3,7 @@
 
 import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { Reader, Writer } from "../../src/base/binary.js";
-import { createCacheEngine } from "../../src/cache/cache-engine.js";
+import { createCacheEngine } from "../../src/core/cache/cache-engine.js";
 import {
   decodeCommandResult,
   decodeControlState,
@@ -11,8 +11,21 @@ import {
   encodeCommandResult,
   encodeControlState,
   encodeLoggedCommand,
-} from "../../src/control/codec.js";
-import { decodeLeaseMessage, encodeLeaseMessage } from "../../src/control/lease/message.js";
+} from "../../src/core/control/codec.js";
+import { decodeLeaseMessage, encodeLeaseMessage } from "../../src/core/control/lease/message.js";
+import { decodeMessage, encodeMessage } from "../../src/core/raft/codec.js";
+import { decodeMembership, encodeMembership } from "../../src/core/raft/membership.js";
+import {
+  decodeEntry,
+  decodeHardState,
+  decodeSnapshot,
+  encodeEntry,
+  encodeHardState,
+  encodeSnapshot,
+} from "../../src/core/raft/record-codec.js";
+import { decodeFrame, type ReplicationFrame } from "../../src/core/replication/codec.js";
+import type { StreamRecord } from "../../src/core/replication/message.js";
+import { bytesOfRecord, decodeStreamRecord } from "../../src/core/replication/stream-record.js";
 import {
   decodeResponse as decodeSubmitAnswer,
   encodeResponse as encodeSubmitAnswer,
@@ -26,19 +39,6 @@ import { ItemRun } from "../../src/model/item-run.js";
 import { namespaceConfig } from "../../src/model/namespace-config.js";
 import { relayRequest, relayResponse } from "../../src/model/relay.js";
 import { SessionToken } from "../../src/model/session-token.js";
-import { decodeMessage, encodeMessage } from "../../src/raft/codec.js";
-import { decodeMembership, encodeMembership } from "../../src/raft/membership.js";
-import {
-  decodeEntry,
-  decodeHardState,
-  decodeSnapshot,
-  encodeEntry,
-  encodeHardState,
-  encodeSnapshot,
-} from "../../src/raft/record-codec.js";
-import { decodeFrame, type ReplicationFrame } from "../../src/replication/codec.js";
-import type { StreamRecord } from "../../src/replication/message.js";
-import { bytesOfRecord, decodeStreamRecord } from "../../src/replication/stream-record.js";
 import { readIndexResponse } from "../../src/service/admin/control-reader.js";
 import { statsRequest, statsResponse } from "../../src/service/admin/namespace-statistics.js";
 import { nodeReportFormat } from "../../src/service/admin/node-report.js";

@@ -6,11 +6,11 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { encodeFrame } from "../../jepsen-like/world/encode-frame.js";
 import { Reader } from "../../src/base/binary.js";
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
+import { decodeFrame } from "../../src/core/replication/codec.js";
+import { decodeStreamRecord } from "../../src/core/replication/stream-record.js";
 import { rareFields } from "../../src/model/data-record.js";
 import { ItemRun } from "../../src/model/item-run.js";
-import { decodeFrame } from "../../src/replication/codec.js";
-import { decodeStreamRecord } from "../../src/replication/stream-record.js";
-import { readCheckpoint } from "../replication/read-checkpoint.js";
+import { readCheckpoint } from "../core/replication/read-checkpoint.js";
 import { invalidItemsFile, invalidTags } from "./invalid-items.js";
 import { unpack } from "./stores.js";
 

@@ -1,12 +1,12 @@
 // A log that exceeds the control state's retention of requests, history, operations and losses.
 // Evictions from those tables are part of the replicated state.
-import { applyCommand } from "../../src/control/commands/apply.js";
-import type { Command } from "../../src/control/commands/command.js";
-import { stateHash } from "../../src/control/state/state-hash.js";
+import { applyCommand } from "../../src/core/control/commands/apply.js";
+import type { Command } from "../../src/core/control/commands/command.js";
+import { stateHash } from "../../src/core/control/state/state-hash.js";
 import { type Incarnation, nodeId } from "../../src/model/ids.js";
 import { limits } from "../../src/model/limits.js";
 import { expectationOf } from "../../src/model/shard-map.js";
-import { registerOf, threeNodes } from "../control/machine.js";
+import { registerOf, threeNodes } from "../core/control/machine.js";
 
 /** The state hash after the last entry. */
 export function hashOfLongLog(): number {

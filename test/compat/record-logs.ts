@@ -3,12 +3,12 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { encodeControlState, encodeLoggedCommand } from "../../src/control/codec.js";
-import type { Command, CommandResult } from "../../src/control/commands/command.js";
-import { stateHash } from "../../src/control/state/state-hash.js";
+import { encodeControlState, encodeLoggedCommand } from "../../src/core/control/codec.js";
+import type { Command, CommandResult } from "../../src/core/control/commands/command.js";
+import { stateHash } from "../../src/core/control/state/state-hash.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
-import { resolve, stepArbitrary } from "../control/commands/random-commands.js";
-import { Machine } from "../control/machine.js";
+import { resolve, stepArbitrary } from "../core/control/commands/random-commands.js";
+import { Machine } from "../core/control/machine.js";
 import { type EncodedSample, toText } from "./byte-files.js";
 import { hashOfLongLog } from "./long-log.js";
 

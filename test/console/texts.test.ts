@@ -4,7 +4,7 @@ import { eventText, rangesOf } from "../../src/api/console/event-text.js";
 import { lossViews, problemText } from "../../src/api/console/views.js";
 import { shardText } from "../../src/console/shard-text.js";
 import { ageText, latest, latestIndex, TrafficLog } from "../../src/console/traffic-log.js";
-import { initialControlState } from "../../src/control/state/control-state.js";
+import { initialControlState } from "../../src/core/control/state/control-state.js";
 import { defaultNamespaceConfig } from "../../src/model/namespace-config.js";
 import { configTexts, parseNamespaceAssignments } from "../../src/model/namespace-schema.js";
 

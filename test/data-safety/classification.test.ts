@@ -80,7 +80,7 @@ it("classifies every method, Redis command and cachectl verb", () => {
   expect(exempt.filter((name) => !all.includes(name))).toEqual([]);
 });
 
-it.each(["adapters/next", "adapters/query", "origin", "link", "purge"])(
+it.each(["adapters/next", "adapters/query", "workers/origin", "workers/link", "workers/purge"])(
   "gives src/%s no client that can change data",
   (folder) => {
     const root = join(import.meta.dirname, "../../src", folder);

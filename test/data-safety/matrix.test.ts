@@ -3,15 +3,15 @@
 
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { Random } from "../../src/base/random.js";
-import { clusterOf, Importer, listImports } from "../../src/importer/index.js";
 import { copyClient } from "../../src/sdk/copy-client.js";
 import { connect as connectHttp } from "../../src/sdk/fetch.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
+import { clusterOf, Importer, listImports } from "../../src/workers/importer/index.js";
 import { cachectl } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
-import { postgresBinDir } from "../origin/own-postgres.js";
 import { type RedisNode, startRedisNode } from "../redis/redis-node.js";
 import { hasRedis7, RedisProcess } from "../support/redis-server.js";
+import { postgresBinDir } from "../workers/origin/own-postgres.js";
 import { clientOperations, undecodable } from "./client-operations.js";
 import { commandOperations } from "./command-operations.js";
 import { Matrix, type Subject, statesOf } from "./matrix.js";

@@ -1,12 +1,12 @@
 // The databases behind the matrix. Each namespace has a table of text values, and every write that
 // the cache makes is audited.
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
-import { OriginWorker } from "../../src/origin/index.js";
-import { OriginTasks } from "../../src/origin/origin-tasks.js";
-import { ConditionNotMet, type Source } from "../../src/origin/sources/source.js";
 import type { CacheClient } from "../../src/sdk/index.js";
 import { NodeLinks } from "../../src/sdk/node-links.js";
-import { TestPostgres } from "../origin/own-postgres.js";
+import { OriginWorker } from "../../src/workers/origin/index.js";
+import { OriginTasks } from "../../src/workers/origin/origin-tasks.js";
+import { ConditionNotMet, type Source } from "../../src/workers/origin/sources/source.js";
+import { TestPostgres } from "../workers/origin/own-postgres.js";
 
 export type Origin = AsyncDisposable & {
   /** Adds a row behind the cache's back, without an audit entry. */

@@ -8,9 +8,9 @@ import type { ConfigMap } from "kubernetes-types/core/v1.js";
 import type { NetworkPolicy } from "kubernetes-types/networking/v1.js";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
-import { linkSettings } from "../../src/link/link-options.js";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../../src/server/config/node-config.js";
+import { linkSettings } from "../../src/workers/link/link-options.js";
 import { repoRoot } from "../house/scratch.js";
 import {
   allFeatures,

@@ -9,8 +9,8 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest
 import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { eventually, until } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
-import { noPostgresMessage, postgresBinDir, TestPostgres } from "../origin/own-postgres.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "../workers/origin/own-postgres.js";
 
 const example = (path: string): string => join(repoRoot, "docs/examples", path);
 

@@ -10,9 +10,9 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { programs } from "../built-programs.js";
 import { eventually, until } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
-import { postgresBinDir, TestPostgres } from "../origin/own-postgres.js";
 import { sharedCluster } from "../support/real-cluster.js";
 import { hasRedis7, RedisProcess } from "../support/redis-server.js";
+import { postgresBinDir, TestPostgres } from "../workers/origin/own-postgres.js";
 import { buildProgram, codeBlocks, type ShellCommand, shellCommands } from "./code-blocks.js";
 
 const database = `const db = {

@@ -14,7 +14,7 @@ const sections = new Set([
 ]);
 
 /** Files whose section numbers refer to papers. */
-const citesPapers = /^(src\/raft|test\/raft|src\/cache\/eviction)\//;
+const citesPapers = /^(src\/core\/raft|test\/core\/raft|src\/core\/cache\/eviction)\//;
 
 function sources(): string[] {
   return ["src", "cli", "test", "jepsen-like", "docs"].flatMap((folder) =>

@@ -1,6 +1,6 @@
 // Shard memory allowances under memory pressure: the minimum across all replicas.
 import { expect, it } from "vitest";
-import { Allowances } from "../../src/compat/allowances.js";
+import { Allowances } from "../../src/core/compat/allowances.js";
 import { incarnation, nodeId } from "../../src/model/ids.js";
 
 const replicas = ["n1", "n2", "n3"].map((id) => ({

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type Instant, instant } from "../../src/base/time.js";
-import { Origins } from "../../src/control/origin/origins.js";
+import { Origins } from "../../src/core/control/origin/origins.js";
 import { logDecisions } from "../../src/driver/decision-log.js";
 import { LeaseDriver } from "../../src/driver/lease-driver.js";
 import { ShardEvents } from "../../src/driver/shard/shard-events.js";
@@ -10,7 +10,7 @@ import type { ShardTable } from "../../src/driver/shard/shard-table.js";
 import { idRanges } from "../../src/model/id-ranges.js";
 import { nodeId, type ShardId, type Term } from "../../src/model/ids.js";
 import type { LogFields } from "../../src/ports/logger.js";
-import { Machine, threeNodes } from "../control/machine.js";
+import { Machine, threeNodes } from "../core/control/machine.js";
 
 /** A logger that records its output. */
 function recordingLogger() {

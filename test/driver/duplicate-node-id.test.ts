@@ -2,7 +2,7 @@
 // register.
 import { expect, it } from "vitest";
 import { instant } from "../../src/base/time.js";
-import type { Register } from "../../src/control/commands/command.js";
+import type { Register } from "../../src/core/control/commands/command.js";
 import {
   DuplicateNodeIds,
   type DuplicateNodeIdsOptions,
@@ -10,7 +10,7 @@ import {
 import type { CallOutcome } from "../../src/driver/peer-calls.js";
 import { nodeId, type StoreId } from "../../src/model/ids.js";
 import type { Admission, PeerInfo, PeerProcess } from "../../src/ports/peer-transport.js";
-import { registerOf, threeNodes } from "../control/machine.js";
+import { registerOf, threeNodes } from "../core/control/machine.js";
 
 const [n1, n2] = [nodeId("n1"), nodeId("n2")];
 const peerProcess = (process: string, address = "elsewn2:7401"): PeerProcess => ({

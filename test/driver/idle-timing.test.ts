@@ -5,8 +5,8 @@ import { missingForLiveness } from "../../jepsen-like/invariants/liveness.js";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { SimCluster } from "../../jepsen-like/world/sim/sim-cluster.js";
 import type { RunningNode } from "../../jepsen-like/world/sim/sim-node.js";
+import { defaultRaftConfig, timingForLease } from "../../src/core/raft/config.js";
 import { settingsForLease } from "../../src/model/settings.js";
-import { defaultRaftConfig, timingForLease } from "../../src/raft/config.js";
 
 function idleCluster(nodes: number, leaseMs: number): SimCluster {
   const knobs = {

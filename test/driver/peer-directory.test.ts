@@ -1,6 +1,6 @@
 // Which nodes the transport stops dialing.
 import { expect, it, vi } from "vitest";
-import { initialControlState } from "../../src/control/state/control-state.js";
+import { initialControlState } from "../../src/core/control/state/control-state.js";
 import { PeerDirectory } from "../../src/driver/peer-directory.js";
 
 const listed = [{ id: "n2" }];

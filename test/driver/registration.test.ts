@@ -5,7 +5,7 @@ import type { NodeOptions } from "../../src/driver/node-options.js";
 import type { ControlMachine } from "../../src/driver/raft/control-machine.js";
 import type { Submitter } from "../../src/driver/raft/submitter.js";
 import { Registration } from "../../src/driver/registration.js";
-import { threeNodes } from "../control/machine.js";
+import { threeNodes } from "../core/control/machine.js";
 
 const transport = { successor: () => undefined };
 

@@ -4,8 +4,8 @@ import { missingForLiveness } from "../../jepsen-like/invariants/liveness.js";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { SimCluster } from "../../jepsen-like/world/sim/sim-cluster.js";
 import { after } from "../../src/base/time.js";
+import { Contacts } from "../../src/core/replication/contacts.js";
 import { PairFrames } from "../../src/driver/shard/pair-frames.js";
-import { Contacts } from "../../src/replication/contacts.js";
 
 it("drops a removed node's ledger and awaits no acknowledgement from it", () => {
   const knobs = { ...directedKnobs(5), shards: 6 };

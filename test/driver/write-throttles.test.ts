@@ -5,7 +5,7 @@ import type { ShardCall } from "../../src/driver/shard/shard-call.js";
 import { WriteThrottles } from "../../src/driver/shard/write-throttles.js";
 import { limits } from "../../src/model/limits.js";
 import type { MutationRequest } from "../../src/model/shard-store.js";
-import { setRequest } from "../cache/requests.js";
+import { setRequest } from "../core/cache/requests.js";
 
 const large = (key: string) => setRequest(key, "v".repeat(20_000));
 

@@ -20,11 +20,12 @@ const opening = "// A file of a scratch tree that breaks one rule.\n";
 
 describe("the purity project", () => {
   const impure = {
-    "src/raft/timer.ts": "setTimeout(() => undefined, 1);",
-    "src/control/environment.ts": 'export const region = process.env["REGION"];',
-    "src/replication/print.ts": 'console.log("x");',
-    "src/cache/clock.ts": "export const now = performance.now();",
-    "src/resp/socket.ts": 'import type { Socket } from "node:net";\nexport type Wire = Socket;',
+    "src/core/raft/timer.ts": "setTimeout(() => undefined, 1);",
+    "src/core/control/environment.ts": 'export const region = process.env["REGION"];',
+    "src/core/replication/print.ts": 'console.log("x");',
+    "src/core/cache/clock.ts": "export const now = performance.now();",
+    "src/protocol/resp/socket.ts":
+      'import type { Socket } from "node:net";\nexport type Wire = Socket;',
     "src/driver/deadline.ts": "export const signal = AbortSignal.timeout(5);",
     "src/service/bytes.ts": "export const bytes = Buffer.alloc(1);",
   };
@@ -49,8 +50,8 @@ describe("the purity project", () => {
     scratch.write({ "src/base/pure.ts": pure, ...impure });
     const errors = errorsByFile();
     expect([...errors.keys()].sort()).toEqual(Object.keys(impure).sort());
-    expect(errors.get("src/raft/timer.ts")).toContain("setTimeout");
-    expect(errors.get("src/resp/socket.ts")).toContain("node:net");
+    expect(errors.get("src/core/raft/timer.ts")).toContain("setTimeout");
+    expect(errors.get("src/protocol/resp/socket.ts")).toContain("node:net");
   });
 
   it("covers every folder that the rules call pure", () => {
@@ -64,26 +65,32 @@ describe("the purity project", () => {
 
 describe("the layer rules", () => {
   const broken: Record<string, readonly [file: string, text: string]> = {
-    "floor-raft": ["src/raft/logger.ts", 'import type { Logger } from "pino";'],
-    "floor-control": ["src/control/up.ts", 'import { mailbox } from "../driver/mailbox.js";'],
-    "floor-replication": ["src/replication/side.ts", 'import { a } from "../cache/engine.js";'],
-    "floor-cache": ["src/cache/port.ts", 'import type { Clock } from "../ports/clock.js";'],
+    "floor-raft": ["src/core/raft/logger.ts", 'import type { Logger } from "pino";'],
+    "floor-control": [
+      "src/core/control/up.ts",
+      'import { mailbox } from "../../driver/mailbox.js";',
+    ],
+    "floor-replication": [
+      "src/core/replication/side.ts",
+      'import { a } from "../cache/engine.js";',
+    ],
+    "floor-cache": ["src/core/cache/port.ts", 'import type { Clock } from "../../ports/clock.js";'],
     "floor-model": ["src/model/node.ts", 'import type { Socket } from "node:net";'],
     "floor-base": ["src/base/up.ts", 'import { a } from "../model/ids.js";'],
     "floor-driver": ["src/driver/wire.ts", 'import { a } from "../gen/messages.js";'],
     "floor-service": ["src/service/side.ts", 'import { a } from "../platform/clock.js";'],
-    "floor-wire": ["src/wire/npm.ts", 'import pino from "pino";'],
-    "floor-compat": ["src/compat/up.ts", 'import { a } from "../platform/clock.js";'],
+    "floor-wire": ["src/protocol/wire/npm.ts", 'import pino from "pino";'],
+    "floor-compat": ["src/core/compat/up.ts", 'import { a } from "../../platform/clock.js";'],
     "floor-platform": ["src/platform/up.ts", 'import { a } from "../service/service.js";'],
     "floor-server": ["src/server/side.ts", 'import { a } from "../sdk/index.js";'],
     "floor-api": ["src/api/grpc/up.ts", 'import { a } from "../../server/main.js";'],
     "floor-redis": ["src/redis/up.ts", 'import { a } from "../service/service.js";'],
-    "floor-link": ["src/link/side.ts", 'import { a } from "../origin/catalogue.js";'],
-    "floor-origin": ["src/origin/side.ts", 'import { a } from "../importer/copier.js";'],
-    "floor-purge": ["src/purge/side.ts", 'import { a } from "../service/service.js";'],
+    "floor-link": ["src/workers/link/side.ts", 'import { a } from "../origin/catalogue.js";'],
+    "floor-origin": ["src/workers/origin/side.ts", 'import { a } from "../importer/copier.js";'],
+    "floor-purge": ["src/workers/purge/side.ts", 'import { a } from "../../service/service.js";'],
     "stack-api-resp": ["src/api/resp/up.ts", 'import { a } from "../grpc/up.js";'],
     "stack-redis-types": ["src/redis/types/up.ts", 'import { a } from "../up.js";'],
-    "floor-sdk": ["src/sdk/down.ts", 'import { a } from "../raft/raft.js";'],
+    "floor-sdk": ["src/sdk/down.ts", 'import { a } from "../core/raft/raft.js";'],
     "floor-cli": ["cli/deep.ts", 'import { a } from "../src/server/main.js";'],
     "no-circular": ["src/base/circle.ts", 'import { b } from "./circle-back.js";'],
     "no-unresolvable": ["src/base/missing.ts", 'import { a } from "./nowhere.js";'],
@@ -92,7 +99,7 @@ describe("the layer rules", () => {
   const exporting = (name: string): string => `${opening}export const ${name} = 1;\n`;
   const valid = {
     "src/base/circle-back.ts": 'import "./circle.js";\nexport const b = 1;\n',
-    "src/cache/engine.ts": 'import { a } from "../model/ids.js";\nexport { a };\n',
+    "src/core/cache/engine.ts": 'import { a } from "../../model/ids.js";\nexport { a };\n',
     "src/driver/mailbox.ts":
       'import type { Clock } from "../ports/clock.js";\nexport const a = 1;\n',
     "src/gen/messages.js": 'import protobuf from "protobufjs/minimal.js";\nexport const a = 1;\n',
@@ -100,9 +107,9 @@ describe("the layer rules", () => {
     "src/platform/clock.ts":
       'import pino from "pino";\nimport "node:fs";\nexport const a = pino;\n',
     "src/ports/clock.ts": "export interface Clock { now(): number }\n",
-    "src/origin/catalogue.ts": exporting("a"),
-    "src/importer/copier.ts": exporting("a"),
-    "src/raft/raft.ts": exporting("a"),
+    "src/workers/origin/catalogue.ts": exporting("a"),
+    "src/workers/importer/copier.ts": exporting("a"),
+    "src/core/raft/raft.ts": exporting("a"),
     "src/sdk/index.ts": 'import { a } from "../gen/messages.js";\nexport { a };\n',
     "src/server/main.ts": 'import { a } from "../service/service.js";\nexport { a };\n',
     "src/service/service.ts": exporting("a"),
@@ -147,7 +154,7 @@ describe("the layer rules", () => {
 
 describe("the linter", () => {
   const broken: Record<string, readonly [rule: string, text: string]> = {
-    "src/raft/date.ts": ["noRestrictedGlobals", "export const now = Date.now();"],
+    "src/core/raft/date.ts": ["noRestrictedGlobals", "export const now = Date.now();"],
     "src/driver/timer.ts": ["noRestrictedGlobals", "setTimeout(() => undefined, 1);"],
     "src/service/wait.ts": ["noRestrictedGlobals", "export const wait = Atomics.wait;"],
     "src/sdk/default.ts": ["noDefaultExport", "export default 1;"],
@@ -167,7 +174,7 @@ describe("the linter", () => {
       Object.fromEntries(Object.entries(broken).map(([file, [, text]]) => [file, `${text}\n`])),
     );
     scratch.write({
-      "src/cache/bang.ts": "export const first = (a: Uint8Array): number => a[0]!;\n",
+      "src/core/cache/bang.ts": "export const first = (a: Uint8Array): number => a[0]!;\n",
     });
     const biome = program("@biomejs/biome/bin/biome");
     const flags = ["lint", "--colors=off", "--reporter=github", "--max-diagnostics=none"];
@@ -177,7 +184,7 @@ describe("the linter", () => {
       const hit = run.stdout.split("\n").some((at) => at.includes(rule) && at.includes(file));
       expect(hit, `${rule} in ${file}\n${run.stdout}${run.stderr}`).toBe(true);
     }
-    expect(run.stdout).not.toContain("src/cache/bang.ts");
+    expect(run.stdout).not.toContain("src/core/cache/bang.ts");
   });
 });
 
@@ -211,15 +218,25 @@ describe("the tidy rules", () => {
         `// a table\nexport const f = () => {\n${long(99)}};\n`,
         `// tidy: flat table, a line per command\nexport const f = () => {\n${long(99)}};\n`,
       ],
-      ["noPromise", "src/raft/a.ts", "export async function f() {}", "export function f() {}"],
+      ["noPromise", "src/core/raft/a.ts", "export async function f() {}", "export function f() {}"],
       [
         "noPromise",
-        "src/cache/a.ts",
+        "src/core/cache/a.ts",
         "export const p = new Promise(f);",
         "export type P = Promise<1>;",
       ],
-      ["noPromise", "src/control/a.ts", "export const p = Promise.resolve(1);", "a.Promise.b();"],
-      ["noPromise", "src/resp/a.ts", "const later = Promise;", "const later = { Promise: 1 };"],
+      [
+        "noPromise",
+        "src/core/control/a.ts",
+        "export const p = Promise.resolve(1);",
+        "a.Promise.b();",
+      ],
+      [
+        "noPromise",
+        "src/protocol/resp/a.ts",
+        "const later = Promise;",
+        "const later = { Promise: 1 };",
+      ],
       ["noPromise", "src/model/a.ts", "await work();", "work();"],
       [
         "noPromise",
@@ -228,7 +245,7 @@ describe("the tidy rules", () => {
         "for (const a of b) work(a);",
       ],
       ["deterministicOnly", "src/driver/a.ts", "Math.random();", "random.next();"],
-      ["deterministicOnly", "src/raft/a.ts", "Date.now();", "clock.now();"],
+      ["deterministicOnly", "src/core/raft/a.ts", "Date.now();", "clock.now();"],
       ["deterministicOnly", "src/service/a.ts", "Atomics.wait(a, 0, 0);", "a.wait();"],
       ["deterministicOnly", "src/model/a.ts", "a.localeCompare(b);", "compare(a, b);"],
       ["deterministicOnly", "src/model/a.ts", "globalThis.setTimeout(f);", "f();"],
@@ -258,15 +275,15 @@ describe("the tidy rules", () => {
   it.each(["utils", "raft-helpers", "common", "shard-manager", "types", "raft-part2"])(
     "fileName refuses %s.ts",
     (name) => {
-      expect(rules.fileName({ path: `src/raft/${name}.ts`, text: "" })).toHaveLength(1);
-      expect(rules.fileName({ path: "src/raft/commonality.ts", text: "" })).toEqual([]);
+      expect(rules.fileName({ path: `src/core/raft/${name}.ts`, text: "" })).toHaveLength(1);
+      expect(rules.fileName({ path: "src/core/raft/commonality.ts", text: "" })).toEqual([]);
     },
   );
 
   it("knownFolder refuses a new folder and a loose file below src", () => {
     expect(rules.knownFolder({ path: "src/misc/a.ts", text: "" })).toHaveLength(1);
     expect(rules.knownFolder({ path: "src/a.ts", text: "" })).toHaveLength(1);
-    expect(rules.knownFolder({ path: "src/raft/a.ts", text: "" })).toEqual([]);
+    expect(rules.knownFolder({ path: "src/core/raft/a.ts", text: "" })).toEqual([]);
   });
 
   it("allows async in driver/ and above", () => {

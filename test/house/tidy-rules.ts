@@ -21,31 +21,41 @@ type Rule = (file: RepoFile) => Finding[];
 
 /** The folders of src/ by layer. A new folder must be added here deliberately. */
 export const layers = {
-  ground: ["base", "wire", "gen", "stream", "tls"],
-  cores: ["model", "compat", "raft", "control", "replication", "cache", "changes", "resp", "ports"],
+  ground: ["base", "protocol/wire", "gen", "protocol/stream", "protocol/tls"],
+  cores: [
+    "model",
+    "core/compat",
+    "core/raft",
+    "core/control",
+    "core/replication",
+    "core/cache",
+    "core/changes",
+    "protocol/resp",
+    "ports",
+  ],
   drivers: ["driver", "service"],
   /** As deterministic as the cores, but it needs Node's Buffer and the Lua interpreter. */
   engines: ["redis"],
   world: [
     "platform",
-    "near",
+    "protocol/near",
     "api",
     "server",
     "sdk",
     "adapters",
-    "origin",
-    "importer",
-    "exporter",
-    "postgres",
-    "purge",
-    "link",
-    "kubernetes",
+    "workers/origin",
+    "workers/importer",
+    "workers/exporter",
+    "workers/postgres",
+    "workers/purge",
+    "workers/link",
+    "workers/kubernetes",
     "console",
   ],
 } as const;
 
 /** Layers 1–3, which may not use promises. */
-const promiseFree = ["base", "wire", ...layers.cores, ...layers.engines];
+const promiseFree = ["base", "protocol/wire", ...layers.cores, ...layers.engines];
 
 /** Layers 1–5 without the platform: the same input gives the same output, on every machine. */
 const deterministic = [...promiseFree, ...layers.drivers];

@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { DecodeError, Reader, Writer } from "../../src/base/binary.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { list } from "../../src/base/shape.js";
-import { checkRecords } from "../../src/cache/write/request-check.js";
+import { checkRecords } from "../../src/core/cache/write/request-check.js";
 import {
   dataRecord,
   hasOptionalFields,

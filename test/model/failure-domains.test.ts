@@ -1,6 +1,6 @@
 // Replicas and voters are spread across zones and machines, and health reports co-located voters.
 import { expect, it } from "vitest";
-import { placeShards } from "../../src/control/leader/placement/placement.js";
+import { placeShards } from "../../src/core/control/leader/placement/placement.js";
 import { criticalDomain } from "../../src/model/failure-domains.js";
 import { nodeId } from "../../src/model/ids.js";
 

@@ -8,7 +8,7 @@ import { createStepProgram } from "../../src/redis/executor.js";
 import { LocalCall } from "../../src/redis/steps.js";
 import type { Command } from "../bench/mix/resp-client.js";
 import { common, other, sequence, type Workload } from "../bench/mix/workloads.js";
-import { SingleShard } from "../cache/single-shard.js";
+import { SingleShard } from "../core/cache/single-shard.js";
 import { frozenEnv } from "./step-world.js";
 
 const workloads: Record<string, Workload> = { ...common, ...other };

@@ -11,7 +11,7 @@ import { ReplyQueue } from "../../src/api/resp/reply-queue.js";
 import { SlotQueues } from "../../src/api/resp/slot-queues.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { Random } from "../../src/base/random.js";
-import { PrimaryBalance } from "../../src/control/leader/placement/primary-balance.js";
+import { PrimaryBalance } from "../../src/core/control/leader/placement/primary-balance.js";
 import { limits } from "../../src/model/limits.js";
 import { slotOf } from "../../src/model/slot.js";
 import { connect } from "../../src/sdk/index.js";

@@ -4,7 +4,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { digestOf } from "../../src/api/resp/script-store.js";
 import { utf8 } from "../../src/base/bytes.js";
-import { runDetached } from "../../src/cache/write/detached-view.js";
+import { runDetached } from "../../src/core/cache/write/detached-view.js";
 import { ReadSet } from "../../src/driver/shard/read-set.js";
 import type { StepRequest } from "../../src/model/data-request.js";
 import { longJob, longOutcome } from "../../src/model/long-steps/messages.js";
@@ -14,7 +14,7 @@ import { createStepProgram } from "../../src/redis/executor.js";
 import { decodeResult, PreparedCall, type StepCall } from "../../src/redis/steps.js";
 import { bytesOf, textOf } from "../../src/redis/types/args.js";
 import { build } from "../built-programs.js";
-import { SingleShard } from "../cache/single-shard.js";
+import { SingleShard } from "../core/cache/single-shard.js";
 import { generateEpisode } from "./differential/episodes.js";
 import { families } from "./differential/generators.js";
 import { type RedisNode, startRedisNode } from "./redis-node.js";

@@ -7,7 +7,7 @@ import {
   parseReply,
   ReplyParser,
   ServerError,
-} from "../../src/resp/reply-parser.js";
+} from "../../src/protocol/resp/reply-parser.js";
 
 export type PlainReply = string | number | null | readonly PlainReply[];
 export type Request = readonly (string | number)[];

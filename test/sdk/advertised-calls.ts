@@ -4,10 +4,14 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { clusterAsRedis, clusterOf, syncAllNodes } from "../../src/importer/cluster-side.js";
-import { OriginWorker } from "../../src/origin/origin-worker.js";
-import { PurgeWorker } from "../../src/purge/purge-worker.js";
 import { type CacheClient, type ConnectOptions, connect, text } from "../../src/sdk/index.js";
+import {
+  clusterAsRedis,
+  clusterOf,
+  syncAllNodes,
+} from "../../src/workers/importer/cluster-side.js";
+import { OriginWorker } from "../../src/workers/origin/origin-worker.js";
+import { PurgeWorker } from "../../src/workers/purge/purge-worker.js";
 import { cachectl, cachectlJson } from "../cli/run-cachectl.js";
 import { eventually } from "../eventually.js";
 import { type OneNode, startOneNode } from "../server/one-node.js";

@@ -3,11 +3,11 @@ import { createServer as createHttpServer } from "node:http";
 import { createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { adminServiceDefinition } from "../../src/gen/services.js";
+import { dialFailure } from "../../src/protocol/wire/dialing.js";
 import { CacheClient } from "../../src/sdk/cache-client.js";
 import { channelTo } from "../../src/sdk/call/channel-pool.js";
 import { connect } from "../../src/sdk/index.js";
 import { createNodeClient, queryNode } from "../../src/server/node/query-node.js";
-import { dialFailure } from "../../src/wire/dialing.js";
 import { eventually } from "../eventually.js";
 import { FakeCluster } from "./fake-cluster.js";
 

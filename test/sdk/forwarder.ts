@@ -1,7 +1,7 @@
 // A port on loopback that behaves like a tunnel, a closed port or a firewall that drops packets.
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { headerBytes, preface } from "../../src/stream/packets.js";
+import { headerBytes, preface } from "../../src/protocol/stream/packets.js";
 import { freePort } from "../support/port-block.js";
 
 /** "host:port" to forward to, or what happens to connections instead. */

@@ -14,6 +14,9 @@ import {
   slot,
 } from "../../src/model/ids.js";
 import { SlotSequences } from "../../src/model/slot-sequences.js";
+import { FrameReader } from "../../src/protocol/wire/frame-reader.js";
+import { FrameWriter } from "../../src/protocol/wire/frame-writer.js";
+import { ResultFrame } from "../../src/protocol/wire/reply-frames.js";
 import type { Attempt } from "../../src/sdk/call/attempt.js";
 import { errorOfMessage } from "../../src/sdk/call/call-failure.js";
 import { Detours } from "../../src/sdk/call/detours.js";
@@ -27,9 +30,6 @@ import { Fallback } from "../../src/sdk/load/fallback.js";
 import { Router } from "../../src/sdk/map/router.js";
 import { clusterMapOf } from "../../src/sdk/map/shard-view.js";
 import { NamespaceClient } from "../../src/sdk/namespace-client.js";
-import { FrameReader } from "../../src/wire/frame-reader.js";
-import { FrameWriter } from "../../src/wire/frame-writer.js";
-import { ResultFrame } from "../../src/wire/reply-frames.js";
 
 const { Status } = cache.v1.GetResponse;
 const { ReadMode: Mode } = cache.v1;

@@ -16,9 +16,9 @@ import { pages } from "../../src/api/http/server.js";
 import { utf8 } from "../../src/base/bytes.js";
 import { cache } from "../../src/gen/messages.js";
 import * as ours from "../../src/gen/services.js";
+import { DialedStream } from "../../src/protocol/stream/dialed-stream.js";
 import { SecureChannels } from "../../src/sdk/call/secure-channel.js";
 import { connect } from "../../src/sdk/index.js";
-import { DialedStream } from "../../src/stream/dialed-stream.js";
 import { eventually } from "../eventually.js";
 import { FuzzClients } from "../fuzz/listeners/fuzz-clients.js";
 import {

@@ -2,8 +2,8 @@
 import { Metadata, type ServiceError, status } from "@grpc/grpc-js";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { invalidationServiceDefinition } from "../../src/gen/services.js";
+import { relayHeader } from "../../src/protocol/wire/relay.js";
 import { type CacheClient, connect, text } from "../../src/sdk/index.js";
-import { relayHeader } from "../../src/wire/relay.js";
 import { eventually } from "../eventually.js";
 import { type ForwardedCluster, startForwardedCluster } from "../sdk/forwarded-cluster.js";
 import { startOneNode } from "../server/one-node.js";

@@ -5,10 +5,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { sourceAddressOf } from "../../src/importer/source-address.js";
 import { TlsMaterial, type TlsPaths } from "../../src/platform/tls-material.js";
 import { SecureChannels } from "../../src/sdk/call/secure-channel.js";
 import { securityOf } from "../../src/sdk/security-options.js";
+import { sourceAddressOf } from "../../src/workers/importer/source-address.js";
 import { Authority } from "./secure-node.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-saved-"));

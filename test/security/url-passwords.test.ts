@@ -8,19 +8,19 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { redactUrl } from "../../src/base/redaction.js";
-import { type OriginOptions, originSettings } from "../../src/origin/origin-options.js";
-import { sourcesOf } from "../../src/origin/sources/sources.js";
-import {
-  type PurgeOptions,
-  purgeSettings,
-  type TargetOptions,
-} from "../../src/purge/purge-options.js";
 import { connect as connectByFetch } from "../../src/sdk/fetch.js";
 import { resolveOptions } from "../../src/sdk/options.js";
 import { address } from "../../src/server/config/address.js";
 import { parseFlags } from "../../src/server/config/flags.js";
 import { readWorkerFile } from "../../src/server/config/worker-file.js";
 import { readYaml } from "../../src/server/config/yaml-file.js";
+import { type OriginOptions, originSettings } from "../../src/workers/origin/origin-options.js";
+import { sourcesOf } from "../../src/workers/origin/sources/sources.js";
+import {
+  type PurgeOptions,
+  purgeSettings,
+  type TargetOptions,
+} from "../../src/workers/purge/purge-options.js";
 import { exitStatusOf, launch, programs } from "../built-programs.js";
 import { cachectl } from "../cli/run-cachectl.js";
 

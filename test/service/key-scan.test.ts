@@ -3,8 +3,8 @@
 import { expect, it } from "vitest";
 import { Random } from "../../src/base/random.js";
 import { type Instant, instant } from "../../src/base/time.js";
-import { initialControlState } from "../../src/control/state/control-state.js";
-import { shardMapOf } from "../../src/control/state/shard-map-view.js";
+import { initialControlState } from "../../src/core/control/state/control-state.js";
+import { shardMapOf } from "../../src/core/control/state/shard-map-view.js";
 import { CacheError } from "../../src/model/cache-error.js";
 import type { DataRequest } from "../../src/model/data-request.js";
 import { epoch, mapVersion, shardId, slot } from "../../src/model/ids.js";

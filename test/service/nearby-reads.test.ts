@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { instant } from "../../src/base/time.js";
-import { initialControlState } from "../../src/control/state/control-state.js";
-import { shardMapOf } from "../../src/control/state/shard-map-view.js";
+import { initialControlState } from "../../src/core/control/state/control-state.js";
+import { shardMapOf } from "../../src/core/control/state/shard-map-view.js";
 import type { GetReply, GetRequest } from "../../src/model/data-request.js";
 import { epoch, mapVersion, nodeId, shardId } from "../../src/model/ids.js";
 import { CacheService } from "../../src/service/cache-service.js";

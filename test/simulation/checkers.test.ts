@@ -13,7 +13,7 @@ import {
 import { RecordLedger } from "../../jepsen-like/invariants/record-ledger.js";
 import { checkVersionOrder } from "../../jepsen-like/invariants/version-order.js";
 import { utf8 } from "../../src/base/bytes.js";
-import type { LossRecord } from "../../src/control/state/control-state.js";
+import type { LossRecord } from "../../src/core/control/state/control-state.js";
 import type { DataRecord } from "../../src/model/data-record.js";
 import { clientId, epoch, namespaceId, sequence, shardId } from "../../src/model/ids.js";
 import { firstSequence } from "../../src/model/sequence.js";

@@ -6,13 +6,13 @@ import { afterAll, expect, it } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { jobs, knobsWith, prepare } from "../../jepsen-like/scenarios/directed/durable-parts.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
-import { DataExport } from "../../src/exporter/from-data.js";
-import { RdbExport } from "../../src/exporter/rdb-export.js";
 import { openCheckpoints } from "../../src/platform/checkpoint-file.js";
 import { JournalDirectory } from "../../src/platform/journal-directory.js";
 import { formatStore, openLogStore } from "../../src/platform/level-log-store.js";
 import type { StoreBatch } from "../../src/ports/log-store.js";
 import { adoptJournal } from "../../src/server/node/adopt-journal.js";
+import { DataExport } from "../../src/workers/exporter/from-data.js";
+import { RdbExport } from "../../src/workers/exporter/rdb-export.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-export-data-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -91,7 +91,7 @@ describe("gate", () => {
   });
 
   it("kills a mutant with a unit test, which passes without it", async () => {
-    const test = "test/replication/lineage.test.ts";
+    const test = "test/core/replication/lineage.test.ts";
     const mutants = catalogue.filter((one) => "test" in one && one.test === test).slice(0, 1);
     expect(await runMutants({ mutants })).toMatchObject({
       mutants: [{ killed: true, by: "unit test" }],

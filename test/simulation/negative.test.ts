@@ -4,11 +4,11 @@ import { afterEach, expect, it, vi } from "vitest";
 import { runDirected } from "../../jepsen-like/scenarios/directed/directed.js";
 import { splitBrainBeyondBound } from "../../jepsen-like/scenarios/directed/limits.js";
 import { runScenario } from "../../jepsen-like/scenarios/run-scenario.js";
-import { DedupeTable } from "../../src/cache/dedupe.js";
-import { TakeoverWaits } from "../../src/control/lease/takeover.js";
+import { DedupeTable } from "../../src/core/cache/dedupe.js";
+import { TakeoverWaits } from "../../src/core/control/lease/takeover.js";
+import { InSyncSet } from "../../src/core/replication/in-sync.js";
 import { LeaseDriver } from "../../src/driver/lease-driver.js";
 import { ShardDriver } from "../../src/driver/shard/shard-driver.js";
-import { InSyncSet } from "../../src/replication/in-sync.js";
 import { families, firstFailure } from "./seeds.js";
 
 afterEach(() => {

@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { targetVoterCount } from "../../src/control/leader/voters.js";
+import { targetVoterCount } from "../../src/core/control/leader/voters.js";
 import { formatStore } from "../../src/platform/level-log-store.js";
 import { type PlannedNode, planNode } from "../../src/server/local/cluster-plan.js";
 import { removeOnExit } from "./command-line.js";

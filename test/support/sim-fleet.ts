@@ -9,10 +9,10 @@ import { type ClusterKnobs, SimCluster } from "../../jepsen-like/world/sim/sim-c
 import type { SimNode } from "../../jepsen-like/world/sim/sim-node.js";
 import { SimRedis } from "../../jepsen-like/world/sim/sim-redis.js";
 import { after } from "../../src/base/time.js";
+import { defaultRaftConfig } from "../../src/core/raft/config.js";
 import { supportedVersions } from "../../src/model/cluster-version.js";
 import { defaultSettings } from "../../src/model/settings.js";
 import { followersOf, type Member, type Shard } from "../../src/model/shard-map.js";
-import { defaultRaftConfig } from "../../src/raft/config.js";
 import type { AdminChangeOptions, AdminService } from "../../src/service/admin/admin-service.js";
 import { FrameCounts } from "./frame-counts.js";
 

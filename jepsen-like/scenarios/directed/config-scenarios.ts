@@ -2,8 +2,8 @@
 // exactly-once admin requests, corrupt Raft logs, and streams of shard map updates.
 
 import { instant } from "../../../src/base/time.js";
-import type { Command } from "../../../src/control/commands/command.js";
-import type { NamespaceRecord } from "../../../src/control/state/control-state.js";
+import type { Command } from "../../../src/core/control/commands/command.js";
+import type { NamespaceRecord } from "../../../src/core/control/state/control-state.js";
 import type { ChangeResult } from "../../../src/service/admin/admin-service.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { SimWatcher } from "../../world/sim/sim-watcher.js";

@@ -3,8 +3,8 @@
 // happens.
 
 import { Random } from "../../../src/base/random.js";
+import { defaultRaftConfig } from "../../../src/core/raft/config.js";
 import { settingsForLease } from "../../../src/model/settings.js";
-import { defaultRaftConfig } from "../../../src/raft/config.js";
 import { Violation } from "../../invariants/violation.js";
 import type { ClusterKnobs } from "../../world/sim/sim-cluster.js";
 import type { RunWatch, SeedReport } from "../seed-report.js";

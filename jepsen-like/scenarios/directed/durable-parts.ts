@@ -1,7 +1,7 @@
 // Helpers for the scenarios that test durable namespaces (PROTOCOL §21).
 
 import { fromUtf8 } from "../../../src/base/bytes.js";
-import type { LossRecord } from "../../../src/control/state/control-state.js";
+import type { LossRecord } from "../../../src/core/control/state/control-state.js";
 import type { SettingsChange } from "../../../src/model/cluster-settings.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import { settingsForLease } from "../../../src/model/settings.js";

@@ -1,7 +1,7 @@
 // Scenarios for changing the home region, which hosts the primaries (PROTOCOL §13). The Raft voters
 // must be redistributed first, even if a node fails in between.
 
-import { voterSpreadProblem } from "../../../src/control/leader/vote-spread.js";
+import { voterSpreadProblem } from "../../../src/core/control/leader/vote-spread.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

@@ -1,7 +1,7 @@
 // Scenarios for disks that corrupt, truncate, hang or fill (PROTOCOL §21).
 
 import { byteText, utf8 } from "../../../src/base/bytes.js";
-import { recoveringNamespaces } from "../../../src/control/state/recovery-source.js";
+import { recoveringNamespaces } from "../../../src/core/control/state/recovery-source.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { acceptDamage } from "../faults/journal-faults.js";
 import type { Directed } from "./directed.js";

@@ -1,10 +1,10 @@
 // Scenarios for a new leader that has not yet applied its predecessor's commits: it must not renew
 // leases based on its outdated state.
 
-import { decodeLoggedCommand } from "../../../src/control/codec.js";
+import { decodeLoggedCommand } from "../../../src/core/control/codec.js";
+import type { RaftMessage } from "../../../src/core/raft/message.js";
 import type { ShardId } from "../../../src/model/ids.js";
 import { settingsForLease } from "../../../src/model/settings.js";
-import type { RaftMessage } from "../../../src/raft/message.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { isHeartbeat, pickTwoReplicas, servedByOther } from "./lease-steps.js";

@@ -1,6 +1,6 @@
 // Helpers for the scenarios that test primary leases.
 
-import type { LeaseMessage } from "../../../src/control/lease/message.js";
+import type { LeaseMessage } from "../../../src/core/control/lease/message.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { NotReached, type Stage } from "./stage.js";

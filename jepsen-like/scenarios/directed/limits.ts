@@ -3,7 +3,7 @@
 // cluster reports it, and that the checkers would flag it if it were unreported.
 
 import { utf8 } from "../../../src/base/bytes.js";
-import type { LossRecord } from "../../../src/control/state/control-state.js";
+import type { LossRecord } from "../../../src/core/control/state/control-state.js";
 import { settingsForLease } from "../../../src/model/settings.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { type CutOff, checkCutOff } from "../../invariants/cut-off.js";

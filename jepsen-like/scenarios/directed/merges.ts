@@ -3,7 +3,7 @@
 // may reappear.
 
 import { utf8 } from "../../../src/base/bytes.js";
-import { activeMerge, movesByShard } from "../../../src/control/state/operation.js";
+import { activeMerge, movesByShard } from "../../../src/core/control/state/operation.js";
 import { coordinationStep, decodeResponse } from "../../../src/model/coordination/coordinate.js";
 import type { DataRequest, GetReply } from "../../../src/model/data-request.js";
 import { epoch, type Sequence, sequence, shardId } from "../../../src/model/ids.js";

@@ -5,9 +5,9 @@ import {
   isInProgress,
   type MoveRecord,
   movesByShard,
-} from "../../../src/control/state/operation.js";
+} from "../../../src/core/control/state/operation.js";
+import type { ReplicationMessage } from "../../../src/core/replication/message.js";
 import { replicasOf, type Shard } from "../../../src/model/shard-map.js";
-import type { ReplicationMessage } from "../../../src/replication/message.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";
 import { aboutShard, isInSync, pickRoles, type ShardRoles } from "./parts.js";

@@ -1,8 +1,8 @@
 // Scenarios for client-side (near) caches (ADR 14). Each tests one way in which a stale value might
 // stay cached. Every read is checked at once, and again at the end of the run.
 
+import { ReplicationLog } from "../../../src/core/replication/replication-log.js";
 import { settingsForLease } from "../../../src/model/settings.js";
-import { ReplicationLog } from "../../../src/replication/replication-log.js";
 import { SimNear, type SimNearOptions } from "../../world/sim/sim-near.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,7 +1,7 @@
 // Scenarios for the limit on database loads (PROTOCOL §C5): a cold cache, crashing processes, a
 // slow or unresponsive database, and the loss of the whole cache.
 
-import type { NamespaceRecord } from "../../../src/control/state/control-state.js";
+import type { NamespaceRecord } from "../../../src/core/control/state/control-state.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 import { type LoadCallResult, SimCaller } from "../../world/sim/sim-caller.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

@@ -2,10 +2,10 @@
 // history, and filtering replication messages.
 
 import { utf8 } from "../../../src/base/bytes.js";
+import type { ReplicationMessage } from "../../../src/core/replication/message.js";
 import type { DataRequest, SetRequest } from "../../../src/model/data-request.js";
 import { clientId } from "../../../src/model/ids.js";
 import { hasMember } from "../../../src/model/shard-map.js";
-import type { ReplicationMessage } from "../../../src/replication/message.js";
 import type { Attempt, SimRequest } from "../../world/sim/sim-listener.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Stage } from "./stage.js";

@@ -1,6 +1,6 @@
 // Scenarios for the Raft log: when an entry is committed, and which entries followers accept.
 
-import { defaultRaftConfig } from "../../../src/raft/config.js";
+import { defaultRaftConfig } from "../../../src/core/raft/config.js";
 import type { Directed } from "./directed.js";
 import { committed, cutOff, hasEntries, isVote, logEnd, propose } from "./raft-steps.js";
 import type { Stage } from "./stage.js";

@@ -1,7 +1,7 @@
 // Helpers for the scenarios that test Raft.
 
 import { instant } from "../../../src/base/time.js";
-import type { RaftMessage } from "../../../src/raft/message.js";
+import type { RaftMessage } from "../../../src/core/raft/message.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Stage } from "./stage.js";
 

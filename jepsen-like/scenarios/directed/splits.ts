@@ -3,7 +3,7 @@
 // split must complete or abort, with no acknowledged write lost.
 
 import { utf8 } from "../../../src/base/bytes.js";
-import { type SplitOperation, splitsByShard } from "../../../src/control/state/operation.js";
+import { type SplitOperation, splitsByShard } from "../../../src/core/control/state/operation.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { AutoSplit } from "../../../src/service/admin/auto-split.js";

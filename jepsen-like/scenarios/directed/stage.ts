@@ -3,8 +3,8 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
-import { movesByShard } from "../../../src/control/state/operation.js";
-import { memberOf } from "../../../src/control/state/registry.js";
+import { movesByShard } from "../../../src/core/control/state/operation.js";
+import { memberOf } from "../../../src/core/control/state/registry.js";
 import type { SettingsChange } from "../../../src/model/cluster-settings.js";
 import type { Settings } from "../../../src/model/settings.js";
 import { maxLeaseDuration } from "../../../src/model/settings.js";

@@ -2,9 +2,9 @@
 // only once every node runs the newer release.
 
 import { instant } from "../../../src/base/time.js";
-import { decodeLoggedCommand } from "../../../src/control/codec.js";
+import { decodeLoggedCommand } from "../../../src/core/control/codec.js";
+import type { RaftMessage } from "../../../src/core/raft/message.js";
 import type { PeerInfo } from "../../../src/ports/peer-transport.js";
-import type { RaftMessage } from "../../../src/raft/message.js";
 import { firstRelease, thisRelease } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import type { Directed } from "./directed.js";

@@ -1,18 +1,18 @@
 // Controls the messages between nodes for a scripted scenario: rules pass, drop or hold them by
 // their content.
 
-import type { LeaseMessage } from "../../../src/control/lease/message.js";
-import { decodeLeaseMessage } from "../../../src/control/lease/message.js";
-import { scanEnd } from "../../../src/model/shard-store.js";
-import type { PeerMessageKind } from "../../../src/ports/peer-transport.js";
-import { decodeMessage } from "../../../src/raft/codec.js";
-import type { RaftMessage } from "../../../src/raft/message.js";
-import { decodeFrame, type ReplicationFrame } from "../../../src/replication/codec.js";
+import type { LeaseMessage } from "../../../src/core/control/lease/message.js";
+import { decodeLeaseMessage } from "../../../src/core/control/lease/message.js";
+import { decodeMessage } from "../../../src/core/raft/codec.js";
+import type { RaftMessage } from "../../../src/core/raft/message.js";
+import { decodeFrame, type ReplicationFrame } from "../../../src/core/replication/codec.js";
 import {
   type Append,
   lastSequenceOf,
   type ReplicationMessage,
-} from "../../../src/replication/message.js";
+} from "../../../src/core/replication/message.js";
+import { scanEnd } from "../../../src/model/shard-store.js";
+import type { PeerMessageKind } from "../../../src/ports/peer-transport.js";
 import { encodeFrame } from "../../world/encode-frame.js";
 import type { SentMessage, SimNetwork } from "../../world/sim/sim-network.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

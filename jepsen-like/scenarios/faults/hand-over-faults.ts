@@ -2,7 +2,7 @@
 // shortly after the start or in a specific phase.
 
 import { instant } from "../../../src/base/time.js";
-import type { HandOverRecord } from "../../../src/control/state/operation.js";
+import type { HandOverRecord } from "../../../src/core/control/state/operation.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
 import { anyNode, type FaultContext, type Injected, nothingToUndo, somePrimary } from "./fault.js";

@@ -2,7 +2,7 @@
 // its sync mode.
 
 import { instant } from "../../../src/base/time.js";
-import { recoveringNamespaces } from "../../../src/control/state/recovery-source.js";
+import { recoveringNamespaces } from "../../../src/core/control/state/recovery-source.js";
 import { journalModes } from "../../../src/model/settings.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { SimNode } from "../../world/sim/sim-node.js";

@@ -3,7 +3,7 @@
 
 import type { Random } from "../../../src/base/random.js";
 import { instant } from "../../../src/base/time.js";
-import { isInProgress } from "../../../src/control/state/operation.js";
+import { isInProgress } from "../../../src/core/control/state/operation.js";
 import type { AdminChangeOptions } from "../../../src/service/admin/admin-service.js";
 import type { SimCluster } from "../../world/sim/sim-cluster.js";
 import type { RunningNode, SimNode } from "../../world/sim/sim-node.js";

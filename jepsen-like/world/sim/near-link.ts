@@ -11,7 +11,7 @@ import {
 import type { Random } from "../../../src/base/random.js";
 import { cache } from "../../../src/gen/messages.js";
 import { type NodeId, nodeId } from "../../../src/model/ids.js";
-import type { NearConnect } from "../../../src/near/invalidation-follower.js";
+import type { NearConnect } from "../../../src/protocol/near/invalidation-follower.js";
 import type { EventCounts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimListener } from "./sim-listener.js";

@@ -1,7 +1,7 @@
 // Collects the data for a run's HTML report, besides its history: faults, epochs, and serving
 // nodes. It only observes, so recording does not change the run.
 
-import type { ControlState } from "../../../src/control/state/control-state.js";
+import type { ControlState } from "../../../src/core/control/state/control-state.js";
 import { History, type Timing } from "../../history.js";
 import type { FaultEvent, RunEvent, ServingEvent } from "../../run-events.js";
 import type { SimNode } from "./sim-node.js";

@@ -3,9 +3,13 @@
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
+import {
+  type ParsedReply,
+  parseReply,
+  ServerError,
+} from "../../../src/protocol/resp/reply-parser.js";
 import { itemCommand } from "../../../src/redis/commands/item-commands.js";
 import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
-import { type ParsedReply, parseReply, ServerError } from "../../../src/resp/reply-parser.js";
 
 /**
  * A transaction on one slot.

@@ -2,7 +2,9 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
-import type { ControlState } from "../../../src/control/state/control-state.js";
+import type { ControlState } from "../../../src/core/control/state/control-state.js";
+import type { RaftConfig } from "../../../src/core/raft/config.js";
+import type { GroupMember } from "../../../src/core/raft/membership.js";
 import type { NodeDriver } from "../../../src/driver/node.js";
 import type { CompactionPolicy } from "../../../src/driver/raft/raft-driver.js";
 import { type NodeId, nodeId, type ShardId, type StoreId } from "../../../src/model/ids.js";
@@ -17,8 +19,6 @@ import {
 } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
 import type { PeerInfo } from "../../../src/ports/peer-transport.js";
-import type { RaftConfig } from "../../../src/raft/config.js";
-import type { GroupMember } from "../../../src/raft/membership.js";
 import { AdminHistory, type ObservedNamespace, operatorNamespaces } from "../../admin-history.js";
 import { History } from "../../history.js";
 import type { Loss } from "../../invariants/async-writes.js";

@@ -3,7 +3,7 @@
 // table can be replaced without logging row changes, and a restored backup lacks the latest
 // commits.
 
-import type { LogPosition, Snapshot } from "../../../src/changes/log-position.js";
+import type { LogPosition, Snapshot } from "../../../src/core/changes/log-position.js";
 import type { Scheduler } from "./scheduler.js";
 
 /** A committed change in the log. */

@@ -5,10 +5,10 @@
 import { utf8 } from "../../../src/base/bytes.js";
 import { hash32 } from "../../../src/base/hash.js";
 import { Random } from "../../../src/base/random.js";
+import { decodeSnapshot } from "../../../src/core/raft/record-codec.js";
 import type { StoreId } from "../../../src/model/ids.js";
 import type { Checkpoints } from "../../../src/ports/checkpoints.js";
 import type { LogStore, StoreBatch, StoredLog, StoreError } from "../../../src/ports/log-store.js";
-import { decodeSnapshot } from "../../../src/raft/record-codec.js";
 import { type EventCounts, zeroEventCounts } from "./facts.js";
 import type { Scheduler } from "./scheduler.js";
 import { SimJournal } from "./sim-journal.js";

@@ -9,7 +9,7 @@ import { clusterId, type NodeId } from "../../../src/model/ids.js";
 import type { ReadMode } from "../../../src/model/namespace-config.js";
 import type { ShardMap } from "../../../src/model/shard-map.js";
 import { slotOf } from "../../../src/model/slot.js";
-import type { NearConnect } from "../../../src/near/invalidation-follower.js";
+import type { NearConnect } from "../../../src/protocol/near/invalidation-follower.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { text } from "../../../src/sdk/codec.js";
 import { Router } from "../../../src/sdk/map/router.js";

@@ -2,7 +2,7 @@
 // priority class (lane) stay in order, and every fault that `PeerTransport` permits can occur.
 
 import type { Random } from "../../../src/base/random.js";
-import { firstReleaseVersions } from "../../../src/compat/first-release.js";
+import { firstReleaseVersions } from "../../../src/core/compat/first-release.js";
 import {
   type ClusterVersion,
   supportedVersions,

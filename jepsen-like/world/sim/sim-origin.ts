@@ -3,9 +3,9 @@
 
 import { utf8 } from "../../../src/base/bytes.js";
 import type { Random } from "../../../src/base/random.js";
-import { type Batch, ChangeFeed } from "../../../src/changes/change-feed.js";
-import type { LogPosition } from "../../../src/changes/log-position.js";
-import { historyPrefix, nextSlotStep, slotName } from "../../../src/changes/slot-start.js";
+import { type Batch, ChangeFeed } from "../../../src/core/changes/change-feed.js";
+import type { LogPosition } from "../../../src/core/changes/log-position.js";
+import { historyPrefix, nextSlotStep, slotName } from "../../../src/core/changes/slot-start.js";
 import {
   mayDiscardWal,
   mayHandOver,
@@ -13,8 +13,8 @@ import {
   type Visibility,
   visibility,
   type WatchState,
-} from "../../../src/changes/table-watch.js";
-import { Targets } from "../../../src/changes/targets.js";
+} from "../../../src/core/changes/table-watch.js";
+import { Targets } from "../../../src/core/changes/targets.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import type { Scheduler } from "./scheduler.js";
 import type { SimDatabase } from "./sim-database.js";

@@ -7,11 +7,11 @@ import type { Respond } from "../../../src/driver/shard/shard-call.js";
 import { cache } from "../../../src/gen/messages.js";
 import type { DataReply, DataRequest } from "../../../src/model/data-request.js";
 import type { Shard } from "../../../src/model/shard-map.js";
+import type { FrameListener } from "../../../src/protocol/stream/frame-stream.js";
 import { errorOfMessage } from "../../../src/sdk/call/call-failure.js";
 import type { ClientCache } from "../../../src/service/client-cache.js";
 import type { ExecuteOptions } from "../../../src/service/request-context.js";
 import { shardOf } from "../../../src/service/request-shard.js";
-import type { FrameListener } from "../../../src/stream/frame-stream.js";
 import type { RunningNode } from "./sim-node.js";
 
 const { v1 } = cache;

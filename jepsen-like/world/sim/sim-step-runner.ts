@@ -1,7 +1,7 @@
 // The simulated background thread. A long operation reads at one moment and commits at a later one,
 // so that writes and faults fall in between.
 
-import { runDetached } from "../../../src/cache/write/detached-view.js";
+import { runDetached } from "../../../src/core/cache/write/detached-view.js";
 import type { StepProgram } from "../../../src/model/step.js";
 import type { StepRunner } from "../../../src/ports/step-runner.js";
 import type { Timers } from "../../../src/ports/timers.js";

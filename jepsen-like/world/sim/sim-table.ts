@@ -1,6 +1,6 @@
 // A simulated database table for write-behind, which rejects outdated batches as
-// src/origin/sources/fence.ts does. A transaction takes time, and may commit after its sender has
-// crashed.
+// src/workers/origin/sources/fence.ts does. A transaction takes time, and may commit after its
+// sender has crashed.
 
 import { fromUtf8, toHex } from "../../../src/base/bytes.js";
 import type { Flushed, FlushPart, FlushRow, TableMapping } from "../../../src/model/flush.js";

@@ -8,7 +8,7 @@ import { guardHandlers } from "../../../src/api/grpc/guarded.js";
 import { topologyHandlers } from "../../../src/api/grpc/topology-handlers.js";
 import { topologyServiceWithFrames } from "../../../src/api/grpc/topology-updates.js";
 import type { Random } from "../../../src/base/random.js";
-import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
+import { shardMapOf } from "../../../src/core/control/state/shard-map-view.js";
 import { cache } from "../../../src/gen/messages.js";
 import type { NodeId } from "../../../src/model/ids.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";

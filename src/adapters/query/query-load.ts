@@ -1,6 +1,6 @@
 // Runs a query after a cache miss, and decides whether and with which tags its result is cached.
 // On a standby the order is essential: load lease, watermark, replay position, query
-// (test/origin/cdc/watermark-model.test.ts).
+// (test/workers/origin/cdc/watermark-model.test.ts).
 
 import { isDatabaseUnavailable } from "./database-errors.js";
 import type { Rows, RunSql, Statement } from "./database-session.js";

@@ -1,7 +1,7 @@
 // Turns each entry of the cluster's event history into one sentence for the web console.
 
-import type { HistoryRow } from "../../control/state/control-state.js";
-import type { HistoryKind } from "../../control/state/history.js";
+import type { HistoryRow } from "../../core/control/state/control-state.js";
+import type { HistoryKind } from "../../core/control/state/history.js";
 import type { EventView } from "./view.js";
 
 type EventText = Pick<EventView, "kind" | "text">;

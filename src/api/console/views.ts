@@ -1,7 +1,11 @@
 // Builds the console's views (cluster, shards, traffic, namespaces, operations, losses, hot keys)
 // from the node's knowledge of the cluster.
 
-import type { ControlState, HistoryRow, LossRecord } from "../../control/state/control-state.js";
+import type {
+  ControlState,
+  HistoryRow,
+  LossRecord,
+} from "../../core/control/state/control-state.js";
 import { healthOf } from "../../model/cluster-health.js";
 import { settingRows } from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";

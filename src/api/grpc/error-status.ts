@@ -4,9 +4,9 @@
 import type { StatusObject } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";
 import { CacheError, errorTable, type Outcome } from "../../model/cache-error.js";
+import type { CloseStatus } from "../../protocol/stream/frame-stream.js";
+import { statusOf } from "../../protocol/stream/grpc-stream.js";
 import type { ShardRecordView } from "../../service/shard-record.js";
-import type { CloseStatus } from "../../stream/frame-stream.js";
-import { statusOf } from "../../stream/grpc-stream.js";
 import type { RetryAfter } from "../admission/rate-limiter.js";
 
 const outcomes: Readonly<Record<Outcome, cache.v1.Error.Outcome>> = {

@@ -2,12 +2,12 @@
 
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
+import { FrameWriter } from "../../protocol/wire/frame-writer.js";
+import { resultField } from "../../protocol/wire/reply-frames.js";
 import type {
   InvalidationReceipt,
   InvalidationService,
 } from "../../service/invalidation/invalidation.js";
-import { FrameWriter } from "../../wire/frame-writer.js";
-import { resultField } from "../../wire/reply-frames.js";
 import { invalidateResponse, parseInvalidation, unreachedParts } from "./invalidate-translation.js";
 
 export type Invalidations = Pick<InvalidationService, "invalidate">;

@@ -4,7 +4,7 @@
 import { lookup } from "node:dns/promises";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import type { OnSocket, TlsListener } from "../../platform/tls-listener.js";
-import { preface } from "../../stream/packets.js";
+import { preface } from "../../protocol/stream/packets.js";
 
 /** Milliseconds in which a caller must send its first byte. */
 const firstByteMsMax = 10_000;

@@ -2,8 +2,8 @@
 // coalesced for a slow watcher, so its queue never grows.
 
 import type { ServerWritableStream, UntypedServiceImplementation } from "@grpc/grpc-js";
-import type { ControlState } from "../../control/state/control-state.js";
-import { shardMapOf } from "../../control/state/shard-map-view.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { shardMapOf } from "../../core/control/state/shard-map-view.js";
 import type { cache } from "../../gen/messages.js";
 import type { AllowedNamespaces } from "../../model/access.js";
 import { CacheError } from "../../model/cache-error.js";

@@ -6,7 +6,7 @@ import {
   type ControlState,
   type NamespaceRecord,
   readModeOf,
-} from "../../control/state/control-state.js";
+} from "../../core/control/state/control-state.js";
 import { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import { loadedTtlRange } from "../../model/loaded-ttl.js";
@@ -18,7 +18,7 @@ import {
   type Shard,
   type ShardMap,
 } from "../../model/shard-map.js";
-import { readModes } from "../../wire/read-modes.js";
+import { readModes } from "../../protocol/wire/read-modes.js";
 
 const { v1 } = cache;
 

@@ -1,7 +1,7 @@
 // Caches encoded topology updates for watching clients. Nearly all of them have the same previous
 // state, so each update is computed and encoded once.
 
-import type { ControlState } from "../../control/state/control-state.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import { cache } from "../../gen/messages.js";
 import { topologyServiceDefinition } from "../../gen/services.js";
 import type { AllowedNamespaces } from "../../model/access.js";

@@ -4,9 +4,9 @@
 
 import type { ErrorReporter } from "../../driver/internal-errors.js";
 import { CacheError } from "../../model/cache-error.js";
+import { errorReply, type Reply } from "../../protocol/resp/reply.js";
 import { keysOf, syntaxProblem } from "../../redis/commands/command.js";
 import { type Args, CommandError, textOf, upper } from "../../redis/types/args.js";
-import { errorReply, type Reply } from "../../resp/reply.js";
 import type { RateLimiter } from "../admission/rate-limiter.js";
 import { unknownCommand } from "./all-commands.js";
 import { type Client, type Command, isClientCommand } from "./client.js";

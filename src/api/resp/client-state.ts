@@ -1,7 +1,7 @@
 // The per-connection state of a Redis client. client.ts documents the fields.
 
 import type { Slot } from "../../model/ids.js";
-import type { RespVersion } from "../../resp/reply-writer.js";
+import type { RespVersion } from "../../protocol/resp/reply-writer.js";
 import { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { ConnectionQueue } from "../../service/request-context.js";
 import type { Client, Transaction, WatchedKey } from "./client.js";

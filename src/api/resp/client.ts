@@ -4,6 +4,8 @@
 import type { Action } from "../../model/access.js";
 import type { Slot } from "../../model/ids.js";
 import type { ReadMode } from "../../model/namespace-config.js";
+import type { ErrorReply, Reply } from "../../protocol/resp/reply.js";
+import type { RespVersion } from "../../protocol/resp/reply-writer.js";
 import {
   type CommandInfo,
   helpOf,
@@ -12,8 +14,6 @@ import {
 } from "../../redis/commands/command.js";
 import type { Watched } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
-import type { ErrorReply, Reply } from "../../resp/reply.js";
-import type { RespVersion } from "../../resp/reply-writer.js";
 import type { ReadYourWrites } from "../../service/read-your-writes.js";
 import type { ConnectionQueue } from "../../service/request-context.js";
 import type { Caller } from "../admission/guard.js";

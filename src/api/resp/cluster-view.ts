@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import type { NodeId, ShardId, Slot } from "../../model/ids.js";
 import type { Member, Shard, ShardMap } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
-import { errorReply, type Reply } from "../../resp/reply.js";
+import { errorReply, type Reply } from "../../protocol/resp/reply.js";
 import type { Peers } from "./peers.js";
 
 export type ClusterViewOptions = {

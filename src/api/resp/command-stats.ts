@@ -2,9 +2,9 @@
 // from its start on this node until its reply is available there. Hot path: bench:mix.
 
 import { performance } from "node:perf_hooks";
+import type { ErrorReply, Reply } from "../../protocol/resp/reply.js";
 import type { CommandInfo } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
-import type { ErrorReply, Reply } from "../../resp/reply.js";
 import type { Database } from "./databases.js";
 import { isSecret, Monitors } from "./monitors.js";
 import type { Rejections } from "./rejections.js";

@@ -2,8 +2,8 @@
 
 import type { ErrorReporter } from "../../driver/internal-errors.js";
 import type { Logger } from "../../ports/logger.js";
+import type { ReplyWriter } from "../../protocol/resp/reply-writer.js";
 import type { CommandIndex } from "../../redis/commands/command-index.js";
-import type { ReplyWriter } from "../../resp/reply-writer.js";
 import type { AccessGuard } from "../admission/guard.js";
 import type { RateLimiters } from "../admission/rate-limiter.js";
 import type { TurnBudget } from "../admission/turn-budget.js";

@@ -2,7 +2,7 @@
 // arise in many places and on any node, but only the client's node knows its URL.
 
 import { oneSlotAdvice } from "../../model/redis-rejections.js";
-import { isError, type Reply } from "../../resp/reply.js";
+import { isError, type Reply } from "../../protocol/resp/reply.js";
 import type { Client } from "./client.js";
 
 /** How these errors end, also in earlier releases. */

@@ -3,7 +3,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { after } from "../../base/time.js";
-import { plainFootprint } from "../../cache/footprint.js";
+import { plainFootprint } from "../../core/cache/footprint.js";
 import type { Respond } from "../../driver/shard/shard-call.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import { keyProblem } from "../../model/argument-check.js";
@@ -25,6 +25,13 @@ import type { ShardMap } from "../../model/shard-map.js";
 import { slotOf } from "../../model/slot.js";
 import type { Clock } from "../../ports/clock.js";
 import {
+  type ErrorReply,
+  encodedBytes,
+  errorReply,
+  type Reply,
+} from "../../protocol/resp/reply.js";
+import type { RespVersion } from "../../protocol/resp/reply-writer.js";
+import {
   type CommandInfo,
   type ItemCommand,
   keysOf,
@@ -33,8 +40,6 @@ import {
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { LocalCall, type StepCall, type StepResult, type Watched } from "../../redis/steps.js";
 import { type Args, crossSlot, integerOf, textOf, withPrefix } from "../../redis/types/args.js";
-import { type ErrorReply, encodedBytes, errorReply, type Reply } from "../../resp/reply.js";
-import type { RespVersion } from "../../resp/reply-writer.js";
 import type { CacheService } from "../../service/cache-service.js";
 import type { ImportGate } from "../../service/import/import-gate.js";
 import type { OneSlots } from "../../service/one-slots.js";

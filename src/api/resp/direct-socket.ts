@@ -3,9 +3,9 @@
 // at once is queued. Hot path: bench:mix.
 
 import type { Socket } from "node:net";
-import { idleDescriptor, tryWrite } from "../../stream/descriptor.js";
-import { borrowedEvent } from "../../stream/frame-stream.js";
-import { takeOver } from "../../stream/read-buffer.js";
+import { idleDescriptor, tryWrite } from "../../protocol/stream/descriptor.js";
+import { borrowedEvent } from "../../protocol/stream/frame-stream.js";
+import { takeOver } from "../../protocol/stream/read-buffer.js";
 import type { DeferredReplies, WriteTarget } from "./batch/deferred-replies.js";
 import type { Wire } from "./wire.js";
 

@@ -4,8 +4,8 @@
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
-import { readModeOf } from "../../control/state/control-state.js";
-import { recoveringNamespaces } from "../../control/state/recovery-source.js";
+import { readModeOf } from "../../core/control/state/control-state.js";
+import { recoveringNamespaces } from "../../core/control/state/recovery-source.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import { matchesGlob } from "../../model/glob.js";

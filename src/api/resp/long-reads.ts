@@ -5,10 +5,15 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesEqual, concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
 import { limits } from "../../model/limits.js";
+import {
+  type ErrorReply,
+  encodedBytes,
+  errorReply,
+  type Reply,
+} from "../../protocol/resp/reply.js";
+import { smallerReadHint } from "../../protocol/resp/reply-writer.js";
 import type { StepCall } from "../../redis/steps.js";
 import type { Args } from "../../redis/types/args.js";
-import { type ErrorReply, encodedBytes, errorReply, type Reply } from "../../resp/reply.js";
-import { smallerReadHint } from "../../resp/reply-writer.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 
 /** The elements per chunk, which a node can return within a few milliseconds. */

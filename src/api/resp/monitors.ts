@@ -1,7 +1,7 @@
 // MONITOR: shows administrators the commands that this node's clients complete.
 
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, textOf } from "../../redis/types/args.js";
-import type { Reply } from "../../resp/reply.js";
 
 type Monitor = { push(message: Reply): void; may(action: "administer"): boolean; end(): void };
 

@@ -1,7 +1,7 @@
 // Caches the namespace properties that every Redis command looks up, until the cluster state
 // changes. Hot path: bench:mix.
 
-import { type ControlState, readModeOf } from "../../control/state/control-state.js";
+import { type ControlState, readModeOf } from "../../core/control/state/control-state.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import { limits } from "../../model/limits.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";

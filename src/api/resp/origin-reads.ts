@@ -4,11 +4,11 @@
 import { emptyBytes, utf8 } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataReply } from "../../model/data-request.js";
+import { encodedBytes, errorReply, type Reply } from "../../protocol/resp/reply.js";
+import { encodeReplies, type RespVersion } from "../../protocol/resp/reply-writer.js";
 import { rangeOf } from "../../redis/commands/strings.js";
 import { type Args, integerOf, textOf, wrongType } from "../../redis/types/args.js";
 import { kindOf } from "../../redis/types/collections.js";
-import { encodedBytes, errorReply, type Reply } from "../../resp/reply.js";
-import { encodeReplies, type RespVersion } from "../../resp/reply-writer.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 
 type Values = readonly (Uint8Array | undefined)[];

@@ -2,9 +2,9 @@
 // without an entry is denied to everyone, so a new command cannot be left open by accident.
 
 import type { Permission } from "../../model/access.js";
+import { type ErrorReply, errorReply } from "../../protocol/resp/reply.js";
 import { isHelp } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply } from "../../resp/reply.js";
 import { type Client, type Command, isClientCommand } from "./client.js";
 import { callName } from "./command-stats.js";
 

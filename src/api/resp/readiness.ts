@@ -2,11 +2,11 @@
 // closes their connections.
 
 import type { Instant } from "../../base/time.js";
-import { readModeOf } from "../../control/state/control-state.js";
+import { readModeOf } from "../../core/control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { limits } from "../../model/limits.js";
 import { maxLeaseDuration } from "../../model/settings.js";
-import { type ErrorReply, errorReply } from "../../resp/reply.js";
+import { type ErrorReply, errorReply } from "../../protocol/resp/reply.js";
 
 type Node = Pick<NodeDriver, "holdsLease" | "leaving" | "self" | "state">;
 /** After READONLY, a client is served stale reads without a lease. */

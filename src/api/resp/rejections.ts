@@ -7,7 +7,7 @@ import { rejectionRemedies } from "../../model/redis-rejections.js";
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
-import type { ErrorReply } from "../../resp/reply.js";
+import type { ErrorReply } from "../../protocol/resp/reply.js";
 
 export type RejectionsOptions = {
   readonly clock: Pick<Clock, "now">;

@@ -4,14 +4,14 @@
 
 import { createHash } from "node:crypto";
 import { concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
+import { parseReply, splitArrayReply } from "../../protocol/resp/reply-parser.js";
+import type { RespVersion } from "../../protocol/resp/reply-writer.js";
 import { keysOf, syntaxProblem } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { isKeyless, isListing, ScriptSlot } from "../../redis/script-rules.js";
 import type { ScriptMessage } from "../../redis/step-scripts.js";
 import type { StepCall } from "../../redis/steps.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
-import { parseReply, splitArrayReply } from "../../resp/reply-parser.js";
-import type { RespVersion } from "../../resp/reply-writer.js";
 
 type Script = Extract<StepCall["work"], { kind: "script" }>;
 

@@ -1,10 +1,10 @@
 // One client's queue of pending replies, which keeps them in request order and counts the memory
 // that they hold.
 
+import type { Reply } from "../../protocol/resp/reply.js";
+import { encodedBytes } from "../../protocol/resp/reply.js";
+import type { ReplyWriter, RespVersion } from "../../protocol/resp/reply-writer.js";
 import { textOf } from "../../redis/types/args.js";
-import type { Reply } from "../../resp/reply.js";
-import { encodedBytes } from "../../resp/reply.js";
-import type { ReplyWriter, RespVersion } from "../../resp/reply-writer.js";
 import type { Call } from "./command-stats.js";
 
 /** An entry in the reply queue. It has no reply while its request is running. */

@@ -3,9 +3,9 @@
 
 import type { Action } from "../../model/access.js";
 import { matchesGlob } from "../../model/glob.js";
+import type { ErrorReply } from "../../protocol/resp/reply.js";
 import { formatEventFlags, parseEventFlags } from "../../redis/key-events.js";
 import { bytesOf, CommandError } from "../../redis/types/args.js";
-import type { ErrorReply } from "../../resp/reply.js";
 import { errorOf } from "./data.js";
 import { redisPolicyOf, resolvePolicy } from "./database/eviction-setting.js";
 import type { Databases } from "./databases.js";

@@ -6,9 +6,9 @@
 
 import type { Slot } from "../../model/ids.js";
 import { slotCount } from "../../model/slot.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
-import type { Reply } from "../../resp/reply.js";
 import type { ReplyEntry } from "./reply-queue.js";
 
 /** A command whose keys are in one slot, or one slot's part of a command. */

@@ -4,6 +4,8 @@
 import { emptyBytes, fromUtf8 } from "../../base/bytes.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { encodedBytes, isError, ok, type Reply } from "../../protocol/resp/reply.js";
+import { replyTooLong } from "../../protocol/resp/reply-writer.js";
 import {
   type CommandInfo,
   type ItemCommand,
@@ -11,8 +13,6 @@ import {
   type SlotOf,
 } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
-import { encodedBytes, isError, ok, type Reply } from "../../resp/reply.js";
-import { replyTooLong } from "../../resp/reply-writer.js";
 import { errorOf } from "./data.js";
 import { andThen, type MaybeAsync } from "./maybe-async.js";
 import { runInRounds } from "./slot-rounds.js";

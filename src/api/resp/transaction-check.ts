@@ -3,9 +3,9 @@
 
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
+import { type ErrorReply, errorReply, queued, type Reply } from "../../protocol/resp/reply.js";
 import { keysOf, requireOneSlot } from "../../redis/commands/command.js";
 import { type Args, CommandError } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply, queued, type Reply } from "../../resp/reply.js";
 import { type Client, type Command, isClientCommand, type Transaction } from "./client.js";
 import { isScript, mayUseSeveralSlots } from "./commands/scripting.js";
 import { errorOf } from "./data.js";

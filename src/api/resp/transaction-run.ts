@@ -6,10 +6,10 @@ import { CacheError } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { type ErrorReply, errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
 import { keysOf } from "../../redis/commands/command.js";
 import { type StepCall, tentativeScript } from "../../redis/steps.js";
 import { bytesOf, CommandError, crossSlot } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
 import { type Client, isClientCommand, type QueuedCommand, type WatchedKey } from "./client.js";
 import { isScript, type ScriptCall } from "./commands/scripting.js";
 import {

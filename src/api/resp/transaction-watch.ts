@@ -3,9 +3,9 @@
 // Invariant: every write to a watched key is in an atomic operation (step) that checks the watched
 // keys. If that is impossible, or WATCH has failed, no part of the transaction runs.
 
+import { type ErrorReply, errorReply } from "../../protocol/resp/reply.js";
 import { keysOf } from "../../redis/commands/command.js";
 import { type Args, textOf } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply } from "../../resp/reply.js";
 import { type Client, isClientCommand, type QueuedCommand, type WatchedKey } from "./client.js";
 import { isScript } from "./commands/scripting.js";
 import { isBarrier, type Piece, type SlotStep, type Stage } from "./transaction-plan.js";

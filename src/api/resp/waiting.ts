@@ -4,11 +4,11 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { type ClientId, clientId } from "../../model/ids.js";
+import { type ErrorReply, errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
 import type { ItemCommand } from "../../redis/commands/command.js";
 import { itemCommand } from "../../redis/commands/item-commands.js";
 import { lastIdIndexes } from "../../redis/commands/stream-reads.js";
 import { type Args, bytesOf, textOf } from "../../redis/types/args.js";
-import { type ErrorReply, errorReply, isError, type Reply } from "../../resp/reply.js";
 import { DisconnectSignal } from "../../service/request-context.js";
 import type { BlockingAttempt, Data, DataClient } from "./data.js";
 

@@ -3,8 +3,9 @@
 // primary if its log cannot be written.
 
 import { after, distantPast, type Instant } from "../../base/time.js";
-import type { ControlState } from "../../control/state/control-state.js";
-import { durableNamespaces } from "../../control/state/durable-namespaces.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { durableNamespaces } from "../../core/control/state/durable-namespaces.js";
+import type { Replica } from "../../core/replication/replica.js";
 import type { ShardId, StoreId } from "../../model/ids.js";
 import {
   allReplicasOf,
@@ -18,7 +19,6 @@ import type { ShardStore } from "../../model/shard-store.js";
 import type { JournalFiles } from "../../ports/journal-files.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type { Timer } from "../../ports/timers.js";
-import type { Replica } from "../../replication/replica.js";
 import { Catalog } from "./catalog.js";
 import { DiskSpace } from "./disk-space.js";
 import { SegmentCleaner } from "./disposal.js";

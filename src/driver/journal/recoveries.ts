@@ -3,16 +3,16 @@
 // the log and asks to become primary. Every node derives that choice from the control state.
 
 import { after, distantPast, type Instant } from "../../base/time.js";
-import type { Command, OfferItem } from "../../control/commands/command.js";
-import type { ControlState } from "../../control/state/control-state.js";
-import { durableNamespaces } from "../../control/state/durable-namespaces.js";
+import type { Command, OfferItem } from "../../core/control/commands/command.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { durableNamespaces } from "../../core/control/state/durable-namespaces.js";
 import {
   offersOf,
   recoveryNotesOf,
   recoverySourceOf,
-} from "../../control/state/recovery-source.js";
-import { isEligible } from "../../control/state/registry.js";
-import { unevictableWaitMs } from "../../control/state/unevictable-wait.js";
+} from "../../core/control/state/recovery-source.js";
+import { isEligible } from "../../core/control/state/registry.js";
+import { unevictableWaitMs } from "../../core/control/state/unevictable-wait.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { Epoch, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";

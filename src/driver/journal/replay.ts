@@ -4,6 +4,7 @@
 
 import { assert } from "../../base/assert.js";
 import { Reader } from "../../base/binary.js";
+import { decodeStreamRecord } from "../../core/replication/stream-record.js";
 import type { ShardId } from "../../model/ids.js";
 import { itemRun } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
@@ -11,7 +12,6 @@ import { isWithin, type SlotRange } from "../../model/shard-map.js";
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import type { JournalFiles } from "../../ports/journal-files.js";
 import type { Timers } from "../../ports/timers.js";
-import { decodeStreamRecord } from "../../replication/stream-record.js";
 import type { Background } from "../background.js";
 import { type Frame, frameKinds, type Parent } from "./segment-format.js";
 import { readSegment } from "./segment-reader.js";

@@ -3,10 +3,10 @@
 
 import type { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
+import type { StreamRecord } from "../../core/replication/message.js";
+import { encodeStreamRecord, estimatedSize } from "../../core/replication/stream-record.js";
 import { itemRun } from "../../model/item-run.js";
 import { type ShardStore, scanEnd } from "../../model/shard-store.js";
-import type { StreamRecord } from "../../replication/message.js";
-import { encodeStreamRecord, estimatedSize } from "../../replication/stream-record.js";
 import type { Catalog, Segment } from "./catalog.js";
 import {
   beginFrame,

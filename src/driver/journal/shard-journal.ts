@@ -4,6 +4,8 @@
 // files; without those, the journal is not ready. Hot path: bench:durable.
 
 import { assert } from "../../base/assert.js";
+import type { StreamRecord } from "../../core/replication/message.js";
+import type { JournaledReplica, ReplicaJournal } from "../../core/replication/replica-journal.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { NamespaceId, Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
@@ -12,8 +14,6 @@ import { isWithin, type Shard } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
 import type { StoreError } from "../../ports/log-store.js";
 import type { Timer, Timers } from "../../ports/timers.js";
-import type { StreamRecord } from "../../replication/message.js";
-import type { JournaledReplica, ReplicaJournal } from "../../replication/replica-journal.js";
 import type { Background } from "../background.js";
 import type { Catalog, Segment } from "./catalog.js";
 import type { DiskSpace } from "./disk-space.js";

@@ -1,8 +1,8 @@
 // Verifies a node's write-ahead log files for a shard that awaits recovery, and finds the newest
 // state that can be replayed for each hash slot (PROTOCOL §21).
 
-import type { NamespaceRecord } from "../../control/state/control-state.js";
-import { hasItemsIn } from "../../control/state/durable-namespaces.js";
+import type { NamespaceRecord } from "../../core/control/state/control-state.js";
+import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
 import type { Incarnation, NamespaceId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import { type Catalog, type Segment, slotsOf } from "./catalog.js";

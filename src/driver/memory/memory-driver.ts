@@ -1,10 +1,10 @@
 // Connects the memory management of a process to its replicas and its peers (PROTOCOL §C2).
 
 import { distantPast, type Instant } from "../../base/time.js";
-import type { RoomPlan } from "../../cache/budget/room-plan.js";
-import { Allowances } from "../../compat/allowances.js";
-import type { MemoryReport } from "../../control/lease/message.js";
-import { type ControlState, initialControlState } from "../../control/state/control-state.js";
+import type { RoomPlan } from "../../core/cache/budget/room-plan.js";
+import { Allowances } from "../../core/compat/allowances.js";
+import type { MemoryReport } from "../../core/control/lease/message.js";
+import { type ControlState, initialControlState } from "../../core/control/state/control-state.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { unevictableBytesOf } from "../../model/memory/room.js";

@@ -2,7 +2,7 @@
 // usage reports and grants, and computes new grants with cache/budget/room-plan.ts.
 
 import { distantPast, type Instant } from "../../base/time.js";
-import { type PlannedReplica, planRoom, type RoomPlan } from "../../cache/budget/room-plan.js";
+import { type PlannedReplica, planRoom, type RoomPlan } from "../../core/cache/budget/room-plan.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import type { ShardUsage } from "../../model/memory/room.js";
 import type { Member } from "../../model/shard-map.js";

@@ -3,9 +3,7 @@
 
 import { message } from "../../base/shape.js";
 import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
-import type { ControlState } from "../../control/state/control-state.js";
-import type { NodeId } from "../../model/ids.js";
-import type { StoreBatch } from "../../ports/log-store.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import {
   type BootstrapPromises,
   type BootstrapStatus,
@@ -14,10 +12,12 @@ import {
   bootstrapStatus,
   ClusterBootstrap,
   toLegacyStatus,
-} from "../../raft/bootstrap.js";
-import { decodeMessage } from "../../raft/codec.js";
-import type { GroupMember } from "../../raft/membership.js";
-import type { Raft } from "../../raft/raft.js";
+} from "../../core/raft/bootstrap.js";
+import { decodeMessage } from "../../core/raft/codec.js";
+import type { GroupMember } from "../../core/raft/membership.js";
+import type { Raft } from "../../core/raft/raft.js";
+import type { NodeId } from "../../model/ids.js";
+import type { StoreBatch } from "../../ports/log-store.js";
 import type { NodeOptions } from "../node-options.js";
 import type { PeerCalls } from "../peer-calls.js";
 import { groupStartBatch, initialBatch, promiseBatch, type RecoveredLog } from "./recover-log.js";

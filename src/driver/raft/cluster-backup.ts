@@ -3,14 +3,14 @@
 
 import { DecodeError } from "../../base/binary.js";
 import { concatBytes, fromUtf8, utf8 } from "../../base/bytes.js";
-import { encodeControlState } from "../../control/codec.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import { encodeControlState } from "../../core/control/codec.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { decodeSnapshot, encodeHardState, encodeSnapshot } from "../../core/raft/record-codec.js";
+import { makeSnapshot } from "../../core/raft/snapshot.js";
+import type { RaftStatus } from "../../core/raft/status.js";
 import { CacheError } from "../../model/cache-error.js";
 import { logIndex } from "../../model/ids.js";
 import type { StoredLog } from "../../ports/log-store.js";
-import { decodeSnapshot, encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
-import { makeSnapshot } from "../../raft/snapshot.js";
-import type { RaftStatus } from "../../raft/status.js";
 
 const magic = utf8("Holdfast backup\n");
 

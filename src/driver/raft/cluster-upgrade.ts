@@ -2,7 +2,7 @@
 // version, and raises the version if this node is the leader.
 
 import type { Instant } from "../../base/time.js";
-import type { Command, CommandResult, RaiseVersion } from "../../control/commands/command.js";
+import type { Command, CommandResult, RaiseVersion } from "../../core/control/commands/command.js";
 import {
   AutoUpgrader,
   blockerText,
@@ -12,11 +12,11 @@ import {
   type PeerVersions,
   type UpgradeBlocker,
   type UpgradeInputs,
-} from "../../control/leader/upgrade.js";
+} from "../../core/control/leader/upgrade.js";
+import type { Raft } from "../../core/raft/raft.js";
 import { type ClusterVersion, supportedVersions } from "../../model/cluster-version.js";
 import type { NodeId } from "../../model/ids.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
-import type { Raft } from "../../raft/raft.js";
 import type { ControlMachine } from "./control-machine.js";
 
 export type ClusterUpgradeOptions = {

@@ -6,13 +6,13 @@ import {
   decodeControlState,
   decodeLoggedCommand,
   encodeControlState,
-} from "../../control/codec.js";
-import { applyCommand, initialControlState } from "../../control/commands/apply.js";
-import type { CommandResult } from "../../control/commands/command.js";
-import type { ControlState } from "../../control/state/control-state.js";
+} from "../../core/control/codec.js";
+import { applyCommand, initialControlState } from "../../core/control/commands/apply.js";
+import type { CommandResult } from "../../core/control/commands/command.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import type { LogEntry } from "../../core/raft/log-entry.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import type { LogIndex } from "../../model/ids.js";
-import type { LogEntry } from "../../raft/log-entry.js";
 import type { StateMachine } from "./raft-driver.js";
 
 /** Called when the state has changed from `before` to `after`. */

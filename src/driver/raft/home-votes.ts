@@ -4,12 +4,12 @@
 
 import { message, struct, text } from "../../base/shape.js";
 import { after, type Duration, distantPast, type Instant } from "../../base/time.js";
-import { voterSpreadProblem } from "../../control/leader/vote-spread.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import { voterSpreadProblem } from "../../core/control/leader/vote-spread.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import type { Raft } from "../../core/raft/raft.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
-import type { Raft } from "../../raft/raft.js";
 import type { PeerCalls } from "../peer-calls.js";
 
 export type HomeVotesOptions = {

@@ -2,10 +2,10 @@
 // (PROTOCOL R9), after a lost disk or a mistyped id. The reduced fault tolerance would otherwise go
 // unnoticed until the next failure.
 
-import type { ControlState } from "../../control/state/control-state.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import type { GroupMember } from "../../core/raft/membership.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Logger } from "../../ports/logger.js";
-import type { GroupMember } from "../../raft/membership.js";
 
 export type LostVotesOptions = {
   readonly self: GroupMember;

@@ -3,7 +3,13 @@
 
 import { CommitError } from "../../base/assert.js";
 import { distantPast, type Instant } from "../../base/time.js";
-import { versionNeeded } from "../../control/codec.js";
+import { versionNeeded } from "../../core/control/codec.js";
+import { decodeMessage, encodeMessage } from "../../core/raft/codec.js";
+import type { LogEntry } from "../../core/raft/log-entry.js";
+import type { MessageKind, RaftMessage } from "../../core/raft/message.js";
+import type { ProposeResult, Raft } from "../../core/raft/raft.js";
+import type { ReadState, Ready, RoleState, StoredState } from "../../core/raft/ready.js";
+import { encodeEntry, encodeHardState, encodeSnapshot } from "../../core/raft/record-codec.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import type { LogIndex, NodeId, Term } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
@@ -11,12 +17,6 @@ import type { LogStore } from "../../ports/log-store.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
-import { decodeMessage, encodeMessage } from "../../raft/codec.js";
-import type { LogEntry } from "../../raft/log-entry.js";
-import type { MessageKind, RaftMessage } from "../../raft/message.js";
-import type { ProposeResult, Raft } from "../../raft/raft.js";
-import type { ReadState, Ready, RoleState, StoredState } from "../../raft/ready.js";
-import { encodeEntry, encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
 import { LogVersion } from "./log-version.js";
 import { SlowDisk } from "./slow-disk.js";
 

@@ -1,16 +1,16 @@
 // Disaster recovery: builds a new cluster's initial Raft storage from a voter of a cluster that has
 // permanently lost its quorum.
 
-import { encodeControlState } from "../../control/codec.js";
-import type { ControlState } from "../../control/state/control-state.js";
-import { generationStep, recoveredState } from "../../control/state/recovery.js";
+import { encodeControlState } from "../../core/control/codec.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { generationStep, recoveredState } from "../../core/control/state/recovery.js";
+import type { GroupMember } from "../../core/raft/membership.js";
+import { encodeHardState, encodeSnapshot } from "../../core/raft/record-codec.js";
+import { recover } from "../../core/raft/recovery.js";
+import { makeSnapshot } from "../../core/raft/snapshot.js";
 import { CacheError } from "../../model/cache-error.js";
 import { logIndex, successorId, term } from "../../model/ids.js";
 import type { StoreBatch, StoredLog } from "../../ports/log-store.js";
-import type { GroupMember } from "../../raft/membership.js";
-import { encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
-import { recover } from "../../raft/recovery.js";
-import { makeSnapshot } from "../../raft/snapshot.js";
 import { ControlMachine } from "./control-machine.js";
 
 /** The first batch of the new cluster, and its state. */

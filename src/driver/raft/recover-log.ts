@@ -1,17 +1,17 @@
 // Loads a node's initial Raft state: its stored log, validated by raft/recovery.ts, and the initial
 // membership, which is stored as a snapshot at index 0.
 
-import { encodeControlState } from "../../control/codec.js";
-import { initialControlState } from "../../control/state/control-state.js";
+import { encodeControlState } from "../../core/control/codec.js";
+import { initialControlState } from "../../core/control/state/control-state.js";
+import type { BootstrapPromises } from "../../core/raft/bootstrap.js";
+import { type GroupMember, isValidVoter, type Membership } from "../../core/raft/membership.js";
+import { initialHardState, type StoredState } from "../../core/raft/ready.js";
+import { encodeHardState, encodeSnapshot } from "../../core/raft/record-codec.js";
+import { recover } from "../../core/raft/recovery.js";
+import { makeSnapshot } from "../../core/raft/snapshot.js";
 import { CacheError } from "../../model/cache-error.js";
 import { logIndex, type Term } from "../../model/ids.js";
 import type { StoreBatch } from "../../ports/log-store.js";
-import type { BootstrapPromises } from "../../raft/bootstrap.js";
-import { type GroupMember, isValidVoter, type Membership } from "../../raft/membership.js";
-import { initialHardState, type StoredState } from "../../raft/ready.js";
-import { encodeHardState, encodeSnapshot } from "../../raft/record-codec.js";
-import { recover } from "../../raft/recovery.js";
-import { makeSnapshot } from "../../raft/snapshot.js";
 import type { NodeOptions } from "../node-options.js";
 
 /** A node's log, and whether its group still has to be bootstrapped or discovered. */

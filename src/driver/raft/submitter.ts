@@ -9,15 +9,15 @@ import {
   decodeLoggedCommand,
   encodeCommandResult,
   encodeLoggedCommand,
-} from "../../control/codec.js";
+} from "../../core/control/codec.js";
 import {
   type Command,
   type CommandResult,
   firstVersionOf,
   type LoggedCommand,
   loggedCommand,
-} from "../../control/commands/command.js";
-import type { ControlState } from "../../control/state/control-state.js";
+} from "../../core/control/commands/command.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import { introducedIn } from "../../model/feature-versions.js";

@@ -1,11 +1,11 @@
 // Tracks how long each voter has been unreachable, so that a short absence does not replace it.
 
 import { after, type Duration, type Instant } from "../../base/time.js";
-import type { VoterInput } from "../../control/leader/voter-replacement.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import type { VoterInput } from "../../core/control/leader/voter-replacement.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { majority } from "../../core/raft/quorum.js";
+import type { RaftStatus } from "../../core/raft/status.js";
 import type { NodeId, Term } from "../../model/ids.js";
-import { majority } from "../../raft/quorum.js";
-import type { RaftStatus } from "../../raft/status.js";
 
 /** The timeout after which a voter counts as absent. */
 const unresponsiveMs: Duration = 1000;

@@ -3,18 +3,18 @@
 
 import { encodedAs, message, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, distantPast, type Instant } from "../../base/time.js";
-import { type Command, firstVersionOf } from "../../control/commands/command.js";
-import { nextSwap } from "../../control/leader/vote-spread.js";
-import { nextVoterStep } from "../../control/leader/voter-replacement.js";
-import { nextVoters, nextZoneSwap, sortBySpread } from "../../control/leader/voters.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import { type Command, firstVersionOf } from "../../core/control/commands/command.js";
+import { nextSwap } from "../../core/control/leader/vote-spread.js";
+import { nextVoterStep } from "../../core/control/leader/voter-replacement.js";
+import { nextVoters, nextZoneSwap, sortBySpread } from "../../core/control/leader/voters.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import type { GroupMember } from "../../core/raft/membership.js";
+import type { Raft } from "../../core/raft/raft.js";
+import { planVoters, voterRequest } from "../../core/raft/voter-change.js";
 import { CacheError } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, nodeNameOrNone } from "../../model/ids.js";
 import type { Clock } from "../../ports/clock.js";
-import type { GroupMember } from "../../raft/membership.js";
-import type { Raft } from "../../raft/raft.js";
-import { planVoters, voterRequest } from "../../raft/voter-change.js";
 import type { NodeOptions } from "../node-options.js";
 import type { PeerCalls } from "../peer-calls.js";
 import { HomeVotes } from "./home-votes.js";

@@ -2,7 +2,7 @@
 // control state.
 
 import { SortedMap } from "../../base/sorted-map.js";
-import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
+import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { NamespaceId } from "../../model/ids.js";
 import { toStoredConfig } from "../../model/namespace-config.js";

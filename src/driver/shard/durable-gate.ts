@@ -1,8 +1,8 @@
 // Blocks requests for durable namespaces while their shard awaits recovery from disk, or while its
 // primary's write-ahead log is not ready (PROTOCOL §21). Other namespaces are served as usual.
 
-import type { ControlState } from "../../control/state/control-state.js";
-import { durableIdsIn } from "../../control/state/durable-namespaces.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { durableIdsIn } from "../../core/control/state/durable-namespaces.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { DataRequest } from "../../model/data-request.js";

@@ -2,11 +2,11 @@
 // which epoch. The caller checks the node's lease after its batch. Hot path: bench:mix.
 
 import type { Instant } from "../../base/time.js";
+import type { Replica } from "../../core/replication/replica.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { Eviction, ReadResult, ShardStore } from "../../model/shard-store.js";
-import type { Replica } from "../../replication/replica.js";
 import type { KeySampler } from "../hot-keys/key-sampler.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { AckRequirement, Waiter } from "./held-replies.js";

@@ -2,13 +2,13 @@
 // appends each frame's acknowledgement covers (PROTOCOL §5). Hot path: bench:sdk.
 
 import type { Instant } from "../../base/time.js";
-import type { Allowances } from "../../compat/allowances.js";
+import type { Allowances } from "../../core/compat/allowances.js";
+import { decodeFrame, type OnDropped } from "../../core/replication/codec.js";
+import type { ReplicationMessage } from "../../core/replication/message.js";
 import type { Incarnation, NodeId, ShardId } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
 import type { Member } from "../../model/shard-map.js";
 import type { Clock } from "../../ports/clock.js";
-import { decodeFrame, type OnDropped } from "../../replication/codec.js";
-import type { ReplicationMessage } from "../../replication/message.js";
 import type { Background } from "../background.js";
 import { IncomingSnapshots } from "./incoming-snapshots.js";
 import type { PairFrames } from "./pair-frames.js";

@@ -2,12 +2,12 @@
 // its shard's stream, so later records wait behind it, which the replica cannot tell from a network
 // delay. Only incomplete replicas have a queue, and no write waits for their acknowledgements.
 
+import { cloneMessage } from "../../core/replication/codec.js";
+import type { Append, Changes, Chunk, ReplicationMessage } from "../../core/replication/message.js";
+import { estimatedSize } from "../../core/replication/stream-record.js";
 import { ItemRun } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
 import type { Member } from "../../model/shard-map.js";
-import { cloneMessage } from "../../replication/codec.js";
-import type { Append, Changes, Chunk, ReplicationMessage } from "../../replication/message.js";
-import { estimatedSize } from "../../replication/stream-record.js";
 import type { Background, Job } from "../background.js";
 
 /**

@@ -2,7 +2,7 @@
 // from the in-sync set. A request that arrives before its log entry is queued here.
 
 import type { Instant } from "../../base/time.js";
-import type { DropRequest, ReleaseRequest } from "../../control/lease/message.js";
+import type { DropRequest, ReleaseRequest } from "../../core/control/lease/message.js";
 import type { Epoch, ShardId } from "../../model/ids.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { ShardDriver } from "./shard-driver.js";

@@ -2,7 +2,7 @@
 // (PROTOCOL §20). Everything that a primary logs passes through here, so no command or protocol
 // needs to know about links.
 
-import type { ControlState } from "../../control/state/control-state.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import { isCoordination } from "../../model/coordination/coordinate.js";
 import {
   type DataRecord,

@@ -5,7 +5,7 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { counter, enumOf, message, struct, text, type ValueOf } from "../../base/shape.js";
 import { after, type Instant } from "../../base/time.js";
-import type { Origins } from "../../control/origin/origins.js";
+import type { Origins } from "../../core/control/origin/origins.js";
 import type { NamespaceId, NodeId, Slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard } from "../../model/shard-map.js";

@@ -3,8 +3,8 @@
 // may still be held.
 
 import { after, distantPast, type Instant } from "../../base/time.js";
-import type { Command } from "../../control/commands/command.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import type { Command } from "../../core/control/commands/command.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import { lockHeldProgram, lockToGrant } from "../../model/coordination/coordinate.js";
 import type { StepRequest } from "../../model/data-request.js";
 import { introducedIn } from "../../model/feature-versions.js";

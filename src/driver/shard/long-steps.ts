@@ -10,6 +10,8 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
+import type { LogMemory } from "../../core/replication/log-memory.js";
+import type { Replica } from "../../core/replication/replica.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { RequestIdentity } from "../../model/data-request.js";
@@ -35,8 +37,6 @@ import { WaitQueue } from "../../model/wait-queue.js";
 import type { Clock } from "../../ports/clock.js";
 import type { StepRunner } from "../../ports/step-runner.js";
 import type { Timer, Timers } from "../../ports/timers.js";
-import type { LogMemory } from "../../replication/log-memory.js";
-import type { Replica } from "../../replication/replica.js";
 import type { ErrorReporter } from "../internal-errors.js";
 import { type Commit, ReadSet } from "./read-set.js";
 import { overloaded } from "./refusals.js";

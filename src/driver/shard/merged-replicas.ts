@@ -3,6 +3,7 @@
 
 import { assert } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
+import type { MergedReplica } from "../../core/replication/replica.js";
 import type { ShardTime } from "../../model/ids.js";
 import {
   allReplicasOf,
@@ -14,7 +15,6 @@ import {
   type Shard,
 } from "../../model/shard-map.js";
 import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
-import type { MergedReplica } from "../../replication/replica.js";
 import type { ShardDriver } from "./shard-driver.js";
 
 /** A merged shard and the local replicas of all its sources. */

@@ -1,8 +1,8 @@
 // Decides which items become stale after an outage of the whole cluster, during which the database
 // may have changed without an invalidation reaching the cache (PROTOCOL §12).
 
-import type { Command } from "../../control/commands/command.js";
-import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
+import type { Command } from "../../core/control/commands/command.js";
+import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import type { DataRecord } from "../../model/data-record.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";

@@ -1,15 +1,15 @@
 // Batches the replication messages of all shards by peer, so that each event loop iteration sends
 // one frame per peer and gets one acknowledgement. Hot path: bench:sdk.
 
-import type { Allowances } from "../../compat/allowances.js";
+import type { Allowances } from "../../core/compat/allowances.js";
+import { FrameEncoder } from "../../core/replication/codec.js";
+import type { Ack, FrameAck, ReplicationMessage } from "../../core/replication/message.js";
+import { Ledger, PendingAck } from "../../core/replication/pair-stream.js";
 import type { ClusterVersion } from "../../model/cluster-version.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
-import { FrameEncoder } from "../../replication/codec.js";
-import type { Ack, FrameAck, ReplicationMessage } from "../../replication/message.js";
-import { Ledger, PendingAck } from "../../replication/pair-stream.js";
 
 /** A frame is sent before the end of the turn once it reaches this size. */
 const frameBytes = 96 * 1024;

@@ -2,8 +2,9 @@
 // and replication events go to the logger and the metrics.
 
 import type { Instant } from "../../base/time.js";
-import type { Command } from "../../control/commands/command.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import type { Command } from "../../core/control/commands/command.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import type { ReplicaEvent, ReplicaReady } from "../../core/replication/ready.js";
 import type { Epoch, ShardId } from "../../model/ids.js";
 import {
   hasMember,
@@ -15,7 +16,6 @@ import {
 import type { Clock } from "../../ports/clock.js";
 import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
-import type { ReplicaEvent, ReplicaReady } from "../../replication/ready.js";
 import type { ShardDriver } from "./shard-driver.js";
 import { ShardEvents } from "./shard-events.js";
 

@@ -1,11 +1,11 @@
 // The replication requirements of a write: enough in-sync replicas and, with `survive=region`, two
 // regions. Both are checked before the write is applied and again before it is acknowledged.
 
+import type { Replica } from "../../core/replication/replica.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Settings } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../model/shard-store.js";
-import type { Replica } from "../../replication/replica.js";
 
 /** The number of in-sync replicas that must have a write before it is flushed to the origin. */
 const dirtyReplicasMin = 2;

@@ -3,8 +3,11 @@
 
 import { assert, CommitError } from "../../base/assert.js";
 import { distantPast, type Instant } from "../../base/time.js";
-import type { ControlState } from "../../control/state/control-state.js";
-import { splitSlotOf } from "../../control/state/operation.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { splitSlotOf } from "../../core/control/state/operation.js";
+import type { ReplicationMessage } from "../../core/replication/message.js";
+import { Replica } from "../../core/replication/replica.js";
+import type { SealedParts } from "../../core/replication/sealed-replica.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type {
   DataRequest,
@@ -36,9 +39,6 @@ import {
   type ShardStore,
 } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
-import type { ReplicationMessage } from "../../replication/message.js";
-import { Replica } from "../../replication/replica.js";
-import type { SealedParts } from "../../replication/sealed-replica.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestUpdate } from "./config-records.js";

@@ -2,7 +2,12 @@
 // replicas have it, and logs which items were flushed (PROTOCOL §14).
 
 import type { Instant } from "../../base/time.js";
-import { type BatchItem, type FlushOutcome, FlushQueue } from "../../control/origin/flush-queue.js";
+import {
+  type BatchItem,
+  type FlushOutcome,
+  FlushQueue,
+} from "../../core/control/origin/flush-queue.js";
+import type { Replica } from "../../core/replication/replica.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { RejectedWritesReply, RejectedWritesRequest } from "../../model/data-request.js";
 import { type FlushPart, type FlushRow, flushBytesOf } from "../../model/flush.js";
@@ -11,7 +16,6 @@ import { limits } from "../../model/limits.js";
 import { flushRowOf } from "../../model/pending-changes.js";
 import type { SlotRange } from "../../model/shard-map.js";
 import type { DirtyItem, ShardStore } from "../../model/shard-store.js";
-import type { Replica } from "../../replication/replica.js";
 
 /** A batch that is ready to send to the origin. */
 export type ReadyFlush = FlushPart & {

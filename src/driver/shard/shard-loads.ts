@@ -5,10 +5,11 @@
 
 import { bytesEqual } from "../../base/bytes.js";
 import { after, distantPast, earlier, type Instant, later } from "../../base/time.js";
-import { type KeyAddress, keyAddress } from "../../control/origin/key-address.js";
-import type { LoadStatus, Origin } from "../../control/origin/origin.js";
-import type { Origins } from "../../control/origin/origins.js";
-import { loadMsMax } from "../../control/origin/permit-grantor.js";
+import { type KeyAddress, keyAddress } from "../../core/control/origin/key-address.js";
+import type { LoadStatus, Origin } from "../../core/control/origin/origin.js";
+import type { Origins } from "../../core/control/origin/origins.js";
+import { loadMsMax } from "../../core/control/origin/permit-grantor.js";
+import type { Replica } from "../../core/replication/replica.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { FillRequest, GetReply, LoadRequest, LoadResult } from "../../model/data-request.js";
@@ -17,7 +18,6 @@ import { limits } from "../../model/limits.js";
 import type { Settings } from "../../model/settings.js";
 import type { ReadResult, ShardStore } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
-import type { Replica } from "../../replication/replica.js";
 import type { DerivedFills } from "./derived-fills.js";
 import type { LoadEnds } from "./load-ends.js";
 import { primaryChangedError, unknownNamespace } from "./refusals.js";

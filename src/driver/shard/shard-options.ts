@@ -1,21 +1,21 @@
 // The dependencies and callbacks that a node passes to the driver of each shard replica.
 
 import type { Instant } from "../../base/time.js";
-import type { Command } from "../../control/commands/command.js";
-import type { Origins } from "../../control/origin/origins.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import type { Command } from "../../core/control/commands/command.js";
+import type { Origins } from "../../core/control/origin/origins.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import type { RoundCounter } from "../../core/replication/backup.js";
+import type { CatchUpPacer } from "../../core/replication/catch-up-pacer.js";
+import type { Contacts } from "../../core/replication/contacts.js";
+import type { LogMemory } from "../../core/replication/log-memory.js";
+import type { Send } from "../../core/replication/ready.js";
+import type { MergedReplica } from "../../core/replication/replica.js";
+import type { RestoredReplica } from "../../core/replication/sealed-replica.js";
 import type { Epoch, MapVersion, ShardId } from "../../model/ids.js";
 import type { Settings } from "../../model/settings.js";
 import type { Member } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 import type { Metrics } from "../../ports/metrics.js";
-import type { RoundCounter } from "../../replication/backup.js";
-import type { CatchUpPacer } from "../../replication/catch-up-pacer.js";
-import type { Contacts } from "../../replication/contacts.js";
-import type { LogMemory } from "../../replication/log-memory.js";
-import type { Send } from "../../replication/ready.js";
-import type { MergedReplica } from "../../replication/replica.js";
-import type { RestoredReplica } from "../../replication/sealed-replica.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import type { ErrorReporter } from "../internal-errors.js";
 import type { Journals } from "../journal/journals.js";

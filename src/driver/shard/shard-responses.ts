@@ -2,8 +2,8 @@
 // replicated, and only while the lease is valid.
 
 import type { Instant } from "../../base/time.js";
+import type { Replica } from "../../core/replication/replica.js";
 import type { DataReply } from "../../model/data-request.js";
-import type { Replica } from "../../replication/replica.js";
 import { type AckRequirement, HeldReplies, type HeldReply, type Waiter } from "./held-replies.js";
 import { indeterminate, overloaded } from "./refusals.js";
 import type { ReplicaRequirements } from "./replica-requirements.js";

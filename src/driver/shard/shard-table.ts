@@ -10,20 +10,26 @@ import {
   isSameInterval,
 } from "../../base/time.js";
 import { WorkList } from "../../base/work-list.js";
-import type { SealedReplicas } from "../../control/commands/command.js";
+import type { SealedReplicas } from "../../core/control/commands/command.js";
 import type {
   HeartbeatContent,
   PositionReport,
   PrimaryReport,
   ReleasedShard,
-} from "../../control/lease/message.js";
-import { hashOfAddress, shardOfAddress } from "../../control/origin/key-address.js";
-import type { Origins } from "../../control/origin/origins.js";
+} from "../../core/control/lease/message.js";
+import { hashOfAddress, shardOfAddress } from "../../core/control/origin/key-address.js";
+import type { Origins } from "../../core/control/origin/origins.js";
 import {
   type ControlState,
   initialControlState,
   type NamespaceRecord,
-} from "../../control/state/control-state.js";
+} from "../../core/control/state/control-state.js";
+import type { RoundCounter } from "../../core/replication/backup.js";
+import { CatchUpPacer } from "../../core/replication/catch-up-pacer.js";
+import { Contacts, contactMs } from "../../core/replication/contacts.js";
+import { LogMemory } from "../../core/replication/log-memory.js";
+import type { ReplicaReady } from "../../core/replication/ready.js";
+import type { RestoredReplica, SealedParts } from "../../core/replication/sealed-replica.js";
 import type { Epoch, MapVersion, NodeId, ShardId } from "../../model/ids.js";
 import {
   holdsReplica,
@@ -37,12 +43,6 @@ import type { CacheEngine, ShardStore } from "../../model/shard-store.js";
 import type { PeerTransport } from "../../ports/peer-transport.js";
 import type { StepRunner } from "../../ports/step-runner.js";
 import type { Timers } from "../../ports/timers.js";
-import type { RoundCounter } from "../../replication/backup.js";
-import { CatchUpPacer } from "../../replication/catch-up-pacer.js";
-import { Contacts, contactMs } from "../../replication/contacts.js";
-import { LogMemory } from "../../replication/log-memory.js";
-import type { ReplicaReady } from "../../replication/ready.js";
-import type { RestoredReplica, SealedParts } from "../../replication/sealed-replica.js";
 import type { Background, Job } from "../background.js";
 import type { HotKeys } from "../hot-keys/hot-keys.js";
 import { Journals, type JournalsOptions, mergedInheritance } from "../journal/journals.js";

@@ -3,6 +3,7 @@
 
 import { CommitError } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
+import type { Replica } from "../../core/replication/replica.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
 import {
@@ -16,7 +17,6 @@ import { holdLostError } from "../../model/key-hold.js";
 import { isSliceExceeded } from "../../model/long-steps/signals.js";
 import { PlainItem } from "../../model/plain-item.js";
 import type { Evaluation, Eviction, MutationRequest, ShardStore } from "../../model/shard-store.js";
-import type { Replica } from "../../replication/replica.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { KeyHolds } from "./key-holds.js";
 import type { WriteCause } from "./link-records.js";

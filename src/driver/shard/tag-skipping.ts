@@ -3,10 +3,10 @@
 // without tags pay nothing.
 
 import type { Instant } from "../../base/time.js";
+import type { Replica } from "../../core/replication/replica.js";
 import type { NamespaceId, Sequence, Slot } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import type { HashedTag } from "../../model/tag-skips.js";
-import type { Replica } from "../../replication/replica.js";
 import type { Background, Job } from "../background.js";
 import type { ShardDriver } from "./shard-driver.js";
 

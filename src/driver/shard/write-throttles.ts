@@ -7,12 +7,12 @@ import { DelayWindow } from "../../base/delay-window.js";
 import { hash32 } from "../../base/hash.js";
 import { RingBuffer } from "../../base/ring-buffer.js";
 import { after, type Duration, type Instant } from "../../base/time.js";
+import type { Replica } from "../../core/replication/replica.js";
 import { CacheError } from "../../model/cache-error.js";
 import { valueBytesOf } from "../../model/data-request.js";
 import type { Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { MutationRequest } from "../../model/shard-store.js";
-import type { Replica } from "../../replication/replica.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 
 /** Smaller writes have a window of their own, so that they do not wait behind a bulk load. */

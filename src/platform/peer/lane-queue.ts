@@ -3,7 +3,7 @@
 
 import { RingBuffer } from "../../base/ring-buffer.js";
 import type { PeerLane, PeerMessage } from "../../ports/peer-transport.js";
-import { FrameWriter } from "../../wire/frame-writer.js";
+import { FrameWriter } from "../../protocol/wire/frame-writer.js";
 import { FrameCompression } from "./frame-compression.js";
 import type { PeerConnection } from "./peer-connection.js";
 import { writeFragment, writePeerMessage } from "./peer-frames.js";

@@ -7,7 +7,11 @@ import type { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { PeerProcess } from "../../ports/peer-transport.js";
-import type { CloseStatus, FrameListener, FrameStream } from "../../stream/frame-stream.js";
+import type {
+  CloseStatus,
+  FrameListener,
+  FrameStream,
+} from "../../protocol/stream/frame-stream.js";
 import { ackIntervalBytes, BulkWindow } from "./bulk-window.js";
 import { decodePeerFrame, encodePeerFrame } from "./peer-frames.js";
 import { type HelloInfo, peerInfoOf } from "./peer-hello.js";

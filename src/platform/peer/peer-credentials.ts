@@ -4,8 +4,8 @@
 import type { ChannelCredentials } from "@grpc/grpc-js";
 import { coversNodeId, parseCertificateIdentity } from "../../model/certificate-identity.js";
 import type { NodeId } from "../../model/ids.js";
-import type { DialSecurity } from "../../stream/dialed-stream.js";
-import { channelCredentials } from "../../stream/grpc-stream.js";
+import type { DialSecurity } from "../../protocol/stream/dialed-stream.js";
+import { channelCredentials } from "../../protocol/stream/grpc-stream.js";
 import type { TlsMaterial } from "../tls-material.js";
 
 /**

@@ -2,12 +2,12 @@
 
 import { Client } from "@grpc/grpc-js";
 import { peerServiceDefinition } from "../../gen/services.js";
-import { tryWritev } from "../../stream/descriptor.js";
-import { DialedStream, type DialSecurity } from "../../stream/dialed-stream.js";
-import type { FrameStream } from "../../stream/frame-stream.js";
-import { channelCredentials, openCall } from "../../stream/grpc-stream.js";
-import { connectWithSharedBuffer } from "../../stream/read-buffer.js";
-import { directChannelOptions, targetOf } from "../../wire/dialing.js";
+import { tryWritev } from "../../protocol/stream/descriptor.js";
+import { DialedStream, type DialSecurity } from "../../protocol/stream/dialed-stream.js";
+import type { FrameStream } from "../../protocol/stream/frame-stream.js";
+import { channelCredentials, openCall } from "../../protocol/stream/grpc-stream.js";
+import { connectWithSharedBuffer } from "../../protocol/stream/read-buffer.js";
+import { directChannelOptions, targetOf } from "../../protocol/wire/dialing.js";
 import { peerFrameBytesMax } from "./peer-connection.js";
 import { tlsChannelOptions } from "./peer-credentials.js";
 

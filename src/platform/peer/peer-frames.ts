@@ -2,7 +2,7 @@
 
 import { cache } from "../../gen/messages.js";
 import type { PeerMessage, PeerMessageKind } from "../../ports/peer-transport.js";
-import type { FrameWriter } from "../../wire/frame-writer.js";
+import type { FrameWriter } from "../../protocol/wire/frame-writer.js";
 
 const { Kind } = cache.v1.PeerMessage;
 

@@ -1,7 +1,7 @@
 // The peer handshake. Each node sends its supported and current cluster versions, and rejects an
 // incompatible peer.
 
-import { firstReleaseVersions } from "../../compat/first-release.js";
+import { firstReleaseVersions } from "../../core/compat/first-release.js";
 import { cache } from "../../gen/messages.js";
 import {
   type ClusterVersion,

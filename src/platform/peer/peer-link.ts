@@ -5,7 +5,7 @@ import { status } from "@grpc/grpc-js";
 import { limits } from "../../model/limits.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type { PeerInfo, PeerLane, PeerMessage } from "../../ports/peer-transport.js";
-import type { CloseStatus } from "../../stream/frame-stream.js";
+import type { CloseStatus } from "../../protocol/stream/frame-stream.js";
 import { LaneQueue, messageOverheadBytes } from "./lane-queue.js";
 import type { PeerConnection } from "./peer-connection.js";
 import { PeerDialer, type PeerDialerOptions } from "./peer-dialer.js";

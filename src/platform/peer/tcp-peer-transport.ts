@@ -17,8 +17,8 @@ import type {
   PeerProcess,
   PeerTransport,
 } from "../../ports/peer-transport.js";
-import type { DialSecurity } from "../../stream/dialed-stream.js";
-import type { FrameStream } from "../../stream/frame-stream.js";
+import type { DialSecurity } from "../../protocol/stream/dialed-stream.js";
+import type { FrameStream } from "../../protocol/stream/frame-stream.js";
 import type { TlsMaterial } from "../tls-material.js";
 import { messagesOf } from "./frame-compression.js";
 import {

@@ -3,7 +3,7 @@
 
 import { pooledBytes } from "../../base/byte-pool.js";
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bigintOf,

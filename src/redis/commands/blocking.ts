@@ -3,7 +3,7 @@
 // or scripts.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, bytesOf, CommandError, textOf, wrongType } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { type ItemCommand, itemCommands } from "./command.js";

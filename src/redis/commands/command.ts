@@ -5,7 +5,7 @@
 import type { Problem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, crossSlot, textOf, unsupported, upper, wrongArity } from "../types/args.js";
 import type { Items } from "../types/items.js";
 

@@ -3,7 +3,7 @@
 import { concatBytes, emptyBytes } from "../../base/bytes.js";
 import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
-import { isError, ok, type Reply } from "../../resp/reply.js";
+import { isError, ok, type Reply } from "../../protocol/resp/reply.js";
 import { type KeyCommand, NotCopyable, sizeOf } from "../rdb/key-content.js";
 import { DamagedFile, memorySource, RdbInput } from "../rdb/rdb-input.js";
 import { RdbOutput } from "../rdb/rdb-output.js";

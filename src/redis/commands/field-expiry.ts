@@ -2,7 +2,7 @@
 // ../types/paged/expiring-hash.ts).
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, textOf } from "../types/args.js";
 import type { Hash } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";

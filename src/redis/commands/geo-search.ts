@@ -1,7 +1,7 @@
 // GEOSEARCH and the older GEORADIUS: find the members of a sorted set within a circle or a box.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bytesOf,

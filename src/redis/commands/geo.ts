@@ -2,7 +2,7 @@
 // ../types/geohash.ts).
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, bytesOf, CommandError, syntaxError, textOf, upper } from "../types/args.js";
 import type { Scores } from "../types/collection-access.js";
 import {

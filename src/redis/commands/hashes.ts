@@ -1,7 +1,7 @@
 // Redis hash commands, such as HSET, HGET and HINCRBY.
 
 import { emptyBytes, utf8 } from "../../base/bytes.js";
-import { ok, type Reply } from "../../resp/reply.js";
+import { ok, type Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bigintOf,

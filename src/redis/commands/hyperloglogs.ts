@@ -1,7 +1,7 @@
 // PFADD, PFCOUNT and PFMERGE: HyperLogLog commands that estimate the number of distinct elements.
 
 import { emptyBytes } from "../../base/bytes.js";
-import { ok, type Reply } from "../../resp/reply.js";
+import { ok, type Reply } from "../../protocol/resp/reply.js";
 import type { Args } from "../types/args.js";
 import { Sketch, storedCount, withElements } from "../types/hyperloglog.js";
 import type { Items } from "../types/items.js";

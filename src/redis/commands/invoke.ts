@@ -1,6 +1,6 @@
 // The only place that calls the handler of a Redis data command. Hot path: bench:mix.
 
-import { errorReply, type Reply } from "../../resp/reply.js";
+import { errorReply, type Reply } from "../../protocol/resp/reply.js";
 import { type Args, CommandError } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import type { ItemCommand } from "./command.js";

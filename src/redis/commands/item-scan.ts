@@ -2,7 +2,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { matchesGlob } from "../../model/glob.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, CommandError, integerOf, syntaxError, textOf, upper } from "../types/args.js";
 import type { NamedElements } from "../types/collection-access.js";
 import type { WorkMeter } from "../types/work.js";

@@ -3,7 +3,7 @@
 
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../model/limits.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bytesOf,

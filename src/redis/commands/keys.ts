@@ -1,7 +1,7 @@
 // Redis commands on keys of any type, such as DEL, EXPIRE, TTL, RENAME, COPY and OBJECT.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
-import { ok, type Reply } from "../../resp/reply.js";
+import { ok, type Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   CommandError,

@@ -1,7 +1,7 @@
 // Redis list commands. The blocking variants are in blocking.ts.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
-import { ok, type Reply } from "../../resp/reply.js";
+import { ok, type Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bigintOf,

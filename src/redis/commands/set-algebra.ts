@@ -1,7 +1,7 @@
 // Set intersection, union and difference, and SMOVE. All keys must be in one slot.
 
 import { bytesEqual, emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, bytesOf, textOf, upper } from "../types/args.js";
 import type { Members } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";

@@ -1,7 +1,7 @@
 // Redis commands on a single set, such as SADD, SMEMBERS and SPOP.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, bigintOf, bytesOf, CommandError, syntaxError, textOf } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { sample } from "../types/random-elements.js";

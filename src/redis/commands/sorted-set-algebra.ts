@@ -2,7 +2,7 @@
 // are all 1.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, CommandError, syntaxError, textOf, upper } from "../types/args.js";
 import type { ScoredMember, Scores } from "../types/collection-access.js";
 import type { Items } from "../types/items.js";

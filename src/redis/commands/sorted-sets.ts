@@ -1,8 +1,8 @@
 // Redis sorted set commands, such as ZADD, ZRANGE and ZPOPMIN.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
-import { doubleText } from "../../resp/reply-writer.js";
+import type { Reply } from "../../protocol/resp/reply.js";
+import { doubleText } from "../../protocol/resp/reply-writer.js";
 import type { Args } from "../types/args.js";
 import {
   bigintOf,

@@ -1,7 +1,7 @@
 // SORT and SORT_RO: sort a collection's elements by value, or by other keys in the same slot.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bytesOf,

@@ -1,7 +1,7 @@
 // XACKDEL and XDELEX: delete stream entries with regard to the consumer groups that refer to them.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, bigintOf, CommandError, syntaxError, textOf, upper } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { Groups } from "../types/streams/groups.js";

@@ -1,7 +1,7 @@
 // Stream consumer group commands: XGROUP, XACK, XPENDING, XCLAIM and XAUTOCLAIM.
 
 import { emptyBytes } from "../../base/bytes.js";
-import { ok, type Reply } from "../../resp/reply.js";
+import { ok, type Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bigintOf,

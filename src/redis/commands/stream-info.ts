@@ -1,7 +1,7 @@
 // XINFO: describes a stream, its consumer groups and their consumers.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import { type Args, CommandError, integerOf, syntaxError, textOf, upper } from "../types/args.js";
 import type { Items } from "../types/items.js";
 import { type Group, Groups } from "../types/streams/groups.js";

@@ -2,7 +2,7 @@
 // group. With BLOCK they wait for an entry.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bigintOf,

@@ -1,7 +1,7 @@
 // Stream commands such as XADD, XRANGE and XTRIM. Consumer group commands are in stream-groups.ts.
 
 import { emptyBytes } from "../../base/bytes.js";
-import { ok, type Reply } from "../../resp/reply.js";
+import { ok, type Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bigintOf,

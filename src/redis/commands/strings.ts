@@ -1,7 +1,7 @@
 // Redis string and counter commands, such as GET, SET, INCR and MGET.
 
 import { bytesEqual, concatBytes, emptyBytes, utf8 } from "../../base/bytes.js";
-import { ok, type Reply } from "../../resp/reply.js";
+import { ok, type Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   bigintOf,

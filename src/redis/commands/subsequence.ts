@@ -1,7 +1,7 @@
 // LCS: the longest common subsequence of two strings.
 
 import { emptyBytes } from "../../base/bytes.js";
-import type { Reply } from "../../resp/reply.js";
+import type { Reply } from "../../protocol/resp/reply.js";
 import {
   type Args,
   CommandError,

@@ -3,8 +3,8 @@
 
 import { createHash } from "node:crypto";
 import { utf8 } from "../../base/bytes.js";
-import { errorReply, isError, type Reply } from "../../resp/reply.js";
-import { doubleText } from "../../resp/reply-writer.js";
+import { errorReply, isError, type Reply } from "../../protocol/resp/reply.js";
+import { doubleText } from "../../protocol/resp/reply-writer.js";
 import { type Args, bytesOf, CommandError } from "../types/args.js";
 import { redisVersion } from "../types/version.js";
 import { bitFunctions } from "./bit-library.js";

@@ -1,8 +1,8 @@
 // Converts between Lua values and RESP replies, following Redis' rules.
 
 import { fromUtf8, utf8 } from "../../base/bytes.js";
-import { errorReply, type Reply } from "../../resp/reply.js";
-import { doubleText, type RespVersion } from "../../resp/reply-writer.js";
+import { errorReply, type Reply } from "../../protocol/resp/reply.js";
+import { doubleText, type RespVersion } from "../../protocol/resp/reply-writer.js";
 import type { Args } from "../types/args.js";
 import { type LuaState, lua, reserveStack } from "./interpreter.js";
 import type { Table } from "./tuning.js";

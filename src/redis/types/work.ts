@@ -3,7 +3,7 @@
 
 import { CacheError } from "../../model/cache-error.js";
 import { sliceExceededError } from "../../model/long-steps/signals.js";
-import { smallerReadHint } from "../../resp/reply-writer.js";
+import { smallerReadHint } from "../../protocol/resp/reply-writer.js";
 import { type Elements, lengthOf } from "./collection-access.js";
 
 /** Each command's free element allowance, since small commands cost no more than their requests. */

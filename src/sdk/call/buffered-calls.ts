@@ -2,9 +2,13 @@
 // is sent before that, so a failure is known to have had no effect.
 
 import { type ChannelInterface, type Deadline, type Metadata, status } from "@grpc/grpc-js";
-import type { CloseStatus, FrameListener, FrameStream } from "../../stream/frame-stream.js";
-import { statusOf } from "../../stream/grpc-stream.js";
-import { unsentCloseStatus } from "../../stream/unsent.js";
+import type {
+  CloseStatus,
+  FrameListener,
+  FrameStream,
+} from "../../protocol/stream/frame-stream.js";
+import { statusOf } from "../../protocol/stream/grpc-stream.js";
+import { unsentCloseStatus } from "../../protocol/stream/unsent.js";
 
 /** A low-level grpc-js call, which carries serialized messages. */
 export type RawCall = ReturnType<ChannelInterface["createCall"]>;

@@ -4,11 +4,11 @@
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { cache } from "../../gen/messages.js";
 import { CacheError, isErrorCode, type Outcome } from "../../model/cache-error.js";
-import type { CloseStatus } from "../../stream/frame-stream.js";
-import { closeStatusOf } from "../../stream/grpc-stream.js";
-import { unsentPrefix } from "../../stream/unsent.js";
-import { dialFailure } from "../../wire/dialing.js";
-import { FrameError } from "../../wire/frame-reader.js";
+import type { CloseStatus } from "../../protocol/stream/frame-stream.js";
+import { closeStatusOf } from "../../protocol/stream/grpc-stream.js";
+import { unsentPrefix } from "../../protocol/stream/unsent.js";
+import { dialFailure } from "../../protocol/wire/dialing.js";
+import { FrameError } from "../../protocol/wire/frame-reader.js";
 import type { ShardView } from "../map/shard-view.js";
 import { shardViewOf } from "../map/wire-records.js";
 import { invalidatedShardOf, type ShardReceipt } from "../receipt.js";

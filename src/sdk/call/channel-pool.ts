@@ -8,11 +8,11 @@ import { Client, connectivityState, credentials, Metadata } from "@grpc/grpc-js"
 import { cacheServiceDefinition } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
 import { type TraceContext, traceparentOf } from "../../model/trace-context.js";
-import { DialedStream, type DialOptions } from "../../stream/dialed-stream.js";
-import type { FrameStream } from "../../stream/frame-stream.js";
-import { openCall } from "../../stream/grpc-stream.js";
-import { connectCopying } from "../../stream/read-buffer.js";
-import { directChannelOptions, targetOf } from "../../wire/dialing.js";
+import { DialedStream, type DialOptions } from "../../protocol/stream/dialed-stream.js";
+import type { FrameStream } from "../../protocol/stream/frame-stream.js";
+import { openCall } from "../../protocol/stream/grpc-stream.js";
+import { connectCopying } from "../../protocol/stream/read-buffer.js";
+import { directChannelOptions, targetOf } from "../../protocol/wire/dialing.js";
 import { abortableScheme, abortOptions } from "./abortable-resolver.js";
 import { NodeHealth } from "./node-health.js";
 import { type BackoffOptions, backoffDelay } from "./retry-policy.js";

@@ -7,8 +7,8 @@ import { emptyBytes } from "../../base/bytes.js";
 import { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
 import { copyAndComputeSlot, slotOf } from "../../model/slot.js";
-import { putUint } from "../../wire/frame-writer.js";
-import { type Encoded, encodedOf } from "../../wire/request-frames.js";
+import { putUint } from "../../protocol/wire/frame-writer.js";
+import { type Encoded, encodedOf } from "../../protocol/wire/request-frames.js";
 import { checkedKey, type Key } from "../item-fields.js";
 
 /** The encoded key and value, and the key's slot. */

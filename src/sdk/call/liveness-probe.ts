@@ -1,8 +1,8 @@
 // A liveness probe for a node that holds long-waiting requests. The probe is an empty operation, to
 // which every node responds immediately.
 
-import type { FrameWriter } from "../../wire/frame-writer.js";
-import type { AttemptFields } from "../../wire/request-frames.js";
+import type { FrameWriter } from "../../protocol/wire/frame-writer.js";
+import type { AttemptFields } from "../../protocol/wire/request-frames.js";
 import { Attempt, type AttemptOwner } from "./attempt.js";
 import { type Operation, writeGenerated } from "./operation.js";
 

@@ -7,11 +7,11 @@ import { LoadShedder } from "../../base/load-shedder.js";
 import { RingBuffer } from "../../base/ring-buffer.js";
 import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { FrameStream } from "../../stream/frame-stream.js";
-import { FrameReader } from "../../wire/frame-reader.js";
-import { FrameWriter } from "../../wire/frame-writer.js";
-import { ResultFrame, resultField } from "../../wire/reply-frames.js";
-import type { AttemptFields } from "../../wire/request-frames.js";
+import type { FrameStream } from "../../protocol/stream/frame-stream.js";
+import { FrameReader } from "../../protocol/wire/frame-reader.js";
+import { FrameWriter } from "../../protocol/wire/frame-writer.js";
+import { ResultFrame, resultField } from "../../protocol/wire/reply-frames.js";
+import type { AttemptFields } from "../../protocol/wire/request-frames.js";
 import type { Attempt } from "./attempt.js";
 import {
   disconnectError,

@@ -5,16 +5,16 @@ import { cache } from "../../gen/messages.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
 import type { TraceContext } from "../../model/trace-context.js";
-import type { FrameReader } from "../../wire/frame-reader.js";
-import type { FrameWriter } from "../../wire/frame-writer.js";
-import { ReplyFrame, type ResultFrame, resultField } from "../../wire/reply-frames.js";
+import type { FrameReader } from "../../protocol/wire/frame-reader.js";
+import type { FrameWriter } from "../../protocol/wire/frame-writer.js";
+import { ReplyFrame, type ResultFrame, resultField } from "../../protocol/wire/reply-frames.js";
 import {
   type AttemptFields,
   type GetFields,
   type SetFields,
   writeGet,
   writeSet,
-} from "../../wire/request-frames.js";
+} from "../../protocol/wire/request-frames.js";
 import type { Codec } from "../codec.js";
 import type { Key } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";

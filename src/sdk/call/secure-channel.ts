@@ -14,9 +14,9 @@ import { decodeTextFile } from "../../base/saved-text.js";
 import { CacheError } from "../../model/cache-error.js";
 import { parseCertificateIdentity } from "../../model/certificate-identity.js";
 import { parseToken } from "../../model/user.js";
-import type { DialSecurity } from "../../stream/dialed-stream.js";
-import { channelCredentials } from "../../stream/grpc-stream.js";
-import { PemError, type PemText, parseCertificates, parseKeyPair } from "../../tls/pem.js";
+import type { DialSecurity } from "../../protocol/stream/dialed-stream.js";
+import { channelCredentials } from "../../protocol/stream/grpc-stream.js";
+import { PemError, type PemText, parseCertificates, parseKeyPair } from "../../protocol/tls/pem.js";
 
 /** TLS options. Each is a PEM string or the path of a PEM file; files are reloaded on connect. */
 export type TlsOptions = {

@@ -4,7 +4,7 @@
 import { cache } from "../../gen/messages.js";
 import type { CacheError } from "../../model/cache-error.js";
 import { slot } from "../../model/ids.js";
-import { resultField } from "../../wire/reply-frames.js";
+import { resultField } from "../../protocol/wire/reply-frames.js";
 import { whenAborted } from "../call-options.js";
 import { Attempt } from "./attempt.js";
 import { abortedBeforeStartError, abortedError, noResponseError } from "./call-failure.js";

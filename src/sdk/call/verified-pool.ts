@@ -5,10 +5,10 @@
 
 import { type ChannelInterface, Client, credentials } from "@grpc/grpc-js";
 import { adminServiceDefinition } from "../../gen/services.js";
-import type { CloseStatus, FrameStream } from "../../stream/frame-stream.js";
-import { unsentCloseStatus } from "../../stream/unsent.js";
-import { targetOf } from "../../wire/dialing.js";
-import { relayedPaths, relayHeader } from "../../wire/relay.js";
+import type { CloseStatus, FrameStream } from "../../protocol/stream/frame-stream.js";
+import { unsentCloseStatus } from "../../protocol/stream/unsent.js";
+import { targetOf } from "../../protocol/wire/dialing.js";
+import { relayedPaths, relayHeader } from "../../protocol/wire/relay.js";
 import type { ClusterMap } from "../map/shard-view.js";
 import { BufferedCall, BufferedStream, type RawCall } from "./buffered-calls.js";
 import { errorOfCloseStatus } from "./call-failure.js";

@@ -7,7 +7,7 @@ import { CacheError } from "../../model/cache-error.js";
 import type { IdentitySource } from "../../model/identity-source.js";
 import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
-import type { Encoded } from "../../wire/request-frames.js";
+import type { Encoded } from "../../protocol/wire/request-frames.js";
 import { isAccessError } from "../access-errors.js";
 import type { InFlightWrites } from "../call/in-flight-writes.js";
 import { type ItemBytes, itemBytes } from "../call/item-bytes.js";

@@ -4,10 +4,10 @@
 import { cache } from "../../gen/messages.js";
 import type { CacheError } from "../../model/cache-error.js";
 import type { Slot } from "../../model/ids.js";
-import type { FrameReader } from "../../wire/frame-reader.js";
-import type { FrameWriter } from "../../wire/frame-writer.js";
-import { ReplyFrame, type ResultFrame, resultField } from "../../wire/reply-frames.js";
-import { type AttemptFields, writeGet } from "../../wire/request-frames.js";
+import type { FrameReader } from "../../protocol/wire/frame-reader.js";
+import type { FrameWriter } from "../../protocol/wire/frame-writer.js";
+import { ReplyFrame, type ResultFrame, resultField } from "../../protocol/wire/reply-frames.js";
+import { type AttemptFields, writeGet } from "../../protocol/wire/request-frames.js";
 import { decodeValue, expectField, type Operation, type ReadFields } from "../call/operation.js";
 import type { Codec } from "../codec.js";
 import type { Key } from "../item-fields.js";

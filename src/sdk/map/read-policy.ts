@@ -2,7 +2,7 @@
 
 import type { cache } from "../../gen/messages.js";
 import type { ReadMode } from "../../model/namespace-config.js";
-import { readModes } from "../../wire/read-modes.js";
+import { readModes } from "../../protocol/wire/read-modes.js";
 
 export type ReadPolicy = {
   readonly mode: ReadMode;

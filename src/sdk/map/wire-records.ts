@@ -13,7 +13,7 @@ import {
   shardId,
 } from "../../model/ids.js";
 import type { Member, NodeAddress, NodeState } from "../../model/shard-map.js";
-import { slotRangeOf } from "../../near/slot-range.js";
+import { slotRangeOf } from "../../protocol/near/slot-range.js";
 import { noRules, updateRules } from "./namespace-rules.js";
 import { noPolicies, updatePolicies } from "./read-policy.js";
 import { type ClusterMap, clusterMapOf, mapWithShards, type ShardView } from "./shard-view.js";

@@ -4,7 +4,7 @@
 
 import type { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
-import { keyToString } from "../../near/near-table.js";
+import { keyToString } from "../../protocol/near/near-table.js";
 import type { ShardView } from "../map/shard-view.js";
 import type { NearCache } from "./near-cache.js";
 

@@ -2,10 +2,13 @@
 // purge` and `holdfast link`. It has no timer or socket of its own, so the simulator runs it too.
 
 import type { cache } from "../../gen/messages.js";
-import { InvalidationFollower, type NearConnect } from "../../near/invalidation-follower.js";
-import type { NearShard } from "../../near/near-shard.js";
-import type { NearUpdate } from "../../near/near-table.js";
-import { type SavedPositions, ShardPositions } from "../../near/shard-positions.js";
+import {
+  InvalidationFollower,
+  type NearConnect,
+} from "../../protocol/near/invalidation-follower.js";
+import type { NearShard } from "../../protocol/near/near-shard.js";
+import type { NearUpdate } from "../../protocol/near/near-table.js";
+import { type SavedPositions, ShardPositions } from "../../protocol/near/shard-positions.js";
 import { primaryAddressIn } from "../map/router.js";
 import type { ClusterMap, ShardView } from "../map/shard-view.js";
 

@@ -3,8 +3,11 @@
 
 import { bytesEqual } from "../../base/bytes.js";
 import { slotOf } from "../../model/slot.js";
-import { type FollowerDeps, InvalidationFollower } from "../../near/invalidation-follower.js";
-import { NearTable } from "../../near/near-table.js";
+import {
+  type FollowerDeps,
+  InvalidationFollower,
+} from "../../protocol/near/invalidation-follower.js";
+import { NearTable } from "../../protocol/near/near-table.js";
 import { keyBytes } from "../item-fields.js";
 import type { ShardView } from "../map/shard-view.js";
 

@@ -2,11 +2,14 @@
 // subscribes to each shard at the primary named in the shard map.
 
 import type { Slot } from "../../model/ids.js";
-import { type FollowerDeps, InvalidationFollower } from "../../near/invalidation-follower.js";
-import type { NearItem } from "../../near/near-item.js";
-import type { NearNamespace } from "../../near/near-namespace.js";
-import { type NearRead, NearTable } from "../../near/near-table.js";
-import { ReadDemand } from "../../near/read-demand.js";
+import {
+  type FollowerDeps,
+  InvalidationFollower,
+} from "../../protocol/near/invalidation-follower.js";
+import type { NearItem } from "../../protocol/near/near-item.js";
+import type { NearNamespace } from "../../protocol/near/near-namespace.js";
+import { type NearRead, NearTable } from "../../protocol/near/near-table.js";
+import { ReadDemand } from "../../protocol/near/read-demand.js";
 import type { Router } from "../map/router.js";
 import type { ShardView } from "../map/shard-view.js";
 

@@ -2,8 +2,8 @@
 
 import type { Client, ServiceError } from "@grpc/grpc-js";
 import { invalidationServiceDefinition } from "../../gen/services.js";
-import type { NearConnect, NearConnection } from "../../near/invalidation-follower.js";
-import type { StreamResponse } from "../../near/near-stream.js";
+import type { NearConnect, NearConnection } from "../../protocol/near/invalidation-follower.js";
+import type { StreamResponse } from "../../protocol/near/near-stream.js";
 import { isAccessError } from "../access-errors.js";
 import { errorOfCall } from "../call/call-failure.js";
 import type { ChannelPool } from "../call/channel-pool.js";

@@ -4,10 +4,10 @@
 import { cache } from "../../gen/messages.js";
 import type { Slot } from "../../model/ids.js";
 import { slotOf } from "../../model/slot.js";
-import type { NearFields, NearItem } from "../../near/near-item.js";
-import type { NearNamespace } from "../../near/near-namespace.js";
-import { keyToString } from "../../near/near-table.js";
-import type { ReplyFrame } from "../../wire/reply-frames.js";
+import type { NearFields, NearItem } from "../../protocol/near/near-item.js";
+import type { NearNamespace } from "../../protocol/near/near-namespace.js";
+import { keyToString } from "../../protocol/near/near-table.js";
+import type { ReplyFrame } from "../../protocol/wire/reply-frames.js";
 import type { Codec } from "../codec.js";
 import type { Receipt } from "../receipt.js";
 import { isMutable, StoredForm } from "../stored-form.js";

@@ -2,8 +2,8 @@
 // and the generated decoder is slow for those. Hot path: bench:clients.
 
 import { cache } from "../../gen/messages.js";
-import type { StreamResponse, StreamUpdate } from "../../near/near-stream.js";
-import { FrameReader } from "../../wire/frame-reader.js";
+import type { StreamResponse, StreamUpdate } from "../../protocol/near/near-stream.js";
+import { FrameReader } from "../../protocol/wire/frame-reader.js";
 
 type StreamEvent = StreamUpdate["events"][number];
 

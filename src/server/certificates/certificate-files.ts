@@ -5,7 +5,7 @@ import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { decodeTextFile } from "../../base/saved-text.js";
 import { makeDirectory } from "../../platform/make-directory.js";
-import { PemError, parseKeyPair } from "../../tls/pem.js";
+import { PemError, parseKeyPair } from "../../protocol/tls/pem.js";
 import { UsageError } from "../config/flags.js";
 import { issue, type KeyPair, makeAuthority, type Subject } from "./authority.js";
 

@@ -3,7 +3,7 @@
 
 import { existsSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { targetVoterCount } from "../../control/leader/voters.js";
+import { targetVoterCount } from "../../core/control/leader/voters.js";
 import { defaultShardCount } from "../../model/first-shards.js";
 import { nodeId, type StoreId, storeId } from "../../model/ids.js";
 import { defaultMemory } from "../../platform/default-memory.js";

@@ -2,8 +2,8 @@
 // commands meanwhile, so this never includes a wait for absent nodes, which may not end.
 
 import { after, type Instant } from "../../base/time.js";
-import { recoverySourceOf } from "../../control/state/recovery-source.js";
-import { isEligible, memberOf } from "../../control/state/registry.js";
+import { recoverySourceOf } from "../../core/control/state/recovery-source.js";
+import { isEligible, memberOf } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { type Shard, sameMember } from "../../model/shard-map.js";
 

@@ -2,12 +2,12 @@
 // return once committed and applied locally.
 
 import { after, type Instant } from "../../base/time.js";
-import { applyCommand } from "../../control/commands/apply.js";
-import { budgetSites, largestFittingSize } from "../../control/commands/budget.js";
-import type { Command, CommandResult, SetNamespace } from "../../control/commands/command.js";
-import { firstVersionOf } from "../../control/commands/command.js";
-import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
-import { totalReplicas } from "../../control/state/sites.js";
+import { applyCommand } from "../../core/control/commands/apply.js";
+import { budgetSites, largestFittingSize } from "../../core/control/commands/budget.js";
+import type { Command, CommandResult, SetNamespace } from "../../core/control/commands/command.js";
+import { firstVersionOf } from "../../core/control/commands/command.js";
+import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
+import { totalReplicas } from "../../core/control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { type ControlPlaneRequest, requestText } from "../../driver/raft/voter-changes.js";
 import { CacheError } from "../../model/cache-error.js";

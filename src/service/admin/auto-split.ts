@@ -2,8 +2,8 @@
 // leader collects the load of all primaries and starts at most one operation.
 
 import { after, distantPast, type Instant } from "../../base/time.js";
-import type { ControlState } from "../../control/state/control-state.js";
-import { holdsItems } from "../../control/state/registry.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { holdsItems } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Epoch, ShardId } from "../../model/ids.js";

@@ -3,7 +3,7 @@
 
 import { counter, message, struct } from "../../base/shape.js";
 import { after, earlier } from "../../base/time.js";
-import type { Command } from "../../control/commands/command.js";
+import type { Command } from "../../core/control/commands/command.js";
 import type { NodeDriver } from "../../driver/node.js";
 import type { AdminChangeOptions, AdminService, ChangeResult } from "./admin-service.js";
 import { queryNodes } from "./query-nodes.js";

@@ -1,9 +1,9 @@
 // Cluster-wide administration: settings, cluster version and backup.
 
-import { blockerText, type UpgradeBlocker } from "../../control/leader/upgrade.js";
-import { nextSwap, voterSpreadProblem } from "../../control/leader/vote-spread.js";
-import { quorumCriticalRegion } from "../../control/leader/voters.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import { blockerText, type UpgradeBlocker } from "../../core/control/leader/upgrade.js";
+import { nextSwap, voterSpreadProblem } from "../../core/control/leader/vote-spread.js";
+import { quorumCriticalRegion } from "../../core/control/leader/voters.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { encodeBackup } from "../../driver/raft/cluster-backup.js";
 import { CacheError } from "../../model/cache-error.js";

@@ -3,7 +3,7 @@
 
 import { counter, message, optional } from "../../base/shape.js";
 import { after, earlier, type Instant } from "../../base/time.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError, type ErrorCode } from "../../model/cache-error.js";
 import type { Waiters } from "./waiters.js";

@@ -1,9 +1,9 @@
 // Collects the inputs of the health check, either from the local control state alone or also from
 // the reports of all nodes.
 
-import type { ControlState } from "../../control/state/control-state.js";
-import { recoveringNamespaces } from "../../control/state/recovery-source.js";
-import { holdsItems } from "../../control/state/registry.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { recoveringNamespaces } from "../../core/control/state/recovery-source.js";
+import { holdsItems } from "../../core/control/state/registry.js";
 import type { HealthInput } from "../../model/cluster-health.js";
 import type { NodeId, ShardId } from "../../model/ids.js";
 import { linkProblems } from "../../model/links.js";

@@ -3,7 +3,7 @@
 // time, and returns them once the key is no longer hot.
 
 import { after, distantPast, type Instant } from "../../base/time.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Epoch, NodeId, ShardId } from "../../model/ids.js";

@@ -14,10 +14,10 @@ import {
   text,
   type ValueOf,
 } from "../../base/shape.js";
+import type { Role } from "../../core/raft/ready.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import { nodeNameOrNone, type ShardId } from "../../model/ids.js";
 import { linkHealth } from "../../model/links.js";
-import type { Role } from "../../raft/ready.js";
 
 const delays = struct({
   eventLoopMs: counter(),

@@ -3,11 +3,11 @@
 // applying would.
 
 import type { Instant } from "../../base/time.js";
-import { type ApplyPolicy, firstVersionOf } from "../../control/commands/command.js";
-import { linksAfterPolicy } from "../../control/commands/links.js";
-import { differingSettings, discardedNamespaces } from "../../control/commands/policy.js";
-import type { ControlState } from "../../control/state/control-state.js";
-import { policyChanges, policyOf } from "../../control/state/policy-view.js";
+import { type ApplyPolicy, firstVersionOf } from "../../core/control/commands/command.js";
+import { linksAfterPolicy } from "../../core/control/commands/links.js";
+import { differingSettings, discardedNamespaces } from "../../core/control/commands/policy.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { policyChanges, policyOf } from "../../core/control/state/policy-view.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { SettingsChange } from "../../model/cluster-settings.js";
 import { versionRequiredError } from "../../model/cluster-version.js";

@@ -1,10 +1,10 @@
 // Completes a policy before it is applied, so that omitting something from the file neither loses
 // data nor locks the administrators out.
 
-import type { ApplyPolicy } from "../../control/commands/command.js";
-import { overridingValues, pruneOverrides } from "../../control/commands/overrides.js";
-import { isIrreplaceable } from "../../control/commands/policy.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import type { ApplyPolicy } from "../../core/control/commands/command.js";
+import { overridingValues, pruneOverrides } from "../../core/control/commands/overrides.js";
+import { isIrreplaceable } from "../../core/control/commands/policy.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import {
   defaultNamespaceConfig,
   defaultNamespaceName,

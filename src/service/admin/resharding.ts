@@ -2,12 +2,16 @@
 // operation id once the operation is committed; the leader then runs it.
 
 import { after, type Instant } from "../../base/time.js";
-import { type Command, firstVersionOf, type MoveItem } from "../../control/commands/command.js";
-import { mergeBlocker } from "../../control/commands/merges.js";
-import { type PlannedMove, planRebalance } from "../../control/leader/placement/rebalance.js";
-import type { ControlState, NodeRecord } from "../../control/state/control-state.js";
-import { type OperationRecord, splitSlotOf } from "../../control/state/operation.js";
-import { memberOf } from "../../control/state/registry.js";
+import {
+  type Command,
+  firstVersionOf,
+  type MoveItem,
+} from "../../core/control/commands/command.js";
+import { mergeBlocker } from "../../core/control/commands/merges.js";
+import { type PlannedMove, planRebalance } from "../../core/control/leader/placement/rebalance.js";
+import type { ControlState, NodeRecord } from "../../core/control/state/control-state.js";
+import { type OperationRecord, splitSlotOf } from "../../core/control/state/operation.js";
+import { memberOf } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";

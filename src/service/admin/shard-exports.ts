@@ -5,7 +5,9 @@
 import { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
-import { hasItemsIn } from "../../control/state/durable-namespaces.js";
+import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
+import type { StreamRecord } from "../../core/replication/message.js";
+import { encodeStreamRecord, estimatedSize } from "../../core/replication/stream-record.js";
 import { frameKinds, type Position } from "../../driver/journal/segment-format.js";
 import { affects } from "../../driver/journal/shard-journal.js";
 import type { NodeDriver } from "../../driver/node.js";
@@ -19,8 +21,6 @@ import { itemRun } from "../../model/item-run.js";
 import { limits } from "../../model/limits.js";
 import type { Shard } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
-import type { StreamRecord } from "../../replication/message.js";
-import { encodeStreamRecord, estimatedSize } from "../../replication/stream-record.js";
 
 /** See ExportShardRequest. */
 export type ExportRequest = {

@@ -1,9 +1,9 @@
 // Explains why shards without a reachable replica stay unavailable instead of starting empty
 // (PROTOCOL §6.7), so that an operator can decide whether their items are worth the wait.
 
-import type { ControlState } from "../../control/state/control-state.js";
-import { isCurrent, isEligible } from "../../control/state/registry.js";
-import { unevictableNamespacesIn } from "../../control/state/unevictable-wait.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { isCurrent, isEligible } from "../../core/control/state/registry.js";
+import { unevictableNamespacesIn } from "../../core/control/state/unevictable-wait.js";
 import { rangesText } from "../../model/id-ranges.js";
 import type { NodeReport } from "./node-report.js";
 

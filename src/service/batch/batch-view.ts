@@ -5,8 +5,8 @@
 import { copyBytes } from "../../base/byte-pool.js";
 import { viewOf } from "../../base/byte-ranges.js";
 import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
-import { checkTtl } from "../../cache/write/request-check.js";
-import { computeExpiry, isSooner } from "../../cache/write/ttl.js";
+import { checkTtl } from "../../core/cache/write/request-check.js";
+import { computeExpiry, isSooner } from "../../core/cache/write/ttl.js";
 import type { BatchChange, ShardFastPath } from "../../driver/shard/fast-path.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { RequestIdentity, TtlChoice } from "../../model/data-request.js";

@@ -9,12 +9,12 @@
 import { DecodeError, Reader, Writer } from "../../base/binary.js";
 import { emptyView, viewOf } from "../../base/byte-ranges.js";
 import { emptyBytes, InternedTexts, utf8 } from "../../base/bytes.js";
-import { checkIdentity } from "../../cache/write/request-check.js";
+import { checkIdentity } from "../../core/cache/write/request-check.js";
 import type { IdentitySource } from "../../model/identity-source.js";
 import type { ClientId, Sequence, Slot } from "../../model/ids.js";
 import { noSequence } from "../../model/sequence.js";
 import type { Shard } from "../../model/shard-map.js";
-import { ReplyWriter, type RespVersion } from "../../resp/reply-writer.js";
+import { ReplyWriter, type RespVersion } from "../../protocol/resp/reply-writer.js";
 
 /** Bytes of replies after which the remaining commands of a frame are declined. */
 const responseBytesMax = 1024 * 1024;

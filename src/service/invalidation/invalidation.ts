@@ -2,7 +2,7 @@
 // the result for each shard (PROTOCOL §9).
 
 import { after, type Instant } from "../../base/time.js";
-import { isIrreplaceable } from "../../control/commands/policy.js";
+import { isIrreplaceable } from "../../core/control/commands/policy.js";
 import { countProblem, type Problem, tagsProblem } from "../../model/argument-check.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { InvalidateShardRequest } from "../../model/data-request.js";

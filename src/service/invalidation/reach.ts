@@ -1,7 +1,7 @@
 // Queries each shard's primary for the replicas and near caches that have applied an invalidation.
 
 import { after, type Instant } from "../../base/time.js";
-import { holdsItems, memberOf } from "../../control/state/registry.js";
+import { holdsItems, memberOf } from "../../core/control/state/registry.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { NodeId, Sequence, ShardId } from "../../model/ids.js";
 import { linksOf, selfLink } from "../../model/settings.js";

@@ -1,13 +1,13 @@
 // Derives invalidation events for near caches from the primary's replication log, so subscribers
 // need no buffers of their own. Recent records are decoded once for all of them.
 
+import type { StreamEntry } from "../../core/replication/replication-log.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { AllowedNamespaces } from "../../model/access.js";
 import type { DataRecord } from "../../model/data-record.js";
 import { flattenRecord } from "../../model/data-record.js";
 import type { Epoch, NamespaceId, Sequence, ShardId } from "../../model/ids.js";
 import type { SlotRange } from "../../model/shard-map.js";
-import type { StreamEntry } from "../../replication/replication-log.js";
 
 /** One invalidation. It affects values that were read before its sequence. */
 export type InvalidationEvent =

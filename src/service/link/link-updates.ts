@@ -2,7 +2,7 @@
 // (PROTOCOL §20). Only replicated records are read, so a worker's position is valid at every later
 // primary unless the shard has lost data.
 
-import type { NamespaceRecord } from "../../control/state/control-state.js";
+import type { NamespaceRecord } from "../../core/control/state/control-state.js";
 import { linkedNamespaces } from "../../driver/shard/link-records.js";
 import type { ShardDriver } from "../../driver/shard/shard-driver.js";
 import type { LinkInvalidation } from "../../model/data-record.js";

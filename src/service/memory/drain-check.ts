@@ -3,10 +3,10 @@
 
 import { list, message } from "../../base/shape.js";
 import { after } from "../../base/time.js";
-import { budgetSites, withReserve } from "../../control/commands/budget.js";
-import type { ControlState } from "../../control/state/control-state.js";
-import { holdsItems } from "../../control/state/registry.js";
-import { isAtSite } from "../../control/state/sites.js";
+import { budgetSites, withReserve } from "../../core/control/commands/budget.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
+import { holdsItems } from "../../core/control/state/registry.js";
+import { isAtSite } from "../../core/control/state/sites.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";

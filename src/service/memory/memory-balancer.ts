@@ -2,7 +2,7 @@
 // that setting.
 
 import { after, distantPast, type Instant } from "../../base/time.js";
-import type { ControlState } from "../../control/state/control-state.js";
+import type { ControlState } from "../../core/control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { savedPartOf } from "../../model/statistics/memory-report.js";
 import type { AdminService } from "../admin/admin-service.js";

@@ -4,8 +4,8 @@
 import { DecodeError } from "../../base/binary.js";
 import { toHex } from "../../base/bytes.js";
 import { after, earlier, type Instant } from "../../base/time.js";
-import { retainedBytesOf, sizeRefusal } from "../../control/commands/move-memory.js";
-import type { ControlState, NamespaceRecord } from "../../control/state/control-state.js";
+import { retainedBytesOf, sizeRefusal } from "../../core/control/commands/move-memory.js";
+import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";

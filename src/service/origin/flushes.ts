@@ -2,7 +2,7 @@
 // share one transaction, to reduce the load on the database.
 
 import { after, distantPast, type Instant } from "../../base/time.js";
-import type { FlushOutcome } from "../../control/origin/flush-queue.js";
+import type { FlushOutcome } from "../../core/control/origin/flush-queue.js";
 import type { FlushStats, ReadyFlush } from "../../driver/shard/shard-flushes.js";
 import { flushBytesOf } from "../../model/flush.js";
 import type { NamespaceId } from "../../model/ids.js";

@@ -16,8 +16,8 @@ import { type Cache, connect } from "../../../src/sdk/index.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually } from "../../eventually.js";
 import { frameworkPath } from "../../frameworks/frameworks.js";
-import { type LinkedPair, startLinkedPair } from "../../link/linked-pair.js";
 import { type OneNode, startOneNode } from "../../server/one-node.js";
+import { type LinkedPair, startLinkedPair } from "../../workers/link/linked-pair.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-next-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -11,7 +11,7 @@ import { cached, holdfastCache as cachedDialect } from "../../../src/adapters/ky
 import * as prisma from "../../../src/adapters/prisma.js";
 import { PrismaTables } from "../../../src/adapters/query/prisma-models.js";
 import { eventually } from "../../eventually.js";
-import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../../workers/origin/own-postgres.js";
 import { isPrismaMissing, newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";

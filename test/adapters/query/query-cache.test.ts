@@ -4,7 +4,11 @@ import { Kysely, PostgresDialect } from "kysely";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { holdfastCache } from "../../../src/adapters/kysely.js";
 import { eventually } from "../../eventually.js";
-import { crashTolerantPool, noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
+import {
+  crashTolerantPool,
+  noPostgresMessage,
+  postgresBinDir,
+} from "../../workers/origin/own-postgres.js";
 import { QueryFixture } from "./query-fixture.js";
 
 const isMissing = postgresBinDir() === undefined;

@@ -8,7 +8,7 @@ import * as prisma from "../../../src/adapters/prisma.js";
 import { StatementRecord } from "../../../src/adapters/query/statement-stats.js";
 import { Random } from "../../../src/base/random.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
-import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../../workers/origin/own-postgres.js";
 import { newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";

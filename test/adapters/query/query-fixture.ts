@@ -2,8 +2,7 @@
 // outcome.
 import { expect } from "vitest";
 import type { Explained, QueryCacheOptions } from "../../../src/adapters/query/query-types.js";
-import { parseLsn } from "../../../src/changes/log-position.js";
-import { OriginWorker } from "../../../src/origin/index.js";
+import { parseLsn } from "../../../src/core/changes/log-position.js";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
 import {
   boardKey,
@@ -14,9 +13,10 @@ import {
   type QueryBoard,
   queriesNamespace,
 } from "../../../src/sdk/query-board.js";
+import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { eventually } from "../../eventually.js";
-import { TestPostgres } from "../../origin/own-postgres.js";
 import { type OneNode, startOneNode } from "../../server/one-node.js";
+import { TestPostgres } from "../../workers/origin/own-postgres.js";
 
 export class QueryFixture implements AsyncDisposable {
   readonly postgres: TestPostgres;

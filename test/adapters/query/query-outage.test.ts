@@ -3,7 +3,7 @@ import { CompiledQuery, Kysely, PostgresDialect } from "kysely";
 import { expect, it } from "vitest";
 import { cached, holdfastCache, type QueryOptions } from "../../../src/adapters/kysely.js";
 import { eventually } from "../../eventually.js";
-import { crashTolerantPool, postgresBinDir } from "../../origin/own-postgres.js";
+import { crashTolerantPool, postgresBinDir } from "../../workers/origin/own-postgres.js";
 import { QueryFixture } from "./query-fixture.js";
 
 const outdated = ["written", "cascaded", "bypassed", "fresh", "in_transaction", "behind_view"];

@@ -17,7 +17,11 @@ import { DatabaseSession } from "../../../src/adapters/query/database-session.js
 import { PrismaTables } from "../../../src/adapters/query/prisma-models.js";
 import { changesSettings, mayWrite } from "../../../src/adapters/query/sql-lexer.js";
 import { eventually } from "../../eventually.js";
-import { crashTolerantPool, noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
+import {
+  crashTolerantPool,
+  noPostgresMessage,
+  postgresBinDir,
+} from "../../workers/origin/own-postgres.js";
 import { isPrismaMissing, newPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";

@@ -8,8 +8,12 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { standbyLagReason } from "../../../src/adapters/query/query-load.js";
 import { Random } from "../../../src/base/random.js";
 import { eventually } from "../../eventually.js";
-import { noPostgresMessage, postgresBinDir, type TestPostgres } from "../../origin/own-postgres.js";
 import { importTypeScript, optimizeLate } from "../../support/node-options.js";
+import {
+  noPostgresMessage,
+  postgresBinDir,
+  type TestPostgres,
+} from "../../workers/origin/own-postgres.js";
 import { prismaTables } from "../prisma-queries.js";
 import type { Request, Response, Setup } from "./orm-process.js";
 import { QueryFixture } from "./query-fixture.js";

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { cached, holdfastCache } from "../../../src/adapters/drizzle.js";
 import { isDatabaseUnavailable } from "../../../src/adapters/query/database-errors.js";
 import { eventually } from "../../eventually.js";
-import { postgresBinDir } from "../../origin/own-postgres.js";
+import { postgresBinDir } from "../../workers/origin/own-postgres.js";
 import { QueryFixture } from "./query-fixture.js";
 
 it.skipIf(postgresBinDir() === undefined)("survives a lost connection in a miss", async () => {

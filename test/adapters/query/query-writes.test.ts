@@ -21,7 +21,7 @@ import {
   explain,
 } from "../../../src/adapters/query/explain-statement.js";
 import { eventually } from "../../eventually.js";
-import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../../workers/origin/own-postgres.js";
 import { newPrisma, type TestPrisma } from "../prisma-client.js";
 import { prismaTables } from "../prisma-queries.js";
 import { QueryFixture } from "./query-fixture.js";

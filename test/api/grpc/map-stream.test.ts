@@ -2,7 +2,7 @@
 // converges on the node's map from any prior state.
 import { describe, expect, it } from "vitest";
 import { deltaUpdate, fullUpdate, type Topology } from "../../../src/api/grpc/topology-messages.js";
-import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
+import { shardMapOf } from "../../../src/core/control/state/shard-map-view.js";
 import { cache } from "../../../src/gen/messages.js";
 import {
   defaultNamespaceConfig,
@@ -12,7 +12,7 @@ import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { Router } from "../../../src/sdk/map/router.js";
 import type { ClusterMap } from "../../../src/sdk/map/shard-view.js";
 import { applyTopologyUpdate } from "../../../src/sdk/map/wire-records.js";
-import { threeNodes } from "../../control/machine.js";
+import { threeNodes } from "../../core/control/machine.js";
 
 const { WatchTopologyResponse } = cache.v1;
 

@@ -2,10 +2,10 @@
 import { expect, it } from "vitest";
 import type { Topology } from "../../../src/api/grpc/topology-messages.js";
 import { TopologyUpdates } from "../../../src/api/grpc/topology-updates.js";
-import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
+import { shardMapOf } from "../../../src/core/control/state/shard-map-view.js";
 import { cache } from "../../../src/gen/messages.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
-import { type Machine, threeNodes } from "../../control/machine.js";
+import { type Machine, threeNodes } from "../../core/control/machine.js";
 
 function topologyOf({ state }: Machine): Topology {
   return { state, map: shardMapOf(state) };

@@ -18,7 +18,7 @@ import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
 import { type CacheClient, connect } from "../../../src/sdk/index.js";
 import { RunForwarder } from "../../../src/service/batch/run-forwarder.js";
 import { PeerRequests } from "../../../src/service/peer-requests.js";
-import { SingleShard } from "../../cache/single-shard.js";
+import { SingleShard } from "../../core/cache/single-shard.js";
 import { eventually } from "../../eventually.js";
 import { PlainClient } from "../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";

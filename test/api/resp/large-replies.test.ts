@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { ReplyQueue } from "../../../src/api/resp/reply-queue.js";
 import { runInRounds } from "../../../src/api/resp/slot-rounds.js";
-import { ReplyWriter } from "../../../src/resp/reply-writer.js";
+import { ReplyWriter } from "../../../src/protocol/resp/reply-writer.js";
 import { startRedisNode } from "../../redis/redis-node.js";
 
 const mib = 1024 * 1024;

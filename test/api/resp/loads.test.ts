@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { parseFill } from "../../../src/api/resp/commands/load-requests.js";
-import { CacheShardStore } from "../../../src/cache/shard-store.js";
+import { CacheShardStore } from "../../../src/core/cache/shard-store.js";
 import { bytesOf } from "../../../src/redis/types/args.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
 import { eventually } from "../../eventually.js";

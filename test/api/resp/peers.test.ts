@@ -4,8 +4,8 @@ import { expect, it } from "vitest";
 import { ClusterView } from "../../../src/api/resp/cluster-view.js";
 import { Peers } from "../../../src/api/resp/peers.js";
 import { type Instant, instant } from "../../../src/base/time.js";
-import { initialControlState } from "../../../src/control/state/control-state.js";
-import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
+import { initialControlState } from "../../../src/core/control/state/control-state.js";
+import { shardMapOf } from "../../../src/core/control/state/shard-map-view.js";
 import { incarnation, mapVersion, nodeId, shardId, slot } from "../../../src/model/ids.js";
 import type { Shard } from "../../../src/model/shard-map.js";
 

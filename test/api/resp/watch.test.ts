@@ -2,7 +2,7 @@
 import { connect as dial } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, it, vi } from "vitest";
 import { Data } from "../../../src/api/resp/data.js";
-import { errorReply } from "../../../src/resp/reply.js";
+import { errorReply } from "../../../src/protocol/resp/reply.js";
 import { PlainClient, type Request } from "../../redis/plain-client.js";
 import { type RedisNode, startRedisNode } from "../../redis/redis-node.js";
 

@@ -2,7 +2,7 @@
 // for them at every tick.
 
 import { viewOf } from "../../../src/base/byte-ranges.js";
-import { createCacheEngine } from "../../../src/cache/cache-engine.js";
+import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { Background } from "../../../src/driver/background.js";
 import { Reclaimer } from "../../../src/driver/shard/reclaimer.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
@@ -25,7 +25,7 @@ import type { MutationRequest, ShardStore } from "../../../src/model/shard-store
 import { slotCount, slotOf } from "../../../src/model/slot.js";
 import { nodeTimers } from "../../../src/platform/node-timers.js";
 import { systemClock } from "../../../src/platform/system-clock.js";
-import { emptyResult } from "../../cache/requests.js";
+import { emptyResult } from "../../core/cache/requests.js";
 
 /** The product's default. */
 export const shardCount = 64;
@@ -33,7 +33,7 @@ export const shardCount = 64;
 const namespace = namespaceId(1);
 const name = "bench";
 const slotsPerShard = slotCount / shardCount;
-/** How often time is logged, as in src/replication. */
+/** How often time is logged, as in src/core/replication. */
 const timeRecordMs = 100;
 /** Evictions per tick after a budget shrinks, as in src/driver. */
 const overflowPerTick = 2000;

@@ -10,9 +10,9 @@ import pg from "pg";
 import { stringify } from "yaml";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
 import { text } from "../../../src/sdk/index.js";
-import { TestPostgres } from "../../origin/own-postgres.js";
 import { BenchCluster, withRetries } from "../../support/cluster.js";
 import { mainModuleOf } from "../../support/node-program.js";
+import { TestPostgres } from "../../workers/origin/own-postgres.js";
 
 export type Region = {
   readonly name: string;

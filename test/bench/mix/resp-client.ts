@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { errorTextOf, ReplyParser } from "../../../src/resp/reply-parser.js";
+import { errorTextOf, ReplyParser } from "../../../src/protocol/resp/reply-parser.js";
 
 export type Command = readonly (string | number)[];
 

@@ -3,15 +3,15 @@
 
 import { deltaUpdate, type Topology } from "../../../src/api/grpc/topology-messages.js";
 import { type Instant, instant } from "../../../src/base/time.js";
-import { applyCommand, initialControlState } from "../../../src/control/commands/apply.js";
-import type { Command, CommandResult } from "../../../src/control/commands/command.js";
-import { Coordinator } from "../../../src/control/leader/coordinator.js";
-import { LeaseHolder } from "../../../src/control/lease/holder.js";
-import { decodeLeaseMessage, encodeLeaseMessage } from "../../../src/control/lease/message.js";
-import type { ControlState } from "../../../src/control/state/control-state.js";
-import { memberOf } from "../../../src/control/state/registry.js";
-import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
-import { stateHash } from "../../../src/control/state/state-hash.js";
+import { applyCommand, initialControlState } from "../../../src/core/control/commands/apply.js";
+import type { Command, CommandResult } from "../../../src/core/control/commands/command.js";
+import { Coordinator } from "../../../src/core/control/leader/coordinator.js";
+import { LeaseHolder } from "../../../src/core/control/lease/holder.js";
+import { decodeLeaseMessage, encodeLeaseMessage } from "../../../src/core/control/lease/message.js";
+import type { ControlState } from "../../../src/core/control/state/control-state.js";
+import { memberOf } from "../../../src/core/control/state/registry.js";
+import { shardMapOf } from "../../../src/core/control/state/shard-map-view.js";
+import { stateHash } from "../../../src/core/control/state/state-hash.js";
 import { cache } from "../../../src/gen/messages.js";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import {

@@ -1,6 +1,6 @@
 // Samples of what the Raft group writes: its messages, and the records of its log.
 import { utf8 } from "../../../src/base/bytes.js";
-import { makeSnapshot } from "../../../src/raft/snapshot.js";
+import { makeSnapshot } from "../../../src/core/raft/snapshot.js";
 
 const store = (digit: string): string => digit.repeat(32);
 const member = (number: number) => ({ id: `n${number}`, storeId: store(String(number)) });

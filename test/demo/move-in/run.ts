@@ -5,7 +5,7 @@ import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Redis } from "ioredis";
-import { listImports } from "../../../src/importer/index.js";
+import { listImports } from "../../../src/workers/importer/index.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { log, readFlags, runMain } from "../../support/command-line.js";
 import { firstLineOf } from "../../support/machine.js";

@@ -4,9 +4,9 @@
 // are killed; and how many transactions write-behind counters save.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
 import { chosenParts, log, readFlags, runMain } from "../../support/command-line.js";
 import { quantile, rounded } from "../../support/samples.js";
+import { noPostgresMessage, postgresBinDir } from "../../workers/origin/own-postgres.js";
 import { exitCodes, verdictOf } from "../verdict.js";
 import { Scene } from "./scene.js";
 import { busyRows, storm } from "./storm.js";

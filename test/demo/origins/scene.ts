@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import pg from "pg";
 import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
-import { TestPostgres } from "../../origin/own-postgres.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { log, removeOnExit } from "../../support/command-line.js";
+import { TestPostgres } from "../../workers/origin/own-postgres.js";
 import { WorkerProgram } from "./worker-program.js";
 
 /** A row that clients load themselves (cache-aside). */

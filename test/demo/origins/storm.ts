@@ -6,8 +6,8 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { postgresBinDir } from "../../origin/own-postgres.js";
 import { log, removeOnExit } from "../../support/command-line.js";
+import { postgresBinDir } from "../../workers/origin/own-postgres.js";
 import { accountsName, type Scene, usersName } from "./scene.js";
 import { ThroughWriters, throughRows } from "./through-writers.js";
 

@@ -9,14 +9,14 @@ import * as drizzle from "../../../src/adapters/drizzle.js";
 import * as kysely from "../../../src/adapters/kysely.js";
 import * as prisma from "../../../src/adapters/prisma.js";
 import type { Explained, QueryCacheOptions } from "../../../src/adapters/query/query-types.js";
-import { OriginWorker } from "../../../src/origin/index.js";
 import type { CacheClient } from "../../../src/sdk/index.js";
+import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { drizzleOn, drizzleQueries, drizzleTables } from "../../adapters/drizzle-queries.js";
 import { type Database, kyselyQueries, kyselyTables } from "../../adapters/kysely-queries.js";
 import { newPrisma } from "../../adapters/prisma-client.js";
 import { prismaQueries, prismaTables } from "../../adapters/prisma-queries.js";
-import type { TestPostgres } from "../../origin/own-postgres.js";
 import { log } from "../../support/command-line.js";
+import type { TestPostgres } from "../../workers/origin/own-postgres.js";
 
 type Run = () => PromiseLike<unknown> | undefined;
 /** Each query by its name, with the cache and without. */

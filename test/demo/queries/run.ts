@@ -4,7 +4,7 @@
 // others.
 
 import { parseArgs } from "node:util";
-import { noPostgresMessage, postgresBinDir } from "../../origin/own-postgres.js";
+import { noPostgresMessage, postgresBinDir } from "../../workers/origin/own-postgres.js";
 import { exitCodes, verdictOf } from "../verdict.js";
 import { compareOrms } from "./orms.js";
 import { checkStaleness, databaseShare, delayP99, p50Ratio } from "./readers.js";

@@ -17,9 +17,9 @@ import {
   type QueryBoard,
   queriesNamespace,
 } from "../../../src/sdk/query-board.js";
-import { postgresBinDir, TestPostgres } from "../../origin/own-postgres.js";
 import { BenchCluster } from "../../support/cluster.js";
 import { log, removeOnExit } from "../../support/command-line.js";
+import { postgresBinDir, TestPostgres } from "../../workers/origin/own-postgres.js";
 import { WorkerProgram } from "../origins/worker-program.js";
 
 /** Every row has a version, `turn`, which only increases. */

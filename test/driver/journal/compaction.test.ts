@@ -9,8 +9,8 @@ import { incarnation, namespaceId, sequence, shardTime, storeId } from "../../..
 import { limits } from "../../../src/model/limits.js";
 import type { MutationRequest } from "../../../src/model/shard-store.js";
 import type { JournalFiles } from "../../../src/ports/journal-files.js";
-import { setRequest } from "../../cache/requests.js";
-import { SingleShard } from "../../cache/single-shard.js";
+import { setRequest } from "../../core/cache/requests.js";
+import { SingleShard } from "../../core/cache/single-shard.js";
 import { shard } from "../shard/single-primary.js";
 
 const smallWrite = setRequest("small", "v");

@@ -1,11 +1,11 @@
 // Persistence of Raft bootstrap state: a node's promises must survive its restart.
 import { expect, it } from "vitest";
 import { instant } from "../../../src/base/time.js";
+import type { BootstrapStatus } from "../../../src/core/raft/bootstrap.js";
+import { decodeHardState } from "../../../src/core/raft/record-codec.js";
 import { BootstrapDriver } from "../../../src/driver/raft/bootstrap-driver.js";
 import { nodeId, storeId } from "../../../src/model/ids.js";
 import type { StoreBatch } from "../../../src/ports/log-store.js";
-import type { BootstrapStatus } from "../../../src/raft/bootstrap.js";
-import { decodeHardState } from "../../../src/raft/record-codec.js";
 
 const member = (id: string, store = id) => ({ id: nodeId(id), storeId: storeId(store) });
 const voters = ["n1", "n2"].map((id) => member(id));

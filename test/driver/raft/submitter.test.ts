@@ -6,9 +6,9 @@ import { SimProcess } from "../../../jepsen-like/world/sim/sim-process.js";
 import { SimTimers } from "../../../jepsen-like/world/sim/sim-timers.js";
 import { Random } from "../../../src/base/random.js";
 import { after } from "../../../src/base/time.js";
-import { encodeControlState } from "../../../src/control/codec.js";
-import type { Command } from "../../../src/control/commands/command.js";
-import type { ControlState } from "../../../src/control/state/control-state.js";
+import { encodeControlState } from "../../../src/core/control/codec.js";
+import type { Command } from "../../../src/core/control/commands/command.js";
+import type { ControlState } from "../../../src/core/control/state/control-state.js";
 import { PeerCalls } from "../../../src/driver/peer-calls.js";
 import { ControlMachine } from "../../../src/driver/raft/control-machine.js";
 import type { RaftDriver } from "../../../src/driver/raft/raft-driver.js";
@@ -16,7 +16,7 @@ import { type SubmitResult, Submitter } from "../../../src/driver/raft/submitter
 import { logIndex, type NodeId, nodeId, slot } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type { PeerTransport } from "../../../src/ports/peer-transport.js";
-import { threeNodes } from "../../control/machine.js";
+import { threeNodes } from "../../core/control/machine.js";
 
 /** An isolated node whose peers accept requests but never respond. */
 function isolatedNode(voters: readonly NodeId[], leader?: NodeId, state?: ControlState) {

@@ -1,7 +1,7 @@
 // A committed entry, or a snapshot, that a later release wrote.
 import { expect, it } from "vitest";
-import { encodeControlState, encodeLoggedCommand } from "../../../src/control/codec.js";
-import type { Command } from "../../../src/control/commands/command.js";
+import { encodeControlState, encodeLoggedCommand } from "../../../src/core/control/codec.js";
+import type { Command } from "../../../src/core/control/commands/command.js";
 import { ControlMachine } from "../../../src/driver/raft/control-machine.js";
 import { logIndex, term } from "../../../src/model/ids.js";
 import { defaultSettings } from "../../../src/model/settings.js";

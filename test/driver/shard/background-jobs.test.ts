@@ -1,14 +1,14 @@
 // Snapshots and tag filters as background work: their order, their bounds and what requests pay.
 import { expect, it, vi } from "vitest";
 import { Random } from "../../../src/base/random.js";
+import type { ReplicationMessage } from "../../../src/core/replication/message.js";
 import { IncomingSnapshots } from "../../../src/driver/shard/incoming-snapshots.js";
 import { OutgoingSnapshots } from "../../../src/driver/shard/outgoing-snapshots.js";
 import { TagFilterBuilder } from "../../../src/driver/shard/tag-skipping.js";
 import { nodeId, type ShardId, shardId } from "../../../src/model/ids.js";
 import { ItemRun } from "../../../src/model/item-run.js";
-import type { ReplicationMessage } from "../../../src/replication/message.js";
-import { setRequest } from "../../cache/requests.js";
-import { SingleShard } from "../../cache/single-shard.js";
+import { setRequest } from "../../core/cache/requests.js";
+import { SingleShard } from "../../core/cache/single-shard.js";
 import { EventLoop } from "../event-loop.js";
 
 /** Replicas that record the messages that they receive, which are numbered by their rounds. */

@@ -2,7 +2,10 @@
 // namespaces.
 import { expect, it } from "vitest";
 import { instant } from "../../../src/base/time.js";
-import type { ControlState, NamespaceRecord } from "../../../src/control/state/control-state.js";
+import type {
+  ControlState,
+  NamespaceRecord,
+} from "../../../src/core/control/state/control-state.js";
 import { namespaceUpdate } from "../../../src/driver/shard/config-records.js";
 import { namespaceId } from "../../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";

@@ -3,7 +3,8 @@
 import { expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
-import { createCacheEngine } from "../../../src/cache/cache-engine.js";
+import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
+import { LogMemory } from "../../../src/core/replication/log-memory.js";
 import { LongSteps } from "../../../src/driver/shard/long-steps.js";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import type { StepRequest } from "../../../src/model/data-request.js";
@@ -12,7 +13,6 @@ import { clientId, shardId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type { StepProgram } from "../../../src/model/step.js";
 import { nodeTimers } from "../../../src/platform/node-timers.js";
-import { LogMemory } from "../../../src/replication/log-memory.js";
 import { backup, rethrow, self, shard, standaloneDriver, state } from "./single-primary.js";
 
 it("rejects only the waiting request whose client has disconnected", () => {

@@ -1,6 +1,8 @@
 // Replication frames between two processes, and their cumulative acknowledgements.
 import { describe, expect, it } from "vitest";
 import { Random } from "../../../src/base/random.js";
+import { decodeFrame, type ReplicationFrame } from "../../../src/core/replication/codec.js";
+import type { Ack, Append, FrameAck } from "../../../src/core/replication/message.js";
 import { PairFrames } from "../../../src/driver/shard/pair-frames.js";
 import {
   epoch,
@@ -12,8 +14,6 @@ import {
 } from "../../../src/model/ids.js";
 import type { Member } from "../../../src/model/shard-map.js";
 import { scanEnd } from "../../../src/model/shard-store.js";
-import { decodeFrame, type ReplicationFrame } from "../../../src/replication/codec.js";
-import type { Ack, Append, FrameAck } from "../../../src/replication/message.js";
 
 const process = (node: string, number: number): Member => ({
   node: nodeId(node),

@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
-import { createCacheEngine } from "../../../src/cache/cache-engine.js";
+import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import { Reclaimer, type ReclaimerOptions } from "../../../src/driver/shard/reclaimer.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
 import {
@@ -14,7 +14,7 @@ import {
   shardId,
   shardTime,
 } from "../../../src/model/ids.js";
-import { configRecord, emptyResult, setRequest } from "../../cache/requests.js";
+import { configRecord, emptyResult, setRequest } from "../../core/cache/requests.js";
 import { EventLoop } from "../event-loop.js";
 
 /**

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { instant } from "../../../src/base/time.js";
-import type { FlushOutcome } from "../../../src/control/origin/flush-queue.js";
+import type { FlushOutcome } from "../../../src/core/control/origin/flush-queue.js";
 import type { RejectedWritesRequest, WriteBehindRequest } from "../../../src/model/data-request.js";
 import { epoch, namespaceId, slot } from "../../../src/model/ids.js";
 import { primary, self, shard, state } from "./single-primary.js";

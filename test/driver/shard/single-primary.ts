@@ -3,12 +3,15 @@
 
 import { Random } from "../../../src/base/random.js";
 import { instant } from "../../../src/base/time.js";
-import { createCacheEngine } from "../../../src/cache/cache-engine.js";
-import { Origins } from "../../../src/control/origin/origins.js";
+import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
+import { Origins } from "../../../src/core/control/origin/origins.js";
 import {
   type ControlState,
   initialControlState,
-} from "../../../src/control/state/control-state.js";
+} from "../../../src/core/control/state/control-state.js";
+import { CatchUpPacer } from "../../../src/core/replication/catch-up-pacer.js";
+import { Contacts } from "../../../src/core/replication/contacts.js";
+import { LogMemory } from "../../../src/core/replication/log-memory.js";
 import { HotKeys } from "../../../src/driver/hot-keys/hot-keys.js";
 import type { ErrorReporter } from "../../../src/driver/internal-errors.js";
 import {
@@ -40,9 +43,6 @@ import { defaultSettings } from "../../../src/model/settings.js";
 import type { Member, Shard } from "../../../src/model/shard-map.js";
 import { nodeTimers } from "../../../src/platform/node-timers.js";
 import { systemClock } from "../../../src/platform/system-clock.js";
-import { CatchUpPacer } from "../../../src/replication/catch-up-pacer.js";
-import { Contacts } from "../../../src/replication/contacts.js";
-import { LogMemory } from "../../../src/replication/log-memory.js";
 
 export const self: Member = { node: nodeId("n1"), incarnation: incarnation(1) };
 export const backup: Member = { node: nodeId("n2"), incarnation: incarnation(2) };

@@ -4,7 +4,7 @@
 import type { DataRecord, SetRecord } from "../../../src/model/data-record.js";
 import type { Evaluation, MutationRequest, ShardStore } from "../../../src/model/shard-store.js";
 import type { NamespaceStats } from "../../../src/model/statistics/namespace-stats.js";
-import { type Expected, type NaiveItem, naiveFootprint } from "../../cache/naive-shard.js";
+import { type Expected, type NaiveItem, naiveFootprint } from "../../core/cache/naive-shard.js";
 import { check, checkEqual } from "./check.js";
 import type { FuzzModel, FuzzNamespace } from "./fuzz-model.js";
 import type { Replicas } from "./replicas.js";

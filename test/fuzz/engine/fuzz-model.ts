@@ -2,14 +2,14 @@
 // a map in place of lists. A record invalidates the items present when it is applied. Dead items
 // may be freed at any later time, so only live ones are known exactly.
 
-import { NaiveDedupe } from "../../cache/naive-dedupe.js";
-import type { ModelView } from "../../cache/naive-evaluate.js";
+import { NaiveDedupe } from "../../core/cache/naive-dedupe.js";
+import type { ModelView } from "../../core/cache/naive-evaluate.js";
 import {
   isPastGrace,
   type NaiveItem,
   type NaiveNamespace,
   naiveFootprint,
-} from "../../cache/naive-shard.js";
+} from "../../core/cache/naive-shard.js";
 
 /** A namespace and what was invalidated in it. */
 export type FuzzNamespace = Omit<NaiveNamespace, "order"> & {

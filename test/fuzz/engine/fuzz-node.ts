@@ -1,7 +1,7 @@
 // A cache engine with injectable allocation failures. An operation that cannot allocate must fail
 // without side effects.
 
-import { createCacheEngine } from "../../../src/cache/cache-engine.js";
+import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import type { ClusterVersion } from "../../../src/model/cluster-version.js";
 import type { CacheEngine } from "../../../src/model/shard-store.js";
 import type { FuzzLimits } from "./fuzz-model.js";

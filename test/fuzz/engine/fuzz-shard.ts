@@ -12,9 +12,9 @@ import {
 } from "../../../src/model/ids.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { MutationRequest } from "../../../src/model/shard-store.js";
-import { decideOnFastPath, readOnFastPath } from "../../cache/fast-path-forms.js";
-import { expectedOf } from "../../cache/naive-evaluate.js";
-import { configRecord, emptyResult } from "../../cache/requests.js";
+import { decideOnFastPath, readOnFastPath } from "../../core/cache/fast-path-forms.js";
+import { expectedOf } from "../../core/cache/naive-evaluate.js";
+import { configRecord, emptyResult } from "../../core/cache/requests.js";
 import { BudgetChecker, checkEvaluation, decodeLatin1, itemOf } from "./budget-checker.js";
 import { check, checkEqual } from "./check.js";
 import { type FuzzLimits, FuzzModel, type FuzzNamespace } from "./fuzz-model.js";

@@ -12,7 +12,7 @@ import {
   scanEnd,
   type TransferredItem,
 } from "../../../src/model/shard-store.js";
-import { asReceived } from "../../cache/fast-path-forms.js";
+import { asReceived } from "../../core/cache/fast-path-forms.js";
 import { check, checkEqual } from "./check.js";
 import type { FuzzNode } from "./fuzz-node.js";
 

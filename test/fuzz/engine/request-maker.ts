@@ -11,7 +11,7 @@ import {
   invalidateRequest,
   setRequest,
   touchRequest,
-} from "../../cache/requests.js";
+} from "../../core/cache/requests.js";
 import type { FuzzModel } from "./fuzz-model.js";
 import type { Swarm } from "./swarm.js";
 

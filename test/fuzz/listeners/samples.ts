@@ -7,7 +7,7 @@ import {
   encodeOpening,
   packetType,
   preface,
-} from "../../../src/stream/packets.js";
+} from "../../../src/protocol/stream/packets.js";
 
 /** The paths of all methods. */
 const paths: readonly string[] = Object.values(ours).flatMap((definition) =>

@@ -17,8 +17,8 @@ import {
 import type { Logger } from "../../../src/ports/logger.js";
 import type { Metrics } from "../../../src/ports/metrics.js";
 import type { PeerMessage } from "../../../src/ports/peer-transport.js";
-import type { CloseStatus, FrameStream } from "../../../src/stream/frame-stream.js";
-import { acceptCall, withFrames } from "../../../src/stream/grpc-stream.js";
+import type { CloseStatus, FrameStream } from "../../../src/protocol/stream/frame-stream.js";
+import { acceptCall, withFrames } from "../../../src/protocol/stream/grpc-stream.js";
 import { eventually } from "../../eventually.js";
 
 export const noopLogger: Logger = {

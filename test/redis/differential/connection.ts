@@ -1,8 +1,8 @@
 // A connection that keeps what ordinary clients discard: binary content and each reply's RESP type.
 import { connect, type Socket } from "node:net";
 import { encodeCommands } from "../../../src/api/http/command-request.js";
+import { ReplyParser } from "../../../src/protocol/resp/reply-parser.js";
 import { bytesOf, textOf } from "../../../src/redis/types/args.js";
-import { ReplyParser } from "../../../src/resp/reply-parser.js";
 import type { Command, Reply } from "./messages.js";
 
 function parse(text: string): Reply {

@@ -6,7 +6,7 @@ import { sequence, shardTime } from "../../../src/model/ids.js";
 import { isPageKey } from "../../../src/model/page-key.js";
 import { createStepProgram } from "../../../src/redis/executor.js";
 import { decodeResult, PreparedCall } from "../../../src/redis/steps.js";
-import { SingleShard } from "../../cache/single-shard.js";
+import { SingleShard } from "../../core/cache/single-shard.js";
 import { type RedisNode, startRedisNode } from "../redis-node.js";
 import { frozenEnv } from "../step-world.js";
 

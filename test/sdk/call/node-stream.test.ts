@@ -3,11 +3,11 @@ import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { cache } from "../../../src/gen/messages.js";
 import { slot } from "../../../src/model/ids.js";
+import { openCall } from "../../../src/protocol/stream/grpc-stream.js";
 import { Attempt } from "../../../src/sdk/call/attempt.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { NodeStream } from "../../../src/sdk/call/node-stream.js";
 import { Turn } from "../../../src/sdk/call/turn.js";
-import { openCall } from "../../../src/stream/grpc-stream.js";
 import { eventually } from "../../eventually.js";
 
 /** A manual clock, so that the machine's speed does not matter. */

@@ -2,13 +2,13 @@
 import { expect, it } from "vitest";
 import { cache } from "../../../src/gen/messages.js";
 import { slot } from "../../../src/model/ids.js";
+import type { FrameListener, FrameStream } from "../../../src/protocol/stream/frame-stream.js";
 import { Attempt, type AttemptOwner } from "../../../src/sdk/call/attempt.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { NodeStream } from "../../../src/sdk/call/node-stream.js";
 import { type Operation, writeGenerated } from "../../../src/sdk/call/operation.js";
 import { RetryBudget } from "../../../src/sdk/call/retry-policy.js";
 import type { Turn } from "../../../src/sdk/call/turn.js";
-import type { FrameListener, FrameStream } from "../../../src/stream/frame-stream.js";
 
 const stepMs = 5;
 

@@ -4,6 +4,9 @@ import { expect, it } from "vitest";
 import { cache } from "../../../src/gen/messages.js";
 import { IdentitySource } from "../../../src/model/identity-source.js";
 import { clientId, epoch, shardId, slot } from "../../../src/model/ids.js";
+import { FrameReader } from "../../../src/protocol/wire/frame-reader.js";
+import { FrameWriter } from "../../../src/protocol/wire/frame-writer.js";
+import { ResultFrame } from "../../../src/protocol/wire/reply-frames.js";
 import type { Attempt } from "../../../src/sdk/call/attempt.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { alwaysReachable } from "../../../src/sdk/call/reachability.js";
@@ -15,9 +18,6 @@ import type { Invalidator } from "../../../src/sdk/invalidator.js";
 import { Fallback } from "../../../src/sdk/load/fallback.js";
 import { Router } from "../../../src/sdk/map/router.js";
 import { NamespaceClient } from "../../../src/sdk/namespace-client.js";
-import { FrameReader } from "../../../src/wire/frame-reader.js";
-import { FrameWriter } from "../../../src/wire/frame-writer.js";
-import { ResultFrame } from "../../../src/wire/reply-frames.js";
 
 it("does not give a caller a value read before an earlier invalidation", async () => {
   const store = new FakeStore(["default"]);

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { originSettings } from "../../../src/origin/origin-options.js";
 import { readWorkerFile } from "../../../src/server/config/worker-file.js";
+import { originSettings } from "../../../src/workers/origin/origin-options.js";
 
 const folder = mkdtempSync(join(tmpdir(), "holdfast-origin-"));
 afterAll(() => rmSync(folder, { recursive: true }));

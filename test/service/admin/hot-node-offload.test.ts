@@ -1,6 +1,6 @@
 // Which shards move off a node with a hot key, and to which nodes.
 import { expect, it } from "vitest";
-import type { ControlState } from "../../../src/control/state/control-state.js";
+import type { ControlState } from "../../../src/core/control/state/control-state.js";
 import type { NodeId, ShardId } from "../../../src/model/ids.js";
 import {
   type NodeUtilization,

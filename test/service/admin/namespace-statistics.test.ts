@@ -1,10 +1,10 @@
 // The cost of statistics grows with the number of namespaces, not with namespaces times replicas.
 import { expect, it } from "vitest";
-import { createCacheEngine } from "../../../src/cache/cache-engine.js";
+import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import type { NodeDriver } from "../../../src/driver/node.js";
 import { namespaceId, sequence, shardId, shardTime } from "../../../src/model/ids.js";
 import { statsByRole } from "../../../src/service/admin/namespace-statistics.js";
-import { configRecord, emptyResult, firstEpoch } from "../../cache/requests.js";
+import { configRecord, emptyResult, firstEpoch } from "../../core/cache/requests.js";
 
 const namespaces = 20;
 

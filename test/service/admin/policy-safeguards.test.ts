@@ -1,6 +1,6 @@
 // Users and settings that are preserved when a policy omits them.
 import { expect, it } from "vitest";
-import { newNamespace } from "../../../src/control/commands/namespaces.js";
+import { newNamespace } from "../../../src/core/control/commands/namespaces.js";
 import { newNamespaceConfig } from "../../../src/model/namespace-config.js";
 import { newUser } from "../../../src/model/user.js";
 import { keepAccess, keepRiskySettings } from "../../../src/service/admin/policy-safeguards.js";

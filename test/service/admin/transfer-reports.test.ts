@@ -5,7 +5,7 @@ import { directedKnobs } from "../../../jepsen-like/scenarios/directed/directed.
 import { SimCluster } from "../../../jepsen-like/world/sim/sim-cluster.js";
 import { requiredShards } from "../../../src/api/grpc/admin/operation-messages.js";
 import { after } from "../../../src/base/time.js";
-import type { ControlState } from "../../../src/control/state/control-state.js";
+import type { ControlState } from "../../../src/core/control/state/control-state.js";
 import type { ShardId } from "../../../src/model/ids.js";
 import { replicasOf } from "../../../src/model/shard-map.js";
 

@@ -2,8 +2,8 @@
 
 import { expect, it } from "vitest";
 import { type Instant, instant } from "../../../src/base/time.js";
-import { initialControlState } from "../../../src/control/state/control-state.js";
-import { shardMapOf } from "../../../src/control/state/shard-map-view.js";
+import { initialControlState } from "../../../src/core/control/state/control-state.js";
+import { shardMapOf } from "../../../src/core/control/state/shard-map-view.js";
 import { PeerCalls } from "../../../src/driver/peer-calls.js";
 import { OpenRounds } from "../../../src/driver/shard/open-rounds.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";

@@ -3,11 +3,12 @@
 import { beforeEach, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { type Instant, instant } from "../../../src/base/time.js";
-import { createCacheEngine } from "../../../src/cache/cache-engine.js";
+import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
 import {
   type ControlState,
   initialControlState,
-} from "../../../src/control/state/control-state.js";
+} from "../../../src/core/control/state/control-state.js";
+import { ReplicationLog } from "../../../src/core/replication/replication-log.js";
 import type { ShardDriver } from "../../../src/driver/shard/shard-driver.js";
 import {
   configVersion,
@@ -22,12 +23,11 @@ import {
 import { limits } from "../../../src/model/limits.js";
 import { defaultNamespaceConfig } from "../../../src/model/namespace-config.js";
 import type { Member, Shard } from "../../../src/model/shard-map.js";
-import { ReplicationLog } from "../../../src/replication/replication-log.js";
 import type { DataNode } from "../../../src/service/data-node.js";
 import type { ShardUpdate } from "../../../src/service/invalidation/shard-updates.js";
 import type { Notification } from "../../../src/service/invalidation/subscription.js";
 import { Subscriptions } from "../../../src/service/invalidation/subscriptions.js";
-import { textSteps } from "../../cache/text-steps.js";
+import { textSteps } from "../../core/cache/text-steps.js";
 import { standaloneDriver } from "../../driver/shard/single-primary.js";
 
 const self: Member = { node: nodeId("n1"), incarnation: incarnation(1) };

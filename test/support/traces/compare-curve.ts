@@ -1,10 +1,10 @@
 // The curve that a node estimates while it serves a trace, compared with the actual one: the same
 // trace through real stores of each size.
 
-import { plainFootprint } from "../../../src/cache/footprint.js";
+import { plainFootprint } from "../../../src/core/cache/footprint.js";
 import type { EvictionPolicy } from "../../../src/model/namespace-config.js";
 import { currentScaleIndex, curveScales } from "../../../src/model/statistics/miss-curve.js";
-import { PrimaryShards } from "../../cache/primary-shards.js";
+import { PrimaryShards } from "../../core/cache/primary-shards.js";
 import type { Trace } from "./trace.js";
 
 export type Setting = {

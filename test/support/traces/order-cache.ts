@@ -2,8 +2,8 @@
 // evicted before the new item is inserted.
 
 import { mix32 } from "../../../src/base/hash.js";
-import type { EvictionOrder } from "../../../src/cache/eviction/eviction-order.js";
-import type { Handle, ItemAccess } from "../../../src/cache/eviction/item-access.js";
+import type { EvictionOrder } from "../../../src/core/cache/eviction/eviction-order.js";
+import type { Handle, ItemAccess } from "../../../src/core/cache/eviction/item-access.js";
 
 /** Items in typed arrays; the handle of a key is its number + 1. */
 export class ItemArrays implements ItemAccess {

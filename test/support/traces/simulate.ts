@@ -1,7 +1,7 @@
 // Runs one trace through one policy at one size, for one cell of the result table.
 
 import { mix32 } from "../../../src/base/hash.js";
-import { LiveOrder } from "../../../src/cache/eviction/live-order.js";
+import { LiveOrder } from "../../../src/core/cache/eviction/live-order.js";
 import { slotCount } from "../../../src/model/slot.js";
 import { optimalHits } from "./optimum.js";
 import { ItemArrays, OrderCache } from "./order-cache.js";

@@ -1,14 +1,19 @@
 // A simulated `holdfast link`: the production code that forwards invalidations between clusters, on
 // simulated I/O, with a state file that survives restarts.
 
-import type { Names } from "../../../../src/changes/link/name-set.js";
-import { type Delivery, Link, type LinkPorts, type SavedLink } from "../../../../src/link/link.js";
+import type { Names } from "../../../../src/core/changes/link/name-set.js";
 import { CacheError } from "../../../../src/model/cache-error.js";
 import type { Heartbeat, HeartbeatReply } from "../../../../src/model/links.js";
 import { selfLink } from "../../../../src/model/settings.js";
 import { NodeHealth } from "../../../../src/sdk/call/node-health.js";
 import { Router } from "../../../../src/sdk/map/router.js";
 import { nearTickMs } from "../../../../src/sdk/near/near-cache.js";
+import {
+  type Delivery,
+  Link,
+  type LinkPorts,
+  type SavedLink,
+} from "../../../../src/workers/link/link.js";
 import { nearLink } from "../near-link.js";
 import type { SimRequest } from "../sim-listener.js";
 import { learnMap } from "../sim-near.js";

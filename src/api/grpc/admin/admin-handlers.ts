@@ -2,13 +2,13 @@
 // Status, node, namespace and voter methods are here; the other groups are in the adjacent files.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
-import type { Command } from "../../../control/commands/command.js";
-import type { ControlState } from "../../../control/state/control-state.js";
+import type { Command } from "../../../core/control/commands/command.js";
+import type { ControlState } from "../../../core/control/state/control-state.js";
+import type { RaftStatus } from "../../../core/raft/status.js";
 import type { cache } from "../../../gen/messages.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { isNodeId, type NodeId } from "../../../model/ids.js";
 import type { ReloadReport } from "../../../platform/reload.js";
-import type { RaftStatus } from "../../../raft/status.js";
 import type { AdminService } from "../../../service/admin/admin-service.js";
 import type { ChangePropagation } from "../../../service/admin/change-propagation.js";
 import type { ClusterAdmin } from "../../../service/admin/cluster-admin.js";

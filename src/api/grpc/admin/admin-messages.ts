@@ -8,18 +8,18 @@ import {
   type NamespaceRecord,
   type NodeRecord,
   readModeOf,
-} from "../../../control/state/control-state.js";
-import { recoveringNamespaces } from "../../../control/state/recovery-source.js";
-import { shardMapOf, shardStateOf } from "../../../control/state/shard-map-view.js";
-import { stateHash } from "../../../control/state/state-hash.js";
+} from "../../../core/control/state/control-state.js";
+import { recoveringNamespaces } from "../../../core/control/state/recovery-source.js";
+import { shardMapOf, shardStateOf } from "../../../core/control/state/shard-map-view.js";
+import { stateHash } from "../../../core/control/state/state-hash.js";
+import type { GroupMember as RaftMember } from "../../../core/raft/membership.js";
+import type { Role } from "../../../core/raft/ready.js";
+import type { RaftStatus } from "../../../core/raft/status.js";
 import { cache } from "../../../gen/messages.js";
 import type { NodeId } from "../../../model/ids.js";
 import { configToMessage } from "../../../model/namespace-schema.js";
 import { excludedRegionsOf, type Settings } from "../../../model/settings.js";
 import { hasMember, type Member, type Shard, sameMember } from "../../../model/shard-map.js";
-import type { GroupMember as RaftMember } from "../../../raft/membership.js";
-import type { Role } from "../../../raft/ready.js";
-import type { RaftStatus } from "../../../raft/status.js";
 import type { StatusReport } from "../../../service/admin/admin-service.js";
 import type { VersionStatus } from "../../../service/admin/cluster-admin.js";
 import type { StateAge } from "../../../service/admin/control-reader.js";

@@ -1,7 +1,7 @@
 // AdminService handlers for cluster settings, cluster version upgrades and backups.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
-import type { ControlState } from "../../../control/state/control-state.js";
+import type { ControlState } from "../../../core/control/state/control-state.js";
 import type { cache } from "../../../gen/messages.js";
 import { assertValid, countProblem } from "../../../model/argument-check.js";
 import { linksMax } from "../../../model/links.js";

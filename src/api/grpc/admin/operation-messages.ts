@@ -1,13 +1,13 @@
 // Converts long-running operations (moves, splits, merges, drains), their progress, and rebalance
 // plans to AdminService messages.
 
-import { loadsOf } from "../../../control/leader/placement/rebalance.js";
-import type { ControlState } from "../../../control/state/control-state.js";
+import { loadsOf } from "../../../core/control/leader/placement/rebalance.js";
+import type { ControlState } from "../../../core/control/state/control-state.js";
 import {
   isInProgress,
   type MoveRecord,
   type OperationRecord,
-} from "../../../control/state/operation.js";
+} from "../../../core/control/state/operation.js";
 import type { cache } from "../../../gen/messages.js";
 import type { ShardId } from "../../../model/ids.js";
 import { flagIfUnconfirmed, type StateAge } from "../../../service/admin/control-reader.js";

@@ -1,10 +1,10 @@
 // AdminService handler that lists regions with their nodes, replicas and placement settings.
 
 import type { UntypedServiceImplementation } from "@grpc/grpc-js";
+import type { RaftStatus } from "../../../core/raft/status.js";
 import type { cache } from "../../../gen/messages.js";
 import type { NodeId } from "../../../model/ids.js";
 import { followersOf, type Member } from "../../../model/shard-map.js";
-import type { RaftStatus } from "../../../raft/status.js";
 import type { AdminService, StatusReport } from "../../../service/admin/admin-service.js";
 import { type CallContext, unary } from "../unary.js";
 import { asOfMessage, regionSettingsMessage } from "./admin-messages.js";

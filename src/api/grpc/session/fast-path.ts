@@ -6,11 +6,16 @@ import { leaseExpired, readLeaseExpired } from "../../../driver/shard/refusals.j
 import type { CacheError } from "../../../model/cache-error.js";
 import type { ClientId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
+import type { FrameReader } from "../../../protocol/wire/frame-reader.js";
+import {
+  resultStatus,
+  writeHit,
+  writeMiss,
+  writeStored,
+} from "../../../protocol/wire/reply-frames.js";
+import type { ItemFrame } from "../../../protocol/wire/request-frames.js";
 import type { ClientConnection } from "../../../service/client-connection.js";
 import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
-import type { FrameReader } from "../../../wire/frame-reader.js";
-import { resultStatus, writeHit, writeMiss, writeStored } from "../../../wire/reply-frames.js";
-import type { ItemFrame } from "../../../wire/request-frames.js";
 import { writeConcerns } from "../request-fields.js";
 import { CachedString } from "./frame-fields.js";
 import type { OutgoingFrames } from "./outgoing-frames.js";

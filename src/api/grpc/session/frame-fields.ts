@@ -11,8 +11,8 @@ import {
   noNumericOptions,
 } from "../../../model/data-request.js";
 import { limits } from "../../../model/limits.js";
-import type { FrameReader } from "../../../wire/frame-reader.js";
-import type { ItemFrame } from "../../../wire/request-frames.js";
+import type { FrameReader } from "../../../protocol/wire/frame-reader.js";
+import type { ItemFrame } from "../../../protocol/wire/request-frames.js";
 import { loadRequest, parseLeaseToken } from "../load-translation.js";
 import {
   identityOf,

@@ -3,11 +3,11 @@
 
 import type { Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
-import { tryWritev } from "../../../stream/descriptor.js";
-import type { FrameStream } from "../../../stream/frame-stream.js";
-import { decodeOpening, encodeAcceptance } from "../../../stream/packets.js";
-import { takeOver } from "../../../stream/read-buffer.js";
-import { SocketStream, type Timeouts } from "../../../stream/socket-stream.js";
+import { tryWritev } from "../../../protocol/stream/descriptor.js";
+import type { FrameStream } from "../../../protocol/stream/frame-stream.js";
+import { decodeOpening, encodeAcceptance } from "../../../protocol/stream/packets.js";
+import { takeOver } from "../../../protocol/stream/read-buffer.js";
+import { SocketStream, type Timeouts } from "../../../protocol/stream/socket-stream.js";
 import type { AccessGuard, Caller } from "../../admission/guard.js";
 import { certificateOf, credentialsFrom } from "../../admission/presented-credentials.js";
 import { asCacheError, errorCloseStatus } from "../error-status.js";

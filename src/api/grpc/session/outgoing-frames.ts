@@ -2,8 +2,8 @@
 // A busy stream thus sends few large frames, and an idle one responds immediately.
 
 import { limits } from "../../../model/limits.js";
-import type { FrameStream } from "../../../stream/frame-stream.js";
-import { FrameWriter } from "../../../wire/frame-writer.js";
+import type { FrameStream } from "../../../protocol/stream/frame-stream.js";
+import { FrameWriter } from "../../../protocol/wire/frame-writer.js";
 
 /** The fields of a frame besides its responses. */
 export type FrameDeps = { readonly node: string; readonly mapVersion: () => number };

@@ -13,13 +13,9 @@ import type { ShardId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import type { ShardMap } from "../../../model/shard-map.js";
 import { type TraceContext, traceContextBytes } from "../../../model/trace-context.js";
-import type { ClientCache } from "../../../service/client-cache.js";
-import type { ClientConnection } from "../../../service/client-connection.js";
-import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
-import { shardRecordView } from "../../../service/shard-record.js";
-import type { FrameStream } from "../../../stream/frame-stream.js";
-import { FrameError, FrameReader } from "../../../wire/frame-reader.js";
-import { readModes } from "../../../wire/read-modes.js";
+import type { FrameStream } from "../../../protocol/stream/frame-stream.js";
+import { FrameError, FrameReader } from "../../../protocol/wire/frame-reader.js";
+import { readModes } from "../../../protocol/wire/read-modes.js";
 import {
   resultStatus,
   writeDeleted,
@@ -27,8 +23,16 @@ import {
   writeHit,
   writeLeased,
   writeStored,
-} from "../../../wire/reply-frames.js";
-import { ItemFrame, OperationFrame, operationField } from "../../../wire/request-frames.js";
+} from "../../../protocol/wire/reply-frames.js";
+import {
+  ItemFrame,
+  OperationFrame,
+  operationField,
+} from "../../../protocol/wire/request-frames.js";
+import type { ClientCache } from "../../../service/client-cache.js";
+import type { ClientConnection } from "../../../service/client-connection.js";
+import type { FastPath, FastPathRoute } from "../../../service/fast-path.js";
+import { shardRecordView } from "../../../service/shard-record.js";
 import { checkDataAccess, recheckDataAccess } from "../../admission/data-access.js";
 import type { Caller } from "../../admission/guard.js";
 import type { RateLimiter } from "../../admission/rate-limiter.js";

@@ -1,7 +1,7 @@
 // Tracks all request streams of a node, over gRPC or raw sockets, so that they share one time
 // budget and can be drained at shutdown.
 
-import type { FrameStream } from "../../../stream/frame-stream.js";
+import type { FrameStream } from "../../../protocol/stream/frame-stream.js";
 import type { Caller } from "../../admission/guard.js";
 import { TurnBudget } from "../../admission/turn-budget.js";
 import type { CallContext } from "../unary.js";

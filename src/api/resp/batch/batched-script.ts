@@ -2,6 +2,7 @@
 // it throw, and the general path repeats the script with all its rules. Hot path: bench:mix.
 
 import { performance } from "node:perf_hooks";
+import { isError, type Reply } from "../../../protocol/resp/reply.js";
 import { syntaxProblem } from "../../../redis/commands/command.js";
 import { invoke } from "../../../redis/commands/invoke.js";
 import { itemCommand } from "../../../redis/commands/item-commands.js";
@@ -10,7 +11,6 @@ import { runScript } from "../../../redis/lua/run-script.js";
 import { parseShebang } from "../../../redis/lua/shebang.js";
 import type { Args } from "../../../redis/types/args.js";
 import type { Items } from "../../../redis/types/items.js";
-import { isError, type Reply } from "../../../resp/reply.js";
 import { decline } from "../../../service/batch/batch-view.js";
 import type { Client } from "../client.js";
 import { parseScriptCall } from "../commands/scripting.js";

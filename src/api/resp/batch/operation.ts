@@ -3,11 +3,11 @@
 
 import { bytesEqual, emptyBytes } from "../../../base/bytes.js";
 import type { PlainItem } from "../../../model/plain-item.js";
+import { Lookahead } from "../../../protocol/resp/lookahead.js";
+import { PlainCommands } from "../../../protocol/resp/plain-commands.js";
 import { keysOf, syntaxProblem } from "../../../redis/commands/command.js";
 import { CommandIndex } from "../../../redis/commands/command-index.js";
 import { type Args, bytesOf } from "../../../redis/types/args.js";
-import { Lookahead } from "../../../resp/lookahead.js";
-import { PlainCommands } from "../../../resp/plain-commands.js";
 import { allCommands } from "../all-commands.js";
 import { type Command, isClientCommand } from "../client.js";
 import { isScript } from "../commands/scripting.js";

@@ -2,6 +2,7 @@
 // invalidations themselves are in ../push/tracking.ts.
 
 import { emptyBytes } from "../../../base/bytes.js";
+import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import {
   type Args,
   CommandError,
@@ -10,7 +11,6 @@ import {
   textOf,
   upper,
 } from "../../../redis/types/args.js";
-import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import type { Client } from "../client.js";
 import { mayControl } from "../client-visibility.js";
 import { OwnChanges } from "../push/own-changes.js";

@@ -1,6 +1,7 @@
 // The CLIENT command: lists, names, kills, unblocks and configures connections.
 
 import { emptyBytes } from "../../../base/bytes.js";
+import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import {
   type Args,
   CommandError,
@@ -9,7 +10,6 @@ import {
   textOf,
   upper,
 } from "../../../redis/types/args.js";
-import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { isVisible, mayControl, viewerOf } from "../client-visibility.js";
 import { setCaching, setTracking, trackingInfo } from "./client-tracking.js";

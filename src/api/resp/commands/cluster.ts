@@ -2,8 +2,8 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { slotOf } from "../../../model/slot.js";
+import { errorReply, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, textOf, upper } from "../../../redis/types/args.js";
-import { errorReply, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
 function cluster(client: Client, args: Args): Reply | Promise<Reply> {

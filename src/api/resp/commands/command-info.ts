@@ -2,6 +2,7 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";
+import { errorReply, type Reply } from "../../../protocol/resp/reply.js";
 import { keyIndexesOf } from "../../../redis/commands/command.js";
 import {
   type Args,
@@ -11,7 +12,6 @@ import {
   textOf,
   upper,
 } from "../../../redis/types/args.js";
-import { errorReply, type Reply } from "../../../resp/reply.js";
 import { type Client, type Command, isClientCommand } from "../client.js";
 
 const none = emptyBytes;

@@ -1,9 +1,9 @@
 // Redis commands on the client's own connection, such as PING, AUTH, HELLO, SELECT and RESET.
 
 import { emptyBytes } from "../../../base/bytes.js";
+import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, CommandError, syntaxError, textOf, upper } from "../../../redis/types/args.js";
 import { redisVersion } from "../../../redis/types/version.js";
-import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { clientCommand, parseClientName } from "./client.js";
 

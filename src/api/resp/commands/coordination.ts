@@ -9,8 +9,8 @@ import {
   decodeResponse,
 } from "../../../model/coordination/coordinate.js";
 import { parseDuration } from "../../../model/quantity.js";
+import type { Reply } from "../../../protocol/resp/reply.js";
 import { type Args, CommandError, integerOf, textOf, upper } from "../../../redis/types/args.js";
-import type { Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 

@@ -8,10 +8,10 @@ import type {
   LoadRequest,
   ReplyFence,
 } from "../../../model/data-request.js";
+import { errorReply, type Reply } from "../../../protocol/resp/reply.js";
 import { stringWriteEvents } from "../../../redis/key-events.js";
 import { type Args, wrongType } from "../../../redis/types/args.js";
 import { kindOf } from "../../../redis/types/collections.js";
-import { errorReply, type Reply } from "../../../resp/reply.js";
 import { releaseLease } from "../../../service/release-lease.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";

@@ -2,8 +2,8 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import { matchesGlob } from "../../../model/glob.js";
+import type { Reply } from "../../../protocol/resp/reply.js";
 import { type Args, bytesOf, textOf, upper } from "../../../redis/types/args.js";
-import type { Reply } from "../../../resp/reply.js";
 import { type Client, type ClientCommand, clientCommands } from "../client.js";
 import { viewerOf } from "../client-visibility.js";
 import type { ChannelKind } from "../push/pubsub.js";

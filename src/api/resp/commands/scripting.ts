@@ -3,6 +3,7 @@
 
 import { emptyBytes, utf8 } from "../../../base/bytes.js";
 import { limits } from "../../../model/limits.js";
+import { type ErrorReply, errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import type { CommandInfo, SlotOf } from "../../../redis/commands/command.js";
 import { isForUpstash } from "../../../redis/lua/shebang.js";
 import {
@@ -14,7 +15,6 @@ import {
   unsupported,
   upper,
 } from "../../../redis/types/args.js";
-import { type ErrorReply, errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { cachesReads, onlyReply } from "../data.js";
 import { andThen, type MaybeAsync } from "../maybe-async.js";

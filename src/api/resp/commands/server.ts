@@ -4,10 +4,10 @@
 import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { literalPrefix } from "../../../model/glob.js";
+import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { scanOptions } from "../../../redis/commands/key-scan.js";
 import { MicrosecondClock } from "../../../redis/microsecond-clock.js";
 import { type Args, syntaxError, textOf, upper, wrongArity } from "../../../redis/types/args.js";
-import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { cursorAt } from "../../../service/key-scan.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";

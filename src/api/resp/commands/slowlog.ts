@@ -1,8 +1,8 @@
 // SLOWLOG: the most recent slow commands of this node's clients, as recorded by
 // ../command-stats.ts.
 
+import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, bigintOf, bytesOf, upper } from "../../../redis/types/args.js";
-import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
 /** The default number of entries returned by SLOWLOG GET. */

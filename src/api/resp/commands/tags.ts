@@ -3,9 +3,9 @@
 import { tagsProblem } from "../../../model/argument-check.js";
 import { CacheError } from "../../../model/cache-error.js";
 import { limits } from "../../../model/limits.js";
+import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { throwIfProblem } from "../../../redis/commands/command.js";
 import { type Args, syntaxError, upper } from "../../../redis/types/args.js";
-import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 

@@ -2,8 +2,8 @@
 
 import { emptyBytes } from "../../../base/bytes.js";
 import type { Slot } from "../../../model/ids.js";
+import { errorReply, ok, type Reply } from "../../../protocol/resp/reply.js";
 import { type Args, textOf } from "../../../redis/types/args.js";
-import { errorReply, ok, type Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands, type WatchedKey } from "../client.js";
 import { encodedText } from "../data.js";
 import { withCleanup } from "../maybe-async.js";

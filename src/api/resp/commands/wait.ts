@@ -2,8 +2,8 @@
 
 import { versionRequiredError } from "../../../model/cluster-version.js";
 import { limits } from "../../../model/limits.js";
+import type { Reply } from "../../../protocol/resp/reply.js";
 import { type Args, bigintOf, CommandError, integerOf } from "../../../redis/types/args.js";
-import type { Reply } from "../../../resp/reply.js";
 import { type Client, clientCommands } from "../client.js";
 
 const versionNeeded = 3;

@@ -4,9 +4,9 @@
 
 import { CacheError } from "../../../model/cache-error.js";
 import { introducedIn } from "../../../model/feature-versions.js";
+import type { Reply } from "../../../protocol/resp/reply.js";
 import type { ItemCommand } from "../../../redis/commands/command.js";
 import { type Args, CommandError } from "../../../redis/types/args.js";
-import type { Reply } from "../../../resp/reply.js";
 import type { Client } from "../client.js";
 import { errorOf } from "../data.js";
 import type { NamespaceMeta } from "../namespace-meta.js";

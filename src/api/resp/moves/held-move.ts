@@ -5,8 +5,8 @@
 
 import { CacheError } from "../../../model/cache-error.js";
 import { holdMs, isHoldLost, type KeyHold } from "../../../model/key-hold.js";
+import type { Reply } from "../../../protocol/resp/reply.js";
 import { CommandError } from "../../../redis/types/args.js";
-import type { Reply } from "../../../resp/reply.js";
 import type { Move, MovedValue } from "./move.js";
 
 const renewalMs = holdMs / 6;

@@ -6,10 +6,10 @@
 import { emptyBytes } from "../../../base/bytes.js";
 import { CacheError } from "../../../model/cache-error.js";
 import type { KeyHold } from "../../../model/key-hold.js";
+import { encodedBytes, ok, type Reply } from "../../../protocol/resp/reply.js";
+import { type ParsedReply, parseReply, ServerError } from "../../../protocol/resp/reply-parser.js";
 import { copyReplaces } from "../../../redis/commands/keys.js";
 import { type Args, bytesOf, CommandError, crossSlot, textOf } from "../../../redis/types/args.js";
-import { encodedBytes, ok, type Reply } from "../../../resp/reply.js";
-import { type ParsedReply, parseReply, ServerError } from "../../../resp/reply-parser.js";
 import type { Client } from "../client.js";
 import type { StepOptions } from "../data.js";
 

@@ -2,8 +2,8 @@
 // alone, so it fails if a key keeps changing. Delete it with the support for that version.
 
 import { bytesEqual } from "../../../base/bytes.js";
+import type { Reply } from "../../../protocol/resp/reply.js";
 import { CommandError } from "../../../redis/types/args.js";
-import type { Reply } from "../../../resp/reply.js";
 import type { Move } from "./move.js";
 
 /** Returns undefined if one of the keys changed meanwhile. */

@@ -1,10 +1,10 @@
 // Presents successive polls of one node as the invalidation stream that a near cache would read.
 
 import { epoch, type NodeId, type ShardId, sequence, shardId } from "../../../model/ids.js";
-import type { NearConnect, NearConnection } from "../../../near/invalidation-follower.js";
-import type { StreamUpdate } from "../../../near/near-stream.js";
 import type { Clock } from "../../../ports/clock.js";
 import type { Timer, Timers } from "../../../ports/timers.js";
+import type { NearConnect, NearConnection } from "../../../protocol/near/invalidation-follower.js";
+import type { StreamUpdate } from "../../../protocol/near/near-stream.js";
 import type { PeerPolls, PolledUpdate } from "../../../service/invalidation/peer-polls.js";
 import type { ReadPosition } from "../../../service/invalidation/subscription.js";
 

@@ -3,9 +3,9 @@
 
 import { pooledCopy } from "../../../base/byte-pool.js";
 import { matchesGlob } from "../../../model/glob.js";
+import type { Reply } from "../../../protocol/resp/reply.js";
 import type { SubscriberQuery } from "../../../redis/executor.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
-import type { Reply } from "../../../resp/reply.js";
 import type { PeerRows, Peers, PubSubMessage, Viewer } from "../peers.js";
 import { Deliveries, type Delivery } from "./deliveries.js";
 import { PatternIndex } from "./pattern-index.js";

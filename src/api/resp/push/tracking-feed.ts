@@ -5,11 +5,11 @@ import { epoch, type NodeId, type ShardId, type Slot } from "../../../model/ids.
 import { limits } from "../../../model/limits.js";
 import type { Shard, ShardMap, SlotRange } from "../../../model/shard-map.js";
 import { slotCount } from "../../../model/slot.js";
-import { InvalidationFollower } from "../../../near/invalidation-follower.js";
-import type { StreamResponse } from "../../../near/near-stream.js";
-import type { NearUpdate } from "../../../near/near-table.js";
-import { ShardPositions } from "../../../near/shard-positions.js";
 import type { Timer } from "../../../ports/timers.js";
+import { InvalidationFollower } from "../../../protocol/near/invalidation-follower.js";
+import type { StreamResponse } from "../../../protocol/near/near-stream.js";
+import type { NearUpdate } from "../../../protocol/near/near-table.js";
+import { ShardPositions } from "../../../protocol/near/shard-positions.js";
 import { PollConnection, type PollPorts } from "./poll-connection.js";
 
 export type ShardChanges = Pick<NearUpdate, "events"> & {

@@ -3,9 +3,9 @@
 // client cannot cache a stale value that was still in flight.
 
 import type { Sequence, Slot } from "../../../model/ids.js";
+import type { Reply } from "../../../protocol/resp/reply.js";
 import { bytesOf, textOf } from "../../../redis/types/args.js";
 import type { TrackedKey } from "../../../redis/types/items.js";
-import type { Reply } from "../../../resp/reply.js";
 import type { OneSlots } from "../../../service/one-slots.js";
 import type { ExpiredKey } from "./expiry-reports.js";
 import type { OwnChanges, ShardRecord } from "./own-changes.js";

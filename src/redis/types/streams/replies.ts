@@ -1,6 +1,6 @@
 // Helpers for stream commands: open and store a stream, and format entries as replies.
 
-import type { Reply } from "../../../resp/reply.js";
+import type { Reply } from "../../../protocol/resp/reply.js";
 import type { Items } from "../items.js";
 import { Stream, type StreamEntry } from "./stream.js";
 import { idText } from "./stream-id.js";

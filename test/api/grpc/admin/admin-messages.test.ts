@@ -5,7 +5,7 @@ import { operationMessages } from "../../../../src/api/grpc/admin/operation-mess
 import {
   type ControlState,
   initialControlState,
-} from "../../../../src/control/state/control-state.js";
+} from "../../../../src/core/control/state/control-state.js";
 import { cache } from "../../../../src/gen/messages.js";
 import { defaultNamespaceConfig } from "../../../../src/model/namespace-config.js";
 import { configFromMessage, configToMessage } from "../../../../src/model/namespace-schema.js";

@@ -2,9 +2,9 @@
 import { connect } from "node:net";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
-import { ChangeWatch } from "../../../../src/importer/change-watch.js";
-import { clusterAsRedis, clusterOf } from "../../../../src/importer/cluster-side.js";
 import { connect as connectSdk } from "../../../../src/sdk/index.js";
+import { ChangeWatch } from "../../../../src/workers/importer/change-watch.js";
+import { clusterAsRedis, clusterOf } from "../../../../src/workers/importer/cluster-side.js";
 import { eventually } from "../../../eventually.js";
 import { type RedisNode, startRedisNode } from "../../../redis/redis-node.js";
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { pooledBytes } from "../../../../src/base/byte-pool.js";
 import { utf8 } from "../../../../src/base/bytes.js";
 import { Random } from "../../../../src/base/random.js";
-import { withEdits } from "../../../../src/cache/page-edits.js";
+import { withEdits } from "../../../../src/core/cache/page-edits.js";
 import type { PageEdit } from "../../../../src/model/data-record.js";
 import type { StepPages } from "../../../../src/model/step.js";
 import { textOf } from "../../../../src/redis/types/args.js";

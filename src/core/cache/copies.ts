@@ -1,0 +1,27 @@
+// Distinguishes data from cached copies of it (PROTOCOL §14).
+
+import { introducedIn } from "../../model/feature-versions.js";
+import { type Handle, none } from "./eviction/item-access.js";
+import type { Namespace } from "./namespace.js";
+import type { ShardState } from "./shard-state.js";
+
+/** Whether the item may exist nowhere else, because it is unevictable or unflushed. */
+export function isOnlyCopy(state: ShardState, namespace: Namespace, item: Handle): boolean {
+  if (item === none) return false;
+  if (!namespace.evicts || state.isDirty(namespace, item)) return true;
+  return namespace.isVolatile && state.items.expiresAt(item) === 0;
+}
+
+/** Only write-behind fences a namespace, and the fence invalidates all earlier items. */
+export function marksClientCopies({ dirty, rules }: ShardState, { id }: Namespace): boolean {
+  return rules.clusterVersion >= introducedIn.copyRules && dirty.isFenced(id);
+}
+
+/**
+ * Whether a client's loader stored this item of a write-behind namespace. A loader may return a
+ * default or a derived value, so a write that builds on it would corrupt the row.
+ */
+export function isClientCopy(state: ShardState, namespace: Namespace, item: Handle): boolean {
+  if (item === none || !marksClientCopies(state, namespace)) return false;
+  return state.items.optionalFields(item).isLoaded === true;
+}

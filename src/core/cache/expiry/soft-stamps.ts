@@ -1,0 +1,144 @@
+// Soft invalidation by tag and namespace (PROTOCOL §C3), which marks items stale. They may be
+// served during revalidation, until the grace period after the last soft invalidation ends.
+
+import {
+  counter,
+  double,
+  list,
+  optional,
+  pair,
+  since,
+  struct,
+  text,
+  type ValueOf,
+} from "../../../base/shape.js";
+import type { Sequence, ShardTime } from "../../../model/ids.js";
+
+/** The sequence and shard time of a soft invalidation. */
+const softMark = struct({ sequence: counter<Sequence>(), time: double<ShardTime>() });
+export type SoftMark = ValueOf<typeof softMark> & {
+  /** The minimum time for which the value may be served, regardless of its own grace period. */
+  readonly graceMs?: number;
+};
+
+/** The serialized soft invalidations of one namespace. */
+export const softMarks = struct({
+  /** The latest soft invalidation of the whole namespace. */
+  whole: optional(softMark),
+  /** The latest soft invalidation of a discarded tag. */
+  forgotten: optional(softMark),
+  /** The latest soft invalidation of each tag, in order. */
+  tags: list(pair(text(), softMark)),
+  /** The end of the last outage after which the namespace was not trusted. */
+  distrusted: since(2, optional(softMark), undefined),
+  /** The mark for an outage after which only tagged and loaded items were distrusted. */
+  loadedDistrusted: since(4, optional(softMark), undefined),
+  /** The latest soft gap of a link, which exempts rate limits. */
+  gap: since(5, optional(softMark), undefined),
+});
+type SoftMarks = ValueOf<typeof softMarks>;
+
+/**
+ * After an outage, all keys are requested at once. Callers get stale values while fresh ones are
+ * gradually loaded.
+ */
+const outageGraceMs = 60_000;
+
+/**
+ * The limit on tracked tags. The newest discarded mark applies to all untracked tags. All replicas
+ * discard the same ones, since they apply the same records in the same order.
+ */
+const tagsMax = 4096;
+
+/** The soft invalidations of one namespace in one shard. */
+export class SoftStamps implements SoftMarks {
+  /** The sequence of the latest soft invalidation; 0 if none. */
+  newest = 0 as Sequence;
+  whole: SoftMark | undefined;
+  forgotten: SoftMark | undefined;
+  distrusted: SoftMark | undefined;
+  loadedDistrusted: SoftMark | undefined;
+  gap: SoftMark | undefined;
+  readonly #tags = new Map<string, SoftMark>();
+
+  /** The latest soft invalidation that affects every load in the namespace; 0 if none. */
+  get all(): Sequence {
+    const distrusted = Math.max(
+      this.distrusted?.sequence ?? 0,
+      this.loadedDistrusted?.sequence ?? 0,
+    );
+    return Math.max(this.whole?.sequence ?? 0, this.gap?.sequence ?? 0, distrusted) as Sequence;
+  }
+
+  /** Makes everything stale, since invalidations may be missing. */
+  distrust({ sequence, time }: SoftMark): void {
+    this.newest = sequence;
+    this.distrusted = { sequence, time, graceMs: outageGraceMs };
+  }
+
+  /** Distrusts only the items that have tags or were stored by a load. */
+  distrustLoaded({ sequence, time }: SoftMark): void {
+    this.newest = sequence;
+    this.loadedDistrusted = { sequence, time, graceMs: outageGraceMs };
+  }
+
+  recordGap(mark: SoftMark): void {
+    this.newest = mark.sequence;
+    this.gap = mark;
+  }
+
+  /** Records a soft invalidation of a tag, or with an empty tag of the whole namespace. */
+  record(tag: string, mark: SoftMark): void {
+    this.newest = mark.sequence;
+    if (tag === "") {
+      this.whole = mark;
+      return;
+    }
+    // Deleted first, so that the map stays in order.
+    this.#tags.delete(tag);
+    this.#tags.set(tag, mark);
+    if (this.#tags.size <= tagsMax) return;
+    for (const [oldest, forgotten] of this.#tags) {
+      this.#tags.delete(oldest);
+      this.forgotten = forgotten;
+      return;
+    }
+  }
+
+  /** The last mark that affects a value with these tags whose load began at `stamp`. */
+  markFor(
+    stamp: number,
+    tags: readonly string[],
+    isLoaded = true,
+    isCached = true,
+  ): SoftMark | undefined {
+    if (stamp >= this.newest) return undefined;
+    let last = this.whole;
+    const consider = (mark: SoftMark | undefined): void => {
+      if (mark !== undefined && mark.sequence > (last?.sequence ?? 0)) last = mark;
+    };
+    consider(this.distrusted);
+    if (isCached) consider(this.gap);
+    if (isLoaded || tags.length > 0) consider(this.loadedDistrusted);
+    if (tags.length > 0) consider(this.forgotten);
+    for (const tag of tags) consider(this.#tags.get(tag));
+    return last !== undefined && last.sequence > stamp ? last : undefined;
+  }
+
+  get tags(): SoftMarks["tags"] {
+    return [...this.#tags];
+  }
+
+  /** Replaces the state with another replica's. */
+  load({ whole, forgotten, tags, distrusted, loadedDistrusted, gap }: SoftMarks): void {
+    this.gap = gap;
+    this.whole = whole;
+    this.forgotten = forgotten;
+    this.#tags.clear();
+    for (const [tag, mark] of tags) this.#tags.set(tag, mark);
+    this.distrusted = distrusted && { ...distrusted, graceMs: outageGraceMs };
+    this.loadedDistrusted = loadedDistrusted && { ...loadedDistrusted, graceMs: outageGraceMs };
+    const marks = [whole, gap, forgotten, distrusted, loadedDistrusted, ...this.#tags.values()];
+    this.newest = Math.max(0, ...marks.map((mark) => mark?.sequence ?? 0)) as Sequence;
+  }
+}

@@ -1,0 +1,163 @@
+// The store's fast path for plain gets and sets. It reads key and value in place and allocates only
+// when it evicts. Each function matches the general path or declines; the fuzzer compares the two.
+// Hot path: bench:mix.
+
+import { tagsProblem } from "../../model/argument-check.js";
+import { hasOptionalFields } from "../../model/data-record.js";
+import type { Sequence } from "../../model/ids.js";
+import type { ItemCursor } from "../../model/item-run.js";
+import { limits } from "../../model/limits.js";
+import { mayBePageKey } from "../../model/page-key.js";
+import { noClient, type PlainItem } from "../../model/plain-item.js";
+import type { Eviction } from "../../model/shard-store.js";
+import { evictionsFor, noEvictions, noItems } from "./budget/budget.js";
+import type { Demand } from "./budget/demand.js";
+import { hasNodeRoom } from "./budget/node-room.js";
+import { zeroAmount } from "./budget/shared-budget.js";
+import { type Handle, none } from "./eviction/item-access.js";
+import { footprintOf, plainFootprint } from "./footprint.js";
+import { awaitsDeferred } from "./large-groups.js";
+import type { Namespace } from "./namespace.js";
+import type { ShardState } from "./shard-state.js";
+import { type DraftPages, storedPages } from "./write/step-pages.js";
+import { computeExpiry } from "./write/ttl.js";
+
+/** The item's namespace, if {@link findPlain} can look its key up there. */
+export function namespaceOfPlain(state: ShardState, item: PlainItem): Namespace | undefined {
+  const length = item.keyEnd - item.keyAt;
+  if (length === 0 || length > limits.keyBytesMax) return undefined;
+  if (state.waitingItems !== undefined || mayBePageKey(item.view.getUint8(item.keyAt), length)) {
+    return undefined;
+  }
+  return state.namespaces.use(item.namespace);
+}
+
+/** The fast-path equivalent of {@link ShardState.find}. */
+export function findPlain(state: ShardState, namespace: Namespace, item: PlainItem): Handle {
+  const { index, items } = state;
+  const { owner } = namespace;
+  namespace.hash(item);
+  state.deferred?.write(item.hash);
+  let existing = index.seek(item.hash);
+  while (existing !== none && !items.matchesPlain(existing, owner, item)) existing = index.next();
+  return existing;
+}
+
+/** The fast-path equivalent of {@link ShardState.seed}. Returns false if that is needed instead. */
+export function seedPlain(state: ShardState, cursor: ItemCursor): boolean {
+  const namespace = cursor.isVerbatim ? namespaceOfPlain(state, cursor.item) : undefined;
+  if (namespace === undefined || findPlain(state, namespace, cursor.item) !== none) return false;
+  return state.seedNew(namespace, cursor);
+}
+
+/** See {@link ShardStore.pagesOfPlain}. */
+export function pagesOfPlain(state: ShardState, item: PlainItem): DraftPages | undefined {
+  const namespace = namespaceOfPlain(state, item);
+  if (namespace === undefined) return undefined;
+  const existing = findPlain(state, namespace, item);
+  const pages = existing === none ? undefined : state.items.optionalFields(existing).pages;
+  return pages && storedPages(state, namespace, pages);
+}
+
+/**
+ * Turns the set into a record, at its `time` and `stamp`. Returns the evictions that must be logged
+ * before it; undefined if the set needs `evaluate`. The listener has checked its identity and its
+ * time to live.
+ */
+export function decidePlain(state: ShardState, item: PlainItem): readonly Eviction[] | undefined {
+  const namespace = namespaceOfPlain(state, item);
+  if (namespace === undefined) return undefined;
+  const { config } = namespace;
+  const keyLength = item.keyEnd - item.keyAt;
+  const valueLength = item.valueEnd - item.valueAt;
+  if (config.ttlGraceMs > 0 || valueLength > limits.valueBytesMax) return undefined;
+  if (item.clientId !== noClient && !state.dedupe.isNew(item)) return undefined;
+  const existing = findPlain(state, namespace, item);
+  const { tags } = item;
+  const isTagged = tags.length > 0;
+  if (isTagged && !areValidAndDistinct(tags)) return undefined;
+  if (existing !== none && !isReplaceable(state, namespace, existing, isTagged)) return undefined;
+  const bytes = isTagged
+    ? footprintOf({ key: keyLength, value: valueLength, tags, rare: false })
+    : plainFootprint(keyLength + valueLength);
+  if (namespace.budget.wanted !== zeroAmount || !namespace.admits(bytes)) return undefined;
+  if (awaitsDeferred(state, namespace, bytes)) return undefined;
+  const evictions =
+    namespace.hasSpare(bytes) && hasNodeRoom(state, namespace, bytes)
+      ? noEvictions
+      : evictionsFor(state, namespace, demandOf(state, item, bytes, existing));
+  if (typeof evictions === "string") return undefined;
+  const { ttl, ttlJitterPct: jitterPct, time: now, stamp: last } = item;
+  const concern = item.writeConcern ?? config.writeConcern;
+  item.insync =
+    concern === "insync" ||
+    (concern === "coherent" && existing !== none && state.isLive(namespace, existing, now));
+  item.expiresAt = computeExpiry({ ttl, jitterPct, config, now, hash: item.hash, last });
+  let sequence = last + 1;
+  for (let i = 0; i < evictions.length; i++) if (evictions[i]?.shard === state.shard) sequence++;
+  item.sequence = sequence as Sequence;
+  const isSameSize = existing !== none && !isTagged && state.items.isSameSize(existing, item);
+  // Making room may move items, so only this handle stays valid.
+  item.replacedHandle = isSameSize ? existing : none;
+  const hasRoom = isSameSize || state.memory.reserve(keyLength, item, item.sequence);
+  return hasRoom ? evictions : undefined;
+}
+
+function areValidAndDistinct(tags: readonly string[]): boolean {
+  return tagsProblem(tags) === undefined && tags.every((tag, at) => tags.indexOf(tag) === at);
+}
+
+/**
+ * False if something of the current item may have to stay: a source's version, a dirty value, or
+ * the tags of an item that a Redis command changes.
+ */
+function isReplaceable(
+  state: ShardState,
+  namespace: Namespace,
+  existing: Handle,
+  hasOwnTags: boolean,
+): boolean {
+  const { items } = state;
+  if (state.isDirty(namespace, existing)) return false;
+  if (!items.hasExtras(existing)) return true;
+  // Extras may hold only an old stamp, as they do for most items modified by a step.
+  return (
+    (hasOwnTags || !items.isTagged(existing)) && !hasOptionalFields(items.optionalFields(existing))
+  );
+}
+
+function demandOf(state: ShardState, item: PlainItem, bytes: number, existing: Handle): Demand {
+  const now = item.time;
+  const isNew = existing === none;
+  const growth = {
+    bytes: isNew ? bytes : bytes - state.items.bytes(existing),
+    items: isNew ? 1 : 0,
+  };
+  // The expiry is not known yet. The general path decides exactly if this is refused.
+  return {
+    growth,
+    replaced: isNew ? noItems : [existing],
+    now,
+    largest: bytes,
+    isPersistent: true,
+  };
+}
+
+/**
+ * Applies a record that replaces a value by one of the same size. Returns false, and changes
+ * nothing, for any other.
+ */
+export function applyInPlace(state: ShardState, item: PlainItem): boolean {
+  if (item.tags.length > 0) return false;
+  const namespace = namespaceOfPlain(state, item);
+  if (namespace === undefined || state.leases.size > 0) return false;
+  let existing = item.replacedHandle;
+  item.replacedHandle = none;
+  if (existing === none) {
+    existing = findPlain(state, namespace, item);
+    if (existing === none || !state.items.isSameSize(existing, item)) return false;
+  }
+  if (item.clientId !== noClient) state.dedupe.record(item, item.sequence, item.insync);
+  state.overwrite(namespace, existing, item);
+  return true;
+}

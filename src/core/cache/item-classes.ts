@@ -1,0 +1,77 @@
+// Scans a shard for items of one kind, such as the unevictable or the durable ones, for shutdown
+// checkpoints, the write-ahead log and outage reports.
+
+import type { NamespaceId } from "../../model/ids.js";
+import { ItemRun } from "../../model/item-run.js";
+import { type ItemClass, type ScanChunk, scanEnd } from "../../model/shard-store.js";
+import { type Handle, none } from "./eviction/item-access.js";
+import type { Namespace } from "./namespace.js";
+import { scanMatching } from "./scan.js";
+import type { ShardState } from "./shard-state.js";
+
+type Position = {
+  readonly from: number;
+  readonly maxBytes: number;
+  readonly room: Uint8Array | undefined;
+};
+
+/**
+ * Returns the next items of a class. Unfreed dead items are omitted only when filtering by
+ * namespace.
+ */
+export function scanClass(state: ShardState, itemClass: ItemClass, at: Position): ScanChunk {
+  if (itemClass === "durable" || typeof itemClass === "object") {
+    const ids = itemClass === "durable" ? state.durable : itemClass;
+    const isChosen = (namespace: Namespace, item: Handle): boolean =>
+      ids.includes(namespace.id) && !state.isDead(namespace, item);
+    return scanMatching(state, at.from, at.maxBytes, at.room, isChosen);
+  }
+  const wantsEvictable = itemClass === "evictable";
+  if (at.from === 0 && !wantsEvictable && !hasUnevictable(state)) {
+    return { items: ItemRun.of([]), skipped: [], to: scanEnd, done: true };
+  }
+  const isWanted = (namespace: Namespace, item: Handle): boolean =>
+    namespace.droppedAt === 0 && isEvictable(state, namespace, item) === wantsEvictable;
+  return scanMatching(state, at.from, at.maxBytes, at.room, isWanted);
+}
+
+function isEvictable(state: ShardState, namespace: Namespace, item: Handle): boolean {
+  if (!namespace.evicts || state.isDirty(namespace, item)) return false;
+  if (!namespace.isVolatile) return true;
+  // A page has the TTL of its collection.
+  const root = state.isPage(namespace, item)
+    ? state.pages.of(state.items.key(item))?.root
+    : undefined;
+  const owner = root === undefined ? item : state.find(namespace, root);
+  return owner !== none && state.items.expiresAt(owner) !== 0;
+}
+
+function hasUnevictable({ dirty, namespaces, waitingItems }: ShardState): boolean {
+  if (!dirty.isEmpty || waitingItems !== undefined) return true;
+  return [...namespaces.values()].some(({ mayRefuse, owner }) => mayRefuse && owner !== 0);
+}
+
+export function dropEvictableCollections(state: ShardState): void {
+  if (state.index.size === 0) return;
+  const collections: Handle[] = [];
+  for (const item of state.all()) {
+    const isPaged =
+      state.items.hasExtras(item) && state.items.optionalFields(item).pages !== undefined;
+    if (isPaged && isEvictable(state, state.ownerOf(item), item)) collections.push(item);
+  }
+  for (const item of collections) state.remove(item, false);
+}
+
+export function countStale(
+  state: ShardState,
+  ids: ReadonlySet<NamespaceId>,
+): ReadonlyMap<NamespaceId, number> {
+  const counts = new Map<NamespaceId, number>();
+  for (const item of state.all()) {
+    const namespace = state.ownerOf(item);
+    if (!ids.has(namespace.id) || state.isPage(namespace, item)) continue;
+    if (namespace.softenedBy(item) === undefined || state.isDead(namespace, item)) continue;
+    counts.set(namespace.id, (counts.get(namespace.id) ?? 0) + 1);
+  }
+  return counts;
+}

@@ -1,0 +1,36 @@
+// The size limits of a shard's metadata tables. They default to model/limits.ts; tests lower them.
+
+import type { ClusterVersion } from "../../model/cluster-version.js";
+import { limits } from "../../model/limits.js";
+import type { LinkLag, RemovalListener } from "../../model/shard-store.js";
+import type { DedupeLimits } from "./dedupe.js";
+
+/** The rules for all stores of a node. They change when the cluster is upgraded. */
+export type CacheRules = {
+  clusterVersion: ClusterVersion;
+  listener?: RemovalListener;
+  linkLagMs?: LinkLag;
+};
+
+/** The limits of one shard's tables, equal on every node of a cluster. */
+export type CacheLimits = {
+  /** The maximum number of tags with their own stamp, over all namespaces, in cluster version 1. */
+  readonly tagStampsMax: number;
+  /** The same limit in later versions, which may differ between replicas. */
+  readonly tagsRememberedMax: number;
+  readonly keyStampBuckets: number;
+  readonly dedupe: DedupeLimits;
+  readonly loadLeasesMax: number;
+};
+
+export const defaultCacheLimits: CacheLimits = {
+  tagStampsMax: limits.tagStampsPerShardMax,
+  tagsRememberedMax: limits.tagsRememberedPerShardMax,
+  keyStampBuckets: limits.keyStampBuckets,
+  dedupe: {
+    clientsMax: limits.dedupeClientsMax,
+    rowsPerClientMax: limits.dedupeRowsPerClientMax,
+    sessionMs: limits.clientSessionMs,
+  },
+  loadLeasesMax: limits.loadLeasesPerShardMax,
+};

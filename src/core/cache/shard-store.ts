@@ -1,0 +1,654 @@
+// The key-value store of one shard. It implements the `ShardStore` interface by delegating to the
+// other files of this folder.
+
+import { assert } from "../../base/assert.js";
+import { Reader } from "../../base/binary.js";
+import { hash32 } from "../../base/hash.js";
+import type {
+  ConfigRecord,
+  DataRecord,
+  DirtyRecord,
+  GroupRecord,
+  SetRecord,
+} from "../../model/data-record.js";
+import type { RequestIdentity } from "../../model/data-request.js";
+import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../../model/ids.js";
+import { ItemCursor, type ItemRun } from "../../model/item-run.js";
+import type { MemoryAccount, ShardUsage } from "../../model/memory/room.js";
+import { isPageKey } from "../../model/page-key.js";
+import { PlainItem } from "../../model/plain-item.js";
+import type { Merge, SlotRange } from "../../model/shard-map.js";
+import {
+  type DirtyItem,
+  type Evaluation,
+  type EvaluationContext,
+  type Eviction,
+  type HeldRange,
+  type ItemClass,
+  type KeyPage,
+  type KeyQuery,
+  type LeaseAvailability,
+  type MutationRequest,
+  type NamespacedKey,
+  type NamespaceSelector,
+  type PickedItems,
+  type ReadResult,
+  type ResolvedNamespace,
+  type RetainedItem,
+  type SampleOptions,
+  type ScanChunk,
+  type ShardStore,
+  type StoreHistory,
+  scanEnd,
+  type TransferredItem,
+} from "../../model/shard-store.js";
+import type { SampledItem, Steps } from "../../model/statistics/item-sample.js";
+import type { NamespaceStats } from "../../model/statistics/namespace-stats.js";
+import type { StepPages, StepProgram } from "../../model/step.js";
+import type { NamespaceUsage } from "../compat/allowances.js";
+import { applyRecord } from "./apply.js";
+import { excessEvictions } from "./budget/budget.js";
+import { usageOf } from "./budget/node-room.js";
+import type { Amount } from "./budget/shared-budget.js";
+import { isClientCopy } from "./copies.js";
+import { digestOf } from "./digest.js";
+import { type Handle, none } from "./eviction/item-access.js";
+import { isRefreshDue, refreshLoadsMax } from "./expiry/stale.js";
+import { Sweeper } from "./expiry/sweeper.js";
+import {
+  applyInPlace,
+  decidePlain,
+  findPlain,
+  namespaceOfPlain,
+  pagesOfPlain,
+  seedPlain,
+} from "./fast-path.js";
+import { countStale, dropEvictableCollections, scanClass } from "./item-classes.js";
+import { fillResult, readStale, recordReads } from "./item-reads.js";
+import { hashOf } from "./key-hash.js";
+import { mergeInto } from "./merged-items.js";
+import type { Namespace } from "./namespace.js";
+import type { RetiredCounters } from "./retired-counters.js";
+import { sampleItems } from "./sample-items.js";
+import { copyItem, hottestHashes, pickItems, scanItems, scanKeys, scanSummaries } from "./scan.js";
+import { checkState, itemsAt } from "./shard-queries.js";
+import { ShardState, type StateOptions } from "./shard-state.js";
+import { inheritState } from "./split-state.js";
+import { encodeTables, loadTables } from "./tables-codec.js";
+import { WaitingItems } from "./waiting-items.js";
+import { evaluate } from "./write/evaluate.js";
+import { mayRenewTo } from "./write/renewal.js";
+
+export type ShardStoreOptions = StateOptions & {
+  readonly past: RetiredCounters;
+  readonly steps: StepProgram | undefined;
+};
+
+/** While tag memory is low, a sweep step runs once per this many tag invalidations. */
+const tagsPerCheck = 16;
+/** The number of tags may grow by this fraction during one full sweep. */
+const spareTagsFraction = 1 / 8;
+/** Keeps sweep steps short in a shard that has few of the node's tags. */
+const ownTagsMin = 4096;
+
+const noSequence = 0 as Sequence;
+
+/** The items and tables of one shard on one node; see {@link ShardStore}. */
+export class CacheShardStore implements ShardStore {
+  readonly shard: ShardId;
+  readonly #retired: RetiredCounters;
+  readonly #steps: StepProgram | undefined;
+  #state: ShardState;
+  #sweeper: Sweeper;
+  /** Items from before a full resynchronization, kept while some may still be reused. */
+  #stashed: ShardState | undefined;
+
+  constructor(options: ShardStoreOptions) {
+    this.shard = options.shard;
+    this.#retired = options.past;
+    this.#steps = options.steps;
+    this.#state = new ShardState(options);
+    this.#sweeper = new Sweeper(this.#state);
+  }
+
+  resolve(name: string): ResolvedNamespace | undefined {
+    return this.#state.namespaces.findByName(name);
+  }
+
+  namespaces(): readonly ResolvedNamespace[] {
+    return this.#state.namespaces.views();
+  }
+
+  heldOf(id: NamespaceId): Amount {
+    const used = this.#state.usedNamespace(id);
+    return { bytes: used?.heldBytes() ?? 0, items: used?.heldItems() ?? 0 };
+  }
+
+  configOf(id: NamespaceId): ResolvedNamespace | undefined {
+    return this.#state.namespaces.view(id);
+  }
+
+  read(id: NamespaceId, key: Uint8Array, now: ShardTime, out: ReadResult): boolean {
+    const namespace = this.#state.namespace(id);
+    if (namespace === undefined || isPageKey(key)) {
+      out.dependsOn = noSequence;
+      return false;
+    }
+    const hash = hash32(key, namespace.seed);
+    const item = this.#state.find(namespace, key, hash);
+    const isHit = fillResult(this.#state, namespace, item, hash, now, out);
+    if (isHit) out.writtenAt = this.#state.writtenAt(item);
+    return isHit;
+  }
+
+  readPlain(plain: PlainItem, out: ReadResult): boolean {
+    const namespace = namespaceOfPlain(this.#state, plain);
+    if (namespace === undefined) return false;
+    const item = findPlain(this.#state, namespace, plain);
+    out.isHit = fillResult(this.#state, namespace, item, plain.hash, plain.time, out);
+    return true;
+  }
+
+  pagesOfPlain(item: PlainItem): StepPages | undefined {
+    return pagesOfPlain(this.#state, item);
+  }
+
+  isNew(identity: RequestIdentity): boolean {
+    return this.#state.dedupe.isNew(identity);
+  }
+
+  behindMs(slot: Slot): number {
+    return this.#state.mergeHistory.behindMs(slot);
+  }
+
+  writtenAt(item: PlainItem, version: Sequence): ShardTime {
+    return this.#state.writtenAtOf(item, version);
+  }
+
+  recordReads(hashes: readonly number[]): void {
+    recordReads(this.#state, hashes);
+  }
+
+  uncount(id: NamespaceId, isHit: boolean): void {
+    this.#state.namespace(id)?.uncount(isHit);
+  }
+
+  countRepeatLookup(id: NamespaceId, isHit: boolean): void {
+    const counts = this.#state.namespace(id)?.counts;
+    if (counts !== undefined) counts[isHit ? "hits" : "misses"]++;
+  }
+
+  tagsOf(name: NamespacedKey): readonly string[] {
+    const item = this.#find(name);
+    return item === none ? [] : this.#state.items.tags(item);
+  }
+
+  readStale(
+    id: NamespaceId,
+    key: Uint8Array,
+    now: ShardTime,
+    out: ReadResult,
+    acceptsStale: boolean,
+  ): "stale" | "negative" | "miss" {
+    return readStale(this.#state, id, key, now, out, acceptsStale);
+  }
+
+  hasLeases(): boolean {
+    return this.#state.leases.size > 0;
+  }
+
+  leaseAvailability(name: NamespacedKey, now: ShardTime, leaseMs: number): LeaseAvailability {
+    const { leases } = this.#state;
+    const hash = hashOf(name.namespace, name.key);
+    const lease = leases.at(hash);
+    // A lease from before a namespace invalidation could never store its value.
+    const namespace = this.#state.namespace(name.namespace);
+    const all = Math.max(namespace?.stamps.allLoads ?? 0, namespace?.soft.all ?? 0);
+    // ⚑ void-load-lease-is-free
+    if (lease !== undefined && lease.until > now && lease.stamp >= all) return { kind: "taken" };
+    if (lease === undefined && leases.isFull(now)) return { kind: "crowded" };
+    const until = (now + leaseMs) as ShardTime;
+    return { kind: "free", record: { kind: "lease", hash, from: now, until } };
+  }
+
+  isRefreshDue(name: NamespacedKey, now: ShardTime, expiresAt: ShardTime): boolean {
+    const loadMs = this.#state.usedNamespace(name.namespace)?.loadMs ?? 0;
+    return loadMs > 0 && isRefreshDue(this.hashOf(name), now, expiresAt, loadMs);
+  }
+
+  isClientCopy({ namespace: id, key }: NamespacedKey): boolean {
+    const state = this.#state;
+    const namespace = state.usedNamespace(id);
+    return namespace !== undefined && isClientCopy(state, namespace, state.find(namespace, key));
+  }
+
+  mayBeRefreshed(id: NamespaceId, now: ShardTime, expiresAt: ShardTime): boolean {
+    const loadMs = expiresAt === 0 ? 0 : (this.#state.usedNamespace(id)?.loadMs ?? 0);
+    return loadMs > 0 && expiresAt - now <= refreshLoadsMax * loadMs;
+  }
+
+  evaluate(request: MutationRequest, context: EvaluationContext): Evaluation {
+    // A read-only step may run on a replica, where the next record is unrelated to it.
+    if (request.kind !== "step" || !request.isRead) this.#state.hasEvaluated = true;
+    return evaluate(this.#state, request, context, this.#steps);
+  }
+
+  mayRenewTo(id: NamespaceId, expiresAt: ShardTime, now: ShardTime): boolean {
+    return mayRenewTo(this.#state, id, expiresAt - now);
+  }
+
+  evaluatePlain(item: PlainItem): readonly Eviction[] | undefined {
+    this.#state.hasEvaluated = true;
+    return decidePlain(this.#state, item);
+  }
+
+  apply(sequence: Sequence, record: DataRecord, now: ShardTime): void {
+    this.#state.last = sequence;
+    if (record instanceof PlainItem && applyInPlace(this.#state, record)) return;
+    this.#applyAny(sequence, record, now);
+  }
+
+  #applyAny(sequence: Sequence, record: DataRecord, now: ShardTime): void {
+    applyRecord(this.#state, record, { sequence, now });
+    switch (record.kind) {
+      case "config": {
+        // A new generation invalidates the current items; a new policy does not.
+        const namespace = this.#state.usedNamespace(record.namespace);
+        const isNewGeneration = namespace?.stamps.all === sequence;
+        if (isNewGeneration && namespace.heldItems() > 0) this.#sweeper.record(sequence);
+        break;
+      }
+      case "drop":
+      case "invalidate-tag":
+      case "invalidate-namespace":
+      case "link-gap":
+      case "tag-floor":
+      case "fence":
+        this.#sweeper.record(sequence);
+        break;
+      default:
+    }
+    if (record.kind === "drop") this.#retired.remove(record.namespace);
+    if (record.kind === "invalidate-tag") this.#pruneTags(sequence % tagsPerCheck === 0);
+    if (!mayExceedBudget(record)) return;
+    // The primary may have freed more dead items than this replica so far.
+    const namespace = this.#state.usedNamespace(record.namespace);
+    if (namespace?.overBudget() || this.#state.memory.isOverfull) this.#sweeper.sweepForBudget();
+  }
+
+  isExpiryDue(now: ShardTime): boolean {
+    const { index, expirations, dedupe } = this.#state;
+    return (now > expirations.through && index.hasDue(now)) || dedupe.needsTimeRecord(now);
+  }
+
+  dueEvictions(max: number): readonly Eviction[] {
+    return excessEvictions(this.#state, max);
+  }
+
+  sweep(acked: Sequence, max: number): number {
+    // The tags of other shards displace this one's, even if it logs nothing.
+    if (this.#state.memory.tags.size > this.#state.memory.tagsMax) this.#pruneTags(false);
+    this.#state.skips.trim();
+    return this.#sweeper.sweep(acked, max);
+  }
+
+  get isSweepOverdue(): boolean {
+    return this.#sweeper.isOverdue;
+  }
+
+  hasDirty(): boolean {
+    return !this.#state.dirty.isEmpty;
+  }
+
+  dirtyNamespaces(): readonly NamespaceId[] {
+    return this.#state.dirty.namespaces;
+  }
+
+  dirtyCount(id: NamespaceId): number {
+    return this.#state.dirty.sizeOf(id).items;
+  }
+
+  dirtyItems(id: NamespaceId): Iterable<DirtyItem> {
+    return this.#state.dirty.of(id);
+  }
+
+  dirtyItem(name: NamespacedKey): DirtyItem | undefined {
+    return this.#state.dirty.get(name.namespace, name.key);
+  }
+
+  isFenced(id: NamespaceId): boolean {
+    return this.#state.dirty.isFenced(id);
+  }
+
+  hashOf(name: NamespacedKey): number {
+    return hashOf(name.namespace, name.key);
+  }
+
+  hottest(max: number): readonly number[] {
+    return hottestHashes(this.#state, max);
+  }
+
+  itemsAtHashes(hashes: readonly number[], maxBytes: number, room?: Uint8Array): PickedItems {
+    this.#state.deferred?.finish();
+    return pickItems(this.#state, hashes, maxBytes, room);
+  }
+
+  walk(from: number, maxBytes: number, other?: HeldRange, room?: Uint8Array): ScanChunk {
+    return scanItems(this.#state, from, maxBytes, other, room);
+  }
+
+  walkAll(from: number, maxBytes: number, room?: Uint8Array, only?: ItemClass): ScanChunk {
+    this.#state.deferred?.finish();
+    if (only !== undefined) return scanClass(this.#state, only, { from, maxBytes, room });
+    return scanItems(this.#state, from, maxBytes, undefined, room, true);
+  }
+
+  get durable(): readonly NamespaceId[] {
+    return this.#state.durable;
+  }
+
+  populatedNamespaces(): readonly NamespaceId[] {
+    this.#state.deferred?.finish();
+    const used = [...this.#state.namespaces.values()];
+    return used.filter(({ items, waiting }) => items > 0 || waiting).map(({ id }) => id);
+  }
+
+  movePendingItems(max: number): boolean {
+    return this.#state.waitingItems?.moveSome(max) ?? true;
+  }
+
+  dropEvictableCollections(): void {
+    dropEvictableCollections(this.#state);
+  }
+
+  countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number> {
+    this.#state.deferred?.finish();
+    return countStale(this.#state, ids);
+  }
+
+  get comparesItems(): boolean {
+    return this.#state.rules.clusterVersion > 1;
+  }
+
+  setAside(): boolean {
+    if (!this.comparesItems) return false;
+    const previous = this.#detachState();
+    this.#dropStashed();
+    this.#stashed = previous;
+    // Tag stamps are needed only for the active state.
+    previous.tags.clear();
+    return true;
+  }
+
+  listSetAside(
+    from: number,
+    max: number,
+  ): { readonly items: readonly RetainedItem[]; readonly to: number } {
+    return this.#stashed === undefined
+      ? { items: [], to: scanEnd }
+      : scanSummaries(this.#stashed, from, max);
+  }
+
+  restoreItem(hash: number): boolean {
+    const aside = this.#stashed;
+    if (aside === undefined) return false;
+    const handles: Handle[] = [];
+    itemsAt(aside, hash, handles);
+    const [item] = handles;
+    if (item === undefined) return false;
+    // Only a namespace that is used here can own items.
+    if (this.#state.namespace(aside.ownerOf(item).id) === undefined) return false;
+    aside.transfer(item, this.#state, false);
+    return true;
+  }
+
+  complete(last: Sequence): void {
+    this.#dropStashed();
+    this.#state.pages.settle(last);
+  }
+
+  #dropStashed(): void {
+    this.#stashed?.clear();
+    this.#stashed = undefined;
+  }
+
+  keys(id: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage {
+    const namespace = this.#state.usedNamespace(id);
+    if (namespace === undefined) return { entries: [], to: scanEnd, dependsOn: noSequence };
+    return scanKeys(this.#state, namespace, from, query, now);
+  }
+
+  *sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>> {
+    const state = this.#state;
+    const steps = sampleItems(state, request);
+    // After a split or a full catch-up, this state has lost its tag stamps and would mark
+    // invalidated items as survivors.
+    while (this.#state === state && state.isPrimary) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      yield;
+    }
+    return new Map();
+  }
+
+  copyOf(name: NamespacedKey): TransferredItem | undefined {
+    const item = this.#find(name);
+    if (item === none || this.#state.isDead(this.#state.ownerOf(item), item)) return undefined;
+    return copyItem(this.#state, item);
+  }
+
+  seed({ length, bytes }: ItemRun): void {
+    const cursor = new ItemCursor(new Reader(bytes), bytes);
+    for (let left = length; left > 0; left--) {
+      cursor.next();
+      if (seedPlain(this.#state, cursor)) continue;
+      this.#state.seed(this.#namespaceOf(cursor.item.namespace), cursor);
+    }
+  }
+
+  install(item: TransferredItem): void {
+    const namespace = this.#namespaceOf(item.namespace);
+    this.#state.put(namespace, item.key, item, item.version, item.writtenAt);
+  }
+
+  remove(name: NamespacedKey): void {
+    const item = this.#find(name);
+    if (item !== none) this.#state.remove(item, false);
+  }
+
+  get links(): ShardStore["links"] {
+    return this.#state.links;
+  }
+
+  get skips(): ShardStore["skips"] {
+    return this.#state.skips;
+  }
+
+  exportTables(only?: NamespaceSelector, versionMax?: number): Uint8Array {
+    return encodeTables(this.#state, only, versionMax);
+  }
+
+  rollBackAfter(sequence: Sequence): void {
+    this.#state.deferred?.finish();
+    this.#state.tags.rollBackAfter(sequence);
+    for (const { stamps } of this.#state.namespaces.values()) stamps.recheck();
+  }
+
+  importTables(bytes: Uint8Array): void {
+    this.#state.deferred?.finish();
+    this.#state.namespaces.leaveBudgets();
+    loadTables(this.#state, bytes);
+    this.#state.namespaces.finishImport();
+    this.#state.chooseBudgets();
+    this.#sweeper.restart();
+  }
+
+  setPrimary(isPrimary: boolean, isReleased = false): void {
+    const state = this.#state;
+    state.counts = isPrimary;
+    if (isPrimary === state.isPrimary && isReleased === state.isReleased) return;
+    if (isPrimary !== state.isPrimary) state.primarySince = state.last;
+    state.isPrimary = isPrimary;
+    state.isReleased = isReleased;
+    state.chooseBudgets();
+  }
+
+  /** Call this when the cluster version changes. */
+  applyRules(): void {
+    this.#state.chooseBudgets();
+  }
+
+  setDiskFull(isFull: boolean): void {
+    this.#state.isDiskFull = isFull;
+  }
+
+  setMemoryAccounts(accounts: readonly MemoryAccount[]): void {
+    this.#state.accounts = accounts;
+  }
+
+  usage(): ShardUsage {
+    // Items set aside are usually restored instead of new ones being allocated.
+    return usageOf(this.#stashed === undefined ? [this.#state] : [this.#state, this.#stashed]);
+  }
+
+  setAllowance(part: number): void {
+    this.#state.namespaces.setAllowance(part);
+    this.#state.watchlist.addAll();
+  }
+
+  /** The memory that its namespaces use, for {@link allowanceFor}. */
+  holdings(): NamespaceUsage[] {
+    return Array.from(this.#state.namespaces.values(), (namespace) => ({
+      bytes: namespace.heldBytes(),
+      shareBytes: namespace.settings.shareBytes,
+      evicts: namespace.evicts,
+    }));
+  }
+
+  clear(): void {
+    this.#dropStashed();
+    this.#retired.record(this.shard, this.stats());
+    this.#state.clear();
+    this.#sweeper.restart();
+  }
+
+  /** Shares its items and tables with new, empty stores; see {@link CacheEngine.fork}. */
+  fork(
+    retained: SlotRange,
+    parts: readonly { readonly store: CacheShardStore; readonly slots: SlotRange }[],
+  ): WaitingItems {
+    this.#state.deferred?.finish();
+    const previous = this.#state;
+    while (previous.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
+    previous.namespaces.leaveBudgets();
+    previous.skips.reset();
+    this.#state = new ShardState(previous);
+    this.#sweeper = new Sweeper(this.#state);
+    const children = [{ store: this, slots: retained }, ...parts];
+    for (const { store, slots } of children) {
+      inheritState(store.#state, previous, slots);
+      store.#sweeper.restart();
+    }
+    // The new shards check unmigrated items against their own tag stamps.
+    previous.tags.clear();
+    this.#state.namespaces.inheritCounters(previous.namespaces);
+    return WaitingItems.ofSplit(
+      previous,
+      children.map(({ store, slots }) => ({ state: store.#state, slots })),
+    );
+  }
+
+  /** Takes over the items and tables of other stores; see {@link CacheEngine.merge}. */
+  merge(
+    parts: readonly (StoreHistory & { readonly store: CacheShardStore })[],
+    at: Pick<Merge, "last" | "time">,
+  ): WaitingItems {
+    const states = parts.map(({ store, ...part }) => ({ ...part, state: store.#detachState() }));
+    const waiting = mergeInto(this.#state, states, at);
+    this.#sweeper.restart();
+    return waiting;
+  }
+
+  /** Returns the store's state, and leaves the store empty. */
+  #detachState(): ShardState {
+    this.#state.deferred?.finish();
+    const previous = this.#state;
+    while (previous.waitingItems?.moveSome(Number.POSITIVE_INFINITY) === false);
+    this.#retired.record(this.shard, this.stats());
+    previous.namespaces.leaveBudgets();
+    previous.skips.reset();
+    this.#state = new ShardState(previous);
+    this.#state.counts = previous.counts;
+    this.#state.isPrimary = previous.isPrimary;
+    this.#sweeper = new Sweeper(this.#state);
+    return previous;
+  }
+
+  wasLostBeforeMerge(slot: Slot, sequence: Sequence): boolean {
+    return this.#state.mergeHistory.hasLost(slot, sequence);
+  }
+
+  digest(now: ShardTime): number {
+    this.#state.deferred?.finish();
+    return digestOf(this.#state, now);
+  }
+
+  get hasDeferred(): boolean {
+    return this.#state.deferred !== undefined;
+  }
+
+  stats(isExact = false): readonly NamespaceStats[] {
+    if (isExact) this.#state.deferred?.finish();
+    return this.#state.namespaces.stats();
+  }
+
+  checkInvariants(): void {
+    this.#state.deferred?.finish();
+    checkState(this.#state);
+  }
+
+  /**
+   * Drops the stamps of tags that are no longer needed. A stamp is needed while any item that it
+   * invalidated remains. With too many tags, the items are checked sooner.
+   */
+  #pruneTags(mayExpedite: boolean): void {
+    if (this.#state.floors.areNeeded) return;
+    const { tags, memory, limits, index, namespaces } = this.#state;
+    const tagsMax = Math.min(limits.tagsRememberedMax, memory.tagsMax);
+    const through = tags.discardable(limits.tagsRememberedMax, memory.tagsMax);
+    if (through === 0) return;
+    // Without the stamp, an invalidated item would be revived.
+    if (this.#sweeper.clearedTo >= through) {
+      tags.discardThrough(through, (id, stamp) =>
+        namespaces.get(id)?.stamps.recordDiscarded(stamp),
+      );
+    } else if (mayExpedite && (tags.size > tagsMax || memory.tags.size > memory.tagsMax)) {
+      const own = Math.min(tagsMax, Math.max(tags.size, ownTagsMin));
+      const part = tagsPerCheck / (own * spareTagsFraction);
+      this.#sweeper.expedite(Math.ceil(index.size * part));
+    }
+  }
+
+  #namespaceOf(id: NamespaceId): Namespace {
+    const namespace = this.#state.namespace(id);
+    assert(
+      namespace !== undefined,
+      () => `namespace ${id} of an installed item is configured in this shard`,
+    );
+    return namespace;
+  }
+
+  #find(name: NamespacedKey): Handle {
+    const namespace = this.#state.usedNamespace(name.namespace);
+    return namespace === undefined ? none : this.#state.find(namespace, name.key);
+  }
+}
+
+/** Whether the record may leave a namespace above its share until dead items are freed. */
+function mayExceedBudget(
+  record: DataRecord,
+): record is ConfigRecord | DirtyRecord | GroupRecord | SetRecord {
+  const { kind } = record;
+  const isGroup = kind === "group" || kind === "paged-group";
+  return kind === "set" || kind === "config" || isGroup || kind === "dirty";
+}

@@ -1,0 +1,127 @@
+// The entry point for every write: deduplicates retries, resolves the namespace, and evaluates the
+// write against the current state without changing it. The resulting records are physical and
+// idempotent.
+
+import { unreachable } from "../../../base/assert.js";
+import type { RequestIdentity } from "../../../model/data-request.js";
+import { replyLostText } from "../../../model/long-steps/signals.js";
+import type { Evaluation, EvaluationContext, MutationRequest } from "../../../model/shard-store.js";
+import { codedResult, type StepProgram } from "../../../model/step.js";
+import { reusedIdentityText } from "../../../model/write-fingerprint.js";
+import { none } from "../eviction/item-access.js";
+import type { ShardState } from "../shard-state.js";
+import { decideWriteBehind } from "./behind.js";
+import { Decision, dirtyMessage, type WriterOptions } from "./decision.js";
+import { decideFill } from "./fill.js";
+import { decideDelete, decideInvalidation } from "./invalidate.js";
+import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
+import { decideIncrement, decideSet, decideTouch, rejectLateSet } from "./set.js";
+import { decideStep } from "./step.js";
+
+/** See {@link ShardStore.evaluate}. */
+export function evaluate(
+  state: ShardState,
+  request: MutationRequest,
+  context: EvaluationContext,
+  program: StepProgram | undefined,
+): Evaluation {
+  const writer: WriterOptions =
+    request.kind === "delete" || request.kind === "invalidate" ? {} : request;
+  // This must come first: a retry of a successful mutation must never be rejected.
+  const repeated =
+    writer.identity && replayResponse(state, request, writer, writer.identity, context);
+  if (repeated !== undefined) return repeated;
+  const namespace = state.findByName(request.namespace);
+  if (namespace === undefined) {
+    return refuse(
+      "UNKNOWN_NAMESPACE",
+      `namespace ${JSON.stringify(request.namespace)} does not exist`,
+    );
+  }
+  const decision = new Decision(state, namespace, writer, context);
+  const evaluation = decide(decision, request, program);
+  if (evaluation.kind !== "apply") return evaluation;
+  const { elsewhere } = decision;
+  return (
+    checkRecords(evaluation.records) ??
+    (elsewhere.length > 0 ? { elsewhere, ...evaluation } : evaluation)
+  );
+}
+
+function decide(
+  decision: Decision,
+  request: MutationRequest,
+  program: StepProgram | undefined,
+): Evaluation {
+  const { state, namespace } = decision;
+  if (request.kind === "step") return decideStep(decision, request, request.program ?? program);
+  if (request.kind === "invalidate") return decideInvalidation(decision, request);
+  const keyProblem = checkKey(request.key);
+  if (keyProblem !== undefined) return keyProblem;
+  const target = decision.target(request.key);
+  const isWrite = request.kind === "set" || request.kind === "increment";
+  // ⚑ dirty-is-not-replaced
+  if (isWrite && target.present !== none && state.isDirty(namespace, target.present)) {
+    const isLoaded = request.kind === "set" && request.loadStamp !== undefined;
+    return isLoaded ? decision.conditionFailed(target, true) : refuse("ORIGIN_BUSY", dirtyMessage);
+  }
+  switch (request.kind) {
+    case "set":
+      return decision.withOutcomeRecord(
+        rejectLateSet(decision, target, request) ?? decideSet(decision, target, request),
+      );
+    case "fill":
+      return decideFill(decision, target, request);
+    case "increment":
+      return decideIncrement(decision, target, request);
+    case "touch":
+      return decision.withOutcomeRecord(decideTouch(decision, target, request));
+    case "delete":
+      return decideDelete(decision, target, request);
+    case "behind":
+      return decideWriteBehind(decision, target, request);
+    default:
+      return unreachable(request);
+  }
+}
+
+/** The response to a repeated request; undefined if it is new. */
+function replayResponse(
+  state: ShardState,
+  { kind, namespace }: MutationRequest,
+  { writeConcern }: WriterOptions,
+  identity: RequestIdentity,
+  { retained }: EvaluationContext,
+): Evaluation | undefined {
+  const malformed = checkIdentity(identity);
+  if (malformed !== undefined) return malformed;
+  const earlier = state.dedupe.lookup(identity);
+  if (earlier.kind === "new") return undefined;
+  if (earlier.kind === "expired") {
+    const text = `request_seq ${identity.requestSeq} of client ${identity.clientId}`;
+    return refuse("REQUEST_EXPIRED", `${text} is too old to be deduplicated`);
+  }
+  const { outcome, version, insync } = earlier.row;
+  // ⚑ reused-identity-is-refused
+  if (outcome.fingerprint && identity.fingerprint && outcome.fingerprint !== identity.fingerprint) {
+    return refuse("INVALID_ARGUMENT", reusedIdentityText(identity));
+  }
+  const isCoded = kind === "step" && outcome.value > 0;
+  const logged = isCoded ? codedResult.encode(outcome.value) : earlier.row.result;
+  // ⚑ large-result-is-retained
+  const result = logged ?? retained?.find(identity, version);
+  if (kind === "step" && result === undefined) return refuse("INDETERMINATE", replyLostText);
+  const concern = writeConcern ?? state.findByName(namespace)?.config.writeConcern ?? "insync";
+  return {
+    kind: "answer",
+    status: "REPEATED",
+    outcome,
+    version,
+    // ⚑ repetition-waits-for-replicas
+    dependsOn: version,
+    // The record of a touch does not indicate whether it shortened the TTL.
+    insync: insync || concern === "insync" || kind === "touch",
+    acceptsFewReplicas: !insync && concern !== "insync",
+    result,
+  };
+}

@@ -1,0 +1,50 @@
+// Limits TTL renewals in linked namespaces (PROTOCOL §20). While a link is down, another region may
+// have invalidated an item, and only its expiry ends the staleness.
+
+import type { NamespaceId, Sequence, ShardTime } from "../../../model/ids.js";
+import type { Handle } from "../eviction/item-access.js";
+import type { ShardState } from "../shard-state.js";
+import type { Decision } from "./decision.js";
+
+/**
+ * The expiry that a live item gets if `requested` is requested. The limit never shortens its TTL.
+ */
+export function renewedExpiry(
+  { state, namespace, now }: Decision,
+  item: Handle,
+  requested: ShardTime,
+): ShardTime {
+  const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;
+  const current = state.items.expiresAt(item);
+  // ⚑ link-bounds-renewals
+  if (lagMs === 0 || current === 0) return requested;
+  // ⚑ link-caught-up-allows-renewals
+  const validAt = Math.max(state.writtenAt(item), now - lagMs);
+  const limit = Math.floor(validAt + namespace.config.ttlMaxMs);
+  return Math.min(requested, Math.max(current, limit)) as ShardTime;
+}
+
+/**
+ * The stamp of a rewritten live item. One that survived a link's gap for lack of a TTL needs a
+ * newer stamp, or the gap would invalidate it once it has one.
+ */
+export function renewedStamp({ state, namespace }: Decision, item: Handle): Sequence {
+  return Math.max(state.items.stamp(item), namespace.stamps.expiring) as Sequence;
+}
+
+/**
+ * Whether the item survived a link's gap for lack of a TTL, so that setting one requires a rewrite.
+ */
+export function hasSurvivedGap({ state, namespace }: Decision, item: Handle): boolean {
+  // ⚑ spared-survives-expire
+  return state.items.stamp(item) < namespace.stamps.expiring;
+}
+
+/** Whether neither rule can affect a renewal to this TTL. */
+export function mayRenewTo(state: ShardState, id: NamespaceId, ttlMs: number): boolean {
+  const namespace = state.usedNamespace(id);
+  if (namespace === undefined) return false;
+  if (namespace.stamps.expiring !== 0 && namespace.persistentBytes > 0) return false;
+  const lagMs = state.rules.linkLagMs?.(namespace.settings.name) ?? 0;
+  return lagMs === 0 || ttlMs + lagMs <= namespace.config.ttlMaxMs;
+}

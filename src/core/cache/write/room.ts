@@ -1,0 +1,227 @@
+// Checks that a write fits its namespace's budget and the node's memory, and plans evictions.
+
+import { supportedVersions, versionRequiredError } from "../../../model/cluster-version.js";
+import { type EvictRecord, hasOptionalFields, rareFields } from "../../../model/data-record.js";
+import type { Sequence } from "../../../model/ids.js";
+import type { Evaluation, Eviction } from "../../../model/shard-store.js";
+import { evictionsFor, marginBytesOf, noItems } from "../budget/budget.js";
+import type { Demand, Shortage } from "../budget/demand.js";
+import { type Amount, zeroAmount } from "../budget/shared-budget.js";
+import { type Handle, none } from "../eviction/item-access.js";
+import { footprintOf } from "../footprint.js";
+import { awaitsDeferred } from "../large-groups.js";
+import type { Namespace } from "../namespace.js";
+import type { NewItem } from "../node-memory.js";
+import type { ShardState } from "../shard-state.js";
+import type { Decision } from "./decision.js";
+import { refuse } from "./request-check.js";
+
+const writePending = "an earlier large write is pending; retry";
+
+/** An item that a write stores, and the item that it replaces, or `none`. */
+export type ItemWrite = NewItem & { readonly replaced: Handle };
+
+const nodeFull =
+  "a node that hosts this shard is full and has nothing to evict; add memory or nodes";
+const diskFull = "the disk of this shard's journal is nearly full; free space or delete data";
+
+type Refusal = Extract<Evaluation, { kind: "refuse" }>;
+
+/**
+ * If the node has no memory for an item, it evicts at least this many times its size,
+ * since not all freed memory has the size that is needed.
+ */
+const oomEvictionFactor = 4;
+
+/**
+ * Returns the evictions in a write's own shard that make space for it, or a rejection. Evictions in
+ * other shards are recorded in the decision.
+ * @param pages the pages that the write rewrites
+ * @param deleted the items that it removes; `none` for a key without one
+ */
+export function planEvictions(
+  decision: Decision,
+  items: readonly ItemWrite[],
+  pages: readonly NewItem[] = [],
+  deleted: readonly Handle[] = noItems,
+): readonly EvictRecord[] | Refusal {
+  if (items.length === 0) return [];
+  const { state, namespace, last, now } = decision;
+  const growth = { bytes: 0, items: 0 };
+  const replaced: Handle[] = [];
+  let stored = 0;
+  let largest = 0;
+  let isPersistent = false;
+  /** The bytes written, excluding unchanged pages. */
+  let written = pages.reduce((sum, { item }) => sum + item.value.length, 0);
+  for (const { key, item, replaced: present } of items) {
+    const { value, tags, pages: paged } = item;
+    const rare = hasOptionalFields(item);
+    const bytes = footprintOf({ key: key.length, value: value.length, tags, rare, pages: paged });
+    const grown = present === none ? bytes : bytes - state.items.bytes(present);
+    // Elements can be removed from a collection of any size.
+    const isPaged = paged !== undefined;
+    const isBounded = !isPaged || grown > 0;
+    const refusal =
+      checkFields(state, item) ?? (isBounded ? checkItemSize(decision, bytes, isPaged) : undefined);
+    if (refusal !== undefined) return refusal;
+    written += bytes - (paged?.footprint ?? 0);
+    stored += bytes;
+    largest = Math.max(largest, bytes);
+    isPersistent ||= item.expiresAt === 0;
+    growth.bytes += grown;
+    if (present === none) growth.items++;
+    else replaced.push(present);
+  }
+  for (const item of deleted) {
+    if (item === none) continue;
+    growth.bytes -= state.items.bytes(item);
+    growth.items--;
+    replaced.push(item);
+  }
+  const { mayExceedLimit } = decision;
+  if (isDiskFull(decision)) return refuse("OUT_OF_MEMORY", diskFull);
+  const demand: Demand = { growth, replaced, now, largest, isPersistent, mayExceedLimit };
+  const overLimit =
+    items.length > 1 && !mayExceedLimit
+      ? checkBudget(namespace, { bytes: stored, items: items.length }, demand)
+      : undefined;
+  if (overLimit !== undefined) return overLimit;
+  if (awaitsDeferred(state, namespace, growth.bytes)) {
+    return { ...refuse("OVERLOADED", writePending), awaitsEviction: true };
+  }
+  const victims = evictionsFor(state, namespace, demand);
+  if (typeof victims === "string") return refusalFor(victims, decision, growth);
+  const evictions: EvictRecord[] = [];
+  const elsewhere: Eviction[] = [];
+  for (const one of victims) {
+    if (one.shard === state.shard) evictions.push(one);
+    else elsewhere.push(one);
+  }
+  // Never log a record that this node cannot apply. Replicas that cannot apply it fall out of sync.
+  const version = (last + evictions.length + 1) as Sequence;
+  if (!state.memory.reserveAll(pages.length === 0 ? items : [...items, ...pages], version)) {
+    return outOfMemory(decision, written);
+  }
+  const { wanted } = namespace.budget;
+  if (growth.bytes >= wanted.bytes && growth.items >= wanted.items)
+    namespace.budget.wanted = zeroAmount;
+  decision.elsewhere = elsewhere;
+  return evictions;
+}
+
+function isDiskFull({ state, namespace, mayExceedLimit }: Decision): boolean {
+  return state.isDiskFull && !mayExceedLimit && state.durable.includes(namespace.id);
+}
+
+/** The refusal of a write whose bytes cannot be allocated although they fit all limits. */
+function outOfMemory({ state, namespace }: Decision, written: number): Refusal {
+  const text = "the node is out of memory; add memory or nodes, or lower max_bytes";
+  // With grants, pooled namespaces are evicted. Many writes may wait, and each needs memory.
+  const localAccount = namespace.host.accounts.at(-1);
+  const donor = localAccount ?? (namespace.evicts ? namespace.budget : undefined);
+  if (donor) donor.shortBy = Math.max(donor.shortBy + written, oomEvictionFactor * written);
+  if (!namespace.evicts)
+    return { ...refuse("OUT_OF_MEMORY", text), awaitsEviction: localAccount !== undefined };
+  return deferWrite(state, namespace, zeroAmount, text);
+}
+
+function refusalFor(shortage: Shortage, { state, namespace }: Decision, growth: Amount): Refusal {
+  const { settings, config } = namespace;
+  if (shortage === "later")
+    return deferWrite(state, namespace, growth, "the write needs many evictions");
+  if (shortage === "node-later") {
+    const text = "a node that hosts this shard is evicting items for the write; try again";
+    return { ...refuse("OVERLOADED", text), awaitsEviction: true };
+  }
+  if (namespace.mayRefuse) {
+    const reason = namespace.evicts ? "of keys without a TTL and has" : "and has";
+    const text = `namespace ${settings.name} is full ${reason} eviction=${config.eviction}`;
+    const full = refuse("OUT_OF_MEMORY", shortage === "never" ? text : `${text}: ${nodeFull}`);
+    return {
+      ...full,
+      awaitsEviction: mayHaveDeadItems(namespace) || state.memory.deferred.size > 0,
+    };
+  }
+  if (shortage === "node-full") return refuse("OUT_OF_MEMORY", nodeFull);
+  if (canEvictElsewhere(namespace))
+    return deferWrite(state, namespace, growth, "the namespace exceeds its memory limit");
+  return refuse(
+    "ORIGIN_BUSY",
+    `namespace ${settings.name} is full of unflushed write-behind items`,
+  );
+}
+
+/** Rejects a field that nodes of an older release may not support. */
+function checkFields({ rules }: ShardState, item: NewItem["item"]): Refusal | undefined {
+  if (rules.clusterVersion === supportedVersions.newest) return undefined;
+  const versions = { needed: rareFields.neededVersion(item), present: rules.clusterVersion };
+  if (versions.needed <= versions.present) return undefined;
+  const { code, message } = versionRequiredError("a field of this item", versions);
+  return refuse(code, message);
+}
+
+/** @param isPaged exempts the item from `max_item_bytes`, since no change writes all of it */
+function checkItemSize(decision: Decision, bytes: number, isPaged: boolean): Refusal | undefined {
+  const { namespace, mayExceedLimit } = decision;
+  const max = namespace.itemBytesMax(isPaged);
+  // A full namespace may consist of a single stream.
+  const hasMargin = mayExceedLimit && namespace.mayRefuse && max.limit === "max_bytes";
+  if (bytes > max.bytes + (hasMargin ? marginBytesOf(max.bytes) : 0)) {
+    const text = `the item's footprint of ${bytes} bytes exceeds ${max.limit}`;
+    return refuse("ITEM_TOO_LARGE", `${text}, ${max.bytes} bytes`);
+  }
+  const { maxItems } = namespace.config;
+  if (maxItems === 0 || namespace.budget.itemsMax >= 1) return undefined;
+  return refuse("ITEM_TOO_LARGE", `max_items=${maxItems} allows no items in this shard; raise it`);
+}
+
+/** A step is one record, so all of its items must fit at the same time. */
+function checkBudget(
+  namespace: Namespace,
+  stored: Amount,
+  { growth, largest }: Demand,
+): Refusal | undefined {
+  const { budget } = namespace;
+  const bytesMax = budget.bytesMaxWith(largest);
+  const isLimited = namespace.config.maxItems > 0;
+  const lacksBytes = growth.bytes > 0 && stored.bytes > bytesMax;
+  const lacksItems = isLimited && growth.items > 0 && stored.items > budget.itemsMax;
+  if (!lacksBytes && !lacksItems) return undefined;
+  const max = isLimited ? `${budget.itemsMax} items and ${bytesMax} bytes` : `${bytesMax} bytes`;
+  const text = `the operation writes ${stored.items} items totalling ${stored.bytes} bytes`;
+  return refuse("OUT_OF_MEMORY", `${text}; the namespace's limit in this shard is ${max}`);
+}
+
+/** Whether invalidated items that count against its budget may still have to be freed. */
+function mayHaveDeadItems({ budget }: Namespace): boolean {
+  for (const { host, stamps } of budget.members) if (stamps.newest > host.sweptTo) return true;
+  return false;
+}
+
+/** Whether items of other shards can be evicted. */
+function canEvictElsewhere(namespace: Namespace): boolean {
+  const { budget } = namespace;
+  return budget.isShared && budget.held.items > namespace.heldItems();
+}
+
+/** Defers a write, and triggers eviction to make space for it. */
+function deferWrite(
+  state: ShardState,
+  namespace: Namespace,
+  growth: Amount,
+  reason: string,
+): Refusal {
+  const { budget } = namespace;
+  const { wanted } = budget;
+  const itemsMax = namespace.config.maxItems > 0 ? budget.itemsMax : 0;
+  if (growth.bytes > wanted.bytes || Math.min(growth.items, itemsMax) > wanted.items) {
+    budget.wanted = {
+      bytes: Math.max(wanted.bytes, Math.min(growth.bytes, budget.bytesMax)),
+      items: Math.max(wanted.items, Math.min(growth.items, itemsMax)),
+    };
+  }
+  state.watchlist.add(namespace);
+  const refusal = refuse("OVERLOADED", `${reason}: eviction is in progress, try again`);
+  return { ...refusal, awaitsEviction: true };
+}

@@ -1,0 +1,229 @@
+// Evaluates the writes that change one item's value or TTL: set, increment and touch.
+
+import { utf8 } from "../../../base/bytes.js";
+import {
+  type DataRecord,
+  type MutationOutcome,
+  type RareFields,
+  rareFields,
+  type SetRecord,
+} from "../../../model/data-record.js";
+import type {
+  FillRequest,
+  IncrementRequest,
+  SetCondition,
+  SetRequest,
+  TouchRequest,
+} from "../../../model/data-request.js";
+import { introducedIn } from "../../../model/feature-versions.js";
+import type { Sequence } from "../../../model/ids.js";
+import { earliestStamp } from "../../../model/sequence.js";
+import type { Evaluation } from "../../../model/shard-store.js";
+import { marksClientCopies } from "../copies.js";
+import { none } from "../eviction/item-access.js";
+import { neverFresh } from "../expiry/expirations.js";
+import type { Namespace } from "../namespace.js";
+import { type Decision, storedOutcome, type Target } from "./decision.js";
+import { hasSurvivedGap, renewedExpiry, renewedStamp } from "./renewal.js";
+import {
+  checkIncrement,
+  checkSet,
+  checkTtl,
+  parseDecimal,
+  type RequestRefusal,
+  refuse,
+} from "./request-check.js";
+import { planEvictions } from "./room.js";
+import { isSooner } from "./ttl.js";
+
+type SetOrFill = SetRequest & Pick<FillRequest, "fromOrigin">;
+
+/** @param isNegative whether this is a negative entry */
+export function decideSet(
+  decision: Decision,
+  target: Target,
+  request: SetOrFill,
+  isNegative = false,
+): Evaluation {
+  const malformed = checkSet(request);
+  if (malformed !== undefined) return malformed;
+  const { namespace, last } = decision;
+  const tags = request.tags.length < 2 ? request.tags : [...new Set(request.tags)];
+  const insync = decision.isInsync(target.live !== none);
+  const { condition, ignoreDeletes } = request;
+  const isOldest = ignoreDeletes && request.loadStamp === earliestStamp;
+  const loadStamp = isOldest ? (namespace.stamps.createdAt ?? earliestStamp) : request.loadStamp;
+  const staleBy =
+    loadStamp === undefined ? 0 : outdatedBy(decision, target, loadStamp, tags, ignoreDeletes);
+  if (staleBy > 0 || !decision.meetsCondition(condition, target)) {
+    return decision.conditionFailed(target, insync, staleBy);
+  }
+  const expiry = decision.expiry(target, request.ttl, request.ttlJitterPct);
+  const outcome: MutationOutcome = { status: "STORED", value: 0, expiresAt: expiry };
+  return planWrite(decision, target, outcome, {
+    kind: "set",
+    namespace: namespace.id,
+    key: request.key,
+    value: request.value,
+    expiresAt: isNegative ? neverFresh : expiry,
+    // A stamp from the future would survive later invalidations.
+    stamp: Math.min(loadStamp ?? last, last) as Sequence,
+    tags,
+    graceMs: isNegative ? expiry - neverFresh : (request.graceMs ?? namespace.config.ttlGraceMs),
+    sourceVersion: sourceVersionOf(decision, target, condition),
+    isLoaded: loadStamp !== undefined && marksLoad(decision, request) ? true : undefined,
+    insync,
+    dedupe: decision.dedupe(outcome),
+  });
+}
+
+/**
+ * Rejects a stamped set if its key was written after the load began. Fills need no such check,
+ * since a write ends their lease.
+ */
+export function rejectLateSet(
+  decision: Decision,
+  target: Target,
+  request: SetRequest,
+): Evaluation | undefined {
+  const { loadStamp, condition, ignoreDeletes } = request;
+  if (loadStamp === undefined || target.present === none) return undefined;
+  const { items, rules } = decision.state;
+  const mayIgnoreDeletes = ignoreDeletes || rules.clusterVersion < introducedIn.ignoreDeletes;
+  if (mayIgnoreDeletes || condition.kind !== "none") return undefined;
+  const version = items.version(target.present);
+  // ⚑ stamped-set-keeps-newer
+  if (version <= loadStamp) return undefined;
+  return checkSet(request) ?? decision.conditionFailed(target, true, version);
+}
+
+/** The `isLoaded` flag costs memory, so it is set only where it is needed. */
+function marksLoad({ namespace, state }: Decision, { fromOrigin, tags }: SetOrFill): boolean {
+  if (marksClientCopies(state, namespace)) return !fromOrigin;
+  const { clusterVersion } = state.rules;
+  if (!namespace.evicts) return clusterVersion >= introducedIn.loadedFlag;
+  // A restore recognizes the other copies by their tags, or by their namespace's origin.
+  return clusterVersion >= introducedIn.copyRules && tags.length === 0 && !fromOrigin;
+}
+
+/** The last record after a load began that makes its value outdated; 0 when it may be stored. */
+export function outdatedBy(
+  { state, namespace }: Decision,
+  { hash }: Target,
+  loadStamp: number,
+  tags: readonly string[],
+  ignoreDeletes = false,
+): number {
+  // A stamp from before a merge may be the other shard's, so it is refused in either case.
+  const deleted = ignoreDeletes ? state.mergeHistory.tables.through : state.deletedAt(hash);
+  const softened = namespace.soft.markFor(loadStamp, tags)?.sequence ?? 0;
+  const invalidated = namespace.stamps.staleBy(loadStamp, tags);
+  const skipped = state.skips.staleBy(namespace, loadStamp, tags);
+  return Math.max(loadStamp < deleted ? deleted : 0, invalidated, softened, skipped);
+}
+
+/** A set without a source version keeps the current one, so that older ones are still rejected. */
+function sourceVersionOf({ state }: Decision, { live }: Target, condition: SetCondition): number {
+  if (condition.kind === "source-version") return condition.version;
+  return live === none ? 0 : state.items.optionalFields(live).sourceVersion;
+}
+
+export function decideIncrement(
+  decision: Decision,
+  target: Target,
+  request: IncrementRequest,
+): Evaluation {
+  const sum =
+    checkTtl(request.ttl) ?? checkIncrement(request) ?? incrementedValue(decision, target, request);
+  if (typeof sum !== "number") return sum;
+  const { state, namespace } = decision;
+  const item = target.live === none ? undefined : state.items.fields(target.live);
+  const expiry = item?.expiresAt ?? decision.expiry(target, request.ttl);
+  const outcome: MutationOutcome = { status: "INCREMENTED", value: sum, expiresAt: expiry };
+  return planWrite(decision, target, outcome, {
+    ...(item === undefined ? defaultFields(namespace) : rareFields.of(item)),
+    kind: "set",
+    namespace: namespace.id,
+    key: request.key,
+    value: utf8(String(sum)),
+    expiresAt: expiry,
+    stamp: item?.stamp ?? decision.last,
+    // A restore must not omit the count. Without eviction, an outage still outdates its base.
+    isLoaded: namespace.evicts ? undefined : item?.isLoaded,
+    insync: decision.isInsync(item !== undefined),
+    dedupe: decision.dedupe(outcome),
+  });
+}
+
+/** Returns a counter's value after an increment. */
+export function incrementedValue(
+  { state }: Decision,
+  { live }: Target,
+  { initial, delta }: Pick<IncrementRequest, "initial" | "delta">,
+): number | RequestRefusal {
+  const before = live === none ? initial : parseDecimal(state.items.value(live));
+  if (before === undefined) return refuse("NOT_AN_INTEGER", "the value is not a decimal integer");
+  if (Number.isSafeInteger(before + delta)) return before + delta;
+  return refuse("NOT_AN_INTEGER", `${before} + ${delta} is not a safe integer`);
+}
+
+export function decideTouch(decision: Decision, target: Target, request: TouchRequest): Evaluation {
+  const malformed = checkTtl(request.ttl);
+  if (malformed !== undefined) return malformed;
+  const insync = decision.isInsync(false);
+  if (target.live === none) {
+    const dependsOn = decision.missDependency(target);
+    return {
+      kind: "answer",
+      status: "MISS",
+      outcome: { ...storedOutcome, status: "MISS" },
+      version: 0 as Sequence,
+      dependsOn,
+      insync: insync || dependsOn > 0,
+    };
+  }
+  const expiry = renewedExpiry(decision, target.live, decision.expiry(target, request.ttl));
+  const outcome: MutationOutcome = { status: "TOUCHED", value: 0, expiresAt: expiry };
+  if (hasSurvivedGap(decision, target.live)) {
+    const item = decision.state.items.fields(target.live);
+    return planWrite(decision, target, outcome, {
+      ...rareFields.of(item),
+      kind: "set",
+      namespace: decision.namespace.id,
+      key: request.key,
+      value: Uint8Array.from(item.value),
+      expiresAt: expiry,
+      stamp: renewedStamp(decision, target.live),
+      insync: true,
+      dedupe: decision.dedupe(outcome),
+    });
+  }
+  const record: DataRecord = {
+    kind: "touch",
+    namespace: decision.namespace.id,
+    key: request.key,
+    expiresAt: expiry,
+    dedupe: decision.dedupe(outcome),
+  };
+  const isShortened = isSooner(expiry, decision.state.items.expiresAt(target.live));
+  const concern = { insync: insync || isShortened, acceptsFewReplicas: !insync };
+  return { kind: "apply", records: [record], outcome, existed: true, ...concern };
+}
+
+/** The default values of an item's optional fields. */
+function defaultFields({ config }: Namespace): RareFields {
+  return { ...rareFields.usual, graceMs: config.ttlGraceMs };
+}
+
+/** Returns the record, preceded by the evictions that it needs, or a rejection. */
+function planWrite(
+  decision: Decision,
+  { present, live }: Target,
+  outcome: MutationOutcome,
+  record: SetRecord,
+): Evaluation {
+  const evictions = planEvictions(decision, [{ key: record.key, item: record, replaced: present }]);
+  if ("kind" in evictions) return evictions;
+  const records = [...evictions, record];
+  return { kind: "apply", records, insync: record.insync, outcome, existed: live !== none };
+}

@@ -1,0 +1,148 @@
+// The state of one key during an atomic operation (step): the stored item with the step's changes.
+// Its value and metadata are read from the store on demand, so that EXISTS or EXPIRE never copies a
+// large value. Hot path: bench:mix.
+
+import { pooledCopy } from "../../../base/byte-pool.js";
+import type { GroupChange, PageRef, rareFields } from "../../../model/data-record.js";
+import type { Sequence, ShardTime } from "../../../model/ids.js";
+import type { StepItem } from "../../../model/step.js";
+import { none } from "../eviction/item-access.js";
+import { type Extras, noExtras } from "../item/item-extras.js";
+import { unflushedRow } from "../item-reads.js";
+import type { Decision, Target } from "./decision.js";
+import { renewedStamp } from "./renewal.js";
+import type { DraftPages } from "./step-pages.js";
+
+export class Draft implements StepItem {
+  readonly key: Uint8Array;
+  /** The item before the step. */
+  readonly target: Target;
+  exists: boolean;
+  change: GroupChange["kind"] | undefined = undefined;
+  /** Whether the step has deleted the stored item, even if it has set another value since. */
+  hasDeleted = false;
+  /** Whether the step has deleted the key, stored or not. */
+  wasDeleted = false;
+  /** The pages of the current value, once they were requested. */
+  pages: DraftPages | undefined = undefined;
+  /** The expiry by the shard's clock; 0 means never. */
+  expiry: ShardTime;
+  /** The last command whose lookup of the key was counted. */
+  countedIn = 0;
+  readonly #decision: Decision;
+  /** How far the step's clock is behind the shard's. */
+  readonly #behindMs: number;
+  readonly #isRead: boolean;
+  #value: Uint8Array | undefined = undefined;
+  #extras: Extras | undefined = undefined;
+  /**
+   * The tags of a new item; undefined means the stored item keeps its tags, stamp and other fields.
+   */
+  #newTags: readonly string[] | undefined = undefined;
+
+  constructor(decision: Decision, key: Uint8Array, behindMs: number, isRead: boolean) {
+    this.key = key;
+    this.target = decision.target(key);
+    const { live } = this.target;
+    this.exists = live !== none;
+    this.expiry = live === none ? (0 as ShardTime) : decision.state.items.expiresAt(live);
+    this.#decision = decision;
+    this.#behindMs = behindMs;
+    this.#isRead = isRead;
+  }
+
+  /** Writes get a copy, since the value may become part of a record and eviction moves items. */
+  get value(): Uint8Array {
+    if (this.#value !== undefined) return this.#value;
+    const { state, namespace } = this.#decision;
+    if (!state.dirty.isEmpty) this.#value = unflushedRow(state, namespace, this.target.live)?.value;
+    if (this.#value !== undefined) return this.#value;
+    const { items } = state;
+    items.locate(this.target.live);
+    const { source, start, length } = items;
+    // A large value has just been assembled from its pieces.
+    if (length === source.length) this.#value = source;
+    else if (this.#isRead) this.#value = source.subarray(start, start + length);
+    else this.#value = pooledCopy(source, start, start + length);
+    return this.#value;
+  }
+
+  get version(): Sequence {
+    if (this.change === "set") return 0 as Sequence;
+    return this.#decision.state.items.version(this.target.live);
+  }
+
+  get expiresAt(): ShardTime {
+    return (this.expiry === 0 ? 0 : this.expiry - this.#behindMs) as ShardTime;
+  }
+
+  get tags(): readonly string[] {
+    return this.#newTags ?? this.#storedExtras().tags;
+  }
+
+  get bytes(): number {
+    return this.change === "set" ? 0 : this.#decision.state.items.bytes(this.target.live);
+  }
+
+  get frequency(): number {
+    const { live } = this.target;
+    return live === none || this.hasDeleted ? 0 : this.#decision.namespace.order.frequency(live);
+  }
+
+  get isReplaced(): boolean {
+    return this.change === "set" || this.change === "delete";
+  }
+
+  /** The pages of the stored value, unless the step has replaced it. */
+  get storedPages(): PageRef | undefined {
+    return this.exists && this.change !== "set"
+      ? this.#storedExtras().optionalFields.pages
+      : undefined;
+  }
+
+  /** @param newTags undefined means that the current item is modified, not replaced */
+  set(value: Uint8Array, newTags: readonly string[] | undefined): void {
+    this.#value = value;
+    this.#newTags = newTags ?? this.#newTags;
+    this.exists = true;
+    this.change = "set";
+  }
+
+  delete(): void {
+    this.exists = false;
+    this.pages = undefined;
+    this.change = "delete";
+    this.hasDeleted = this.target.live !== none;
+    this.wasDeleted = true;
+  }
+
+  /** The item's entry in the step's record; undefined if it was only read. */
+  toChange(insync: boolean): GroupChange | undefined {
+    const { key, change: kind, expiry: expiresAt } = this;
+    if (kind === undefined) return undefined;
+    if (kind === "delete") return { kind, key };
+    if (kind === "touch") return { kind, key, expiresAt };
+    const { namespace, last } = this.#decision;
+    const isNew = this.#newTags !== undefined;
+    const { tags, optionalFields } = isNew ? noExtras : this.#storedExtras();
+    return {
+      kind,
+      key,
+      value: this.value,
+      stamp: isNew ? last : renewedStamp(this.#decision, this.target.live),
+      expiresAt,
+      tags: this.#newTags ?? tags,
+      graceMs: isNew ? namespace.config.ttlGraceMs : optionalFields.graceMs,
+      sourceVersion: optionalFields.sourceVersion,
+      insync,
+      pages: this.pages?.state(),
+      isLoaded: isNew || namespace.evicts ? undefined : optionalFields.isLoaded,
+      // A new rare field fails to compile until it is named here.
+    } satisfies Record<keyof typeof rareFields.usual | "kind" | "key" | "value" | "stamp", unknown>;
+  }
+
+  #storedExtras(): Extras {
+    this.#extras ??= this.#decision.state.items.extras(this.target.live);
+    return this.#extras;
+  }
+}

@@ -1,0 +1,100 @@
+// Evaluates an atomic operation (a step) without changing the shard (PROTOCOL §16). Its program
+// reads and writes through a view, and the buffered changes become one record.
+
+import { CacheError } from "../../../model/cache-error.js";
+import { versionRequiredError } from "../../../model/cluster-version.js";
+import type { GroupRecord } from "../../../model/data-record.js";
+import type { StepRequest } from "../../../model/data-request.js";
+import { introducedIn } from "../../../model/feature-versions.js";
+import { limits } from "../../../model/limits.js";
+import type { Evaluation } from "../../../model/shard-store.js";
+import type { StepProgram } from "../../../model/step.js";
+import { reusePageBuffers } from "../page-edits.js";
+import { type Decision, storedOutcome } from "./decision.js";
+import { type RequestRefusal, refuse } from "./request-check.js";
+import { planEvictions } from "./room.js";
+import { StepView } from "./step-view.js";
+
+export function decideStep(
+  decision: Decision,
+  request: StepRequest,
+  program: StepProgram | undefined,
+): Evaluation {
+  const { clusterVersion } = decision.state.rules;
+  if (clusterVersion < introducedIn.steps) {
+    return refusalOf(
+      versionRequiredError("an atomic operation", {
+        needed: introducedIn.steps,
+        present: clusterVersion,
+      }),
+    );
+  }
+  if (program === undefined)
+    return refuse("UNIMPLEMENTED", "this node has no engine for atomic operations");
+  reusePageBuffers();
+  const view = new StepView(decision, request);
+  // Both records together might exceed a limit that only counts stored items.
+  if (view.isReplay && decision.namespace.mayRefuse) while (decision.state.memory.writeDeferred());
+  try {
+    return commit(decision, view, program(request.call, view));
+  } catch (error) {
+    // Nothing has been changed yet.
+    if (error instanceof CacheError) return refusalOf(error);
+    throw error;
+  }
+}
+
+/** Turns the drafts of a finished step into its record. @throws {CacheError} if it is too large */
+function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluation {
+  const needsReplicas = view.needsReplicas();
+  const changes = view.changes(needsReplicas);
+  const dedupe = decision.dedupe(storedOutcome);
+  const { dependsOn, awaits } = view;
+  // A no-op result is recorded too if the request may be retried.
+  if (changes.length === 0 && (dedupe === undefined || awaits !== undefined)) {
+    const status = view.hasMissed ? "MISS" : "UNCHANGED";
+    const version = view.newest;
+    return {
+      kind: "answer",
+      status,
+      outcome: storedOutcome,
+      version,
+      dependsOn,
+      insync: dependsOn > 0,
+      result,
+      awaits,
+      acceptsFewReplicas: view.awaitsReplicas,
+      keysRead: view.keysRead,
+    };
+  }
+  // If a failover lost a no-op result, a delayed duplicate could still take effect.
+  // ⚑ empty-step-follows-write-concern
+  const isRequired = changes.length === 0 ? decision.isInsync(false) : needsReplicas;
+  const insync = isRequired || view.awaitsReplicas;
+  const pages = view.pageChanges();
+  view.checkSizeWithTags(changes);
+  const { items, deleted } = view.displaced(changes);
+  const evictions = planEvictions(decision, items, view.pagesToAllocate(), deleted);
+  if ("kind" in evictions) return evictions;
+  const { id } = decision.namespace;
+  const retained = dedupe && result.length <= limits.stepResultBytesMax ? result : undefined;
+  const group: GroupRecord =
+    pages.length === 0
+      ? { kind: "group", namespace: id, changes, insync, dedupe, result: retained }
+      : { kind: "paged-group", namespace: id, changes, insync, dedupe, result: retained, pages };
+  const record = view.isReplay ? { ...group, isOwned: true } : group;
+  const records = evictions.length === 0 ? [record] : [...evictions, record];
+  return {
+    kind: "apply",
+    records,
+    insync,
+    acceptsFewReplicas: !isRequired,
+    outcome: storedOutcome,
+    existed: false,
+    step: { result, dependsOn, recreated: view.recreated() },
+  };
+}
+
+function refusalOf({ code, message }: CacheError): RequestRefusal {
+  return refuse(code, message);
+}

@@ -1,0 +1,222 @@
+// Delivers one cluster's invalidations to the cluster of another region (PROTOCOL §20).
+// Invalidations can be repeated and reordered, so many requests are in flight and a failed one
+// simply rejoins the pending set. Pure: the caller performs the tasks that `ready` returns, and
+// reports each result once.
+
+import { after, distantFuture, distantPast, type Instant } from "../../../base/time.js";
+import type { LogPosition } from "../log-position.js";
+import {
+  type Arrival,
+  type Batch,
+  bytesIn,
+  earlierArrival,
+  NameSet,
+  type Names,
+} from "./name-set.js";
+import { ReplicaGate } from "./replica-gate.js";
+
+export type LaneOptions = {
+  /** The number of database replicas that the target's loaders read from. */
+  readonly replicas: number;
+  /** Whether the target is the source, which needs nothing before its replicas have caught up. */
+  readonly isSelf: boolean;
+  /** The memory limit of a set of names. Default: 32 MiB. */
+  readonly bytesMax?: number | undefined;
+};
+
+export type LaneTask =
+  /** Invalidate in the target, and wait for its in-sync replicas. Result: {@link Lane.onSent}. */
+  | { readonly kind: "send"; readonly batch: Batch }
+  /** Read the primary database's position. Result: {@link Lane.onPosition}. */
+  | { readonly kind: "position" }
+  /** Read a database replica's replay position. Result: {@link Lane.onReplayed}. */
+  | { readonly kind: "replayed"; readonly replica: number };
+
+/** A node processes one request without yielding, so requests stay small. */
+const requestMax = { names: 256, bytes: 64 * 1024 };
+/** At this interval, `inFlightMax` covers a 500 ms round trip for two namespaces. */
+const roundIntervalMs = 4;
+const inFlightMax = 256;
+/** Large backlogs are sent a few requests at a time, so that the target keeps serving. */
+const namesInFlightMax = 8192;
+/**
+ * The limit on bytes in flight grows while responses are quick, and shrinks while they are slow.
+ * Otherwise all requests on a low-bandwidth link would time out together.
+ */
+const windowBytes = { min: 128 * 1024, max: 4 * 1024 * 1024 };
+const slowMs = 1000;
+const pollMs = 10;
+const backoffMsMin = 50;
+const backoffMsMax = 500;
+
+/** A database query that is repeated while it is needed. */
+type Poll = { isRunning: boolean; notBefore: Instant };
+
+export class Lane {
+  readonly #isSelf: boolean;
+  readonly #pending: NameSet;
+  /** The batches in flight, with their send times. */
+  readonly #inFlight = new Map<Batch, Instant>();
+  readonly #gate: ReplicaGate | undefined;
+  readonly #replicaPolls: readonly Poll[];
+  #positionAt: Instant = distantPast;
+  #namesInFlight = 0;
+  #bytesInFlight = 0;
+  #window = windowBytes.min;
+  #received = 0;
+  #sendAt: Instant = distantPast;
+  /** 0 while requests succeed. */
+  #backoffMs = 0;
+
+  constructor({ replicas, isSelf, bytesMax = 32 * 1024 * 1024 }: LaneOptions) {
+    this.#isSelf = isSelf;
+    this.#pending = new NameSet(bytesMax);
+    this.#gate = replicas === 0 ? undefined : new ReplicaGate({ replicas, bytesMax });
+    this.#replicaPolls = Array.from({ length: replicas }, () => {
+      return { isRunning: false, notBefore: distantPast };
+    });
+  }
+
+  /** The number of calls of {@link add} so far. */
+  get received(): number {
+    return this.#received;
+  }
+
+  /** The number of {@link add} calls, from the first on, that the target has confirmed. */
+  get confirmed(): number {
+    const oldest = this.#oldest();
+    return oldest === undefined ? this.#received : oldest.ticket - 1;
+  }
+
+  /** The age of the oldest unconfirmed invalidation. */
+  lagMs(now: Instant): number {
+    return now - (this.#oldest()?.at ?? now);
+  }
+
+  /** About how many keys, tags and namespaces are unconfirmed. */
+  get size(): number {
+    return this.#sets().reduce((sum, { size }) => sum + size, this.#namesInFlight);
+  }
+
+  /** The namespaces that have unconfirmed invalidations. */
+  get namespaces(): string[] {
+    const sent = Array.from(this.#inFlight.keys(), ({ namespace }) => namespace);
+    return [...new Set([...sent, ...this.#sets().flatMap((set) => set.namespaces)])];
+  }
+
+  /** Everything that is unconfirmed, for a successor to {@link add}. */
+  unconfirmed(): Names[] {
+    return [...this.#inFlight.keys(), ...this.#sets().flatMap((set) => set.batches())];
+  }
+
+  add(names: Names, now: Instant): void {
+    // ⚑ link-sends-again
+    const batch = { ...names, oldest: { ticket: ++this.#received, at: now } };
+    // ⚑ link-replicas-gate
+    this.#gate?.add(batch);
+    // Sent at once as well, so that a slow or unreachable database only delays the confirmation.
+    if (!this.#isSelf) this.#pending.add(batch);
+  }
+
+  /** The tasks to start now. Call this after every input, and at {@link wakeAt}. */
+  ready(now: Instant): LaneTask[] {
+    const tasks: LaneTask[] = [];
+    if (now >= this.#sendAt && this.#canSend()) {
+      this.#sendAt = after(now, this.#backoffMs || roundIntervalMs);
+      while (this.#canSend()) tasks.push(...this.#send(now));
+    }
+    if (this.#gate?.needsPosition && now >= this.#positionAt) {
+      this.#gate.close();
+      this.#positionAt = after(now, roundIntervalMs);
+      tasks.push({ kind: "position" });
+    }
+    for (const [replica, poll] of this.#replicaPolls.entries()) {
+      if (!this.#needsPoll(replica) || now < poll.notBefore) continue;
+      poll.isRunning = true;
+      tasks.push({ kind: "replayed", replica });
+    }
+    return tasks;
+  }
+
+  /** When {@link ready} next has a task without another input. */
+  get wakeAt(): Instant {
+    return Math.min(
+      this.#canSend() ? this.#sendAt : distantFuture,
+      this.#gate?.needsPosition ? this.#positionAt : distantFuture,
+      ...this.#replicaPolls.map((poll, at) =>
+        this.#needsPoll(at) ? poll.notBefore : distantFuture,
+      ),
+    ) as Instant;
+  }
+
+  /** @param isConfirmed false means that it failed, or its outcome is unknown */
+  onSent(batch: Batch, isConfirmed: boolean, now: Instant): void {
+    const bytes = bytesIn(batch);
+    const tookMs = now - (this.#inFlight.get(batch) ?? now);
+    // The window that the current rate would deliver in `slowMs`, approached a request at a time.
+    const growth = bytes * (Math.min(4, slowMs / Math.max(1, tookMs)) - 1);
+    const isLimiting = 2 * this.#bytesInFlight >= this.#window || !this.#pending.isEmpty;
+    const window = isConfirmed ? this.#window + (isLimiting ? growth : 0) : 0;
+    this.#window = Math.min(windowBytes.max, Math.max(windowBytes.min, window));
+    this.#bytesInFlight -= bytes;
+    this.#inFlight.delete(batch);
+    this.#namesInFlight -= Math.max(1, batch.names.length);
+    if (isConfirmed) {
+      if (this.#backoffMs > 0) this.#sendAt = now;
+      this.#backoffMs = 0;
+      return;
+    }
+    // ⚑ link-retries
+    this.#pending.add(batch);
+    this.#backoffMs = Math.min(backoffMsMax, Math.max(backoffMsMin, 2 * this.#backoffMs));
+    this.#sendAt = after(now, this.#backoffMs);
+  }
+
+  /** @param position undefined means the read failed */
+  onPosition(position: LogPosition | undefined, now: Instant): void {
+    this.#gate?.onPosition(position);
+    if (position === undefined) this.#positionAt = after(now, backoffMsMax);
+  }
+
+  /** @param position undefined means the read failed */
+  onReplayed(replica: number, position: LogPosition | undefined, now: Instant): void {
+    const poll = this.#replicaPolls[replica];
+    if (poll === undefined) return;
+    poll.isRunning = false;
+    poll.notBefore = after(now, position === undefined ? backoffMsMax : pollMs);
+    if (position === undefined) return;
+    for (const batch of this.#gate?.release(replica, position) ?? []) this.#pending.add(batch);
+  }
+
+  /** A failing target gets one request at a time. */
+  #canSend(): boolean {
+    const hasCapacity = this.#inFlight.size < (this.#backoffMs > 0 ? 1 : inFlightMax);
+    const isOpen = this.#namesInFlight < namesInFlightMax && this.#bytesInFlight < this.#window;
+    return hasCapacity && isOpen && !this.#pending.isEmpty;
+  }
+
+  /** The names leave the pending set, so one that arrives again meanwhile is sent again. */
+  #send(now: Instant): LaneTask[] {
+    const batch = this.#pending.take(requestMax);
+    if (batch === undefined) return [];
+    this.#inFlight.set(batch, now);
+    this.#bytesInFlight += bytesIn(batch);
+    this.#namesInFlight += Math.max(1, batch.names.length);
+    return [{ kind: "send", batch }];
+  }
+
+  #needsPoll(replica: number): boolean {
+    return this.#replicaPolls[replica]?.isRunning === false && !!this.#gate?.waitsFor(replica);
+  }
+
+  #sets(): NameSet[] {
+    return [this.#pending, ...(this.#gate?.sets() ?? [])];
+  }
+
+  #oldest(): Arrival | undefined {
+    let oldest = earlierArrival(this.#pending.oldest, this.#gate?.oldest);
+    // ⚑ link-confirms-after-receipt
+    for (const batch of this.#inFlight.keys()) oldest = earlierArrival(oldest, batch.oldest);
+    return oldest;
+  }
+}

@@ -1,0 +1,140 @@
+// A bounded, deduplicated set of invalidations that have yet to be delivered to another region's
+// cluster.
+
+import type { Instant } from "../../../base/time.js";
+
+/** The invalidations of one request. Without names, it covers the whole namespace. */
+export type Names = {
+  readonly namespace: string;
+  /** A `gap` replaces unknown names. Unlike `whole`, it exempts unevictable items. */
+  readonly kind: "keys" | "tags" | "whole" | "gap";
+  readonly soft: boolean;
+  /** Keys are encoded as one character per byte. */
+  readonly names: readonly string[];
+};
+
+/** The oldest invalidation in a set: its number in the lane, and when it arrived. */
+export type Arrival = { readonly ticket: number; readonly at: Instant };
+
+/** Invalidations that are sent, retried and confirmed together. */
+export type Batch = Names & { readonly oldest: Arrival };
+
+type Group = Omit<Names, "names"> & { readonly names: Set<string>; oldest: Arrival; bytes: number };
+
+/** The heap overhead per name. */
+const nameOverheadBytes = 64;
+
+export function earlierArrival(
+  a: Arrival | undefined,
+  b: Arrival | undefined,
+): Arrival | undefined {
+  return a === undefined || (b !== undefined && b.ticket < a.ticket) ? b : a;
+}
+
+export class NameSet {
+  readonly #bytesMax: number;
+  readonly #groups = new Map<string, Group>();
+  #bytes = 0;
+
+  /** @param bytesMax beyond it, the largest group of names is replaced by a gap */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get isEmpty(): boolean {
+    return this.#groups.size === 0;
+  }
+
+  /** The number of keys, tags and whole namespaces. */
+  get size(): number {
+    let size = 0;
+    for (const { names } of this.#groups.values()) size += Math.max(1, names.size);
+    return size;
+  }
+
+  get namespaces(): string[] {
+    return Array.from(this.#groups.values(), ({ namespace }) => namespace);
+  }
+
+  get oldest(): Arrival | undefined {
+    let oldest: Arrival | undefined;
+    for (const group of this.#groups.values()) oldest = earlierArrival(oldest, group.oldest);
+    return oldest;
+  }
+
+  add(batch: Batch): void {
+    // A pending invalidation of the whole namespace is sent later, so it covers the batch.
+    const whole = this.#groups.get(idOf({ ...batch, kind: "whole" }));
+    const group = whole ?? this.#groupOf(batch);
+    group.oldest = earlierArrival(group.oldest, batch.oldest) ?? batch.oldest;
+    if (whole !== undefined) return;
+    for (const name of batch.names) {
+      if (group.names.has(name)) continue;
+      group.names.add(name);
+      group.bytes += bytesOf(name);
+      this.#bytes += bytesOf(name);
+    }
+    while (this.#bytes > this.#bytesMax) this.#widenLargest();
+  }
+
+  /** Returns all contents without removing them. */
+  batches(): Batch[] {
+    return [...this.#groups.values()].map(({ namespace, kind, soft, names, oldest }) => {
+      return { namespace, kind, soft, oldest, names: [...names] };
+    });
+  }
+
+  /** Removes one request's worth. Round-robin, so that a failing namespace cannot starve others. */
+  take(max: { readonly names: number; readonly bytes: number }): Batch | undefined {
+    const [group] = this.#groups.values();
+    if (group === undefined) return undefined;
+    const names: string[] = [];
+    let bytes = 0;
+    for (const name of group.names) {
+      if (names.length >= max.names || bytes >= max.bytes) break;
+      group.names.delete(name);
+      names.push(name);
+      bytes += bytesOf(name);
+    }
+    group.bytes -= bytes;
+    this.#bytes -= bytes;
+    this.#groups.delete(idOf(group));
+    if (group.names.size > 0) this.#groups.set(idOf(group), group);
+    const { namespace, kind, soft, oldest } = group;
+    return { namespace, kind, soft, oldest, names };
+  }
+
+  #groupOf({ namespace, kind, soft, oldest }: Batch): Group {
+    const id = idOf({ namespace, kind, soft });
+    const group = this.#groups.get(id) ?? {
+      namespace,
+      kind,
+      soft,
+      oldest,
+      names: new Set(),
+      bytes: 0,
+    };
+    this.#groups.set(id, group);
+    return group;
+  }
+
+  #widenLargest(): void {
+    const largest = [...this.#groups.values()].reduce((a, b) => (b.bytes > a.bytes ? b : a));
+    this.#groups.delete(idOf(largest));
+    this.#bytes -= largest.bytes;
+    // ⚑ link-overflow-is-whole
+    this.add({ ...largest, kind: "gap", names: [] });
+  }
+}
+
+function idOf({ namespace, kind, soft }: Omit<Names, "names">): string {
+  return `${kind} ${soft} ${namespace}`;
+}
+
+export function bytesIn({ names }: Names): number {
+  return names.reduce((sum, name) => sum + bytesOf(name), 0);
+}
+
+function bytesOf(name: string): number {
+  return name.length + nameOverheadBytes;
+}

@@ -1,0 +1,218 @@
+// The commands that register, unfence, drain and remove nodes (PROTOCOL §2). A registration
+// supersedes the node's previous incarnation.
+
+import { type Incarnation, isNodeId, type NodeId, type ShardId } from "../../../model/ids.js";
+import { limits } from "../../../model/limits.js";
+import { firstSequence } from "../../../model/sequence.js";
+import {
+  followersOf,
+  type Member,
+  memberText,
+  type Shard,
+  withFollowers,
+} from "../../../model/shard-map.js";
+import type { NodeRecord } from "../state/control-state.js";
+import type { Draft } from "../state/draft.js";
+import { currentRecord } from "../state/registry.js";
+import { budgetRefusal } from "./budget.js";
+import type { CommandResult, Register, SealedReplicas, SetNodeState, Unfence } from "./command.js";
+import { registersAsNewcomer } from "./newcomers.js";
+import { done, type Refusal, refused } from "./outcome.js";
+import { withoutNode } from "./shard-change.js";
+
+/**
+ * Registers a process in place of its node's earlier ones: their replicas are dropped, except those
+ * that were sealed, and their shards lose their primary. The same process gets the incarnation it
+ * already has. A removed node can return only with another store.
+ */
+export function applyRegister(draft: Draft, command: Register): CommandResult {
+  const refusal = registerRefusal(draft, command);
+  if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
+  const before = draft.nodes.get(command.node);
+  if (before?.bootId === command.bootId) return done(draft, before.incarnation);
+
+  const { kind, node, sealed, ...fields } = command;
+  const drained = before?.drained === true && before.state !== "GONE";
+  draft.putNode({
+    id: node,
+    ...fields,
+    incarnation: draft.index as Incarnation,
+    state: drained ? "DRAINING" : "ACTIVE",
+    drained,
+    provesPredecessorDead: provesDead(draft, command, before),
+    resting: false,
+    ...(registersAsNewcomer(draft, before) ? { isNewcomer: true } : {}),
+  });
+  // ⚑ new-process-has-no-replicas
+  const orphaned = removeReplicas(draft, node, restorableReplicas(before, command));
+  draft.record({
+    kind,
+    shards: orphaned,
+    from: before === undefined ? "" : node,
+    to: node,
+    reason: registerReason(command, before),
+  });
+  return done(draft, draft.index);
+}
+
+/** Earlier releases treated this field as proof of death, and include it in the state hash. */
+function provesDead(draft: Draft, command: Register, before: NodeRecord | undefined): boolean {
+  if (before === undefined) return false;
+  return before.storeId === command.storeId && draft.basisIndex >= before.incarnation;
+}
+
+function registerReason(command: Register, before: NodeRecord | undefined): string {
+  if (before === undefined) return `new node at ${command.address}`;
+  const event =
+    before.storeId === command.storeId ? "restarted" : "came with another data directory";
+  return `${event} at ${command.address}; was incarnation ${before.incarnation}`;
+}
+
+function registerRefusal(draft: Draft, command: Register): Refusal | undefined {
+  const invalid = (message: string): Refusal => ({ code: "INVALID_ARGUMENT", message });
+  if (!isNodeId(command.node)) return invalid("node must be 1–64 characters of [a-z0-9-]");
+  if (command.bootId === "" || command.storeId === "") {
+    return invalid("bootId and storeId must not be empty");
+  }
+  if (!Number.isSafeInteger(command.memoryBytes) || command.memoryBytes < 0) {
+    return invalid("memoryBytes must be a whole number of bytes");
+  }
+  const before = draft.nodes.get(command.node);
+  // The old store also holds state from before the removal, such as the node being a voter.
+  if (before?.state === "GONE" && before.storeId === command.storeId) {
+    return invalid(`${command.node} was removed; it may come back with an empty data directory`);
+  }
+  if (before === undefined && draft.nodes.size >= limits.nodesMax) {
+    return invalid(`the limit of ${limits.nodesMax} nodes is reached; remove one first`);
+  }
+  return undefined;
+}
+
+/**
+ * Removes the node's processes from every shard, or substitutes the new process where it has their
+ * data. Returns the shards that lost their primary.
+ */
+function removeReplicas(draft: Draft, node: NodeId, sealed?: SealedReplicas): ShardId[] {
+  const orphaned: ShardId[] = [];
+  const retained = new Map(sealed?.copies.map((replica) => [replica.shard, replica]));
+  for (const shard of draft.shards) {
+    const removed = withoutNode(shard, node);
+    if (removed === shard) continue;
+    const replica = retained.get(shard.id);
+    const updated =
+      replica === undefined ? removed : withNewIncarnation(node, shard, replica, draft.index);
+    const wasPrimary = shard.primary?.node === node;
+    // Keep a handover that lost only its target: its primary may have released, and only an entry
+    // (AbortHandOver) ends that. If the primary is gone, a failover follows.
+    if (wasPrimary) draft.endHandOver(shard, "superseded");
+    draft.putShard(wasPrimary ? { ...updated, pendingOp: undefined } : updated);
+    if (wasPrimary) orphaned.push(shard.id);
+  }
+  return orphaned;
+}
+
+/**
+ * The replicas that the new process restores, if its node's last process sealed them ⚑. An earlier
+ * process's checkpoint, whether restored from a backup or used twice, may lack acknowledged writes.
+ */
+function restorableReplicas(
+  before: NodeRecord | undefined,
+  { sealed, storeId }: Register,
+): SealedReplicas | undefined {
+  if (before?.storeId !== storeId) return undefined;
+  // ⚑ last-process-sealed
+  return sealed?.incarnation === before.incarnation ? sealed : undefined;
+}
+
+/** Returns the shard with a node's new process in place of its previous one. */
+function withNewIncarnation(
+  node: NodeId,
+  shard: Shard,
+  replica: SealedReplicas["copies"][number],
+  index: number,
+): Shard {
+  const removed = withoutNode(shard, node);
+  const { slots, primary, backups, inSync } = shard;
+  const isOnNode = (member: Member | undefined): boolean => member?.node === node;
+  const wasReplica = isOnNode(primary) || backups.some(isOnNode);
+  const wasReadReplica = followersOf(shard).some(isOnNode);
+  const isSame = replica.lo === slots.lo && replica.hi === slots.hi;
+  // The shard has since been assigned a cold start on this process, which exited before starting
+  // it.
+  // ⚑ sealed-before-a-cold-start
+  const isAbandoned = shard.beginning === "cold" && replica.last < firstSequence(shard.ordinal);
+  // Likewise after a recovery: if promoted, the replica would silently lack the restored data.
+  const isSuperseded = replica.last < (shard.restored?.start ?? 0);
+  if (!(wasReplica || wasReadReplica) || !isSame || isAbandoned || isSuperseded) return removed;
+  const next = { node, incarnation: index as Incarnation };
+  if (wasReadReplica) return withFollowers(removed, [...followersOf(removed), next]);
+  return {
+    ...removed,
+    backups: [...removed.backups, next],
+    inSync: inSync.some(isOnNode) ? [...removed.inSync, next] : removed.inSync,
+    // ⚑ sealed-alone
+    ...(isOnNode(primary) && replica.alone ? { sealedAt: replica.last } : {}),
+  };
+}
+
+/**
+ * Lets a fenced process hold leases again. A Failover resumes the shards of which it is still
+ * primary.
+ */
+export function applyUnfence(draft: Draft, command: Unfence): CommandResult {
+  const node = currentRecord(draft.nodes, command.node);
+  if (node?.state !== "FENCED") {
+    return refused(draft, "CONFLICT", `${memberText(command.node)} is not fenced`);
+  }
+  draft.putNode({ ...node, state: node.drained ? "DRAINING" : "ACTIVE", resting: false });
+  draft.record({ kind: "unfence", to: node.id, reason: "came back" });
+  return done(draft);
+}
+
+/** Drains a node, ends its drain, or removes it permanently. */
+export function applySetNodeState(draft: Draft, command: SetNodeState): CommandResult {
+  const node = currentRecord(draft.nodes, command.node);
+  if (node === undefined) {
+    return refused(draft, "CONFLICT", `${memberText(command.node)} is not registered`);
+  }
+  const resting = command.state === "DRAINING" && command.resting;
+  // A node that is being drained does not keep its replicas.
+  const returns = command.returns === true && !node.drained;
+  const leftAt = command.state === "DRAINING" && returns ? draft.time : undefined;
+  const isSame = node.state === command.state && node.resting === resting;
+  if (isSame && (leftAt === undefined || node.leftAt !== undefined)) return done(draft);
+  const refusal = transitionRefusal(draft, node, command.state);
+  if (refusal !== undefined) return refused(draft, refusal.code, refusal.message);
+
+  // The end of a temporary drain does not end an operator's drain.
+  const endsTemporaryDrain = node.resting && node.drained && command.state === "ACTIVE";
+  const state = endsTemporaryDrain ? "DRAINING" : command.state;
+  const drained = node.drained && state !== "ACTIVE";
+  draft.putNode({ ...node, state, resting, drained, leftAt });
+  const kind = { ACTIVE: "undrain", DRAINING: "drain", GONE: "leave" } as const;
+  const shards = command.state === "GONE" ? removeReplicas(draft, node.id) : [];
+  draft.record({ kind: kind[command.state], shards, from: node.id, reason: command.reason });
+  return done(draft);
+}
+
+/**
+ * ACTIVE ⇄ DRAINING; either → GONE once the node has no primaries; FENCED → GONE at any time. A
+ * node with primaries may hold a lease, so it must be fenced before it is removed.
+ */
+function transitionRefusal(
+  draft: Draft,
+  node: NodeRecord,
+  to: SetNodeState["state"],
+): Refusal | undefined {
+  const reject = (message: string): Refusal => ({ code: "CONFLICT", message });
+  if (node.state === "GONE")
+    return reject(`${node.id} was removed; it can rejoin with an empty data directory`);
+  if (to !== "GONE") {
+    return node.state === "FENCED" ? reject(`${node.id} is fenced; unfence it first`) : undefined;
+  }
+  if (node.state === "FENCED") return undefined;
+  const primaryCount = draft.shards.filter((shard) => shard.primary?.node === node.id).length;
+  if (primaryCount > 0)
+    return reject(`${node.id} is primary of ${primaryCount} shards; drain it first`);
+  return budgetRefusal(draft, { without: node.id });
+}

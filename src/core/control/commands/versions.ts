@@ -1,0 +1,66 @@
+// Migrates the control state to a later cluster version.
+
+import type { ClusterVersion } from "../../../model/cluster-version.js";
+import { introducedIn } from "../../../model/feature-versions.js";
+import {
+  defaultNamespaceConfig,
+  defaultNamespaceName,
+  initialNamespaceConfig,
+} from "../../../model/namespace-config.js";
+import type { Draft } from "../state/draft.js";
+import { autoSizeDefaultNamespace, moveDatabasesToPool } from "./budget.js";
+import type { CommandResult, RaiseVersion } from "./command.js";
+import { backfillNewcomers } from "./newcomers.js";
+import { done, refused } from "./outcome.js";
+
+export function applyRaiseVersion(draft: Draft, { to, reason }: RaiseVersion): CommandResult {
+  const current = draft.clusterVersion;
+  const isDirect = to >= introducedIn.directVersions;
+  if (isDirect ? to <= current : to !== current + 1) {
+    const message = `the cluster has version ${current}; version ${to} does not follow it`;
+    return refused(draft, "CONFLICT", message);
+  }
+  // Earlier releases did not record that a cluster is new, but inferred it from a shard that still
+  // had its first primary. Entries that they can apply must have the same result here.
+  const isNew = !isDirect && draft.shards.some((shard) => shard.ordinal <= 1);
+  migrate(draft, to, { isNew });
+  draft.record({ kind: "upgrade", reason: `cluster version ${to}: ${reason}` });
+  return done(draft, to);
+}
+
+/** Only a new cluster gets new defaults: the users of an existing one rely on its behavior. */
+export function migrate(
+  draft: Draft,
+  to: ClusterVersion,
+  { isNew }: { readonly isNew: boolean },
+): void {
+  const from = draft.clusterVersion;
+  const crosses = (version: ClusterVersion): boolean => from < version && version <= to;
+  draft.raiseVersion(to);
+  if (crosses(3) && isNew) {
+    autoSizeDefaultNamespace(draft);
+    draft.changeSettings({ ...draft.settings, autoBalance: true, autoSplit: true });
+    backfillNewcomers(draft);
+  }
+  if (crosses(4)) {
+    removeElementLimits(draft);
+    moveDatabasesToPool(draft);
+    if (isNew) useAutomaticTrustedOutage(draft);
+  }
+}
+
+/** Long operations no longer block their node, so the former default cap has lost its purpose. */
+function removeElementLimits(draft: Draft): void {
+  for (const namespace of draft.namespaces.values()) {
+    if (namespace.config.maxStepElements !== defaultNamespaceConfig.maxStepElements) continue;
+    // Shards do not store this setting, so the config's version stays.
+    draft.putNamespace({ ...namespace, config: { ...namespace.config, maxStepElements: 0 } });
+  }
+}
+
+function useAutomaticTrustedOutage(draft: Draft): void {
+  const first = draft.namespaces.get(defaultNamespaceName);
+  if (first === undefined) return;
+  const trustedOutageAuto = first.config.trustedOutageMs === initialNamespaceConfig.trustedOutageMs;
+  draft.putNamespace({ ...first, config: { ...first.config, trustedOutageAuto } });
+}

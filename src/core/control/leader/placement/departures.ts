@@ -1,0 +1,11 @@
+// Paces the handovers and replica removals of a departing node.
+
+import { limits } from "../../../../model/limits.js";
+
+/**
+ * How many of the remaining shards or replicas move together. Each waits for its whole group, so
+ * groups are small, but they scale with the remainder because the node has little time.
+ */
+export function departureBatchSize(remaining: number): number {
+  return Math.max(limits.leavingGroupMin, Math.ceil(remaining / limits.leavingGroupsMax));
+}

@@ -1,0 +1,142 @@
+// Plans replica placement from the control state, separately for each region that should hold
+// replicas (state/sites.ts). Plans take effect through Raft.
+
+import type { NodeId, ShardId } from "../../../../model/ids.js";
+import { followersOf, type Member, replicasOf, type Shard } from "../../../../model/shard-map.js";
+import type { ControlState, NodeRecord } from "../../state/control-state.js";
+import { holdsItems, memberOf } from "../../state/registry.js";
+import { isAtSite, type Site, sitesOf } from "../../state/sites.js";
+import { NodeLoads, NodeTopology, placeShards } from "./placement.js";
+
+export type ReplicaPlan = { readonly shard: Shard; readonly join: readonly Member[] };
+
+/**
+ * Plans new replicas for these shards, until each site has its replica count: on ACTIVE nodes only,
+ * and where a full placement would put them if load bounds allow. Replicas on `excluding` nodes do
+ * not count and none is put there; replicas on all other nodes count, in sync or not. Complete
+ * shards are left out.
+ * @param leaving the node that a shard's replica is leaving: excluded for that shard alone
+ */
+export function planReplicas(
+  state: ControlState,
+  shards: readonly Shard[],
+  excluding: ReadonlySet<NodeId> = new Set(),
+  leaving: (shard: Shard) => NodeId | undefined = () => undefined,
+): readonly ReplicaPlan[] {
+  const joins = new Map<ShardId, Member[]>();
+  for (const site of sitesOf(state, excluding)) {
+    planSite(site, { state, shards, excluding, leaving, joins });
+  }
+  return shards.flatMap((shard) => {
+    const join = joins.get(shard.id);
+    return join === undefined ? [] : [{ shard, join }];
+  });
+}
+
+type PlanContext = {
+  readonly state: ControlState;
+  readonly shards: readonly Shard[];
+  readonly excluding: ReadonlySet<NodeId>;
+  readonly leaving: (shard: Shard) => NodeId | undefined;
+  readonly joins: Map<ShardId, Member[]>;
+};
+
+function planSite(site: Site, { state, shards, excluding, leaving, joins }: PlanContext): void {
+  const nodes = activeNodes(state, excluding).filter((node) => isAtSite(site, node));
+  const topology = new NodeTopology(nodes, [...state.nodes.values()]);
+  const replicaCount = Math.min(site.copies, nodes.length);
+  const loads = new NodeLoads(topology, state.shards.length * replicaCount);
+  const placement = planPlacement(state, excluding);
+  const isCounted = (node: NodeId) => !excluding.has(node) && isAtSite(site, state.nodes.get(node));
+  for (const { node } of state.shards.flatMap(replicasOf)) if (isCounted(node)) loads.add(node);
+  for (const shard of shards) {
+    // The node that the replica is leaving must not be chosen again.
+    const departing = leaving(shard);
+    const holders = replicasOf(shard).map(({ node }) => node);
+    const counted = holders.filter((node) => isCounted(node) && node !== departing);
+    // A read replica already has the data.
+    const preferred = [...followersOf(shard), ...(placement[shard.id] ?? [])]
+      .map(({ node }) => node)
+      .filter(isCounted);
+    while (counted.length < site.copies) {
+      const node = topology.chooseOwner(
+        topology.candidatesFor(shard.id, preferred),
+        counted,
+        loads,
+        departing,
+      );
+      const record = node === undefined ? undefined : state.nodes.get(node);
+      if (record === undefined) break;
+      const join = joins.get(shard.id) ?? [];
+      joins.set(shard.id, join);
+      join.push(memberOf(record));
+      counted.push(record.id);
+      loads.add(record.id);
+    }
+  }
+}
+
+/** {@link planReplicas} for one shard. Plan several together, since they share the load. */
+export function chooseReplicas(
+  state: ControlState,
+  shard: Shard,
+  excluding: ReadonlySet<NodeId> = new Set(),
+): readonly Member[] {
+  return planReplicas(state, [shard], excluding)[0]?.join ?? [];
+}
+
+/** Cached full placements, keyed by node set. */
+const placements = new WeakMap<object, Map<string, readonly (readonly Member[])[]>>();
+
+/**
+ * The owners of each shard in a full placement on the ACTIVE nodes, without `excluding`; the
+ * primary first.
+ */
+export function planPlacement(
+  state: ControlState,
+  excluding: ReadonlySet<NodeId> = new Set(),
+): readonly (readonly Member[])[] {
+  const shardCount = state.shards.length;
+  const sites = sitesOf(state, excluding);
+  const cached = placements.get(state.nodes) ?? new Map<string, readonly (readonly Member[])[]>();
+  placements.set(state.nodes, cached);
+  const key = JSON.stringify([shardCount, sites, [...excluding].sort()]);
+  const plan =
+    cached.get(key) ?? computePlacement(activeNodes(state, excluding), sites, shardCount);
+  cached.set(key, plan);
+  return plan;
+}
+
+function computePlacement(
+  nodes: readonly NodeRecord[],
+  sites: readonly Site[],
+  shardCount: number,
+): readonly (readonly Member[])[] {
+  const members = new Map(nodes.map((node) => [node.id, memberOf(node)]));
+  const plans = sites.map((site) => {
+    const local = nodes.filter((node) => isAtSite(site, node));
+    return placeShards({ nodes: local, shardCount, copies: site.copies });
+  });
+  return Array.from({ length: shardCount }, (_, id) =>
+    plans.flatMap((plan) => plan[id] ?? []).flatMap((node) => members.get(node) ?? []),
+  );
+}
+
+/**
+ * The node that starts a shard empty: its primary in a full placement, so that many shards starting
+ * at once are spread evenly. undefined without an ACTIVE node.
+ */
+export function chooseColdPrimary(
+  state: ControlState,
+  shard: Shard,
+  excluding: ReadonlySet<NodeId> = new Set(),
+): Member | undefined {
+  return planPlacement(state, excluding)[shard.id]?.[0];
+}
+
+function activeNodes(state: ControlState, excluding: ReadonlySet<NodeId>): NodeRecord[] {
+  const nodes = [...state.nodes.values()];
+  return nodes.filter(
+    (node) => node.state === "ACTIVE" && !excluding.has(node.id) && holdsItems(node),
+  );
+}

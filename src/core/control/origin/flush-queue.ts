@@ -1,0 +1,142 @@
+// Batches and retries the write-behind flushes of one namespace and shard (PROTOCOL §14). The queue
+// exists only on the primary; a new primary resends all dirty items.
+
+import { byteText } from "../../../base/bytes.js";
+import { after, distantPast, type Instant } from "../../../base/time.js";
+import type { Sequence } from "../../../model/ids.js";
+import { limits } from "../../../model/limits.js";
+import type { DirtyItem } from "../../../model/shard-store.js";
+
+type Item = Pick<DirtyItem, "key" | "version">;
+export type BatchItem = Item & { readonly isDelete?: boolean };
+
+/** The outcome of a batch. */
+export type FlushOutcome =
+  /**
+   * The batch was written, except for permanently rejected items, listed by index with a reason,
+   * and deferred items.
+   */
+  | {
+      readonly kind: "written";
+      readonly refused: ReadonlyMap<number, string>;
+      readonly delayed?: ReadonlySet<number>;
+      /** Whether rows that the rejected items may reference are missing until the next batch. */
+      readonly awaitsInserts?: boolean;
+    }
+  /** Nothing was written, for a reason unrelated to this batch. */
+  | { readonly kind: "again" }
+  /** Nothing was written, or the outcome is unknown. */
+  | { readonly kind: "failed" };
+
+type Batch = {
+  /** The sequence of its `flush` record. */
+  readonly name: Sequence;
+  readonly items: readonly BatchItem[];
+  isSent: boolean;
+};
+
+type RejectedWrite = { readonly version: Sequence; readonly message: string };
+
+/** The initial and maximum retry backoff. */
+const backoffMs = { first: 100, max: 10_000 };
+/** The retry delay for an item that the origin could not accept. */
+const delayMs = 2000;
+
+export class FlushQueue {
+  #batch: Batch | undefined;
+  #backoffUntil: Instant = distantPast;
+  #backoffMs = backoffMs.first;
+  /** Permanently rejected writes, by key. A newer change of the item is tried again. */
+  readonly #refused = new Map<string, RejectedWrite>();
+  /** The end of the backoff for each key whose row was locked in the origin. */
+  readonly #delayed = new Map<string, Instant>();
+  /** The keys whose last rejection was not final, because of `awaitsInserts`. */
+  readonly #retried = new Set<string>();
+
+  /**
+   * Whether a batch may begin: one at a time, since a later one must see the earlier one's outcome.
+   */
+  canBegin(now: Instant): boolean {
+    return this.#batch === undefined && now >= this.#backoffUntil;
+  }
+
+  /** Chooses the items for the next batch, oldest changes first. */
+  choose<Dirty extends Item>(dirty: Iterable<Dirty>, now: Instant): readonly Dirty[] {
+    const chosen: Dirty[] = [];
+    for (const item of dirty) {
+      if (chosen.length >= limits.flushItemsMax) break;
+      if (this.refusalOf(item) === undefined && !this.#isBackingOff(item, now)) chosen.push(item);
+    }
+    return chosen;
+  }
+
+  /** Records that a batch was logged with the current values of these items. */
+  begin(name: Sequence, items: readonly BatchItem[]): void {
+    this.#batch = { name, items, isSent: false };
+  }
+
+  /**
+   * The id of the batch to send now. Until all in-sync replicas have its record, its values may be
+   * lost with this primary, and the origin must not have them.
+   */
+  takeDueBatch(acked: Sequence): Sequence | undefined {
+    const batch = this.#batch;
+    if (batch === undefined || batch.isSent) return undefined;
+    // ⚑ flush-waits-for-replicas
+    if (batch.name > acked) return undefined;
+    batch.isSent = true;
+    return batch.name;
+  }
+
+  /** Completes the batch. Returns the items that are clean, unless they were changed meanwhile. */
+  end(name: Sequence, outcome: FlushOutcome, now: Instant): readonly BatchItem[] {
+    const batch = this.#batch;
+    if (batch?.name !== name) return [];
+    this.#batch = undefined;
+    if (outcome.kind === "again") return [];
+    if (outcome.kind === "failed") {
+      this.#backoffUntil = after(now, this.#backoffMs);
+      this.#backoffMs = Math.min(2 * this.#backoffMs, backoffMs.max);
+      return [];
+    }
+    this.#backoffMs = backoffMs.first;
+    return batch.items.filter((item, at) => {
+      const wasRetried = this.#retried.size > 0 && this.#retried.delete(byteText(item.key));
+      const isRetried = outcome.awaitsInserts && outcome.refused.has(at) && !wasRetried;
+      if (isRetried) this.#retried.add(byteText(item.key));
+      if (isRetried || outcome.delayed?.has(at)) {
+        this.#delayed.set(byteText(item.key), after(now, delayMs));
+        return false;
+      }
+      const message = outcome.refused.get(at);
+      // ⚑ refused-stays-dirty
+      if (message === undefined) return true;
+      this.#refused.set(byteText(item.key), { version: item.version, message });
+      return false;
+    });
+  }
+
+  /** Why the origin rejected the item's current version; undefined if it did not. */
+  refusalOf({ key, version }: Item): string | undefined {
+    if (this.#refused.size === 0) return undefined;
+    const name = byteText(key);
+    const refused = this.#refused.get(name);
+    if (refused === undefined || refused.version === version) return refused?.message;
+    this.#refused.delete(name);
+    return undefined;
+  }
+
+  #isBackingOff({ key }: Item, now: Instant): boolean {
+    if (this.#delayed.size === 0) return false;
+    const name = byteText(key);
+    const until = this.#delayed.get(name);
+    if (until === undefined || now < until) return until !== undefined;
+    this.#delayed.delete(name);
+    return false;
+  }
+
+  /** Call this when the item is due for a retry or has been dropped. */
+  forget(key: Uint8Array): void {
+    this.#refused.delete(byteText(key));
+  }
+}

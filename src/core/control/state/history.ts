@@ -1,0 +1,108 @@
+// The cluster's event history, with one row per event rather than per shard. It is informational.
+
+import type { ShardId } from "../../../model/ids.js";
+import { limits } from "../../../model/limits.js";
+import type { HistoryRow } from "./control-state.js";
+
+/** The kinds of events in `cachectl history`. */
+export type HistoryKind =
+  | "bootstrap"
+  | "register"
+  | "fence"
+  | "unfence"
+  | "drain"
+  | "undrain"
+  | "leave"
+  | "install"
+  | "failover"
+  | "cold-start"
+  | "promotion"
+  | "restore"
+  | "durable-loss"
+  | "recovery-wait"
+  | "operation-start"
+  | "hand-over"
+  | "hand-over-aborted"
+  | "move"
+  | "move-aborted"
+  | "split"
+  | "split-aborted"
+  | "merge"
+  | "merge-aborted"
+  | "renumber"
+  | "loss"
+  | "recovery"
+  | "upgrade"
+  | "settings"
+  | "regions"
+  | "leader"
+  | "voters"
+  | "namespace-create"
+  | "namespace-set"
+  | "memory-move"
+  | "namespace-flush"
+  | "namespace-delete"
+  | "user-create"
+  | "user-delete"
+  | "user-grant"
+  | "user-revoke"
+  | "user-token";
+
+/**
+ * There may be hundreds of these rows, so they are removed first. A rebalance writes most of them.
+ * Every shard of a failed node reports its loss, which the loss table also records.
+ */
+const routineKinds: ReadonlySet<string> = new Set<HistoryKind>([
+  "hand-over",
+  "move",
+  "install",
+  "loss",
+  "memory-move",
+]);
+
+/**
+ * Appends rows to the history. Beyond the limit the oldest routine rows go first while they fill
+ * half of it, so that twenty minutes of moves do not push out last night's failover.
+ */
+export function appendHistory(
+  history: readonly HistoryRow[],
+  rows: readonly HistoryRow[],
+): readonly HistoryRow[] {
+  if (rows.length === 0) return history;
+  const all = [...history, ...rows];
+  const max = limits.historyRowsMax;
+  let surplus = all.length - max;
+  if (surplus <= 0) return all;
+  let spare = all.filter(({ kind }) => routineKinds.has(kind)).length - max / 2;
+  const retained = all.filter(({ kind }) => {
+    if (surplus <= 0 || spare <= 0 || !routineKinds.has(kind)) return true;
+    surplus--;
+    spare--;
+    return false;
+  });
+  return retained.slice(-max);
+}
+
+/** A row without its position; `from` and `to` are node ids, or empty. */
+export type HistoryNote = { readonly kind: HistoryKind } & Partial<
+  Pick<HistoryRow, "shards" | "from" | "to" | "reason">
+>;
+
+/** Collects the rows of one command: notes with equal kind, from, to and reason become one row. */
+export class HistoryNotes {
+  readonly #rows = new Map<string, { note: HistoryNote; shards: ShardId[] }>();
+
+  add(note: HistoryNote): void {
+    const key = JSON.stringify([note.kind, note.from, note.to, note.reason]);
+    const row = this.#rows.get(key);
+    if (row === undefined) this.#rows.set(key, { note, shards: [...(note.shards ?? [])] });
+    else row.shards.push(...(note.shards ?? []));
+  }
+
+  /** The rows in the order of their first notes. */
+  rows(at: Pick<HistoryRow, "index" | "time" | "by">): HistoryRow[] {
+    return [...this.#rows.values()].map(({ note, shards }) => {
+      return { ...at, from: "", to: "", reason: "", ...note, shards };
+    });
+  }
+}

@@ -1,0 +1,321 @@
+// Writes the items of shards into an RDB file, with one database for each namespace.
+
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { bytesEqual, emptyBytes, utf8 } from "../../base/bytes.js";
+import { Random } from "../../base/random.js";
+import type { Position } from "../../driver/journal/segment-format.js";
+import { CacheError } from "../../model/cache-error.js";
+import { isCoordinationValue } from "../../model/coordination/coordinate.js";
+import { defaultNamespaceName, type NamespaceConfig } from "../../model/namespace-config.js";
+import { configTexts } from "../../model/namespace-schema.js";
+import { namespaceTagOf, unaliasEmptyKey } from "../../model/one-slot.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import { type ResolvedNamespace, type ShardStore, scanEnd } from "../../model/shard-store.js";
+import { slotOf } from "../../model/slot.js";
+import type { StepItems, StepProgram } from "../../model/step.js";
+import {
+  auxFields,
+  type ExportedNamespace,
+  type ExportSummary,
+  type ItemState,
+  opcodes,
+} from "../../redis/rdb/rdb-layout.js";
+import { RdbOutput } from "../../redis/rdb/rdb-output.js";
+import type { Vendor } from "../../redis/rdb/rdb-values.js";
+import { type ValueWriter, valueWriterOf } from "../../redis/rdb/value-writers.js";
+import { kindOf } from "../../redis/types/collections.js";
+import { Items } from "../../redis/types/items.js";
+import { ExportFile, formats } from "./export-file.js";
+
+/** The items of some slots at one point in time. */
+export type ShardImage = Position & {
+  readonly store: ShardStore;
+  readonly slots: SlotRange;
+  /** Whether it is the start of a damaged snapshot, so that collections may lack pages. */
+  readonly isSalvaged?: boolean;
+};
+
+export type NamedConfig = { readonly name: string; readonly config: NamespaceConfig };
+
+export type ExportOptions = {
+  /** Undefined means all. */
+  readonly namespaces: readonly string[] | undefined;
+  /** Selects the encoding of hashes with expiring fields. */
+  readonly dialect: Vendor;
+  /** Whether streams are encoded for servers such as Redis 7.2 and Valkey 9.0. Default: false. */
+  readonly legacyStreams?: boolean | undefined;
+  readonly signal: AbortSignal;
+  /** @param slots the number of slots exported so far */
+  readonly onProgress: (slots: number, keys: number) => void;
+};
+
+type NamespaceReport = {
+  readonly name: string;
+  readonly database: number;
+  keys: number;
+  /** Items that were left out: locks and rate limits, and incomplete collections. */
+  locks: number;
+  damaged: number;
+  /** Write-behind sets and deletes that have not reached the origin. */
+  unflushed: number;
+};
+
+export type ExportReport = ExportSummary & {
+  readonly bytes: number;
+  /** The first nine bytes of the file. */
+  readonly format: string;
+  readonly namespaces: readonly NamespaceReport[];
+  readonly warnings: readonly string[];
+};
+
+type Target = {
+  readonly report: NamespaceReport;
+  readonly isOneSlot: boolean;
+  readonly hasOrigin: boolean;
+};
+type KeySource = Target & { readonly image: ShardImage; readonly namespace: ResolvedNamespace };
+
+const keyQuery = { prefix: emptyBytes, pattern: emptyBytes, looks: 4096, headBytes: 0 };
+/** One view of the items reads 160 MiB at most, so larger collections take several. */
+const oneViewBytesMax = 64 * 1024 * 1024;
+const largeBatchElements = 8;
+const defaultDatabases = 16;
+
+export class RdbExport implements Disposable {
+  readonly options: ExportOptions;
+  readonly warnings = new Set<string>();
+  keys = 0;
+  /** See {@link ExportSummary}. */
+  isLimitedByRoles = false;
+  #dataTime: number | undefined;
+  readonly #file: ExportFile;
+  readonly #targets = new Map<string, Target>();
+  readonly #itemOptions = { random: new Random(1) };
+  readonly #nullOutput = new RdbOutput(() => undefined);
+  #hasFieldExpiry = false;
+
+  constructor(path: string, options: ExportOptions) {
+    this.options = options;
+    this.#file = new ExportFile(path);
+    this.#file.output.usesLegacyListpacks = options.legacyStreams ?? false;
+  }
+
+  /** The namespaces that are exported. */
+  get names(): string[] {
+    return [...this.#targets.keys()];
+  }
+
+  /** Assigns each selected namespace a database: its configured number, or the first free one. */
+  declare(namespaces: readonly NamedConfig[]): void {
+    const taken = new Set(namespaces.map(({ config }) => config.redisDb));
+    for (const { report } of this.#targets.values()) taken.add(report.database);
+    let free = 1;
+    for (const { name, config } of namespaces) {
+      if (this.options.namespaces?.includes(name) === false) continue;
+      while (taken.has(free)) free++;
+      const database = name === defaultNamespaceName ? 0 : config.redisDb || free++;
+      const report = { name, database, keys: 0, locks: 0, damaged: 0, unflushed: 0 };
+      const hasOrigin = config.origin !== "none" || config.writePolicy !== "cache";
+      this.#targets.set(name, { report, isOneSlot: config.oneSlot, hasOrigin });
+      const settings = configTexts({ ...config, import: "none" });
+      const metadata: ExportedNamespace = { name, database, settings };
+      writeField(this.#file.output, auxFields.namespace, metadata);
+      if (config.import === "following") {
+        this.warnings.add(`${name} is being migrated, and its source server may have newer data`);
+      }
+    }
+  }
+
+  /** @throws {CacheError} UNKNOWN_NAMESPACE if a wanted namespace was not declared */
+  requireAllDeclared(): void {
+    const missing = this.options.namespaces?.find((name) => !this.#targets.has(name));
+    if (missing === undefined) return;
+    throw new CacheError("UNKNOWN_NAMESPACE", `namespace "${missing}" was not found`);
+  }
+
+  async add(image: ShardImage): Promise<void> {
+    this.#dataTime = Math.min(this.#dataTime ?? image.wall, image.wall);
+    for (const namespace of image.store.namespaces()) {
+      const target = this.#targets.get(namespace.name);
+      if (target === undefined) continue;
+      const source = { image, namespace, ...target };
+      this.#addUnflushedDeletes(source);
+      for (const keys of scanKeys(image, namespace)) {
+        if (keys.length > 0)
+          this.#file.output.byte(opcodes.database).length(target.report.database);
+        for (const key of keys) this.#addKey(source, key);
+        await nextTurn(undefined, { signal: this.options.signal });
+      }
+    }
+  }
+
+  finish(): ExportReport {
+    const { dialect, signal } = this.options;
+    signal.throwIfAborted();
+    const namespaces = Array.from(this.#targets.values(), ({ report }) => report);
+    const highest = Math.max(
+      0,
+      ...namespaces.map(({ keys, unflushed, database }) => (keys + unflushed > 0 ? database : 0)),
+    );
+    if (highest >= defaultDatabases) {
+      this.warnings.add(`Redis and Valkey need \`databases ${highest + 1}\` to load this file`);
+    }
+    if (this.#hasFieldExpiry) {
+      const [reader, other] = dialect === "Redis" ? ["Redis 7.4", "valkey"] : ["Valkey 9", "redis"];
+      this.warnings.add(
+        `hash fields have TTLs, so the file needs ${reader} or newer; see --dialect ${other}`,
+      );
+    }
+    if (this.#file.output.hasVersionedElement) {
+      const advice = this.options.legacyStreams
+        ? "newer servers, such as Redis 8.8 and Valkey 9.1; for those, omit"
+        : "older servers, such as Redis 7.2 and Valkey 9.0; for those, use";
+      this.warnings.add(`the length of a stream field can crash ${advice} --legacy-streams`);
+    }
+    const format = formats[this.#hasFieldExpiry ? dialect : "common"];
+    const { isLimitedByRoles } = this;
+    if (isLimitedByRoles) {
+      this.warnings.add(
+        "this export has only the namespaces that your roles cover; " +
+          "a full backup needs the role reader on *",
+      );
+    }
+    const summary: ExportSummary = { dataTime: Math.floor(this.#dataTime ?? 0), isLimitedByRoles };
+    writeField(this.#file.output, auxFields.summary, summary);
+    return {
+      bytes: this.#file.finish(format),
+      format,
+      ...summary,
+      namespaces,
+      warnings: [...this.warnings],
+    };
+  }
+
+  [Symbol.dispose](): void {
+    this.#file[Symbol.dispose]();
+  }
+
+  /** A delete has no key in the file, so it needs a field of its own. */
+  #addUnflushedDeletes({ image: { store, slots }, namespace, report }: KeySource): void {
+    const { output } = this.#file;
+    for (const { key, isGone } of store.dirtyItems(namespace.id)) {
+      if (slotOf(key) < slots.lo) continue;
+      report.unflushed++;
+      if (!isGone) continue;
+      output.byte(opcodes.database).length(report.database);
+      writeField(output, auxFields.unflushedDelete, Buffer.from(key).toString("base64"));
+    }
+  }
+
+  #addKey(source: KeySource, key: Uint8Array): void {
+    try {
+      if (source.image.isSalvaged)
+        withItemView(source, key, (view) => this.#write(this.#nullOutput, source, view));
+    } catch {
+      source.report.damaged++;
+      return;
+    }
+    withItemView(source, key, (view) => {
+      const item = view.get(key);
+      if (item === undefined) return;
+      if (item.expiresAt !== 0 && isCoordinationValue(item.value)) source.report.locks++;
+      else {
+        this.#write(this.#file.output, source, view);
+        source.report.keys++;
+        this.keys++;
+      }
+    });
+  }
+
+  #write(output: RdbOutput, source: KeySource, view: StepItems): void {
+    const { image, namespace, isOneSlot } = source;
+    const { key } = view;
+    const { value = emptyBytes, bytes = 0 } = view.get(key) ?? {};
+    const items = (): Items => new Items(view, image.wall, this.#itemOptions);
+    const kind = kindOf(value);
+    const batchSize = bytes > oneViewBytesMax ? largeBatchElements : Number.POSITIVE_INFINITY;
+    const writer: ValueWriter =
+      kind === "string"
+        ? { type: 0, write: () => output.string(value) }
+        : valueWriterOf(kind, { key, items, batchSize }, this.options.dialect);
+    this.#hasFieldExpiry ||= writer.isVendorSpecific === true;
+    const state = stateOf(source, key);
+    if (state !== undefined) writeField(output, auxFields.state, state);
+    const tags = image.store.tagsOf({ namespace: namespace.id, key });
+    if (tags.length > 0) writeField(output, auxFields.tags, tags);
+    const ttlMs = items().ttlOf(key) ?? Number.POSITIVE_INFINITY;
+    if (Number.isFinite(ttlMs)) output.byte(opcodes.expiresMs).time(image.wall + ttlMs);
+    const tag = isOneSlot ? namespaceTagOf(namespace.id) : emptyBytes;
+    const name = unaliasEmptyKey(hasPrefix(key, tag) ? key.subarray(tag.length) : key);
+    writer.write(output.byte(writer.type).string(name));
+  }
+}
+
+function stateOf(
+  { image: { store }, namespace, hasOrigin }: KeySource,
+  key: Uint8Array,
+): ItemState | undefined {
+  const name = { namespace: namespace.id, key };
+  if (store.dirtyItem(name) !== undefined) return "unflushed";
+  return hasOrigin || store.copyOf(name)?.isLoaded ? "loaded" : undefined;
+}
+
+/** Whether all keys have the hidden prefix of `one_slot`; undefined if there are none. */
+export function inferOneSlot(image: ShardImage, namespace: ResolvedNamespace): boolean | undefined {
+  const tag = namespaceTagOf(namespace.id);
+  let hasKeys = false;
+  for (const keys of scanKeys(image, namespace)) {
+    if (!keys.every((key) => hasPrefix(key, tag))) return false;
+    hasKeys ||= keys.length > 0;
+  }
+  return hasKeys || undefined;
+}
+
+function hasPrefix(key: Uint8Array, prefix: Uint8Array): boolean {
+  return bytesEqual(key.subarray(0, prefix.length), prefix);
+}
+
+function* scanKeys(
+  { store, slots, time }: ShardImage,
+  { id }: ResolvedNamespace,
+): Iterable<Uint8Array[]> {
+  for (let from = 0; from < scanEnd; ) {
+    const { entries, to } = store.keys(id, from, keyQuery, time);
+    // After a merge, the first slots may have been exported with another shard.
+    yield entries.map(({ key }) => key).filter((key) => slotOf(key) >= slots.lo);
+    from = to;
+  }
+}
+
+/** Only an atomic operation sees the pages of a collection. */
+function withItemView(
+  { image, namespace }: KeySource,
+  key: Uint8Array,
+  use: (view: StepItems) => void,
+): void {
+  const program: StepProgram = (_call, view) => {
+    use(view);
+    return emptyBytes;
+  };
+  const evaluation = image.store.evaluate(
+    {
+      kind: "step",
+      namespace: namespace.name,
+      key,
+      call: emptyBytes,
+      isRead: true,
+      writeConcern: undefined,
+      identity: undefined,
+      program,
+    },
+    { now: image.time, last: image.last },
+  );
+  if (evaluation.kind === "refuse") throw new CacheError(evaluation.code, evaluation.message);
+}
+
+function writeField(output: RdbOutput, name: string, value: unknown): void {
+  output
+    .byte(opcodes.auxiliary)
+    .string(utf8(name))
+    .string(utf8(JSON.stringify(value)));
+}

@@ -1,0 +1,373 @@
+// The live migration of one Redis database during one importer's term (PROTOCOL §19). Exactly one
+// side is authoritative at any time, and a copier keeps the other in sync. Requests are held during
+// cutover and rollback.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { CacheError } from "../../model/cache-error.js";
+import type { ImportPhase } from "../../model/namespace-config.js";
+import type { NamespaceView } from "../../sdk/admin/admin-view.js";
+import { type Cluster, clusterAsRedis, syncAllNodes } from "./cluster-side.js";
+import { compareKey } from "./comparison.js";
+import { bytesOf, displayKey, messageOf } from "./connection.js";
+import { Copier } from "./copier.js";
+import { EventForwarder } from "./event-forwarder.js";
+import type { ImportStateStore, ImportStatus, PhaseRequest } from "./import-state-store.js";
+import type { RedisServer, ServerPair } from "./redis-server.js";
+import { Relay } from "./relay.js";
+import { listSourceClients } from "./source-clients.js";
+import { clusterTarget, forceHint, sourceTarget, Verification } from "./verification.js";
+
+export type DatabaseImportDeps = {
+  readonly cluster: Cluster;
+  readonly stateStore: ImportStateStore;
+  readonly sourceServer: RedisServer;
+  readonly source: string;
+  readonly database: number;
+  /** The databases that the operator named; undefined means all are migrated. */
+  readonly selected: readonly number[] | undefined;
+  /** Looks for new databases, and returns why one of them cannot be migrated. */
+  readonly checkDatabases: () => Promise<string | undefined>;
+  readonly term: number;
+  /** Aborted when the term ends. */
+  readonly signal: AbortSignal;
+};
+
+export type Progress = Omit<ImportStatus, "namespace" | "importer" | "source" | "answer">;
+
+/** A phase change that was rejected without effect. Any other error must end the term. */
+export class Refusal extends Error {
+  override readonly name = "Refusal";
+}
+
+/** The maximum time to hold requests, which time out after five seconds. */
+const holdMsMax = 3000;
+const compareBatchSize = 10;
+const examplesMax = 5;
+
+export class DatabaseImport {
+  readonly relay: Relay;
+  readonly #deps: DatabaseImportDeps;
+  readonly #target: RedisServer;
+  #namespace: NamespaceView;
+  #copier: Copier;
+  readonly #events: EventForwarder;
+  #scriptProblem: string | undefined;
+  readonly #stats = {
+    keys: 0,
+    compared: 0,
+    different: 0,
+    differentKeys: [] as string[],
+    oldClients: null as readonly string[] | null,
+    switchedAt: null as string | null,
+  };
+
+  constructor(deps: DatabaseImportDeps, namespace: NamespaceView) {
+    this.#deps = deps;
+    this.#namespace = namespace;
+    this.#target = clusterAsRedis(deps.cluster, this.#streamHeader());
+    this.#copier = this.#copierFor(namespace.config.import);
+    this.#events = new EventForwarder(this.#sides("following"), deps.database);
+    this.relay = new Relay({
+      sourceServer: deps.sourceServer,
+      onWritten: (key) =>
+        key === undefined ? this.#copier.requestFullPass() : this.#copier.onKeyChanged(key),
+      beginWrite: (write) => this.#copier.beginWrite(write),
+      catchUp: () => this.#copier.catchUp(),
+      ttls: () => this.#namespace.config,
+    });
+  }
+
+  #isSwitched(): boolean {
+    return this.#namespace.config.import !== "following";
+  }
+
+  /** Takes over the import, assuming nothing about what an earlier importer copied. */
+  async begin(): Promise<void> {
+    const { stateStore, cluster } = this.#deps;
+    // The source has served nothing since the rollback began, and may lack the latest changes.
+    if (this.#namespace.config.import === "returning") await this.#setPhase("switched");
+    await this.forwardEvents().catch(() => undefined);
+    this.#openRelay();
+    this.#stats.switchedAt = (await stateStore.getRecord(this.#namespace.name))?.switchedAt ?? null;
+    // A node that does not respond now must do so before the next phase change.
+    await syncAllNodes(cluster, this.#streamHeader()).catch(() => undefined);
+    await this.#copier.listen();
+    this.#copier.start(false);
+  }
+
+  async close(): Promise<void> {
+    this.relay.close("the importer has stopped");
+    this.#events.stop();
+    const stopped = this.#copier.stop();
+    this.#target.close();
+    await stopped;
+  }
+
+  progress(): Progress {
+    const { isComplete, scanned, pending, skipped, recentError, trackingError } = this.#copier;
+    const skippedKeys = this.#copier.skippedExamples(examplesMax);
+    return {
+      ...this.#stats,
+      ...{ isComplete, scanned, pending, skipped: skipped.size, skippedKeys },
+      oldClients: this.#stats.oldClients?.slice(0, examplesMax) ?? null,
+      phase: this.#namespace.config.import,
+      relayed: this.relay.relayed,
+      deafness: trackingError ?? null,
+      trouble: recentError ?? this.#scriptProblem ?? null,
+    };
+  }
+
+  /**
+   * Reads the namespace's settings again. Returns false if another process has changed its phase.
+   */
+  async reloadSettings(): Promise<boolean> {
+    const latest = await this.#deps.cluster.cache.admin.namespace(this.#namespace.name);
+    if (latest.configVersion <= this.#namespace.configVersion) return true;
+    if (latest.config.import !== this.#namespace.config.import) return false;
+    this.#namespace = latest;
+    this.#openRelay();
+    return true;
+  }
+
+  /** Forwards the source's keyspace notifications while it is authoritative. */
+  forwardEvents(): Promise<void> {
+    return this.#events.update(this.#namespace);
+  }
+
+  /** After the cutover, removes flushed keys from the source server. */
+  async applyFlushes(): Promise<void> {
+    const [{ stateStore }, { name }, copier] = [this.#deps, this.#namespace, this.#copier];
+    if (copier.isForward) return;
+    const latest = await stateStore.latestFlushes(name);
+    const applied = await stateStore.appliedFlushes(name);
+    // A missing flush marker indicates data loss, which must not propagate to the source.
+    const isFlushed =
+      applied !== undefined &&
+      (latest.generation > applied.generation || (latest.note > 0 && latest.note !== applied.note));
+    if (isFlushed) {
+      await copier.prune();
+      await copier.drain();
+    }
+    if (isFlushed || applied === undefined) await stateStore.setAppliedFlushes(name, latest);
+  }
+
+  /** Counts keys and clients, and compares a few keys. */
+  async inspect(): Promise<void> {
+    const copier = this.#copier;
+    const sides = this.#sides(copier.isForward ? "following" : "switched");
+    const stats = this.#stats;
+    const { name } = this.#namespace;
+    this.#scriptProblem = copier.isForward
+      ? await this.#deps.stateStore.scriptProblem(name)
+      : undefined;
+    stats.oldClients = await listSourceClients(this.#deps.sourceServer, this.#deps.selected);
+    // The cluster's own count would scan small namespaces in full.
+    stats.keys = this.#isSwitched() ? await this.#itemCount() : await sides.from.count();
+    for (let index = 0; index < compareBatchSize; index++) {
+      if (!copier.isComplete || copier.trackingError !== undefined) return;
+      const keys = (await sides.from.callAll("RANDOMKEY")).filter((one) => one !== null);
+      if (keys.length === 0) return;
+      const key = bytesOf(keys[index % keys.length]);
+      const different = await copier.findUnchanged([key], async () => {
+        const isMatch = await compareKey(sides, key);
+        if (isMatch === true) stats.compared++;
+        return isMatch === false;
+      });
+      if (different.length === 0 || !copier.isComplete || copier !== this.#copier) continue;
+      stats.compared++;
+      stats.different++;
+      stats.differentKeys = [...stats.differentKeys, displayKey(key)].slice(-examplesMax);
+      copier.onKeyChanged(key);
+    }
+  }
+
+  /** @throws {Refusal} when the phase change is rejected without effect */
+  async changePhase({ turn, isForced }: PhaseRequest, isAwaited: () => boolean): Promise<void> {
+    if (this.#isSwitched() === (turn === "switch")) return;
+    const throwIfCancelled = (): void => {
+      this.#deps.signal.throwIfAborted();
+      if (!isAwaited())
+        throw new Refusal("the cutover or rollback request was cancelled or expired");
+    };
+    const verification = await rejectOnError(async () => {
+      const prepared = await this.#prepare(isForced, throwIfCancelled);
+      await syncAllNodes(this.#deps.cluster, this.#streamHeader());
+      throwIfCancelled();
+      return prepared;
+    });
+    try {
+      await (turn === "switch" ? this.#switch(verification) : this.#rollBack(verification));
+      this.#openRelay();
+    } catch (error) {
+      // Otherwise the authoritative side is unknown: requests wait for the next term.
+      if (error instanceof Refusal) this.#openRelay();
+      throw error;
+    }
+    const { name } = this.#namespace;
+    const { stateStore, source } = this.#deps;
+    const switchedAt = turn === "switch" ? new Date().toISOString() : null;
+    this.#stats.switchedAt = switchedAt;
+    await stateStore.setRecord(name, { source, switchedAt }).catch(() => undefined);
+  }
+
+  /** Returns the verification to confirm while requests are held; undefined if it is forced. */
+  async #prepare(
+    isForced: boolean,
+    throwIfCancelled: () => void,
+  ): Promise<Verification | undefined> {
+    const { sourceServer, cluster } = this.#deps;
+    const { name, config } = this.#namespace;
+    const copier = this.#copier;
+    const target = copier.isForward
+      ? clusterTarget(cluster.cache, name)
+      : sourceTarget(sourceServer);
+    const verification = new Verification({
+      ...this.#sides(config.import),
+      copier,
+      target,
+      throwIfCancelled,
+    });
+    if (isForced) {
+      await this.#deps.checkDatabases();
+      // A forced rollback must not remove the keys that the cluster has lost.
+      if (copier.isForward) await verification.recopy();
+      return undefined;
+    }
+    // The verification may take long, so the conditions are checked before and after it.
+    await this.#checkConditions();
+    await verification.recopy();
+    await verification.check();
+    await this.#checkConditions();
+    return verification;
+  }
+
+  async #checkConditions(): Promise<void> {
+    const problem = (await this.#deps.checkDatabases()) ?? (await this.#findBlocker());
+    if (problem !== undefined) throw new Refusal(`${problem}${forceHint}`);
+  }
+
+  async #findBlocker(): Promise<string | undefined> {
+    const { name, config } = this.#namespace;
+    if (this.#isSwitched()) {
+      if (config.nearAllowed) return undefined;
+      return "changes to the namespace cannot be tracked with near_allowed=false";
+    }
+    const clients = (await listSourceClients(this.#deps.sourceServer, this.#deps.selected))
+      ?.slice(0, examplesMax)
+      .join(", ");
+    if (clients) return `clients are still using the source server directly: ${clients}`;
+    return this.#deps.stateStore.scriptProblem(name);
+  }
+
+  async #copyLastChanges(verification: Verification | undefined): Promise<void> {
+    await this.#copier.drain();
+    await verification?.confirm();
+  }
+
+  async #switch(verification: Verification | undefined): Promise<void> {
+    const [{ stateStore }, { name }] = [this.#deps, this.#namespace];
+    await rejectOnError(async () => {
+      await stateStore.setAppliedFlushes(name, await stateStore.latestFlushes(name));
+      await withHoldTimeout(this.relay.hold().then(() => this.#copyLastChanges(verification)));
+    });
+    // A late copy, such as of a key that expires now, would overwrite new client writes.
+    await this.#copier.stop();
+    const next = this.#copierFor("switched");
+    try {
+      await next.listen();
+      await this.#setPhase("switched");
+    } catch (error) {
+      await next.stop();
+      throw error;
+    }
+    this.#events.stop();
+    this.#copier = next;
+    next.start(true);
+  }
+
+  async #rollBack(verification: Verification | undefined): Promise<void> {
+    await this.relay.hold();
+    await this.#setPhase("returning");
+    try {
+      await withHoldTimeout(syncAllNodes(this.#deps.cluster, this.#streamHeader()));
+      await withHoldTimeout(this.#copyLastChanges(verification)).catch((error: unknown) => {
+        if (verification !== undefined) throw error;
+      });
+    } catch (error) {
+      await this.#setPhase("switched");
+      throw new Refusal(messageOf(error));
+    }
+    // A late copy would overwrite new writes by the source server's clients.
+    await this.#copier.stop();
+    await this.#setPhase("following");
+    this.#copier = this.#copierFor("following");
+    await this.forwardEvents().catch(() => undefined);
+    await this.#copier.listen();
+    this.#copier.start(false);
+  }
+
+  async #setPhase(phase: ImportPhase): Promise<void> {
+    const { admin } = this.#deps.cluster.cache;
+    const { name, configVersion: expectVersion, config } = this.#namespace;
+    this.#deps.signal.throwIfAborted();
+    const { index } = await admin.setNamespace(name, { import: phase }, { expectVersion });
+    const changed = { configVersion: index, config: { ...config, import: phase } };
+    this.#namespace = { ...this.#namespace, ...changed };
+  }
+
+  #openRelay(): void {
+    const { configVersion } = this.#namespace;
+    this.relay.open(this.#isSwitched() ? { kind: "switched", configVersion } : "old");
+  }
+
+  #streamHeader() {
+    const { name: namespace, configVersion } = this.#namespace;
+    return { namespace, configVersion, term: this.#deps.term };
+  }
+
+  #sides(phase: ImportPhase): ServerPair {
+    const { sourceServer } = this.#deps;
+    return phase === "following"
+      ? { from: sourceServer, to: this.#target }
+      : { from: this.#target, to: sourceServer };
+  }
+
+  #copierFor(phase: ImportPhase): Copier {
+    const onChange = (key: Uint8Array | undefined): void => {
+      if (phase === "following") this.relay.items.onKeyChanged(key);
+    };
+    // If the cluster loses its items, the source keeps them until an operator rolls back.
+    return new Copier({ ...this.#sides(phase), isForward: phase === "following", onChange });
+  }
+
+  async #itemCount(): Promise<number> {
+    const { admin } = this.#deps.cluster.cache;
+    return (await admin.namespaceStats({ name: this.#namespace.name })).stats[0]?.items ?? 0;
+  }
+}
+
+/** Runs work that leaves the phase unchanged. @throws {Refusal} on any error */
+async function rejectOnError<T>(work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    throw error instanceof Refusal ? error : new Refusal(messageOf(error));
+  }
+}
+
+/**
+ * @throws {CacheError} DEADLINE_EXCEEDED if the work outlasts the time for which requests can be
+ * held
+ */
+async function withHoldTimeout(work: Promise<void>): Promise<void> {
+  const cancellation = new AbortController();
+  const timeout = delay(holdMsMax, undefined, { signal: cancellation.signal }).then(() => {
+    const cause = "a large key may be changing constantly, or a server is slow";
+    throw new CacheError("DEADLINE_EXCEEDED", `copying the final changes took over 3 s: ${cause}`);
+  });
+  try {
+    await Promise.race([work, timeout]);
+  } finally {
+    cancellation.abort();
+  }
+}

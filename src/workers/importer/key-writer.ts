@@ -1,0 +1,157 @@
+// Writes a key's content to a Redis server, in several transactions if it is large.
+
+import { randomUUID } from "node:crypto";
+import { concatBytes } from "../../base/bytes.js";
+import { slotOf, tagOf } from "../../model/slot.js";
+import { type ParsedReply, ServerError } from "../../protocol/resp/reply-parser.js";
+import {
+  batchArgsMax,
+  batchBytesMax,
+  type KeyCommand,
+  type KeyContent,
+  NotCopyable,
+  sizeOf,
+} from "../../redis/rdb/key-content.js";
+import { type Command, Unreachable, unwrapReply } from "./connection.js";
+import type { RedisServer } from "./redis-server.js";
+
+/**
+ * `in-place` is for a server without readers. The other modes build a collection under a temporary
+ * name, so that readers never see it incomplete; `if-absent` preserves an existing key.
+ */
+export type WriteMode = "in-place" | "replace" | "if-absent";
+
+/** `empty`: the key has expired or has no elements. `kept`: an existing value was preserved. */
+export type WriteOutcome = "written" | "empty" | "kept";
+
+/** The TTL of an unfinished collection, in case its importer dies. */
+const tempTtlMs = 10 * 60_000;
+
+/** Transient errors that are unrelated to the key. */
+const transientErrors = [
+  ...["BUSY", "CLUSTERDOWN", "INDETERMINATE", "LOADING", "MASTERDOWN", "MOVED", "ASK", "MISCONF"],
+  ...["NOREPLICAS", "READONLY", "TIMEOUT", "TRYAGAIN", "NOAUTH", "WRONGPASS", "ERR max number"],
+  ...["WRONGTYPE", "NOGROUP", "ERR no such key"],
+];
+
+/** Whether a retry may succeed, as when the key changed while it was being read. */
+export function isTransient(error: unknown): boolean {
+  if (!(error instanceof ServerError)) return error instanceof Unreachable;
+  return transientErrors.some((prefix) => error.message.startsWith(prefix));
+}
+
+/** @throws {NotCopyable} @throws {ServerError} @throws {Unreachable} */
+export async function writeKey(
+  server: RedisServer,
+  key: Uint8Array,
+  { expiresAt, parts, tags = [], isPersistent = false }: KeyContent,
+  mode: WriteMode,
+): Promise<WriteOutcome> {
+  const remainingMs = () => (expiresAt === undefined ? undefined : expiresAt - Date.now());
+  if ((remainingMs() ?? 1) <= 0) return "empty";
+  const temp = new TempCollection(server, key, mode);
+  try {
+    for await (const part of parts) {
+      // SET has no option for "no expiry", and an interruption could prevent a separate PERSIST.
+      if (part[0] === "SET" && isPersistent) {
+        await temp.add(
+          tags.length === 0 ? part : ["HOLDFAST.SET", ...part.slice(1), "TAGS", ...tags],
+        );
+        break;
+      }
+      if (part[0] === "SET") {
+        const reply = await server.call(
+          key,
+          ...setCommand(key, part, { ms: remainingMs(), mode, tags }),
+        );
+        return reply === null ? "kept" : "written";
+      }
+      if (tags.length > 0) throw new NotCopyable("only strings can be imported with tags");
+      await temp.add(part);
+    }
+    return await temp.finish(remainingMs(), isPersistent);
+  } catch (error) {
+    await temp.discard();
+    throw error;
+  }
+}
+
+function setCommand(
+  key: Uint8Array,
+  [, ...value]: KeyCommand,
+  { ms, mode, tags }: { ms: number | undefined; mode: WriteMode; tags: readonly string[] },
+): Command {
+  const ttl = ms === undefined ? [] : ["PX", Math.max(1, ms)];
+  const args = [key, ...value, ...ttl, ...(mode === "if-absent" ? ["NX"] : [])];
+  return tags.length === 0 ? ["SET", ...args] : ["HOLDFAST.SET", ...args, "TAGS", ...tags];
+}
+
+/** A partially written collection. */
+class TempCollection {
+  readonly #server: RedisServer;
+  readonly #key: Uint8Array;
+  readonly #mode: WriteMode;
+  #name: Uint8Array | undefined;
+  #commands: Command[] = [];
+  #argCount = 0;
+  #bytes = 0;
+  #isStarted = false;
+
+  constructor(server: RedisServer, key: Uint8Array, mode: WriteMode) {
+    this.#server = server;
+    this.#key = key;
+    this.#mode = mode;
+  }
+
+  async add([name, ...args]: KeyCommand): Promise<void> {
+    const bytes = sizeOf(args);
+    const isFull = this.#argCount >= batchArgsMax || this.#bytes + bytes > batchBytesMax;
+    if (isFull && this.#name !== undefined) await this.#send([["PEXPIRE", this.#name, tempTtlMs]]);
+    this.#name ??= this.#mode === "in-place" ? this.#key : tempKeyOf(this.#key);
+    this.#commands.push([...name.split(" "), this.#name, ...args]);
+    this.#argCount += args.length;
+    this.#bytes += bytes;
+  }
+
+  /** @param remainingMs the key's remaining TTL */
+  async finish(remainingMs: number | undefined, isPersistent: boolean): Promise<WriteOutcome> {
+    const name = this.#name;
+    if (name === undefined) return "empty";
+    const finalCommands: Command[] = [];
+    if (remainingMs !== undefined) finalCommands.push(["PEXPIRE", name, Math.max(1, remainingMs)]);
+    else if (this.#isStarted || isPersistent) finalCommands.push(["PERSIST", name]);
+    if (this.#mode === "replace") finalCommands.push(["RENAME", name, this.#key]);
+    if (this.#mode === "if-absent")
+      finalCommands.push(["RENAMENX", name, this.#key], ["UNLINK", name]);
+    const replies = await this.#send(finalCommands);
+    return this.#mode === "if-absent" && replies.at(-2) === 0 ? "kept" : "written";
+  }
+
+  /** Removes what was written, if the server can be reached. */
+  async discard(): Promise<void> {
+    const name = this.#name;
+    if (name === undefined || !this.#isStarted) return;
+    await this.#server.call(name, "UNLINK", name).catch(() => undefined);
+  }
+
+  async #send(finalCommands: readonly Command[]): Promise<readonly ParsedReply[]> {
+    const name = this.#name ?? this.#key;
+    const isFirst = !this.#isStarted;
+    const commands = [[isFirst ? "UNLINK" : "EXISTS", name], ...this.#commands, ...finalCommands];
+    this.#isStarted = true;
+    this.#commands = [];
+    this.#argCount = 0;
+    this.#bytes = 0;
+    const replies = (await this.#server.run(name, commands, { isAtomic: true })).map(unwrapReply);
+    // If the temporary key is gone, the remaining parts would look like the whole collection.
+    if (!isFirst && replies[0] === 0)
+      throw new NotCopyable("the key was evicted while it was being copied");
+    return replies;
+  }
+}
+
+/** A temporary key name in the same slot. */
+function tempKeyOf(key: Uint8Array): Uint8Array {
+  const tag = Uint8Array.of(0x7b, ...tagOf(slotOf(key)), 0x7d);
+  return concatBytes([tag, Buffer.from(`import:${randomUUID()}`)]);
+}

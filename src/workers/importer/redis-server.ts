@@ -1,0 +1,225 @@
+// The importer's client for one database of a Redis server or Redis Cluster. It routes commands to
+// the node that owns their key, follows redirections and opens connections on demand.
+
+import { slotCount, slotOf } from "../../model/slot.js";
+import {
+  errorTextOf,
+  type ParsedReply,
+  splitArrayReply,
+} from "../../protocol/resp/reply-parser.js";
+import {
+  bytesOf,
+  type Command,
+  type Connection,
+  listOf,
+  textOf,
+  unwrapReply,
+} from "./connection.js";
+
+export type ProtocolVersion = 2 | 3;
+
+/** Opens a connection that is ready for commands. @throws {Unreachable} @throws {ServerError} */
+export type Dial = (address: string, version: ProtocolVersion) => Promise<Connection>;
+
+export type RunOptions = {
+  /** Whether the commands are one transaction. */
+  readonly isAtomic?: boolean;
+  /** Default: 2. */
+  readonly version?: ProtocolVersion;
+};
+
+/** The authoritative server, and the one that is kept in sync with it. */
+export type ServerPair = { readonly from: RedisServer; readonly to: RedisServer };
+
+export type KeyPage = { readonly cursor: bigint; readonly keys: readonly Uint8Array[] };
+
+/** For a Redis Cluster, the cursor also encodes the node. */
+const nodesMax = 1024n;
+const pageSize = 128;
+const redirectionsMax = 5;
+
+export class RedisServer {
+  readonly #address: string;
+  readonly #dial: Dial;
+  readonly #connections = new Map<string, Promise<Connection>>();
+  /** The primary of each slot; undefined for a standalone server. */
+  #owners: string[] | undefined;
+  #isClosed = false;
+  /** The number of lost connections. Each may indicate a server restart. */
+  disconnects = 0;
+  /** Commands that the server does not support or allow. */
+  readonly unsupported = new Set<string>();
+
+  constructor(address: string, dial: Dial) {
+    this.#address = address;
+    this.#dial = dial;
+  }
+
+  /** Detects Redis Cluster and fetches its slot map. */
+  async discover(): Promise<void> {
+    let failure: unknown;
+    for (const address of new Set([this.#address, ...this.primaries])) {
+      try {
+        const reply = await (await this.#connection(address, 2)).send(["CLUSTER", "SLOTS"]);
+        // A standalone server rejects this command, and a managed one may not support it.
+        if (errorTextOf(reply) === undefined)
+          this.#owners = parseSlotOwners(unwrapReply(reply), address);
+        return;
+      } catch (error) {
+        failure ??= error;
+      }
+    }
+    throw failure;
+  }
+
+  get isCluster(): boolean {
+    return this.#owners !== undefined;
+  }
+
+  /** The primaries, in a stable order. */
+  get primaries(): readonly string[] {
+    return this.#owners === undefined ? [this.#address] : [...new Set(this.#owners)].sort();
+  }
+
+  /**
+   * Runs commands on the keys of one slot. Returns a reply for each, as bytes. If the server
+   * refuses a transaction, each reply is that error.
+   * @throws {Unreachable}
+   */
+  async run(
+    key: Uint8Array,
+    commands: readonly Command[],
+    { isAtomic = false, version = 2 }: RunOptions = {},
+  ): Promise<readonly Uint8Array[]> {
+    let address = this.ownerOf(key);
+    let isAsking = false;
+    for (let redirections = 0; ; redirections++) {
+      const connection = await this.#connection(address, version);
+      const replies: readonly Uint8Array[] =
+        (await sendAll(connection, commands, { isAtomic, isAsking })) ?? [];
+      const errors = replies.flatMap((reply) => errorTextOf(reply) ?? []);
+      // Reconnect: after a failover, the same host name resolves to the new primary.
+      if (errors.some((error) => error.startsWith("READONLY")))
+        connection.close("the server is a read-only replica");
+      const [, kind, to] =
+        errors.map((one) => /^(MOVED|ASK) \d+ (\S+)$/.exec(one)).find(Boolean) ?? [];
+      if (to === undefined || !this.isCluster || redirections === redirectionsMax) return replies;
+      address = to.startsWith(":") ? `${hostOf(address)}${to}` : to;
+      isAsking = kind === "ASK";
+      if (!isAsking && this.#owners !== undefined) this.#owners[slotOf(key)] = address;
+    }
+  }
+
+  /** The content of one command's reply. @throws {ServerError} @throws {Unreachable} */
+  async call(key: Uint8Array, ...command: Command): Promise<ParsedReply> {
+    const [reply = new Uint8Array()] = await this.run(key, [command]);
+    return unwrapReply(reply);
+  }
+
+  /** The replies of all primaries. @throws {ServerError} @throws {Unreachable} */
+  callAll(...command: Command): Promise<ParsedReply[]> {
+    const query = async (address: string) => (await this.#connection(address, 2)).call(...command);
+    return Promise.all(this.primaries.map(query));
+  }
+
+  /** Returns the key count, which may include expired keys. */
+  async count(): Promise<number> {
+    return (await this.callAll("DBSIZE")).reduce<number>((sum, one) => sum + Number(one), 0);
+  }
+
+  /** Returns a page of keys. A scan starts and ends with cursor 0. */
+  async scan(cursor: bigint, ...options: Command): Promise<KeyPage> {
+    const { primaries } = this;
+    const nodes = this.isCluster ? nodesMax : 1n;
+    const node = cursor % nodes;
+    const connection = await this.#connection(primaries[Number(node)] ?? this.#address, 2);
+    const reply = await connection.call("SCAN", `${cursor / nodes}`, ...options);
+    const [nodeCursor, keys] = listOf(reply);
+    const next = BigInt(textOf(nodeCursor)) * nodes;
+    const nextCursor = next !== 0n ? next + node : (node + 1n) % BigInt(primaries.length);
+    return { cursor: nextCursor, keys: listOf(keys).map(bytesOf) };
+  }
+
+  /** Scans all keys. @param attempt runs each request, and may retry it */
+  async *keyPages(
+    attempt = (request: () => Promise<KeyPage>): Promise<KeyPage> => request(),
+  ): AsyncIterable<readonly Uint8Array[]> {
+    let cursor = 0n;
+    do {
+      const page = await attempt(() => this.scan(cursor, "COUNT", pageSize));
+      yield page.keys;
+      cursor = page.cursor;
+    } while (cursor !== 0n);
+  }
+
+  ownerOf(key: Uint8Array): string {
+    return this.#owners?.[slotOf(key)] ?? this.#address;
+  }
+
+  /** Opens a dedicated connection, which the caller must close. */
+  dial(address: string, version: ProtocolVersion): Promise<Connection> {
+    return this.#dial(address, version);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const opening of this.#connections.values()) {
+      opening.then((connection) => connection.close()).catch(() => undefined);
+    }
+  }
+
+  #connection(address: string, version: ProtocolVersion): Promise<Connection> {
+    const name = `${version} ${address}`;
+    const existing = this.#connections.get(name);
+    if (existing !== undefined) return existing;
+    const opening = this.#dial(address, version);
+    const forget = (): void => void this.#connections.delete(name);
+    this.#connections.set(name, opening);
+    opening.then((connection) => {
+      connection.onClose = () => {
+        this.disconnects++;
+        forget();
+      };
+      if (connection.isClosed) forget();
+      if (this.#isClosed) connection.close();
+    }, forget);
+    return opening;
+  }
+}
+
+/**
+ * Sends commands together. Returns undefined if a watched key has changed. @throws {Unreachable}
+ */
+export async function sendAll(
+  connection: Connection,
+  commands: readonly Command[],
+  { isAtomic, isAsking = false }: { readonly isAtomic: boolean; readonly isAsking?: boolean },
+): Promise<readonly Uint8Array[] | undefined> {
+  const sendOne = (command: Command): Promise<Uint8Array> => {
+    if (isAsking) connection.send(["ASKING"]).catch(() => undefined);
+    return connection.send(command);
+  };
+  if (!isAtomic) return Promise.all(commands.map(sendOne));
+  const multiReply = sendOne(["MULTI"]);
+  const rest = [...commands, ["EXEC"]].map((command) => connection.send(command));
+  const replies = await Promise.all([multiReply, ...rest]);
+  const refusal = replies.find((reply) => errorTextOf(reply) !== undefined);
+  if (refusal !== undefined) return commands.map(() => refusal);
+  return splitArrayReply(replies.at(-1) ?? new Uint8Array());
+}
+
+function parseSlotOwners(ranges: ParsedReply, requested: string): string[] {
+  const owners = new Array<string>(slotCount).fill(requested);
+  for (const range of listOf(ranges)) {
+    const [lo, hi, primary] = listOf(range);
+    const [host, port] = listOf(primary);
+    // If a node reports no host name, use the address at which it was queried.
+    const name = textOf(host).replace(/^\?$/, "") || hostOf(requested);
+    owners.fill(`${name}:${Number(port)}`, Number(lo), Number(hi) + 1);
+  }
+  return owners;
+}
+
+function hostOf(address: string): string {
+  return address.slice(0, address.lastIndexOf(":"));
+}

@@ -1,0 +1,145 @@
+// Verifies that both sides of a live migration have the same keys before a cutover or a rollback
+// (PROTOCOL §19). Change tracking alone proves nothing: Redis omits some changes, such as XACK and
+// SWAPDB, and a target can lose keys.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { ServerError } from "../../protocol/resp/reply-parser.js";
+import type { CacheClient } from "../../sdk/cache-client.js";
+import { displayKey, textOf } from "./connection.js";
+import type { Copier } from "./copier.js";
+import { evictionsOf } from "./databases.js";
+import type { RedisServer, ServerPair } from "./redis-server.js";
+
+/** The side that is about to become authoritative. */
+export type Target = {
+  readonly name: string;
+  /** The setting that limits its memory. */
+  readonly limit: string;
+  /** Returns a token that changes whenever it may have lost keys. */
+  readonly lossToken: () => Promise<string>;
+};
+
+export type VerificationDeps = ServerPair & {
+  readonly copier: Copier;
+  readonly target: Target;
+  /** Throws if the operator has cancelled the request. */
+  readonly throwIfCancelled: () => void;
+};
+
+export const forceHint = "; use --force to continue anyway";
+
+const passesMax = 5;
+/** Missing keys are copied again, so verification fails only if the loss recurs. */
+const attemptsMax = 2;
+/** Milliseconds by which a copy may expire before its original. */
+const expiryToleranceMs = 2000;
+
+export function clusterTarget(cache: CacheClient, namespace: string): Target {
+  const lossToken = async (): Promise<string> => {
+    const [{ generation }, evictions] = await Promise.all([
+      cache.admin.namespace(namespace),
+      evictionsOf(cache, namespace),
+    ]);
+    return [generation, evictions, ...cache.map.shards.map(({ epoch }) => epoch)].join();
+  };
+  return { name: "the namespace", limit: "max_bytes", lossToken };
+}
+
+export function sourceTarget(server: RedisServer): Target {
+  const lossToken = async (): Promise<string> => {
+    const info = await server.callAll("INFO", "all").catch((error: unknown) => {
+      if (error instanceof ServerError) return [];
+      throw error;
+    });
+    const counters = /^(?:run_id:|evicted_keys:|cmdstat_(?:flushall|flushdb|swapdb):calls=)\w+/gm;
+    return [server.disconnects, info.map(textOf).join("\n").match(counters)?.sort()].join();
+  };
+  return { name: "the source server", limit: "maxmemory", lossToken };
+}
+
+/** Call `recopy`, `check` and `confirm` in this order. Each throws the reason for a refusal. */
+export class Verification {
+  readonly #deps: VerificationDeps;
+  #lossToken: string | undefined;
+
+  constructor(deps: VerificationDeps) {
+    this.#deps = deps;
+  }
+
+  /** Copies every key again, and removes those that only the target has. */
+  async recopy(): Promise<void> {
+    const { copier, from, to, throwIfCancelled } = this.#deps;
+    const lastPass = copier.passes + passesMax;
+    await Promise.all([from.callAll("PING"), to.callAll("PING")]);
+    copier.requestFullPass();
+    while (!copier.isComplete) {
+      throwIfCancelled();
+      if (copier.passes > lastPass) {
+        const cause =
+          copier.recentError ?? "flushes, tag invalidations or failovers keep restarting the copy";
+        throw new Error(`cannot finish copying all keys: ${cause}`);
+      }
+      await Promise.all([from.callAll("PING"), to.callAll("PING"), delay(50)]);
+    }
+    if (!copier.isForward) await copier.prune(throwIfCancelled);
+    await copier.drain();
+  }
+
+  /** Checks that the target has kept every key. */
+  async check(): Promise<void> {
+    const { copier, target } = this.#deps;
+    for (let attempt = 1; ; attempt++) {
+      this.#throwIfSkipped();
+      this.#lossToken = await target.lossToken();
+      const problem = await this.#findMissing();
+      const isLast = attempt === attemptsMax;
+      if (isLast && problem !== undefined) throw new Error(problem);
+      await copier.drain();
+      if (isLast || (problem === undefined && this.#lossToken === (await target.lossToken())))
+        return;
+    }
+  }
+
+  /** Checks, while requests are held, that nothing was lost since `check` began. */
+  async confirm(): Promise<void> {
+    const { name, limit, lossToken } = this.#deps.target;
+    this.#throwIfSkipped();
+    if (this.#lossToken === (await lossToken())) return;
+    const event = `${name} had evictions, a flush or a failover during the verification`;
+    throw new Error(`${event}; check its ${limit} and try again${forceHint}`);
+  }
+
+  #throwIfSkipped(): void {
+    const { copier } = this.#deps;
+    const [example] = copier.skippedExamples(1);
+    if (example === undefined) return;
+    throw new Error(
+      `${copier.skipped.size} keys cannot be copied, for example ${example}${forceHint}`,
+    );
+  }
+
+  /** Queues the missing keys for copying, and describes them. */
+  async #findMissing(): Promise<string | undefined> {
+    const { from, copier, target, throwIfCancelled } = this.#deps;
+    let [total, missing, example] = [0, 0, ""];
+    for await (const keys of from.keyPages()) {
+      throwIfCancelled();
+      total += keys.length;
+      for (const key of await copier.findUnchanged(keys, (one) => this.#isMissing(one))) {
+        missing++;
+        example ||= displayKey(key);
+        copier.onKeyChanged(key);
+      }
+    }
+    if (missing === 0) return undefined;
+    const finding = `${target.name} is missing ${missing} of ${total} keys, for example ${example}`;
+    return `${finding}; its ${target.limit} may be too small${forceHint}`;
+  }
+
+  async #isMissing(key: Uint8Array): Promise<boolean> {
+    const { from, to } = this.#deps;
+    if ((await to.call(key, "EXISTS", key)) === 1) return false;
+    const ttlMs = Number(await from.call(key, "PTTL", key));
+    return ttlMs === -1 || ttlMs > expiryToleranceMs;
+  }
+}

@@ -1,0 +1,129 @@
+// Executes the tasks that nodes send to an origin worker: read-through loads, write-through writes,
+// write-behind flushes and inspections.
+
+import { isUtf8 } from "node:buffer";
+import { emptyBytes, fromUtf8 } from "../../base/bytes.js";
+import type { cache } from "../../gen/messages.js";
+import type { FlushPart } from "../../model/flush.js";
+import { slot } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
+import type { CacheClient } from "../../sdk/cache-client.js";
+import { inspect, type OriginInspection } from "./inspector.js";
+import { ConditionNotMet, type Source, type SourceItem, UnknownOutcome } from "./sources/source.js";
+import { decodeText } from "./sources/table-rows.js";
+
+export type TaskCounts = {
+  loads: number;
+  writes: number;
+  failures: number;
+  inspected: number;
+  wrong: number;
+};
+
+export class OriginTasks {
+  readonly counts: TaskCounts = { loads: 0, writes: 0, failures: 0, inspected: 0, wrong: 0 };
+  readonly #cache: CacheClient;
+  readonly #sources: ReadonlyMap<string, Source>;
+
+  /** @param sources by namespace */
+  constructor(cache: CacheClient, sources: ReadonlyMap<string, Source>) {
+    this.#cache = cache;
+    this.#sources = sources;
+  }
+
+  get loadsFor(): readonly string[] {
+    return [...this.#sources.keys()];
+  }
+
+  get writesFor(): readonly string[] {
+    return this.loadsFor.filter((name) => this.#sources.get(name)?.write !== undefined);
+  }
+
+  /** Compares items with the origin. @throws when either side cannot be read */
+  async inspect(namespace: string, sample: number, signal: AbortSignal): Promise<OriginInspection> {
+    const source = this.#sources.get(namespace);
+    if (source === undefined)
+      throw new RangeError(
+        `namespace ${namespace} has no key template in the worker's configuration`,
+      );
+    const result = await inspect({ cache: this.#cache, source, signal }, namespace, sample);
+    this.counts.inspected += result.compared;
+    this.counts.wrong += result.wrong;
+    return result;
+  }
+
+  get flushesFor(): readonly string[] {
+    return this.loadsFor.filter((name) => this.#sources.get(name)?.flush !== undefined);
+  }
+
+  get mappings(): Record<string, cache.v1.TableMapping.$Properties> {
+    const entries = [...this.#sources].flatMap(([name, { mapping }]) =>
+      mapping === undefined ? [] : [[name, mapping]],
+    );
+    return Object.fromEntries(entries);
+  }
+
+  async perform(task: cache.v1.OriginTask): Promise<cache.v1.TaskResult.$Properties> {
+    try {
+      return await this.#execute(task, AbortSignal.timeout(task.deadlineMs));
+    } catch (error) {
+      if (error instanceof ConditionNotMet) return { conditionNotMet: true };
+      this.counts.failures++;
+      const message = error instanceof Error ? error.message : String(error);
+      return { failure: { message, isUnknown: error instanceof UnknownOutcome } };
+    }
+  }
+
+  async #execute(
+    { namespace, load, write, inspect: sample, flush }: cache.v1.OriginTask,
+    signal: AbortSignal,
+  ): Promise<cache.v1.TaskResult.$Properties> {
+    if (sample) {
+      const inspection = await this.inspect(namespace, sample, signal);
+      return { inspection: { ...inspection, wrongKeys: [...inspection.wrongKeys] } };
+    }
+    const source = this.#sources.get(namespace);
+    if (load && source !== undefined) {
+      this.counts.loads++;
+      // Invalid UTF-8 could map several keys to one string, and load the same item for all.
+      if (!isUtf8(load)) return { notFound: true };
+      const item = await source.load(fromUtf8(load), signal);
+      if (item === undefined || item.value.length <= limits.valueBytesMax) return resultOf(item);
+      throw new RangeError(
+        `the loaded value has ${item.value.length} bytes; the limit is ${limits.valueBytesMax}`,
+      );
+    }
+    if (write && source?.write !== undefined) {
+      this.counts.writes++;
+      const key = decodeText(write.key);
+      const condition = write.ifPresent ? { value: write.ifValue ?? undefined } : undefined;
+      const item = await source.write(key, write.value ?? undefined, signal, condition);
+      const isCacheable = item === undefined || item.value.length <= limits.valueBytesMax;
+      return resultOf(isCacheable ? item : { value: emptyBytes, tags: [], ttlMs: 0 });
+    }
+    if (flush && source?.flush !== undefined) {
+      const parts = flush.parts.map(flushPartOf);
+      for (const { rows } of parts) this.counts.writes += rows.length;
+      const flushed = await source.flush(namespace, parts, signal, flush.mayDelay);
+      const { outdated, refused, delayed } = flushed;
+      return {
+        flushed: { outdated: [...outdated], refused: [...refused], delayed: [...delayed] },
+      };
+    }
+    throw new RangeError(`this worker is not configured for namespace ${namespace}`);
+  }
+}
+
+function flushPartOf({ batch, rows, fence }: cache.v1.FlushPart): FlushPart {
+  return {
+    batch,
+    rows: rows.map(({ key, value, carried }) => ({ key, value: value ?? undefined, carried })),
+    fence: fence ? { lo: slot(fence.lo), hi: slot(fence.hi) } : undefined,
+  };
+}
+
+function resultOf(item: SourceItem | undefined): cache.v1.TaskResult.$Properties {
+  if (item === undefined) return { notFound: true };
+  const { value, tags, ttlMs } = item;
+  return { item: { value, tags: [...tags], ...(ttlMs === undefined ? {} : { ttlMs }) } };
+}

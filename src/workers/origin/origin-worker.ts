@@ -1,0 +1,432 @@
+// The origin worker: follows PostgreSQL's WAL (change data capture) to invalidate changed items,
+// and loads and writes items for the nodes. Several workers may run with the same options; one
+// follows the WAL, and another takes over if it stops.
+
+import { once, setMaxListeners } from "node:events";
+import { hostname } from "node:os";
+import { setTimeout as delay } from "node:timers/promises";
+import type { ChangeFeed } from "../../core/changes/change-feed.js";
+import type { Targets } from "../../core/changes/targets.js";
+import type { Logger } from "../../ports/logger.js";
+import { type CacheClient, connect } from "../../sdk/cache-client.js";
+import { NodeLinks, type NodeLinksParts } from "../../sdk/node-links.js";
+import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
+import { checkHint, Database, describeDbError } from "../postgres/database.js";
+import { loadPg } from "../postgres/packages.js";
+import { Invalidations } from "./cdc/invalidations.js";
+import { followLog } from "./cdc/log-stream.js";
+import { SlotInUse } from "./cdc/slot.js";
+import type { Gap } from "./cdc/table-watcher.js";
+import { readServerSettings, wildcardStandby } from "./check/server-findings.js";
+import type { OriginInspection } from "./inspector.js";
+import {
+  followedTables,
+  type OriginOptions,
+  type OriginSettings,
+  originSettings,
+} from "./origin-options.js";
+import { OriginTasks } from "./origin-tasks.js";
+import { Fence } from "./sources/fence.js";
+import { sourcesOf } from "./sources/sources.js";
+
+/** The state of a worker's change data capture (CDC). */
+export type OriginState =
+  /** Opening its replication slot. */
+  | "starting"
+  /** Following the WAL and invalidating changed items. */
+  | "following"
+  /** On standby: another worker holds the replication slot. */
+  | "waiting"
+  /** Retrying after an error, or the WAL omits some changes; see {@link OriginStatus.trouble}. */
+  | "failing"
+  /** Only serving loads and writes: it has no tables to follow. */
+  | "serving"
+  /** Stopped by {@link OriginWorker.close}. */
+  | "closed";
+
+/** A worker's state, and its counters since it started. */
+export type OriginStatus = {
+  /** The configured name, or else `hostname.pid`. */
+  readonly name: string;
+  readonly state: OriginState;
+  /** The current error, or what the worker is blocked on; `undefined` when it is healthy. */
+  readonly trouble: string | undefined;
+  /** Replication lag: bytes of WAL that were received but are not fully processed. */
+  readonly lagBytes: number;
+  /** Row changes seen in mapped tables. */
+  readonly changes: number;
+  /** Keys, tags and whole namespaces invalidated. */
+  readonly invalidated: number;
+  /** Read-through loads requested by nodes. */
+  readonly loads: number;
+  /** Write-through and write-behind writes requested by nodes. */
+  readonly writes: number;
+  /** Failed tasks, failed invalidation attempts and replication errors. */
+  readonly failures: number;
+  /** Cached items compared with their rows. */
+  readonly inspected: number;
+  /** Inspected items that were stale. */
+  readonly wrong: number;
+  /** The live imports from Redis that this worker is running, one per database. */
+  readonly imports: readonly ImportStatus[];
+};
+
+/** Diagnostic output of a worker. */
+export type OriginReports = {
+  /** Receives state changes, warnings and errors. Default: nothing is logged. */
+  readonly logger?: Logger | undefined;
+};
+
+type Databases = { readonly primary: Database; readonly replicas: readonly Database[] };
+
+/** Connections for replication queries, so that loads never delay an invalidation. */
+const followerConnections = 3;
+/** Retry delays. A standby worker polls quickly, since the active one may stop at any time. */
+const standbyRetryMs = 500;
+const retryMsMin = 250;
+const retryMsMax = 10_000;
+const importRetryMs = 1000;
+/** The interval of automatic inspections, and the sample size per namespace. */
+const inspectionEveryMs = 10_000;
+const inspectionSample = 50;
+
+/**
+ * Connects the cache to its origin. The worker invalidates items when their PostgreSQL rows change
+ * (change data capture), and serves read-through loads and write-through or write-behind writes.
+ * For high availability, run several with the same options: one follows the WAL, and another takes
+ * over if it stops.
+ */
+export class OriginWorker implements AsyncDisposable {
+  readonly #settings: OriginSettings;
+  readonly #reports: OriginReports;
+  readonly #abort = new AbortController();
+  readonly #cache: CacheClient;
+  readonly #invalidations: Invalidations;
+  readonly #databases: Databases | undefined;
+  readonly #tasks: OriginTasks;
+  readonly #links: NodeLinks;
+  readonly #closeDatabases: () => Promise<unknown>;
+  readonly #counts = { changes: 0, invalidated: 0, failures: 0 };
+  #state: OriginState = "starting";
+  #lastError: string | undefined;
+  /** The reason for each current wait, by subject. */
+  readonly #waitReasons = new Map<string, string>();
+  #feed: ChangeFeed | undefined;
+  /** Whether a replication slot exists, so that the database will report every commit. */
+  #hasSlot = false;
+  #keepsPosition = false;
+  #hasWarnedOfStandbys = false;
+  /** The changes missing from the WAL while it is being streamed. */
+  #gap: Gap | undefined;
+  /** The last log position that the previous stream received. */
+  #resumePosition = 0n;
+  readonly #running: Promise<unknown>;
+  #importer: Importer | undefined;
+
+  private constructor(
+    settings: OriginSettings,
+    reports: OriginReports,
+    parts: {
+      readonly cache: CacheClient;
+      readonly databases: Databases | undefined;
+      readonly tasks: OriginTasks;
+      readonly close: () => Promise<unknown>;
+      readonly dial: NodeLinksParts["dial"];
+    },
+  ) {
+    this.#settings = { ...settings, name: settings.name || `${hostname()}.${process.pid}` };
+    this.#reports = reports;
+    this.#cache = parts.cache;
+    this.#invalidations = new Invalidations(parts.cache);
+    this.#databases = parts.databases;
+    this.#tasks = parts.tasks;
+    this.#closeDatabases = parts.close;
+    this.#links = new NodeLinks({
+      cache: parts.cache,
+      dial: parts.dial,
+      describe: () => this.#describe(),
+      perform: (task) => this.#tasks.perform(task),
+    });
+    // Every pending operation of the worker listens to this signal.
+    setMaxListeners(0, this.#abort.signal);
+    const importing = this.#import(parts.dial);
+    this.#running = Promise.all([this.#run(), this.#inspectPeriodically(), importing]);
+  }
+
+  /**
+   * Connects to the cache and starts a worker. Until it is closed, the worker retries after
+   * failures of the database or the cache.
+   * @throws {CacheError} INVALID_ARGUMENT when an option is malformed
+   * @throws {CacheError} UNIMPLEMENTED when an optional package is missing
+   * @throws {CacheError} NO_PRIMARY when no cache node is reachable
+   */
+  static async start(options: OriginOptions, reports: OriginReports = {}): Promise<OriginWorker> {
+    const settings = originSettings(options);
+    const { postgres, replicas, connections } = settings;
+    const pg = postgres === undefined ? undefined : await loadPg();
+    const cache = await connect(settings.client);
+    const open: Database[] = [];
+    const openDatabase = (url: string, max: number): Database => {
+      if (pg === undefined) throw new Error("unreachable: only databases are opened");
+      const database = new Database(pg, url, max);
+      open.push(database);
+      return database;
+    };
+    const databases =
+      postgres === undefined
+        ? undefined
+        : {
+            primary: openDatabase(postgres, followerConnections),
+            replicas: replicas.map((url) => openDatabase(url, 1)),
+          };
+    const rows = pg && postgres ? { pg, database: openDatabase(postgres, connections) } : undefined;
+    const fence = rows && new Fence(rows.database, () => cache.map.clusterId);
+    const tasks = new OriginTasks(cache, sourcesOf(settings, rows && fence && { ...rows, fence }));
+    const close = () => Promise.all(open.map((one) => one[Symbol.asyncDispose]()));
+    const { dial } = clusterOf(cache);
+    return new OriginWorker(settings, reports, { cache, databases, tasks, close, dial });
+  }
+
+  /** Returns the current state and counters. */
+  status(): OriginStatus {
+    const { failures, ...taskCounts } = this.#tasks.counts;
+    return {
+      name: this.#settings.name,
+      state: this.#state,
+      trouble: this.#lastError ?? [...this.#waitReasons.values()][0],
+      lagBytes: Number(this.#feed?.lag ?? 0n),
+      ...this.#counts,
+      ...taskCounts,
+      failures: this.#counts.failures + failures,
+      imports: this.#importer?.statuses() ?? [],
+    };
+  }
+
+  /**
+   * Compares up to `sample` cached items of a namespace with their rows. An item that differs is
+   * checked again for a few seconds, since its invalidation may be in flight.
+   * @throws {RangeError} when the namespace has no key mapping
+   */
+  inspect(namespace: string, sample: number): Promise<OriginInspection> {
+    return this.#tasks.inspect(namespace, sample, this.#abort.signal);
+  }
+
+  /**
+   * Stops the worker and confirms the processed WAL position to the database. With `keepsPosition`,
+   * a worker that starts within two minutes resumes from that position, even if replication slots
+   * are temporary. The database cannot be dropped during that time.
+   */
+  async close({ keepsPosition = false }: { readonly keepsPosition?: boolean } = {}): Promise<void> {
+    this.#keepsPosition = keepsPosition;
+    this.#abort.abort();
+    this.#links.close();
+    await this.#running;
+    this.#setState("closed");
+    await this.#closeDatabases();
+    await this.#cache.close();
+  }
+
+  /** Calls {@link close}, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #describe() {
+    const { trouble, imports: _imports, ...status } = this.status();
+    // Accept writes only while some worker follows the WAL or is about to; otherwise the cache
+    // could miss a write's outcome. A starting worker invalidates earlier commits.
+    const isFollowed = this.#feed !== undefined || this.#hasSlot || this.#state === "waiting";
+    const { writesFor } = this.#tasks;
+    const followed = writesFor.filter((name) => !this.#gap?.namespaces.includes(name));
+    return {
+      ...status,
+      trouble: trouble ?? "",
+      loadsFor: [...this.#tasks.loadsFor],
+      writesFor: isFollowed ? followed : [],
+      flushesFor: [...this.#tasks.flushesFor],
+      mappings: this.#tasks.mappings,
+    };
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#abort;
+    const databases = this.#databases;
+    const tables = followedTables(this.#settings);
+    const isIdle = tables.length === 0 && this.#settings.queries === undefined;
+    if (databases === undefined || isIdle) {
+      this.#setState("serving");
+      return;
+    }
+    let pauseMs = retryMsMin;
+    while (!signal.aborted) {
+      try {
+        await this.#follow(databases, () => {
+          pauseMs = retryMsMin;
+        });
+      } catch (error) {
+        if (signal.aborted) return;
+        if (error instanceof SlotInUse) this.#setState("waiting");
+        else this.#fail(error);
+        const isWaiting = this.#state === "waiting";
+        await delay(isWaiting ? standbyRetryMs : pauseMs, undefined, { signal }).catch(
+          () => undefined,
+        );
+        if (!isWaiting) pauseMs = Math.min(2 * pauseMs, retryMsMax);
+      }
+    }
+  }
+
+  /**
+   * Follows the source Redis, if there is one. It may be down for a while when the worker starts.
+   */
+  async #import(dial: NodeLinksParts["dial"]): Promise<void> {
+    const { signal } = this.#abort;
+    const options = this.#settings.import;
+    const parts = { cache: this.#cache, dial, logger: this.#reports.logger };
+    while (options !== undefined && !signal.aborted && this.#importer === undefined) {
+      try {
+        this.#importer = await Importer.start(options, parts);
+        this.#setWaitReason("import", undefined);
+      } catch (error) {
+        this.#setWaitReason("import", describeDbError(error));
+        await delay(importRetryMs, undefined, { signal }).catch(() => undefined);
+      }
+    }
+    if (this.#importer === undefined) return;
+    if (!signal.aborted) await once(signal, "abort");
+    await this.#importer.close();
+  }
+
+  async #follow({ primary, replicas }: Databases, onFollowing: () => void): Promise<void> {
+    try {
+      await followLog({
+        settings: { ...this.#settings, tables: followedTables(this.#settings) },
+        url: this.#settings.postgres ?? "",
+        database: primary,
+        replicas,
+        cacheId: this.#cache.map.clusterId,
+        client: this.#cache,
+        resumePosition: this.#resumePosition,
+        signal: this.#abort.signal,
+        invalidate: (targets, signal) => this.#invalidate(targets, signal),
+        countItems: (namespace) => this.#countItems(namespace),
+        clear: (suspect, signal) => this.#invalidateMissed(suspect, signal),
+        onInvalidated: (tags) => {
+          this.#counts.invalidated += tags;
+        },
+        onChanges: (rows) => {
+          this.#counts.changes += rows;
+        },
+        onFollowing: (feed, gap) => {
+          this.#feed = feed;
+          onFollowing();
+          this.#onFollowing(gap);
+        },
+        onSlot: () => {
+          this.#hasSlot = true;
+          void this.#warnOfStandbys(primary);
+          this.#links.report();
+        },
+        keepsPosition: () => this.#keepsPosition,
+        onWaiting: (subject, reason) => this.#setWaitReason(subject, reason),
+      });
+    } finally {
+      this.#hasSlot = false;
+      this.#waitReasons.clear();
+      this.#gap = undefined;
+      this.#resumePosition = this.#feed?.readPosition ?? this.#resumePosition;
+      this.#feed = undefined;
+    }
+  }
+
+  async #warnOfStandbys(database: Database): Promise<void> {
+    // Any failure of this query also stops replication, and is reported there.
+    const server = await readServerSettings(database).catch(() => undefined);
+    if (this.#hasWarnedOfStandbys || server?.has_any_standby !== true) return;
+    this.#hasWarnedOfStandbys = true;
+    this.#reports.logger?.warn(wildcardStandby.problem, { cure: wildcardStandby.cure });
+  }
+
+  async #invalidate(targets: Targets, signal: AbortSignal): Promise<void> {
+    await this.#invalidations.send(targets, {
+      signal,
+      onFailure: (error) => this.#recordError(error),
+    });
+    this.#counts.invalidated += targets.size;
+    if (this.#state === "following") this.#lastError = undefined;
+  }
+
+  async #countItems(namespace: string): Promise<number> {
+    const { signal } = this.#abort;
+    const { stats } = await this.#cache.admin.namespaceStats({ name: namespace }, { signal });
+    return stats[0]?.items ?? 0;
+  }
+
+  /** Invalidates items whose changes may have been missed. */
+  async #invalidateMissed(suspect: Targets, signal: AbortSignal): Promise<void> {
+    const reason = "earlier changes may have been missed";
+    const names = [...suspect.entries()].map(([namespace]) => namespace).join(" ");
+    this.#reports.logger?.info("invalidating namespaces", { reason, names });
+    await this.#invalidate(suspect, signal);
+  }
+
+  /** The worker that follows the WAL also checks for stale items. */
+  async #inspectPeriodically(): Promise<void> {
+    const { signal } = this.#abort;
+    if (!this.#settings.inspects) return;
+    while (!signal.aborted) {
+      await delay(inspectionEveryMs, undefined, { signal }).catch(() => undefined);
+      if (this.#state !== "following") continue;
+      for (const namespace of this.#tasks.writesFor) {
+        // Inspection fails during a database or cache outage, which is reported elsewhere.
+        const inspection = await this.inspect(namespace, inspectionSample).catch(() => undefined);
+        if (inspection === undefined || inspection.wrong === 0) continue;
+        const [key = new Uint8Array()] = inspection.wrongKeys;
+        const example = Buffer.from(key).toString();
+        this.#reports.logger?.error("stale items found in the cache", { namespace, example });
+      }
+    }
+  }
+
+  #onFollowing(gap: Gap | undefined): void {
+    this.#gap = gap;
+    if (gap === undefined) {
+      if (this.#state !== "following") this.#setState("following");
+      return;
+    }
+    const reason = `${gap.reason}; ${checkHint}`;
+    if (this.#state !== "failing" || this.#lastError !== reason) this.#fail(new Error(reason));
+  }
+
+  #setWaitReason(subject: string, reason: string | undefined): void {
+    if (this.#waitReasons.get(subject) === reason) return;
+    if (reason === undefined) {
+      this.#waitReasons.delete(subject);
+      return;
+    }
+    this.#waitReasons.set(subject, reason);
+    this.#reports.logger?.warn("origin worker is blocked", { reason });
+  }
+
+  #fail(error: unknown): void {
+    this.#setState("failing");
+    this.#recordError(error);
+  }
+
+  #recordError(error: unknown): void {
+    const reason = describeDbError(error);
+    this.#counts.failures++;
+    if (reason !== this.#lastError) {
+      this.#reports.logger?.warn("origin worker failed", { reason });
+    }
+    this.#lastError = reason;
+  }
+
+  #setState(state: OriginState): void {
+    const isNew = state !== this.#state;
+    this.#state = state;
+    this.#lastError = undefined;
+    if (isNew)
+      this.#reports.logger?.info(`origin worker is ${state}`, { name: this.#settings.name });
+  }
+}

@@ -1,0 +1,376 @@
+// The SQL that reads and writes table rows as cache items. Table and column names come from the
+// configuration and the catalog, and are quoted. Data is passed as parameters, in its original
+// text, because JavaScript numbers would lose precision.
+
+import { isUtf8 } from "node:buffer";
+import type { PoolClient } from "pg";
+import { fromUtf8, utf8 } from "../../../base/bytes.js";
+import { jsonParts } from "../../../base/json-parts.js";
+import type { Template } from "../../../core/changes/template.js";
+import type { TableMapping } from "../../../model/flush.js";
+import type { Database } from "../../postgres/database.js";
+import type { Pg } from "../../postgres/packages.js";
+import type { MappedTable } from "../origin-options.js";
+import { type Column, columnsOf } from "./table-columns.js";
+
+/** An item's value, and the columns of its key as text. */
+export type LoadedRow = {
+  readonly value: string | null;
+  readonly texts: readonly (string | null)[];
+};
+
+/** The values of a key's columns. */
+type KeyValues = readonly string[];
+
+/** New column values as JSON, including the key columns. */
+export type RowFields = ReadonlyMap<string, string>;
+
+/** A row to write under its item's key. */
+export type NewRow = { readonly key: string; readonly fields: RowFields };
+
+export type RowsOptions = {
+  readonly pg: Pg;
+  readonly mapped: MappedTable;
+  readonly key: Template;
+  /** The column that holds the item's value; undefined means the whole row as JSON. */
+  readonly value: string | undefined;
+};
+
+/** How long writes use cached column metadata. */
+const columnsValidMs = 1000;
+
+/** A DELETE left its row unchanged. */
+export class RowNotDeletedError extends RangeError {
+  constructor() {
+    super("the row was not deleted and no error was raised; a trigger or policy may protect it");
+  }
+}
+
+export class TableRows {
+  readonly #database: Database;
+  readonly #options: RowsOptions;
+  readonly #table: string;
+  #columns: ReadonlyMap<string, Column> = new Map();
+  #columnsReadAt = Number.NEGATIVE_INFINITY;
+
+  constructor(database: Database, options: RowsOptions) {
+    this.#database = database;
+    this.#options = options;
+    const { schema, table } = options.mapped;
+    this.#table = `${this.#quote(schema)}.${this.#quote(table)}`;
+  }
+
+  get mapping(): TableMapping {
+    const { key, value } = this.#options;
+    if (value !== undefined) return { isRow: false, columns: [] };
+    const columns = [...this.#columns.keys()].filter((name) => !key.columns.includes(name));
+    return { isRow: true, columns };
+  }
+
+  /** The SELECT statement for one row, with the key's values as parameters. */
+  get selectSql(): string {
+    const { columns } = this.#options.key;
+    const where = columns.map((name, at) => `t.${this.#quote(name)} = $${at + 1}`).join(" AND ");
+    return `SELECT ${this.#selectList()} FROM ${this.#table} AS t WHERE ${where}`;
+  }
+
+  /**
+   * Converts a value to columns.
+   * @param optional the members to ignore if the table has no such column
+   * @throws {RangeError} when the value is invalid for the table
+   */
+  async fieldsOf(
+    value: Uint8Array,
+    keyValues: readonly string[],
+    optional: readonly string[] = [],
+  ): Promise<RowFields> {
+    const { key, value: column } = this.#options;
+    const keys = key.columns.map((name, at) => [name, JSON.stringify(keyValues[at])] as const);
+    const text = decodeText(value);
+    if (column === undefined) {
+      const fields = text.trimStart().startsWith("{") ? jsonParts(text) : undefined;
+      if (fields === undefined)
+        throw new RangeError("the value must be a JSON object to be written as a row");
+      const columns = await this.#columnsWith([...fields.keys()]);
+      const kept = [...fields].filter(([name]) => columns.has(name) || !optional.includes(name));
+      const unknown = kept.find(([name]) => !columns.has(name))?.[0];
+      if (unknown === undefined) return new Map([...kept, ...keys]);
+      throw new RangeError(`the table has no column ${unknown}`);
+    }
+    const metadata = (await this.#columnsWith([column])).get(column);
+    if (metadata === undefined) throw new RangeError(`the table has no column ${column}`);
+    if (metadata.isComputed)
+      throw new RangeError(`column ${column} is generated and cannot be written`);
+    return new Map([
+      [column, metadata.isJson ? validateJson(text) : JSON.stringify(text)],
+      ...keys,
+    ]);
+  }
+
+  /**
+   * Updates rows that share a column list, inserts the missing ones, and returns the results. A
+   * plain INSERT would reject an existing row because of the omitted columns.
+   */
+  async upsert(client: PoolClient, rows: readonly NewRow[]): Promise<readonly LoadedRow[]> {
+    const columns = this.#columns;
+    const isWritable = (name: string) => columns.get(name)?.isComputed !== true;
+    const { key } = this.#options;
+    const given = [...(rows[0]?.fields.keys() ?? [])];
+    const sets = given.filter((name) => isWritable(name) && !key.columns.includes(name));
+    const changed = await this.#update(client, rows, sets);
+    const done = new Set(changed.map((row) => this.keyOf(row)));
+    const rest = rows.filter((row) => !done.has(row.key));
+    if (rest.length === 0) return changed;
+    // The caller supplies the key, even if the table would otherwise generate it.
+    const identities = key.columns.filter((name) => columns.get(name)?.isNumbered === true);
+    const names = given.filter((name) => isWritable(name) || identities.includes(name));
+    const added = await this.#insert(client, rest, {
+      names,
+      sets,
+      isNumbered: identities.length > 0,
+    });
+    return [...changed, ...added];
+  }
+
+  async #update(
+    client: PoolClient,
+    rows: readonly NewRow[],
+    sets: readonly string[],
+  ): Promise<readonly LoadedRow[]> {
+    const changes = sets.map((name) => `${this.#quote(name)} = given.${this.#quote(name)}`);
+    const matches = this.#isSame("given");
+    const given = this.#inputRowsSql(rows[0]);
+    const text =
+      changes.length === 0
+        ? `SELECT ${this.#selectList()} FROM ${this.#table} AS t, ${given} WHERE ${matches}`
+        : `UPDATE ${this.#table} AS t SET ${changes.join(", ")}
+           FROM ${given} WHERE ${matches} RETURNING ${this.#selectList()}`;
+    return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
+  }
+
+  async #insert(
+    client: PoolClient,
+    rows: readonly NewRow[],
+    how: {
+      readonly names: readonly string[];
+      readonly sets: readonly string[];
+      readonly isNumbered: boolean;
+    },
+  ): Promise<readonly LoadedRow[]> {
+    const names = how.names.map((name) => this.#quote(name)).join(", ");
+    const keys = this.#options.key.columns.map((name) => this.#quote(name)).join(", ");
+    const sets = how.sets.map((name) => `${this.#quote(name)} = EXCLUDED.${this.#quote(name)}`);
+    const text = `
+      INSERT INTO ${this.#table} AS t (${names}) ${how.isNumbered ? "OVERRIDING SYSTEM VALUE" : ""}
+      SELECT ${names} FROM ${this.#inputRowsSql(rows[0])} ON CONFLICT (${keys})
+      DO ${sets.length === 0 ? "NOTHING" : `UPDATE SET ${sets.join(", ")}`}
+      RETURNING ${this.#selectList()}`;
+    return (await client.query<LoadedRow>(text, [jsonOf(rows)])).rows;
+  }
+
+  /** Loads or refreshes column metadata, so that a transaction does not have to. */
+  async prepare(): Promise<void> {
+    if (performance.now() - this.#columnsReadAt > columnsValidMs) await this.#queryColumns();
+  }
+
+  /**
+   * Rewrites a row unchanged, and plans an empty insert and delete, to test privileges, triggers
+   * and indexes. The transaction must be rolled back.
+   */
+  async dryRun(client: PoolClient): Promise<void> {
+    const sample = `SELECT ${this.#selectList()} FROM ${this.#table} AS t LIMIT 1`;
+    const [row] = (await client.query<LoadedRow>(sample)).rows;
+    const name = row && this.keyOf(row);
+    const values = row?.texts.flatMap((text) => text ?? []) ?? [];
+    if (row?.value != null && name != null) {
+      await this.upsert(client, [
+        { key: name, fields: await this.fieldsOf(utf8(row.value), values) },
+      ]);
+    }
+    await this.probeUpsert(client, []);
+    await this.probeDelete(client);
+  }
+
+  /**
+   * Runs an upsert without rows, which fails if the table would reject every row.
+   * @param given the columns that rows would have
+   */
+  async probeUpsert(client: PoolClient, given: readonly string[]): Promise<void> {
+    const { key } = this.#options;
+    if (given.some((column) => !key.columns.includes(column))) {
+      await client.query(`SELECT FROM ${this.#table} WHERE false FOR UPDATE`);
+    }
+    const names = key.columns.filter((column) => {
+      const { isComputed = false, isNumbered = false } = this.#columns.get(column) ?? {};
+      return !isComputed || isNumbered;
+    });
+    if (names.length !== key.columns.length) return;
+    const columns = names.map((column) => this.#quote(column)).join(", ");
+    await client.query(`
+      INSERT INTO ${this.#table} (${columns}) OVERRIDING SYSTEM VALUE
+      SELECT ${columns} FROM ${this.#table} WHERE false ON CONFLICT (${columns}) DO NOTHING`);
+  }
+
+  /** Runs a delete without rows, which fails if the table would reject every delete. */
+  async probeDelete(client: PoolClient): Promise<void> {
+    await client.query(`DELETE FROM ${this.#table} WHERE false`);
+  }
+
+  /**
+   * Deletes the rows with these keys, and returns them.
+   * @throws {RowNotDeletedError} when a row was left unchanged
+   */
+  async delete(client: PoolClient, keys: readonly KeyValues[]): Promise<readonly LoadedRow[]> {
+    const text = `
+      DELETE FROM ${this.#table} AS t USING ${this.#inputRowsSql()}
+      WHERE ${this.#isSame("given")} RETURNING ${this.#selectList()}`;
+    const { rows } = await client.query<LoadedRow>(text, [this.#keysJson(keys)]);
+    const [column] = this.#columns.values();
+    if (rows.length >= keys.length || column?.isStored !== true) return rows;
+    // A trigger may mark a row as deleted instead: then this transaction has written it.
+    const retained = `
+      SELECT FROM ${this.#table} AS t, ${this.#inputRowsSql()}
+      WHERE ${this.#isSame("given")} AND age(t.xmin) > 0`;
+    const left = await client.query(retained, [this.#keysJson(keys)]);
+    if (left.rows.length > 0) throw new RowNotDeletedError();
+    return rows;
+  }
+
+  /**
+   * Returns the rows locked by other transactions, and locks the rest.
+   * @param isDelete whether the rows will be deleted, which must also block references to them
+   */
+  async lockedRows(
+    client: PoolClient,
+    keys: readonly KeyValues[],
+    isDelete: boolean,
+  ): Promise<ReadonlySet<string | null | undefined>> {
+    const select = `
+      SELECT ${this.#selectList()} FROM ${this.#table} AS t, ${this.#inputRowsSql()}
+      WHERE ${this.#isSame("given")}`;
+    const free = `${select} FOR ${isDelete ? "UPDATE" : "NO KEY UPDATE"} OF t SKIP LOCKED`;
+    const own = (await client.query<LoadedRow>(free, [this.#keysJson(keys)])).rows;
+    const all = (await client.query<LoadedRow>(select, [this.#keysJson(keys)])).rows;
+    const lockedRows = new Set(all.map((row) => this.keyOf(row)));
+    for (const row of own) lockedRows.delete(this.keyOf(row));
+    return lockedRows;
+  }
+
+  /** Returns the key of the row that currently holds a new row's values in these columns. */
+  async findConflictingKey(
+    client: PoolClient,
+    row: NewRow,
+    columns: readonly string[],
+  ): Promise<string | null | undefined> {
+    const same = columns.map((column) => {
+      const name = this.#quote(column);
+      const own = `SELECT o.${name} FROM ${this.#table} AS o WHERE ${this.#isSame("given", "o")}`;
+      return `t.${name} = ${row.fields.has(column) ? `given.${name}` : `(${own})`}`;
+    });
+    const text = `
+      SELECT ${this.#selectList()} FROM ${this.#table} AS t, ${this.#inputRowsSql(row)}
+      WHERE ${same.join(" AND ")} LIMIT 1`;
+    const [holder] = (await client.query<LoadedRow>(text, [jsonOf([row])])).rows;
+    return holder && this.keyOf(holder);
+  }
+
+  /** Sets a row's column to NULL. */
+  async setNull(client: PoolClient, row: NewRow, column: string): Promise<void> {
+    const text = `
+      UPDATE ${this.#table} AS t SET ${this.#quote(column)} = NULL
+      FROM ${this.#inputRowsSql(row)} WHERE ${this.#isSame("given")}`;
+    await client.query(text, [jsonOf([row])]);
+  }
+
+  /** The cache key that a row maps to. */
+  keyOf({ texts }: LoadedRow): string | null | undefined {
+    const { key } = this.#options;
+    return key.of(Object.fromEntries(key.columns.map((name, at) => [name, texts[at] ?? null])));
+  }
+
+  /** The select list for a row. In text form, columns are formatted as in the WAL. */
+  #selectList(): string {
+    const { key, value } = this.#options;
+    const texts = key.columns.map((name) => this.#asTextSql(name));
+    // Without the star, this could refer to a column with the same name.
+    const item = value === undefined ? "row_to_json(t.*)::text" : this.#asTextSql(value);
+    return `${item} AS value, ARRAY[${texts.join(", ")}]::text[] AS texts`;
+  }
+
+  #asTextSql(name: string): string {
+    const column = `t.${this.#quote(name)}`;
+    return `CASE WHEN ${column} IS NULL THEN NULL ELSE concat(${column}) END`;
+  }
+
+  #quote(name: string): string {
+    return this.#options.pg.escapeIdentifier(name);
+  }
+
+  /**
+   * SQL that expands the JSON parameter $1 to rows. Columns of type json keep their field order.
+   */
+  #inputRowsSql(row?: NewRow): string {
+    const names = [...(row?.fields.keys() ?? this.#options.key.columns)];
+    const columns = [...this.#columns.values()];
+    if (!columns.some(({ name, isDomain }) => isDomain && !names.includes(name))) {
+      return `json_populate_recordset(NULL::${this.#table}, $1::json) AS given`;
+    }
+    // A domain type may reject the NULL used for an omitted column.
+    const typed = names.map((name) => `${this.#quote(name)} ${this.#columns.get(name)?.type}`);
+    return `json_to_recordset($1::json) AS given (${typed.join(", ")})`;
+  }
+
+  #isSame(other: string, one = "t"): string {
+    const names = this.#options.key.columns.map((name) => this.#quote(name));
+    return names.map((name) => `${one}.${name} = ${other}.${name}`).join(" AND ");
+  }
+
+  /** Encodes rows that have only key columns. */
+  #keysJson(keys: readonly KeyValues[]): string {
+    const { columns } = this.#options.key;
+    return JSON.stringify(
+      keys.map((values) => Object.fromEntries(columns.map((name, at) => [name, values[at]]))),
+    );
+  }
+
+  /** Reloads the metadata if a requested column is missing, since it may have been added. */
+  async #columnsWith(wanted: readonly string[]): Promise<ReadonlyMap<string, Column>> {
+    const isKnown = this.#columns.size > 0 && wanted.every((name) => this.#columns.has(name));
+    if (!isKnown) await this.#queryColumns();
+    return this.#columns;
+  }
+
+  async #queryColumns(): Promise<void> {
+    const requestedAt = performance.now();
+    this.#columns = await columnsOf(this.#database, this.#options.mapped);
+    this.#columnsReadAt = requestedAt;
+  }
+}
+
+function jsonOf(rows: readonly NewRow[]): string {
+  const texts = rows.map(({ fields }) => {
+    const members = Array.from(fields, ([name, value]) => `${JSON.stringify(name)}:${value}`);
+    return `{${members.join()}}`;
+  });
+  return `[${texts.join()}]`;
+}
+
+/**
+ * @throws {RangeError} when PostgreSQL cannot store the text, and would reject the whole statement
+ */
+export function decodeText(value: Uint8Array): string {
+  const text = fromUtf8(value);
+  if (isUtf8(value) && !text.includes("\0")) return text;
+  throw new RangeError(
+    "the value is not valid PostgreSQL text: it must be UTF-8 without NUL bytes",
+  );
+}
+
+function validateJson(text: string): string {
+  try {
+    JSON.parse(text);
+    return text;
+  } catch {
+    throw new RangeError("the value is not valid JSON, which the column requires");
+  }
+}

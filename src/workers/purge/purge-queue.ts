@@ -1,0 +1,194 @@
+// The pending purges of one CDN or proxy. Keys are deduplicated and batched while a request is in
+// flight, rate-limited or backing off, so a failing target gets no extra requests and misses no
+// key.
+
+import { RateBucket } from "../../base/rate-bucket.js";
+import { type Instant, instant } from "../../base/time.js";
+import { PurgeError, type PurgeTarget, type RequestRate } from "./purge-target.js";
+
+/** The key that stands for all pages. No tag is empty. */
+export const purgeAllKey = "";
+
+/** Every shard reports an invalidation separately, so keys are collected for this long. */
+const batchMs = 20;
+const requestMsMax = 10_000;
+const backoffMsMin = 250;
+const backoffMsMax = 30_000;
+/** The longest rate-limit window of a supported CDN. It bounds a nonsensical `Retry-After`. */
+const retryAfterMsMax = 3_600_000;
+/** With more keys than this queued, the whole target is purged instead. */
+const queuedMax = 50_000;
+
+export type QueueListener = {
+  readonly onFailure: (target: string, error: unknown) => void;
+  /** `keys` is undefined after a full purge. */
+  readonly onPurged: (target: string, keys: readonly string[] | undefined, ms: number) => void;
+  /** Reports the reason for a full purge. */
+  readonly onFullPurge: (reason: string) => void;
+};
+
+type Entry = {
+  /** The position in the queue. A key that is added again keeps its position. */
+  readonly ticket: number;
+  readonly needsRepeat: boolean;
+};
+
+export class PurgeQueue {
+  readonly #target: PurgeTarget;
+  readonly #repeatDelayMs: number;
+  readonly #listener: QueueListener;
+  readonly #closed = new AbortController();
+  readonly #requestLimiter: RateBucket | undefined;
+  readonly #fullPurgeLimiter: RateBucket | undefined;
+  #queued = new Map<string, Entry>();
+  #inFlight = new Map<string, Entry>();
+  /** When each purged key is purged a second time, earliest first. */
+  readonly #repeats = new Map<string, number>();
+  readonly #waiters: { readonly ticket: number; readonly resolve: () => void }[] = [];
+  #lastTicket = 0;
+  #lastAdded = 0;
+  #notBefore = 0;
+  #backoffMs = backoffMsMin;
+  #timer: NodeJS.Timeout | undefined;
+  /** Why the last request failed; undefined means that it succeeded. */
+  error: string | undefined;
+
+  /** @param repeatDelayMs the delay before each purge is repeated; 0 means never */
+  constructor(target: PurgeTarget, repeatDelayMs: number, listener: QueueListener) {
+    this.#target = target;
+    this.#repeatDelayMs = repeatDelayMs;
+    this.#listener = listener;
+    this.#requestLimiter = target.rate && bucketOf(target.rate);
+    this.#fullPurgeLimiter = target.fullPurgeRate && bucketOf(target.fullPurgeRate);
+  }
+
+  get name(): string {
+    return this.#target.name;
+  }
+
+  add(keys: readonly string[]): void {
+    if (this.#queued.size === 0) this.#notBefore = Math.max(this.#notBefore, now() + batchMs);
+    for (const key of keys) this.#enqueue(key, true);
+    this.#lastAdded = this.#lastTicket;
+    const [first] = this.#queued.values();
+    if (first !== undefined && this.#queued.size > queuedMax) {
+      this.#listener.onFullPurge(`more than ${queuedMax} tags are pending for ${this.name}`);
+      this.#queued = new Map([[purgeAllKey, { ...first, needsRepeat: true }]]);
+    }
+    this.#advance();
+  }
+
+  /** Resolves when every key added so far has been purged once. */
+  flushed(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#waiters.push({ ticket: this.#lastAdded, resolve });
+      this.#resolveWaiters();
+    });
+  }
+
+  /** The keys that still need a request, repeats included. */
+  pending(): string[] {
+    return [
+      ...new Set([...this.#inFlight.keys(), ...this.#queued.keys(), ...this.#repeats.keys()]),
+    ];
+  }
+
+  close(): void {
+    this.#closed.abort();
+    clearTimeout(this.#timer);
+  }
+
+  #enqueue(key: string, needsRepeat: boolean, ticket = ++this.#lastTicket): void {
+    const entry = this.#queued.get(key) ?? { ticket, needsRepeat };
+    this.#queued.set(key, needsRepeat ? { ...entry, needsRepeat } : entry);
+  }
+
+  /** Sends the next request, or sets the timer for it. */
+  #advance(): void {
+    clearTimeout(this.#timer);
+    if (this.#inFlight.size > 0 || this.#closed.signal.aborted) return;
+    const at = now();
+    for (const [key, dueAt] of this.#repeats) {
+      if (dueAt > at && this.#repeats.size <= queuedMax) break;
+      this.#repeats.delete(key);
+      this.#enqueue(key, false);
+    }
+    const [dueAt] = this.#queued.size > 0 ? [this.#notBefore] : this.#repeats.values();
+    if (dueAt === undefined) return;
+    const buckets = [
+      this.#requestLimiter,
+      this.#queued.has(purgeAllKey) ? this.#fullPurgeLimiter : undefined,
+    ];
+    const waitMs = Math.max(dueAt - at, ...buckets.map((one) => one?.waitMs(at) ?? 0));
+    if (waitMs > 0) {
+      this.#timer = setTimeout(() => this.#advance(), Math.min(Math.ceil(waitMs), retryAfterMsMax));
+      return;
+    }
+    for (const bucket of buckets) bucket?.take(at);
+    void this.#send();
+  }
+
+  async #send(): Promise<void> {
+    const isFull = this.#queued.has(purgeAllKey);
+    for (const [key, entry] of this.#queued) {
+      if (!isFull && this.#inFlight.size === this.#target.tagsMax) break;
+      this.#inFlight.set(key, entry);
+      this.#queued.delete(key);
+    }
+    const keys = isFull ? undefined : [...this.#inFlight.keys()];
+    const startedAt = now();
+    // Node.js 20 may collect a timeout signal that only `AbortSignal.any` refers to.
+    const timeout = new AbortController();
+    const timer = setTimeout(() => timeout.abort(new Error("request timed out")), requestMsMax);
+    try {
+      await this.#target.purge(keys, AbortSignal.any([this.#closed.signal, timeout.signal]));
+      this.#onSuccess();
+      this.#listener.onPurged(this.name, keys, now() - startedAt);
+    } catch (error) {
+      if (!this.#closed.signal.aborted) this.#onFailure(error);
+    }
+    clearTimeout(timer);
+    this.#advance();
+  }
+
+  #onSuccess(): void {
+    this.error = undefined;
+    this.#backoffMs = backoffMsMin;
+    const dueAt = now() + this.#repeatDelayMs;
+    for (const [key, { needsRepeat }] of this.#inFlight) {
+      if (!needsRepeat || this.#repeatDelayMs === 0) continue;
+      this.#repeats.delete(key);
+      this.#repeats.set(key, dueAt);
+    }
+    this.#inFlight.clear();
+    this.#resolveWaiters();
+  }
+
+  #onFailure(error: unknown): void {
+    this.error = error instanceof Error ? error.message : String(error);
+    const requestedMs = error instanceof PurgeError ? error.retryAfterMs : 0;
+    this.#notBefore = now() + Math.max(this.#backoffMs, Math.min(requestedMs, retryAfterMsMax));
+    this.#backoffMs = Math.min(backoffMsMax, 2 * this.#backoffMs);
+    const later = this.#queued;
+    this.#queued = this.#inFlight;
+    this.#inFlight = new Map();
+    for (const [key, { needsRepeat, ticket }] of later) this.#enqueue(key, needsRepeat, ticket);
+    this.#listener.onFailure(this.name, error);
+  }
+
+  #resolveWaiters(): void {
+    const [oldest] = (this.#inFlight.size > 0 ? this.#inFlight : this.#queued).values();
+    const limit = oldest?.ticket ?? Number.POSITIVE_INFINITY;
+    while ((this.#waiters[0]?.ticket ?? limit) < limit) this.#waiters.shift()?.resolve();
+  }
+}
+
+function bucketOf({ perSecond, burst }: RequestRate): RateBucket {
+  const bucket = new RateBucket();
+  bucket.setRate(perSecond, burst, now());
+  return bucket;
+}
+
+function now(): Instant {
+  return instant(performance.now());
+}

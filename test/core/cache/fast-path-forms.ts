@@ -1,0 +1,70 @@
+// Requests and records in the form that the engine's fast path accepts.
+
+import { viewOf } from "../../../src/base/byte-ranges.js";
+import { concatBytes, utf8 } from "../../../src/base/bytes.js";
+import { PlainReader } from "../../../src/core/replication/plain-record.js";
+import { bytesOfRecord } from "../../../src/core/replication/stream-record.js";
+import type { DataRecord } from "../../../src/model/data-record.js";
+import type { NamespaceId, Sequence, ShardTime } from "../../../src/model/ids.js";
+import { noClient, PlainItem } from "../../../src/model/plain-item.js";
+import type {
+  EvaluationContext,
+  MutationRequest,
+  ReadResult,
+  ShardStore,
+} from "../../../src/model/shard-store.js";
+
+/** The record as a backup reads it from a frame: a plain item, if it can be one. */
+export function asReceived(sequence: Sequence, time: ShardTime, record: DataRecord): DataRecord {
+  if (record.kind !== "set" || !Number.isInteger(time)) return record;
+  const bytes = bytesOfRecord({ sequence, time, record });
+  return new PlainReader(bytes, viewOf(bytes)).read(0) ?? record;
+}
+
+/** The records that the fast path produces for a request, or undefined if it declines. */
+export function decideOnFastPath(
+  store: ShardStore,
+  request: MutationRequest,
+  { now, last }: EvaluationContext,
+): DataRecord[] | undefined {
+  const item = new PlainItem();
+  const namespace = store.resolve(request.namespace)?.id;
+  if (namespace === undefined || !fillPlainSet(item, request)) return undefined;
+  const evictions = store.evaluatePlain(Object.assign(item, { namespace, time: now, stamp: last }));
+  if (evictions === undefined) return undefined;
+  if (item.sequence !== last + evictions.length + 1) throw new Error("a set follows its evictions");
+  return [...evictions, item];
+}
+
+/** Like {@link ShardStore.read}, but uses the fast path where possible. */
+export function readOnFastPath(
+  store: ShardStore,
+  { namespace, key, time }: { namespace: NamespaceId; key: Uint8Array; time: ShardTime },
+  out: ReadResult,
+): boolean {
+  const item = Object.assign(new PlainItem(), { namespace, time });
+  item.setKeyRange(viewOf(key), 0, key.length);
+  return store.readPlain(item, out) ? out.isHit : store.read(namespace, key, time, out);
+}
+
+/** Fills the item from a set request. Returns false for other requests or uncommon fields. */
+function fillPlainSet(item: PlainItem, request: MutationRequest): boolean {
+  if (request.kind !== "set") return false;
+  const { key, value, condition, tags, graceMs, loadStamp, identity } = request;
+  if (condition.kind !== "none") return false;
+  if (graceMs !== undefined || loadStamp !== undefined) return false;
+  const frame = concatBytes([key, value, utf8(identity?.clientId ?? "")]);
+  item.setKeyRange(viewOf(frame), 0, key.length);
+  item.valueAt = key.length;
+  item.valueEnd = key.length + value.length;
+  item.tags = tags;
+  item.ttl = request.ttl;
+  item.ttlJitterPct = request.ttlJitterPct;
+  item.writeConcern = request.writeConcern;
+  item.clientId = identity?.clientId ?? noClient;
+  item.clientAt = item.valueEnd;
+  item.clientEnd = frame.length;
+  item.requestSeq = identity?.requestSeq ?? 0;
+  item.ackedUpTo = identity?.ackedUpTo ?? 0;
+  return true;
+}

@@ -1,0 +1,79 @@
+// When write-behind items are flushed to their origin, and how failures are handled.
+import { describe, expect, it } from "vitest";
+import { utf8 } from "../../../../src/base/bytes.js";
+import { instant } from "../../../../src/base/time.js";
+import { FlushQueue } from "../../../../src/core/control/origin/flush-queue.js";
+import { sequence } from "../../../../src/model/ids.js";
+import { limits } from "../../../../src/model/limits.js";
+
+const item = (key: string, version: number) => ({ key: utf8(key), version: sequence(version) });
+const written = { kind: "written", refused: new Map<number, string>() } as const;
+
+describe("the flush queue", () => {
+  it("sends one batch at a time, after all in-sync replicas have it", () => {
+    const queue = new FlushQueue();
+    queue.begin(sequence(20), [item("a", 10)]);
+    expect(queue.canBegin(instant(0))).toBe(false);
+    expect(queue.takeDueBatch(sequence(19))).toBeUndefined();
+    expect(queue.takeDueBatch(sequence(20))).toBe(20);
+    expect(queue.takeDueBatch(sequence(20))).toBeUndefined();
+    expect(queue.end(sequence(20), written, instant(5))).toEqual([item("a", 10)]);
+    expect(queue.canBegin(instant(5))).toBe(true);
+  });
+
+  it("backs off increasingly after failures and sends the oldest changes first", () => {
+    const queue = new FlushQueue();
+    const fail = (name: number, at: number) => {
+      queue.begin(sequence(name), []);
+      queue.end(sequence(name), { kind: "failed" }, instant(at));
+    };
+    fail(1, 0);
+    expect([99, 100].map((at) => queue.canBegin(instant(at)))).toEqual([false, true]);
+    fail(2, 100);
+    expect([299, 300].map((at) => queue.canBegin(instant(at)))).toEqual([false, true]);
+    const many = Array.from({ length: limits.flushItemsMax + 5 }, (_, i) => item(`${i}`, i));
+    expect(queue.choose(many, instant(300))).toEqual(many.slice(0, limits.flushItemsMax));
+  });
+
+  it("skips items that the origin rejected until they change or are retried", () => {
+    const queue = new FlushQueue();
+    const items = [item("bad", 1), item("good", 2)];
+    queue.begin(sequence(5), items);
+    const end = { kind: "written", refused: new Map([[0, "too long"]]) } as const;
+    expect(queue.end(sequence(5), end, instant(0))).toEqual([item("good", 2)]);
+    expect(queue.choose([item("bad", 1)], instant(0))).toEqual([]);
+    expect(queue.refusalOf(item("bad", 1))).toBe("too long");
+    expect(queue.choose([item("bad", 7)], instant(0))).toHaveLength(1);
+    queue.begin(sequence(8), [item("bad", 7)]);
+    queue.end(sequence(8), end, instant(0));
+    queue.forget(utf8("bad"));
+    expect(queue.choose([item("bad", 7)], instant(0))).toHaveLength(1);
+  });
+
+  it("retries items that were locked in the origin after a backoff", () => {
+    const queue = new FlushQueue();
+    const items = [item("held", 1), item("free", 2)];
+    queue.begin(sequence(5), items);
+    const end = { ...written, delayed: new Set([0]) };
+    expect(queue.end(sequence(5), end, instant(10))).toEqual([item("free", 2)]);
+    expect(queue.canBegin(instant(10))).toBe(true);
+    const held = item("held", 7);
+    expect(queue.choose([held], instant(2009))).toEqual([]);
+    expect(queue.refusalOf(held)).toBeUndefined();
+    expect(queue.choose([held], instant(2010))).toEqual([held]);
+  });
+});
+
+it("retries a rejected row once if a row that it may reference is about to be inserted", () => {
+  const queue = new FlushQueue();
+  const child = { key: utf8("child"), version: sequence(1) };
+  const refused = new Map([[0, "no parent"]]);
+  const refusals = [sequence(2), sequence(3)].map((batch) => {
+    queue.begin(batch, [child]);
+    expect(queue.end(batch, { kind: "written", refused, awaitsInserts: true }, instant(0))).toEqual(
+      [],
+    );
+    return queue.refusalOf(child);
+  });
+  expect(refusals).toEqual([undefined, "no parent"]);
+});
