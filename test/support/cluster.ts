@@ -32,6 +32,8 @@ export type BenchClusterOptions = {
   readonly secure?: boolean | undefined;
   /** Whether to open Redis Cluster ports. Default: false, which leaves them to other servers. */
   readonly redisClusterPorts?: boolean | undefined;
+  /** The build of an earlier release to run. Default: this checkout. */
+  readonly release?: string;
 };
 
 /** The time allowed for a cluster to become healthy on a busy machine. */
@@ -53,7 +55,8 @@ export class BenchCluster implements AsyncDisposable {
   /** Starts a cluster and waits until it is healthy. */
   static async start(options: BenchClusterOptions): Promise<BenchCluster> {
     const { nodes, basePort, leaseMs, zones = [], memory = "256mb", shards, secure } = options;
-    const launcher = new ClusterLauncher({ nodes, basePort });
+    const build = options.release !== undefined && { build: options.release, isRelease: true };
+    const launcher = new ClusterLauncher({ nodes, basePort, ...build });
     const { data } = launcher;
     await launcher.configure(({ directory, redisAddresses }, at) => {
       const { cert: tlsCert, key: tlsKey, ca: tlsCa } = tlsPathsOf(data, directory);

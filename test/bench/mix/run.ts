@@ -1,9 +1,12 @@
 // `npm run bench:mix`: the server CPU time of typical application workloads, and the latency at a
 // fixed request rate, compared with Redis and Valkey in the same topology. `--only` takes parts and
-// single workloads; `--idle N` measures the cost of N idle connections instead.
+// single workloads; `--idle N` measures the cost of N idle connections instead. The part
+// `baseline` adds the last release as a peer, since separate runs differ more than most changes do.
 
 import { table } from "../../../cli/output/table.js";
-import { BenchCluster } from "../../support/cluster.js";
+import { releases } from "../../compat/releases.js";
+import { buildOf } from "../../compat/upgrade/release-build.js";
+import { BenchCluster, type BenchClusterOptions } from "../../support/cluster.js";
 import { type BenchOptions, type BenchResult, log, runBench } from "../../support/command-line.js";
 import { holdfastVersion } from "../../support/machine.js";
 import { redisPrograms } from "../../support/redis-server.js";
@@ -34,6 +37,7 @@ const quick = { turnMs: 120, warmUpMsMax: 6000, turns: 3, latencySeconds: 3 };
 const pipelineDepth = 16;
 /** The ports of the first node's proxy listener and of the other servers, after the base port. */
 const [proxyOffset, peerOffset] = [50, 180];
+const baseline = { name: "Last release", portOffset: 10 };
 /** A node that shares its cores with the load must not lose its lease. */
 const leaseMs = 10_000;
 
@@ -80,6 +84,12 @@ function holdfastOf(cluster: BenchCluster, basePort: number): Subject {
   return subjectOf("Holdfast", basePort + proxyOffset, pids);
 }
 
+function startLastRelease(options: BenchClusterOptions): Promise<BenchCluster> {
+  const release = buildOf(releases.at(-1)?.commit ?? "");
+  const basePort = options.basePort + baseline.portOffset;
+  return BenchCluster.start({ ...options, basePort, release });
+}
+
 class Mix {
   readonly cpu: CpuRow[] = [];
   readonly latency: LatencyRow[] = [];
@@ -100,23 +110,23 @@ class Mix {
 
   async run(): Promise<void> {
     const single = [...parts.common, ...parts.other];
-    await this.#withServers({ nodes: 1 }, single, async (all, cluster) => {
+    await this.#withServers({ nodes: 1 }, single, async (all, clusters) => {
       await this.#runCommands(all, common);
-      await this.#runJobs(all, cluster);
+      await this.#runJobs(all, clusters);
       await this.#runCommands(all, other);
     });
     const clustered = [...parts.proxy, ...Object.keys(sdkWorkloads)];
-    await this.#withServers({ nodes: 3 }, clustered, async (all, cluster) => {
+    await this.#withServers({ nodes: 3 }, clustered, async (all, clusters) => {
       await this.#runCommands(all.filter(servesAllKeys), forwarded);
       for (const [name, workload] of Object.entries(sdkWorkloads)) {
-        await this.#runSdk(name, workload, all, cluster);
+        await this.#runSdk(name, workload, all, clusters);
       }
     });
     await this.#withServers(
       { nodes: 3, shards: manyShards.shards },
       [manyShards.name],
-      (all, cluster) =>
-        this.#runSdk(manyShards.name, sdkWorkloads["sdk-invalidate-tag"], all, cluster),
+      (all, clusters) =>
+        this.#runSdk(manyShards.name, sdkWorkloads["sdk-invalidate-tag"], all, clusters),
     );
     await this.#runLatency("latency-1-node", 1);
     await this.#runLatency("latency-3-nodes", 3);
@@ -126,12 +136,15 @@ class Mix {
   async #withServers(
     size: { readonly nodes: number; readonly shards?: number },
     names: readonly string[],
-    measure: (subjects: readonly Subject[], cluster: BenchCluster) => Promise<void>,
+    measure: (subjects: readonly Subject[], clusters: readonly BenchCluster[]) => Promise<void>,
   ): Promise<void> {
     if (!names.some((name) => this.#selected.has(name))) return;
-    const { basePort } = this.#options;
-    await using cluster = await BenchCluster.start({ ...size, basePort, leaseMs, memory: "1gb" });
+    const { basePort, only } = this.#options;
+    const options = { ...size, basePort, leaseMs, memory: "1gb" };
+    await using cluster = await BenchCluster.start(options);
+    await using released = only?.has("baseline") ? await startLastRelease(options) : undefined;
     const subjects = [holdfastOf(cluster, basePort)];
+    if (released) subjects.push(holdfastOf(released, basePort + baseline.portOffset));
     const peers: Peer[] = [];
     try {
       for (const { program, name } of peerPrograms()) {
@@ -142,7 +155,7 @@ class Mix {
         const primaries = peer.primaries.map(({ port }) => port);
         subjects.push(subjectOf(name, peer.port ?? 0, peer.pids, primaries));
       }
-      await measure(subjects, cluster);
+      await measure(subjects, released ? [cluster, released] : [cluster]);
     } finally {
       for (const peer of peers) await peer[Symbol.asyncDispose]();
     }
@@ -160,14 +173,15 @@ class Mix {
     name: string,
     workload: SdkWorkload,
     all: readonly Subject[],
-    { client }: BenchCluster,
+    clusters: readonly BenchCluster[],
   ): Promise<void> {
-    return this.#measure(name, 1, all, (one) =>
-      one === all[0] ? sdkLoad(client, workload) : routedLoad(one, workload),
-    );
+    return this.#measure(name, 1, all, (one) => {
+      const cluster = clusters[all.indexOf(one)];
+      return cluster ? sdkLoad(cluster.client, workload) : routedLoad(one, workload);
+    });
   }
 
-  async #runJobs(subjects: readonly Subject[], { client: { admin } }: BenchCluster): Promise<void> {
+  async #runJobs(subjects: readonly Subject[], clusters: readonly BenchCluster[]): Promise<void> {
     if (!this.#selected.has("bullmq-job")) return;
     const settings = {
       redis_db: `${jobDatabase}`,
@@ -175,8 +189,10 @@ class Mix {
       eviction: "none",
       write_concern: "insync",
     };
-    const { index } = await admin.createNamespace("jobs", { ...settings, max_bytes: "64mb" });
-    await admin.waitEffective("jobs", index);
+    for (const { admin } of clusters.map(({ client }) => client)) {
+      const { index } = await admin.createNamespace("jobs", { ...settings, max_bytes: "64mb" });
+      await admin.waitEffective("jobs", index);
+    }
     await this.#measure("bullmq-job", 1, subjects, jobLoad, 5);
   }
 
@@ -228,6 +244,7 @@ const right = (head: string) => ({ head: head.toUpperCase(), align: "right" }) a
 async function bench(options: BenchOptions): Promise<BenchResult> {
   if (options.idle > 0) return benchIdle(options);
   const peers = peerPrograms().map(({ name }) => name);
+  const compared = options.only?.has("baseline") ? [baseline.name, ...peers] : peers;
   // Each server has a listener that kills it when this process exits.
   process.setMaxListeners(64);
   const mix = new Mix(options);
@@ -235,15 +252,15 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
   const cpu = table(
     [
       { head: "CPU PER OPERATION" },
-      ...["pipeline", "µs", ...peers.map((n) => `× ${n}`)].map(right),
+      ...["pipeline", "µs", ...compared.map((n) => `× ${n}`)].map(right),
     ],
     mix.cpu.map(({ name, depth, isSettled, us: [own = 0, ...theirs] }) => [
       ...[isSettled ? name : `${name} ~`, `${depth}`, own.toFixed(1)],
-      ...peers.map((_, at) => (theirs[at] === undefined ? "" : (own / theirs[at]).toFixed(1))),
+      ...compared.map((_, at) => (theirs[at] === undefined ? "" : (own / theirs[at]).toFixed(1))),
     ]),
   );
   const latency = table(
-    [{ head: `P50 / P99 MS AT ${requestsPerSecond}/S` }, ...["Holdfast", ...peers].map(right)],
+    [{ head: `P50 / P99 MS AT ${requestsPerSecond}/S` }, ...["Holdfast", ...compared].map(right)],
     mix.latency.flatMap(({ name, cold, warm, isSettled }) => [
       [`${name}, cold`, ...cold.map(percentiles)],
       [`${name}, warm${isSettled ? "" : " ~"}`, ...warm.map(percentiles)],
@@ -256,7 +273,7 @@ async function bench(options: BenchOptions): Promise<BenchResult> {
       ...Object.fromEntries(peers.map((n) => n.split(" "))),
     },
     text: [...tables.flat(), ...footnotes(mix, peers.length)].join("\n\n"),
-    record: { servers: ["Holdfast", ...peers], cpu: mix.cpu, latency: mix.latency },
+    record: { servers: ["Holdfast", ...compared], cpu: mix.cpu, latency: mix.latency },
   };
 }
 
@@ -287,4 +304,4 @@ async function benchIdle({ idle, basePort, quick: isQuick }: BenchOptions): Prom
   };
 }
 
-runBench("bench:mix", bench, [...Object.keys(parts), ...Object.values(parts).flat()]);
+runBench("bench:mix", bench, ["baseline", ...Object.keys(parts), ...Object.values(parts).flat()]);
