@@ -109,7 +109,7 @@ describe("cachectl", () => {
     expect((await run(`--profile admin raft transfer ${leader}`)).code).toBe(0);
     await eventually(async () => {
       const events = await secure.admin.admin.history();
-      expect(events.filter(({ kind }) => kind === "operation-start")).toMatchObject([
+      expect(events.filter(({ kind }) => kind === "raft-request")).toMatchObject([
         { by: "admin", reason: `leadership transfer (to ${leader})` },
       ]);
     });

@@ -99,6 +99,7 @@ const formatters: Readonly<Record<HistoryKind, Formatter>> = {
         : `In-sync writes no longer wait for ${to.replaceAll(",", ", ")}: ${reason}.`,
   ],
   leader: ["cluster", ({ to }) => `${to || "A node"} became the Raft leader.`],
+  "raft-request": ["cluster", ({ reason }) => `A ${reason} was requested.`],
   voters: ["cluster", ({ to }) => `The Raft voters are now ${to.replaceAll(",", ", ")}.`],
   "namespace-create": ["policy", (row) => `Namespace ${row.to} was created${because(row)}.`],
   "namespace-set": ["policy", (row) => `Settings of ${row.to} changed${because(row)}.`],

@@ -45,6 +45,6 @@ export function applyNoteChange(draft: Draft, { of, to, reason }: NoteChange): C
 
 /** Adds the row that names the user. The change itself gets its row once it has happened. */
 export function applyNoteRequest(draft: Draft, { reason }: NoteRequest): CommandResult {
-  draft.record({ kind: "operation-start", reason });
+  draft.record({ kind: "raft-request", reason });
   return done(draft);
 }

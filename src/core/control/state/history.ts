@@ -37,6 +37,7 @@ export type HistoryKind =
   | "regions"
   | "leader"
   | "voters"
+  | "raft-request"
   | "namespace-create"
   | "namespace-set"
   | "memory-move"
