@@ -5,10 +5,12 @@ import { faultNames } from "../../jepsen-like/scenarios/redis-clients/faults.js"
 import { runRedisClients } from "../../jepsen-like/scenarios/redis-clients/run.js";
 import { Recording } from "../../jepsen-like/world/sim/recording.js";
 
-it("keeps all guarantees in two seeds of each fault", async () => {
-  const jobs = [...faultNames, ...faultNames].map((fault, index) => {
-    return { scenario: `redis-clients:${fault}`, seed: 1 + index };
-  });
+it("keeps all guarantees in four seeds of each fault", async () => {
+  const jobs = Array.from({ length: 4 }, () => faultNames)
+    .flat()
+    .map((fault, index) => {
+      return { scenario: `redis-clients:${fault}`, seed: 1 + index };
+    });
   const reports: FinishedJob[] = [];
   await runJobs(jobs, {}, (report) => reports.push(report));
   for (const [index, { scenario, seed }] of jobs.entries()) {
