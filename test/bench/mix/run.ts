@@ -99,11 +99,12 @@ class Mix {
 
   constructor(options: BenchOptions) {
     const { only } = options;
+    const selectsAll = only === undefined || [...only].every((name) => name === "baseline");
     this.#options = options;
     this.#effort = options.quick ? quick : full;
     this.#selected = new Set(
       Object.entries(parts).flatMap(([part, names]) =>
-        names.filter((name) => only === undefined || only.has(part) || only.has(name)),
+        names.filter((name) => selectsAll || only.has(part) || only.has(name)),
       ),
     );
   }
