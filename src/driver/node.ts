@@ -86,7 +86,7 @@ export class NodeDriver {
   #stopped = false;
   #leaving = false;
 
-  /** @throws {CacheError} CORRUPT when the stored log must not be used (see raft/recovery.ts) */
+  /** @throws {CacheError} CORRUPT when the stored log must not be used (core/raft/recovery.ts) */
   constructor(options: NodeOptions) {
     this.options = options;
     this.background = new Background(options.ports);

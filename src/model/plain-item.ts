@@ -51,7 +51,7 @@ export class PlainItem implements SetRecord, Dedupe {
   expiresAt = 0 as ShardTime;
   insync = false;
   /**
-   * The reply to a forwarded Redis command (resp/reply-code.ts); 0 means that it is a native set.
+   * The reply to a forwarded Redis command (protocol/resp/reply-code.ts); 0 for a native set.
    */
   replyCode = 0;
 

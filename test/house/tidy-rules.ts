@@ -230,7 +230,10 @@ export const noPrivateAccessor: Rule = (file) =>
       : undefined,
   );
 
-/** gRPC clients must use wire/dialing. The defaults follow proxies and misparse some host names. */
+/**
+ * gRPC clients must use protocol/wire/dialing. The defaults follow proxies and misparse some host
+ * names.
+ */
 export const dialledByName: Rule = (file) =>
   findNodes(file, "dialled-by-name", (node, source) => {
     if (!ts.isNewExpression(node) || node.expression.getText(source) !== "Client") return undefined;

@@ -92,7 +92,7 @@ export class Namespace {
    * invalidated ones, since a replica may have to undo the record and keep them.
    */
   droppedAt = 0 as Sequence;
-  /** The fraction of its share that the nodes' memory allows; see compat/allowances.ts. */
+  /** The fraction of its share that the nodes' memory allows; see core/compat/allowances.ts. */
   allowance = 1;
   /** The namespace's share, reduced by the allowance. */
   share: Amount;

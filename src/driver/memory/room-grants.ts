@@ -1,5 +1,5 @@
 // Grants this node's memory to the primaries of its replicas (PROTOCOL §C2). It keeps their last
-// usage reports and grants, and computes new grants with cache/budget/room-plan.ts.
+// usage reports and grants, and computes new grants with core/cache/budget/room-plan.ts.
 
 import { distantPast, type Instant } from "../../base/time.js";
 import { type PlannedReplica, planRoom, type RoomPlan } from "../../core/cache/budget/room-plan.js";

@@ -1,5 +1,5 @@
-// Loads a node's initial Raft state: its stored log, validated by raft/recovery.ts, and the initial
-// membership, which is stored as a snapshot at index 0.
+// Loads a node's initial Raft state: its stored log, validated by core/raft/recovery.ts, and the
+// initial membership, which is stored as a snapshot at index 0.
 
 import { encodeControlState } from "../../core/control/codec.js";
 import { initialControlState } from "../../core/control/state/control-state.js";

@@ -1,7 +1,7 @@
 // The state machine of the control plane: a pure, total function from state and command to state
 // and result (PROTOCOL §2). No clock, no randomness, no unordered iteration, no throw. Error
 // messages and history reasons produced here are part of the hashed state (invariant I4), so
-// rewording one requires a new cluster version (compat/released-messages.ts).
+// rewording one requires a new cluster version (core/compat/released-messages.ts).
 
 import { unreachable } from "../../../base/assert.js";
 import { messageForVersion } from "../../compat/released-messages.js";

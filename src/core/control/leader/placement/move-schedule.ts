@@ -1,6 +1,6 @@
 // Schedules replica moves (PROTOCOL §7): starts a few at a time, cancels those whose target is
-// unreachable, and creates the moves of a drain. Catch-up, handover and removal of the source use
-// the usual mechanisms.
+// unreachable, and creates the moves of a drain. "One shard move" in
+// docs/internals/architecture.md lists the steps that follow.
 
 import { after, type Instant } from "../../../../base/time.js";
 import type { NodeId, ShardId } from "../../../../model/ids.js";
