@@ -214,7 +214,8 @@ const lateRegistration: Directed = {
     stage.runFor(300);
     stage.kill(node);
     late.stop();
-    node.disk.partMsMax = 3000;
+    const slowPartMs = 3000;
+    node.disk.partMsMax = slowPartMs;
     node.boot();
     const incarnation = () => stage.cluster.control.newest.nodes.get(node.id)?.incarnation;
     const before = incarnation();
@@ -223,15 +224,15 @@ const lateRegistration: Directed = {
     // The leader does not register a replacement for a process that was in contact within a lease.
     stage.cut([node], stage.others(node));
     stage.runFor(1.4 * stage.fullLeaseMs);
-    // Until it is registered again, the disk has time for the next part.
+    // Until it is registered again, the disk has time for all remaining parts.
     const again = stage.hold({ from: node, kind: "call" });
     late.flush();
     stage.until("the late registration", () => incarnation() !== own);
     stage.reconnect([node], stage.others(node));
-    stage.runFor(500);
+    node.disk.partMsMax = 3;
+    stage.runFor(slowPartMs + 500);
     again.release();
     stage.eventually("all replicas in sync", () => stage.isHealthy());
-    node.disk.partMsMax = 3;
   },
 };
 

@@ -165,6 +165,19 @@ describe("a dirty item", () => {
     expect(shard.valueAt("a")).toBe("new");
   });
 
+  it("refuses earlier loads even once it has been flushed and evicted", () => {
+    const shard = new WriteBehindShard({ config: { config: { eviction: "lru", maxItems: 4 } } });
+    const stamp = shard.last;
+    for (const key of "abcde") {
+      shard.send(set(key, "new"));
+      shard.clean();
+    }
+    expect(shard.valueAt("a")).toBe("miss");
+    const fill = (loadStamp: typeof stamp) => shard.send(setRequest("a", "old", { loadStamp }));
+    expect(outcomeOf(fill(stamp))).toBe("CONDITION_NOT_MET");
+    expect(outcomeOf(fill(shard.last))).toBe("STORED");
+  });
+
   it("is removed when an operator discards it", () => {
     const shard = new WriteBehindShard();
     shard.send(set("a", "1"));
