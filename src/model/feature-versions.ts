@@ -118,4 +118,6 @@ export const introducedIn = {
   diskReports: 6,
   /** The leader's status report says when lost shards will start empty. */
   coldStartReports: 6,
+
+  // Release 0.7.0
 } as const;
