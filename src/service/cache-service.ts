@@ -267,7 +267,7 @@ export class CacheService {
     };
     const driver = this.#node.shard(shard.id);
     const { request } = context;
-    if (request.kind === "get" && driver?.isLossCertain(request)) {
+    if (request.kind === "get" && driver?.reads.isLossCertain(request)) {
       this.#refuse(context, "WRITE_LOST", `shard ${shard.id} lost a write of this session`);
       return;
     }

@@ -41,14 +41,14 @@ export class ReplicaReads {
     const hasOwnWrites = atLeast === noSequence || replica.has(shard.epoch, atLeast);
     switch (readMode) {
       case "any":
-        return hasOwnWrites ? replica.readAny(request, now) : undefined;
+        return hasOwnWrites ? replica.reads.readAny(request, now) : undefined;
       case "session": {
         const seen = (request.kind === "get" && request.seen) || [];
-        const isLost = request.kind === "get" && replica.hasLost(request);
+        const isLost = request.kind === "get" && replica.reads.hasLost(request);
         const hasSessionWrites = replica.has(shard.epoch, seen.at(-1) ?? noSequence);
         // ⚑ session-reads-own-writes
         return !isLost && hasOwnWrites && hasSessionWrites
-          ? replica.readAny(request, now)
+          ? replica.reads.readAny(request, now)
           : undefined;
       }
       case "bounded":
@@ -67,7 +67,7 @@ export class ReplicaReads {
     const replica = this.#node.shard(id);
     const { config } = this.#node.state.namespaces.get(request.namespace) ?? {};
     if (replica === undefined || config?.staleIfCutOff !== true) return undefined;
-    const reply = replica.readAny(request, now);
+    const reply = replica.reads.readAny(request, now);
     if (reply?.kind === "get") {
       if (reply.status === "MISS") return undefined;
       return reply.status === "HIT" ? { ...reply, status: "STALE" } : reply;
@@ -84,8 +84,8 @@ export class ReplicaReads {
     const { ages } = this.#node;
     const proof = ages?.proofOf(shard.id);
     if (ages === undefined || proof === undefined || proof.epoch !== shard.epoch) return undefined;
-    const allowed = replica.allowedAge(request);
-    const reply = replica.readAny(request, now, proof.time + (now - proof.lastContactAt));
+    const allowed = replica.reads.allowedAge(request);
+    const reply = replica.reads.readAny(request, now, proof.time + (now - proof.lastContactAt));
     // The age counts from before the request to after the read ⚑.
     const age = ages.ageOf(proof);
     if (age > allowed * renewalShare && shard.primary !== undefined)

@@ -82,7 +82,7 @@ const awaited: Directed = {
     // Use the read path of a backup.
     const { driver, clock } = stage.running(interim);
     const get = { kind: "get", namespace: jobs, key: utf8("key-0"), readMode: "any" } as const;
-    const local = driver.shard(stage.shard(0).id)?.readAny(get, clock.now());
+    const local = driver.shard(stage.shard(0).id)?.reads.readAny(get, clock.now());
     stage.demand(local === undefined, "I44", "a replica of a closed shard answers a read");
     member.disk.journal.delayMsMax = 100;
     member.boot();

@@ -11,34 +11,18 @@ import type { SealedParts } from "../../core/replication/sealed-replica.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type {
   DataRequest,
-  GetReply,
-  GetRequest,
-  LoadRequest,
   PrimaryPosition,
   RejectedWritesRequest,
-  ReplicaRead,
-  ReplicaReply,
   RequestIdentity,
-  ScanReply,
-  ScanRequest,
-  StepReply,
-  StepRequest,
 } from "../../model/data-request.js";
 import { introducedIn } from "../../model/feature-versions.js";
-import type { Epoch, NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../../model/ids.js";
-import { limits } from "../../model/limits.js";
+import type { Epoch, NamespaceId, Sequence, ShardId, Slot } from "../../model/ids.js";
 import type { StoredPosition } from "../../model/links.js";
 import { noSequence } from "../../model/sequence.js";
 import type { Settings } from "../../model/settings.js";
 import type { Member, Shard } from "../../model/shard-map.js";
 import { sameMember } from "../../model/shard-map.js";
-import {
-  type Eviction,
-  type MutationRequest,
-  ReadResult,
-  type ShardStore,
-} from "../../model/shard-store.js";
-import { slotOf } from "../../model/slot.js";
+import type { Eviction, MutationRequest, ShardStore } from "../../model/shard-store.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestUpdate } from "./config-records.js";
@@ -46,15 +30,15 @@ import { DerivedFills } from "./derived-fills.js";
 import { DurableGate } from "./durable-gate.js";
 import { ShardFastPath } from "./fast-path.js";
 import { LinkRecords, type WriteCause } from "./link-records.js";
-import { leaseEndOf, nearTerms } from "./near-terms.js";
+import { leaseEndOf } from "./near-terms.js";
 import { outageRecords, staleReport } from "./outage.js";
 import { unknownNamespace } from "./refusals.js";
 import { ReplicaRequirements } from "./replica-requirements.js";
-import { type ReplyContext, replyTo, replyToRead } from "./replies.js";
 import { refuse, type ShardCall } from "./shard-call.js";
 import { type FlushStats, type ReadyFlush, ShardFlushes } from "./shard-flushes.js";
 import { ShardLoads } from "./shard-loads.js";
 import type { ShardOptions } from "./shard-options.js";
+import { ShardReads } from "./shard-reads.js";
 import { ShardResponses } from "./shard-responses.js";
 import { ShardWaits } from "./shard-waits.js";
 import { ShardWrites } from "./shard-writes.js";
@@ -66,6 +50,7 @@ export class ShardDriver {
   readonly replica: Replica;
   readonly store: ShardStore;
   readonly journal: ShardJournal;
+  readonly reads: ShardReads;
   /** Whether this driver is queued to have its effects performed. */
   isListed = false;
   /** Whether {@link isIdle} has held since the last tick, so that ticks can be less frequent. */
@@ -82,15 +67,12 @@ export class ShardDriver {
   readonly #writes: ShardWrites;
   readonly #waits: ShardWaits;
   readonly #flushes: ShardFlushes;
-  readonly #read = new ReadResult();
   #record: Shard | undefined;
   readonly #requirements: ReplicaRequirements;
   /** Key access counters for hot key detection. */
   readonly uses: KeyUses;
   /** The nodes of the cluster when this replica was last configured. */
   #nodes: ControlState["nodes"] = new Map();
-  /** When this replica last received a message from its primary. */
-  #lastContactAt: Instant = distantPast;
   readonly #configs: ConfigLog;
   readonly #links: LinkRecords;
   /** The last sequence as of the previous tick. */
@@ -139,6 +121,7 @@ export class ShardDriver {
       markDirty: () => options.markDirty(this),
       ...shared,
     });
+    this.reads = this.#createReads(options);
     this.#configs = new ConfigLog(store);
     this.#links = new LinkRecords(store);
     this.#derived = new DerivedFills(options.openRounds);
@@ -149,15 +132,19 @@ export class ShardDriver {
       loadEnds,
       waiters,
       derived: this.#derived,
-      read: this.#read,
-      reply: (request, hit, now) => this.#replyTo(request, hit, now),
+      read: this.reads.result,
+      reply: (request, hit, now) => this.reads.replyTo(request, hit, now),
       respond: (call, reply, required) => this.#responses.read(call, reply, required),
       ...shared,
     });
     this.#waits = this.#createWaits(options);
     this.#flushes = new ShardFlushes({ slots: () => this.#slots(), ...shared });
     this.#writes = this.#createWrites(options);
-    this.fastPath = new ShardFastPath({
+    this.fastPath = this.#createFastPath(options);
+  }
+
+  #createFastPath({ store, hotKeys }: ShardDriverOptions): ShardFastPath {
+    return new ShardFastPath({
       uses: this.uses,
       sampler: hotKeys.sampler,
       responses: this.#responses,
@@ -165,9 +152,19 @@ export class ShardDriver {
       driver: this,
       links: this.#links,
       store,
-      replica,
+      replica: this.replica,
       mayServe: () => this.mayServe() && this.#gate.isOpen(this.#record),
-      append,
+      append: (records, now) => this.#append(records, now),
+    });
+  }
+
+  #createReads(node: ShardDriverOptions): ShardReads {
+    return new ShardReads({
+      driver: this,
+      node,
+      gate: this.#gate,
+      responses: this.#responses,
+      slots: () => this.#slots(),
     });
   }
 
@@ -188,7 +185,7 @@ export class ShardDriver {
       append: (records, now, cause) => this.#append(records, now, cause),
       onAppended: (records, now) => this.#onAppended(records, now),
       evict: (evictions, now) => this.#evict(evictions, now),
-      replyContext: (now, sequence) => this.#replyContext(now, sequence),
+      replyContext: (now, sequence) => this.reads.replyContext(now, sequence),
     });
   }
 
@@ -308,8 +305,8 @@ export class ShardDriver {
   #execute(request: DataRequest, call: ShardCall): boolean {
     const blocker = this.#gate.blocker(request, this.#record);
     if (blocker !== undefined) return blocker !== "wait" && refuse(call, blocker);
-    if (request.kind === "get") return this.#get(request, call);
-    if (request.kind === "scan") return this.#scan(request, call);
+    if (request.kind === "get") return this.reads.get(request, call);
+    if (request.kind === "scan") return this.reads.scan(request, call);
     if (request.kind === "refused") return this.#resolveRefused(request, call);
     if (request.kind === "load" || request.kind === "step") this.fastPath.mayHaveWaiters = true;
     if (request.kind === "load") {
@@ -349,70 +346,10 @@ export class ShardDriver {
     this.#options.markDirty(this);
   }
 
-  /**
-   * Reads from this replica, primary or backup. Returns undefined if it is incomplete or lacks the
-   * namespace.
-   * @param atLeast a lower bound for the shard's present time
-   */
-  readAny(request: ReplicaRead, now: Instant, atLeast = 0): ReplicaReply | undefined {
-    const namespace = this.store.resolve(request.namespace);
-    const record = this.#record;
-    if (namespace === undefined || record === undefined) return undefined;
-    // ⚑ closed-replica-is-silent
-    if (this.#gate.isClosed(request.namespace, record)) return undefined;
-    // ⚑ removed-replica-is-silent
-    if (this.replica.role() === "none" || !this.replica.position().complete) return undefined;
-    const shardTime = Math.max(this.replica.shardTime(now), atLeast) as ShardTime;
-    if (request.kind === "scan") return this.#list(request, namespace.id, shardTime, now);
-    if (request.kind === "step") return this.#readInStep(request, shardTime, now);
-    const hit = this.store.read(namespace.id, request.key, shardTime, this.#read);
-    const reply = this.#replyTo(request, hit, now);
-    if (!hit && request.loader !== undefined) {
-      const { key, loader } = request;
-      const acceptsStale = loader === "takes-stale";
-      const found = this.store.readStale(namespace.id, key, shardTime, this.#read, acceptsStale);
-      if (found === "negative") return { ...reply, status: "NEGATIVE" };
-      if (found === "stale") return { ...this.#getReply(true, now), status: "STALE", ttlMs: 0 };
-    }
-    const { hot } = reply;
-    // Only the primary sees the writes, so only it can tell whether the value is worth caching.
-    const hint = hot === undefined || this.#isPrimary() ? hot : { ms: hot.ms, keep: false };
-    const position = request.near ? this.replica.last() : undefined;
-    return hot === undefined && !request.near ? reply : { ...reply, hot: hint, position };
-  }
-
   /** Whether this replica is consistent at the epoch and has applied the sequence. */
   has(epoch: Epoch, sequence: Sequence): boolean {
     const { epoch: current, last, staged, complete } = this.replica.position();
     return complete && !staged && current === epoch && last >= sequence;
-  }
-
-  /** The maximum staleness of a bounded read, in milliseconds on this node's clock. */
-  allowedAge({ namespace, maxStalenessMs }: ReplicaRead): number {
-    const { driftPct } = this.#options.settings;
-    const allowed = maxStalenessMs ?? this.store.resolve(namespace)?.config.maxStalenessMs ?? 0;
-    return allowed * (1 - driftPct / 100);
-  }
-
-  /**
-   * Whether this replica's history lacks a record that the session has observed in the key's shard.
-   */
-  hasLost({ key, seen }: GetRequest): boolean {
-    const { replica, store } = this;
-    // ⚑ merged-knows-losses
-    return (
-      seen?.some((one) => replica.isLost(one) || store.wasLostBeforeMerge(slotOf(key), one)) ===
-      true
-    );
-  }
-
-  /** Primary only. Whether the shard's history lacks a write that the session has seen. */
-  isLossCertain(request: GetRequest): boolean {
-    const isLost =
-      this.hasLost(request) || Math.max(0, ...(request.seen ?? [])) > this.replica.last();
-    // Only a serving primary can be certain: a deposed one may lack records that exist elsewhere ⚑.
-    // ⚑ lost-needs-lease
-    return isLost && this.mayServe();
   }
 
   /** Primary only. Returns the shard's position, which a replica needs to serve a read. */
@@ -426,7 +363,7 @@ export class ShardDriver {
 
   /** Handles a peer's replication message. The caller carries out its effects. */
   receive(from: Member, message: ReplicationMessage, now: Instant): void {
-    if (sameMember(from, this.#record?.primary)) this.#lastContactAt = now;
+    if (sameMember(from, this.#record?.primary)) this.reads.onPrimaryContact(now);
     this.replica.receive(from, message, now);
   }
 
@@ -524,13 +461,6 @@ export class ShardDriver {
     this.#options.holds.abort(this);
   }
 
-  /**
-   * Milliseconds since this replica last had contact with its primary; it may lack newer records.
-   */
-  #lagMs(now: Instant): number {
-    return Math.min(Math.ceil(now - this.#lastContactAt), Number.MAX_SAFE_INTEGER);
-  }
-
   #onJournalChange(): void {
     const { journal } = this;
     if (journal.isClosed) return;
@@ -591,52 +521,11 @@ export class ShardDriver {
     this.#options.markDirty(this);
   }
 
-  #get(request: GetRequest, call: ShardCall): boolean {
-    const namespace = this.store.resolve(request.namespace);
-    if (namespace === undefined) return refuse(call, unknownNamespace(request.namespace));
-    const shardTime = this.replica.shardTime(call.now);
-    const hit = this.store.read(namespace.id, request.key, shardTime, this.#read);
-    // ⚑ read-waits-for-replicas
-    const requiredSequence = this.#read.dependsOn;
-    return this.#responses.read(call, this.#replyTo(request, hit, call.now), requiredSequence);
-  }
-
-  #scan(request: ScanRequest, call: ShardCall): boolean {
-    const namespace = this.store.resolve(request.namespace);
-    if (namespace === undefined) return refuse(call, unknownNamespace(request.namespace));
-    const reply = this.#list(request, namespace.id, this.replica.shardTime(call.now), call.now);
-    return this.#responses.read(call, reply, reply.fence.sequence);
-  }
-
-  #list(request: ScanRequest, id: NamespaceId, shardTime: ShardTime, now: Instant): ScanReply {
-    const looks = Math.min(request.looks, limits.scanVisitsMax);
-    const query = { ...request, looks };
-    const { entries, to, dependsOn } = this.store.keys(id, request.cursor, query, shardTime);
-    const { fence, slots } = this.#replyContext(now, dependsOn);
-    return { kind: "scan", fence, entries, cursor: to, slots };
-  }
-
-  /** Runs a read-only step on this replica, whatever its role. Returns undefined if rejected. */
-  #readInStep(request: StepRequest, shardTime: ShardTime, now: Instant): StepReply | undefined {
-    try {
-      const evaluation = this.store.evaluate(request, {
-        now: shardTime,
-        last: this.replica.last(),
-      });
-      if (evaluation.kind !== "answer") return undefined;
-      const reply = replyTo(request, evaluation, this.#replyContext(now, evaluation.dependsOn));
-      return reply.kind === "step" ? reply : undefined;
-    } catch (error) {
-      this.#options.errors.report(error, request.kind);
-      return undefined;
-    }
-  }
-
   #resolveRefused(request: RejectedWritesRequest, call: ShardCall): boolean {
     const id = this.store.resolve(request.namespace)?.id;
     if (id === undefined) return refuse(call, unknownNamespace(request.namespace));
     const { items, requiredSequence } = this.#flushes.resolveRefused(id, request, call.now);
-    const { fence, slots } = this.#replyContext(call.now, requiredSequence);
+    const { fence, slots } = this.reads.replyContext(call.now, requiredSequence);
     return this.#responses.read(call, { kind: "refused", fence, items, slots }, requiredSequence);
   }
 
@@ -655,45 +544,5 @@ export class ShardDriver {
       assert(holder !== undefined, "an evicted item belongs to a local replica");
       holder.#append([record], now);
     }
-  }
-
-  #replyContext(now: Instant, sequence: Sequence): ReplyContext {
-    return {
-      fence: {
-        shard: this.shard,
-        epoch: this.replica.epoch(),
-        mapVersion: this.#options.mapVersion(),
-        sequence,
-      },
-      sequence,
-      achieved: this.replica.achieved(sequence),
-      now: this.replica.shardTime(now),
-      slots: this.#slots(),
-    };
-  }
-
-  #replyTo(request: GetRequest | LoadRequest, hit: boolean, now: Instant): GetReply {
-    const namespace = this.store.resolve(request.namespace);
-    const hot = namespace && this.uses.read(namespace, request.key, hit ? this.#read.length : 0);
-    const reply = this.#getReply(hit, now);
-    if (hot === undefined && !(hit && request.near)) return reply;
-    return {
-      hot,
-      near: hit && request.near ? nearTerms(this.store, request) : undefined,
-      ...reply,
-    };
-  }
-
-  #getReply(hit: boolean, now: Instant): GetReply {
-    const { replica } = this;
-    const { self, mapVersion } = this.#options;
-    const isPrimary = sameMember(this.#record?.primary, self);
-    const role = isPrimary ? "primary" : "backup";
-    return replyToRead(this.#read, hit, {
-      now: replica.shardTime(now),
-      last: hit ? replica.last() : this.fastPath.loadStamp(now),
-      servedBy: { node: self.node, role, lagMs: isPrimary ? 0 : this.#lagMs(now) },
-      origin: { shard: this.shard, epoch: replica.epoch(), mapVersion: mapVersion() },
-    });
   }
 }
