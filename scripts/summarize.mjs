@@ -1,13 +1,19 @@
-// Evaluates vitest's JSON results. `--failed FILE` prints the test files that may be retried, one
-// per line. `STEPS NAME…` lists the failed steps in the file STEPS and all failed tests, prints "N
-// passed, N failed" for the named runs, and exits with 1 if anything failed. A test that was
-// skipped, and ran nowhere else, counts as failed unless it is listed below. After `--partial`, the
-// results are those of only some jobs, so skips do not count.
+// Evaluates the JSON results of CI.
+//
+//   STEPS NAME…       lists the failed steps in the file STEPS, all retries and all failed tests,
+//                     prints "N passed, N failed" for the named runs, and exits with 1 if anything
+//                     failed. A test that ran nowhere counts as failed unless it is listed below.
+//   --partial STEPS NAME…   the same for only some jobs, so skips do not count
+//   --failed FILE     prints the test files that may be retried, one per line
+//   --upgrade FILE    exits with 0 if the upgrade check may be retried
+//   --slowest FILE…   prints the slowest test files of each run
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
+import { areEnvironmental } from "./retry-causes.js";
 
 /** More failed files than this indicate a real fault, so none is retried. */
 const maxFilesAgain = 8;
+const slowestShown = 15;
 
 /** The tests that may be skipped, as "file > name". */
 const permittedSkips = [
@@ -19,13 +25,15 @@ const permittedSkips = [
     : [/^test\/core\/cache\/(?:(?:order-)?hit-ratio|curve)\./]),
 ];
 
-function readFiles(path) {
+function readJson(path) {
   try {
-    return JSON.parse(readFileSync(path, "utf8")).testResults;
+    return JSON.parse(readFileSync(path, "utf8"));
   } catch {
     return undefined;
   }
 }
+
+const readFiles = (path) => readJson(path)?.testResults;
 
 /** The failed tests of a file. If it failed in a hook or on import, that counts as one. */
 function failuresOf(file) {
@@ -37,38 +45,50 @@ function failuresOf(file) {
 
 const passesOf = (file) => file.assertionResults.filter(({ status }) => status === "passed").length;
 
-/** Failures caused by a busy machine: a port in use, a slow start, or a request timeout. */
-const environmental = /EADDRINUSE|address already in use|did not start|^CacheError\b/i;
-/**
- * Possible correctness failures. They are never retried, since that would hide intermittent bugs.
- */
-const finding = /AssertionError|Violation|\b(?:lost|stale)\b/;
-
-/** The failure messages of a file's tests, plus that of a failed hook or import. */
+/** The failure messages of a file's tests after their codes, and that of a failed hook or import. */
 function messagesOf(file) {
-  const messages = file.assertionResults.flatMap(({ failureMessages }) => failureMessages ?? []);
+  const messages = file.assertionResults.flatMap(({ failureMessages, meta }) =>
+    (failureMessages ?? []).map((text, at) => `${meta?.errorCodes?.[at] ?? ""} ${text}`.trim()),
+  );
   return file.message ? [...messages, file.message] : messages;
 }
 
-function mayRunAgain(file) {
-  // Strip stack frames, whose file names could match the patterns.
-  const messages = messagesOf(file).map((message) => message.replace(/\n\s+at .*/g, ""));
-  return (
-    messages.length > 0 &&
-    messages.every((message) => environmental.test(message) && !finding.test(message))
-  );
-}
+const mayRunAgain = (file) => areEnvironmental(messagesOf(file));
 
 /**
  * The files of NAME.json, overridden by the retries in NAME-again.json; undefined without results.
  */
 function filesOfRun(name) {
   const again = readFiles(`${name}-again.json`) ?? [];
-  for (const file of again.filter((file) => failuresOf(file).length === 0)) {
-    console.log(`needed a second run: ${relative(process.cwd(), file.name)}`);
-  }
   const secondOf = new Map(again.map((file) => [file.name, file]));
   return readFiles(`${name}.json`)?.map((file) => secondOf.get(file.name) ?? file);
+}
+
+/** Prints each retry of any job in a folder with its causes, whether or not it passed. */
+function printRetries(folder) {
+  const print = (what, messages) => {
+    console.log(`RETRIED ${what}`);
+    for (const line of new Set(messages.map((one) => one.split("\n")[0]))) console.log(`  ${line}`);
+  };
+  for (const name of readdirSync(folder)) {
+    const job = /^(.+)-again\.json$/.exec(name)?.[1];
+    if (job === undefined) continue;
+    const { testResults = [], messages } = readJson(join(folder, `${job}.json`)) ?? {};
+    if (messages !== undefined) print(job, messages);
+    for (const file of testResults.filter(({ status }) => status === "failed")) {
+      print(`${job}: ${relative(process.cwd(), file.name)}`, messagesOf(file));
+    }
+  }
+}
+
+function printSlowest(path) {
+  const secondsOf = ({ startTime, endTime }) => Math.round((endTime - startTime) / 1000);
+  const files = (readFiles(path) ?? []).sort((a, b) => secondsOf(b) - secondsOf(a));
+  if (files.length < 2) return;
+  console.log(`== slowest files of ${basename(path, ".json")}`);
+  for (const file of files.slice(0, slowestShown)) {
+    console.log(`${String(secondsOf(file)).padStart(5)} s  ${relative(process.cwd(), file.name)}`);
+  }
 }
 
 /** Considers all results in a folder: some tests run only with the newer PostgreSQL. */
@@ -95,6 +115,11 @@ if (process.argv[2] === "--failed") {
   if (failed.length <= maxFilesAgain && failed.every(mayRunAgain)) {
     for (const { name } of failed) console.log(relative(process.cwd(), name));
   }
+} else if (process.argv[2] === "--upgrade") {
+  const { lost, messages = [] } = readJson(process.argv[3]) ?? {};
+  process.exitCode = lost === 0 && areEnvironmental(messages) ? 0 : 1;
+} else if (process.argv[2] === "--slowest") {
+  for (const path of process.argv.slice(3)) printSlowest(path);
 } else {
   const isPartial = process.argv[2] === "--partial";
   const [stepsFile, ...names] = process.argv.slice(isPartial ? 3 : 2);
@@ -110,6 +135,7 @@ if (process.argv[2] === "--failed") {
   });
   const skips = isPartial ? [] : unexpectedSkips(dirname(stepsFile));
   failures.push(...skips.map((test) => `skipped: ${test}`));
+  printRetries(dirname(stepsFile));
   for (const failure of failures) console.log(`FAILED ${failure}`);
   const files = [...runs.values()].flatMap((run) => run ?? []);
   const passed = files.reduce((sum, file) => sum + passesOf(file), 0);

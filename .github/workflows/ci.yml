@@ -1,4 +1,4 @@
-# Runs each job of .ci/run on a machine of its own, then checks that no test was skipped everywhere.
+# Runs each ordinary job of .ci/run on a machine of its own, then checks that no test was skipped everywhere.
 name: CI
 
 on:
@@ -25,7 +25,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        job: [checks, short, computing, image-node, upgrade, demos, waiting, postgres-18]
+        job: [checks, short, computing, image-node, upgrade, waiting, postgres-18]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -74,7 +74,7 @@ await Promise.all(
 // Retry disrupted demos alone, since the other demo may have starved them. Incorrect results are
 // never retried.
 for (const name of disrupted) {
-  console.log(`needed a second run: ${name}`);
+  console.log(`RETRIED ${name}: requests were disrupted`);
   const code = await run(name, scripts[name] ?? "", shortRuns[name] ?? []);
   if (!passes(code, { maySkip })) process.exitCode = 1;
 }

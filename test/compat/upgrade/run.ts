@@ -1,6 +1,7 @@
 // `npm run check:upgrade`: a cluster of each release is upgraded to this checkout, rolled back
 // before its cluster version is raised, and upgraded again, while clients of both versions use it.
 // Exits with 0 only when no client saw an error that it did not recover from, and nothing was lost.
+// With `--last`, only the latest release is upgraded.
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -39,7 +40,7 @@ class Report {
       await work();
     } catch (error) {
       failure = error;
-      this.errors.push(`${name}: ${error instanceof Error ? error.message : String(error)}`);
+      this.errors.push(`${name}: ${messageOf(error)}`);
     }
     const ok = failure === undefined && findingsOf(loads) === before;
     const seconds = Math.round((performance.now() - startedAt) / 100) / 10;
@@ -53,6 +54,11 @@ class Report {
     this.errors.push(...errors);
     this.lost.push(...lost);
   }
+}
+
+/** Includes the code, by which CI decides whether to retry. */
+function messageOf(error: unknown): string {
+  return error instanceof sdk.CacheError ? `${error.code} ${error.message}` : String(error);
 }
 
 function findingsOf(loads: readonly VerifyingLoad[]): number {
@@ -177,23 +183,26 @@ async function main(): Promise<void> {
     // The nodes exit with their parent, and exit handlers remove the directories.
     process.once(signal, () => process.exit(signal === "SIGINT" ? 130 : 143));
   }
-  const { values } = parseArgs({ options: { json: { type: "boolean", default: false } } });
+  const { values } = parseArgs({
+    options: { json: { type: "boolean" }, last: { type: "boolean" } },
+  });
+  const chosen = values.last ? releases.slice(-1) : releases;
   const report = new Report();
   try {
     // A build blocks this process, so none may begin while clients run.
-    for (const { commit } of releases) buildOf(commit);
+    for (const { commit } of chosen) buildOf(commit);
     // The steps mostly wait for leases and pauses, so the clusters run concurrently.
-    const results = await Promise.allSettled(releases.map((release) => run(release, report)));
+    const results = await Promise.allSettled(chosen.map((release) => run(release, report)));
     for (const result of results) if (result.status === "rejected") throw result.reason;
-    await runWithInvalidItem(report);
+    if (!values.last) await runWithInvalidItem(report);
   } catch (error) {
-    if (report.errors.length === 0) report.errors.push(String(error));
+    if (report.errors.length === 0) report.errors.push(messageOf(error));
   }
   const { errors, lost, steps } = report;
   for (const line of [...errors, ...lost]) process.stderr.write(`${line}\n`);
   if (values.json) {
     const counts = { errors: errors.length, lost: lost.length };
-    process.stdout.write(`${JSON.stringify({ ...counts, steps })}\n`);
+    process.stdout.write(`${JSON.stringify({ ...counts, messages: errors, steps })}\n`);
   }
   process.exit(errors.length + lost.length === 0 ? 0 : 1);
 }
