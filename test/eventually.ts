@@ -1,8 +1,10 @@
-// Waits for a condition that another process, socket or stream makes true. The single timeout is
-// generous, so that no result depends on machine load.
+// Waits for a condition that another process, socket or stream makes true.
 import { vi } from "vitest";
 
-const limitMs = 300_000;
+// A developer should see a failure soon. CI, `test:long` and the `check:` scripts wait much longer,
+// so that their results do not depend on machine load.
+const { CI, MODE, VITEST } = process.env;
+const limitMs = CI || MODE === "long" || !VITEST ? 300_000 : 30_000;
 
 /**
  * Retries `check` until it stops throwing, and returns its value. Rejects with its last error.

@@ -1,6 +1,5 @@
 // Writer and Reader: every value round-trips, and truncated or malformed input throws DecodeError.
 import fc from "fast-check";
-import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
 import { DecodeError, Reader, Writer } from "../../src/base/binary.js";

@@ -1,6 +1,5 @@
 // Functions on byte ranges agree with their counterparts on whole arrays.
 import fc from "fast-check";
-import "../model/fixed-seed.js";
 import { expect, it } from "vitest";
 import { copyRange, rangesEqual, viewOf } from "../../src/base/byte-ranges.js";
 import { hash32, hashIn } from "../../src/base/hash.js";

@@ -1,6 +1,5 @@
 // Byte strings: UTF-8, equality, concatenation and hexadecimal encoding.
 import fc from "fast-check";
-import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import {
   bytesEqual,

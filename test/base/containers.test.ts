@@ -1,6 +1,5 @@
 // Ring buffer and min-heap against plain arrays.
 import fc from "fast-check";
-import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { MinHeap } from "../../jepsen-like/world/sim/min-heap.js";
 import { RingBuffer } from "../../src/base/ring-buffer.js";

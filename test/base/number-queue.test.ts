@@ -1,6 +1,5 @@
 // NumberQueue under interleaved insertions and removals.
 import fc from "fast-check";
-import "../model/fixed-seed.js";
 import { expect, it } from "vitest";
 import { NumberQueue } from "../../src/base/number-queue.js";
 

@@ -1,7 +1,6 @@
 // The immutable sorted map behaves like a native Map sorted by key, and versions share structure.
 import { equal } from "node:assert/strict";
 import fc from "fast-check";
-import "../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { memoizeByPart, SortedMap } from "../../src/base/sorted-map.js";
 

@@ -218,6 +218,12 @@ describe("the tidy rules", () => {
         `// a table\nexport const f = () => {\n${long(99)}};\n`,
         `// tidy: flat table, a line per command\nexport const f = () => {\n${long(99)}};\n`,
       ],
+      [
+        "functionLength",
+        "src/server/a.ts",
+        `// tidy: wiring\nfunction f() {\n${long(99)}}\n`,
+        `// tidy: wiring, one statement per part\nfunction f() {\n${long(99)}}\n`,
+      ],
       ["noPromise", "src/core/raft/a.ts", "export async function f() {}", "export function f() {}"],
       [
         "noPromise",

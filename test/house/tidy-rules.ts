@@ -65,7 +65,7 @@ const functionLinesMax = 70;
 const lineLengthMax = 100;
 
 /** `// tidy: flat table, one row per command` above a function or anywhere in a table's file. */
-const exemption = /tidy: (?:flat table|hot loop), \S/;
+const exemption = /tidy: (?:flat table|hot loop|wiring), \S/;
 
 function isInFolders(file: RepoFile, folders: readonly string[]): boolean {
   return folders.some((folder) => file.path.startsWith(`src/${folder}/`));
@@ -157,7 +157,7 @@ export const lineLength: Rule = (file) =>
     return [{ rule: "line-length", at: `${file.path}:${index + 1}`, message }];
   });
 
-/** No function may exceed 70 lines, unless a comment exempts it as a flat table or hot loop. */
+/** No function may exceed 70 lines, unless a comment marks a flat table, hot loop or wiring. */
 export const functionLength: Rule = (file) =>
   findNodes(file, "function-length", (node, source) => {
     if (!ts.isFunctionLike(node) || !("body" in node) || node.body === undefined) return undefined;

@@ -1,7 +1,6 @@
 // Codecs of configurations, records and items: values round-trip, and invalid input throws
 // DecodeError.
 import fc from "fast-check";
-import "./fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { DecodeError, Reader, Writer } from "../../src/base/binary.js";
 import { utf8 } from "../../src/base/bytes.js";

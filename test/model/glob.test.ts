@@ -1,6 +1,5 @@
 // Key glob patterns, compared with equivalent regular expressions.
 import fc from "fast-check";
-import "./fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { utf8 } from "../../src/base/bytes.js";
 import { literalPrefix, matchesGlob } from "../../src/model/glob.js";

@@ -1,6 +1,5 @@
 // Namespace configuration: parsing, error messages and per-shard budgets.
 import fc from "fast-check";
-import "./fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { slot } from "../../src/model/ids.js";
 import {

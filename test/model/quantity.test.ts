@@ -1,6 +1,5 @@
 // Parsing of human-readable sizes and durations.
 import fc from "fast-check";
-import "./fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { parseDuration, parseSize } from "../../src/model/quantity.js";
 

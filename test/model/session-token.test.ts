@@ -5,7 +5,6 @@ import { DecodeError } from "../../src/base/binary.js";
 import { concatBytes } from "../../src/base/bytes.js";
 import { type Sequence, type Slot, sequence, slot } from "../../src/model/ids.js";
 import { SessionToken } from "../../src/model/session-token.js";
-import "./fixed-seed.js";
 
 const slots = 60;
 const ranges = fc

@@ -1,6 +1,5 @@
 // Retry deduplication: a retry gets the original result, in any order, until its session expires.
 import fc from "fast-check";
-import "../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { Writer } from "../../../src/base/binary.js";
 import { DedupeTable } from "../../../src/core/cache/dedupe.js";

@@ -1,7 +1,6 @@
 // Merging stores: the result behaves like its parts despite overlapping sequences and different
 // clocks, whether or not the items have moved yet.
 import fc from "fast-check";
-import "../../model/fixed-seed.js";
 import { expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";

@@ -1,7 +1,6 @@
 // Replica synchronization under concurrent writes: both a chunked scan and a rewind by key end with
 // the primary's digest.
 import fc from "fast-check";
-import "../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { Reader, Writer } from "../../../src/base/binary.js";
 import { createCacheEngine } from "../../../src/core/cache/cache-engine.js";
@@ -96,7 +95,7 @@ describe("a catch-up scan", () => {
         const now = shardTime(world.now);
         expect(joiner.store.digest(now)).toBe(world.primary.digest(now));
       }),
-      { numRuns: 30, interruptAfterTimeLimit: 20_000 },
+      { numRuns: 30 },
     );
   });
 
@@ -118,7 +117,7 @@ describe("a catch-up scan", () => {
           expect(copied.filter(isScanned)).toEqual(all.filter(isScanned));
         }
       }),
-      { numRuns: 15, interruptAfterTimeLimit: 20_000 },
+      { numRuns: 15 },
     );
   });
 
@@ -230,7 +229,7 @@ describe("a rewind by key", () => {
         const now = shardTime(Math.max(deposed.now, newPrimary.now));
         expect(deposed.store.digest(now)).toBe(newPrimary.store.digest(now));
       }),
-      { numRuns: 60, interruptAfterTimeLimit: 20_000 },
+      { numRuns: 60 },
     );
   });
 });

@@ -1,7 +1,6 @@
 // Random operations against the reference model, on a primary and a backup that applies its
 // records.
 import fc from "fast-check";
-import "../../model/fixed-seed.js";
 import { describe, it } from "vitest";
 import { supportedVersions } from "../../../src/model/cluster-version.js";
 import { ShardWorld } from "./shard-world.js";
@@ -16,7 +15,7 @@ describe("a shard's store", () => {
         const world = new ShardWorld({ lagging, clusterVersion: version });
         for (const step of steps) world.run(step);
       }),
-      { numRuns: 60, interruptAfterTimeLimit: 25_000 },
+      { numRuns: 60 },
     );
   });
 });

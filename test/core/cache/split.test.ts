@@ -1,7 +1,6 @@
 // Splitting a store: at every step the halves together equal the original, stay within budget, and
 // retain invalidations and deduplication state.
 import fc from "fast-check";
-import "../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { fromUtf8, toHex, utf8 } from "../../../src/base/bytes.js";
 import type { DataRecord } from "../../../src/model/data-record.js";
@@ -130,7 +129,7 @@ describe("a store that is split", () => {
             .sort();
         expect(items(halves)).toEqual(items(unsplit));
       }),
-      { numRuns: 60, interruptAfterTimeLimit: 20_000 },
+      { numRuns: 60 },
     );
   });
 

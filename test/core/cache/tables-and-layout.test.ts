@@ -1,6 +1,5 @@
 // Footprints, hashes, table exports, digests, and the engine that owns the stores.
 import fc from "fast-check";
-import "../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { AssertionError } from "../../../src/base/assert.js";
 import { DecodeError } from "../../../src/base/binary.js";

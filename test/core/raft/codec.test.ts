@@ -19,8 +19,6 @@ import { makeSnapshot } from "../../../src/core/raft/snapshot.js";
 import type { LogIndex, Term } from "../../../src/model/ids.js";
 import { member } from "./sim-node.js";
 
-fc.configureGlobal({ seed: 20_260_301 });
-
 const index = fc.nat(2 ** 31).map((value) => (value * 2 ** 20) as LogIndex);
 const terms = fc.nat(2 ** 31).map((value) => value as Term);
 const data = fc.uint8Array({ maxLength: 100 });

@@ -8,8 +8,6 @@ import { hasQuorum, majority, quorumIndex, voteOutcome } from "../../../src/core
 import type { LogIndex } from "../../../src/model/ids.js";
 import { member } from "./sim-node.js";
 
-fc.configureGlobal({ seed: 20_260_301 });
-
 const names = ["n1", "n2", "n3", "n4", "n5", "n6", "n7"];
 
 const voterIds = fc.uniqueArray(fc.constantFrom(...names), { minLength: 1, maxLength: 7 });

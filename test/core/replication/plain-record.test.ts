@@ -1,6 +1,5 @@
 // The hand-written codec for plain set records, against the general codec.
 import fc from "fast-check";
-import "../../model/fixed-seed.js";
 import { expect, it } from "vitest";
 import { Reader } from "../../../src/base/binary.js";
 import { viewOf } from "../../../src/base/byte-ranges.js";

@@ -1,6 +1,5 @@
 // The fast-path decoder for GET and SET, against the general parser.
 import fc from "fast-check";
-import "../../model/fixed-seed.js";
 import { expect, it } from "vitest";
 import { viewOf } from "../../../src/base/byte-ranges.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";

@@ -30,7 +30,6 @@ import {
   writeSet,
 } from "../../../src/protocol/wire/request-frames.js";
 import { commonFields } from "../../../src/sdk/call/item-bytes.js";
-import "../../model/fixed-seed.js";
 
 const { SessionRequest, SessionResponse } = cache.v1;
 

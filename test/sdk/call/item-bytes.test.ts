@@ -5,7 +5,6 @@ import { bytesIn } from "../../../src/base/byte-ranges.js";
 import { cache } from "../../../src/gen/messages.js";
 import { slotOf } from "../../../src/model/slot.js";
 import { itemBytes } from "../../../src/sdk/call/item-bytes.js";
-import "../../model/fixed-seed.js";
 
 const keys = fc.oneof(
   fc.string({ minLength: 1, maxLength: 140, size: "max" }),

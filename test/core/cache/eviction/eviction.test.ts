@@ -1,6 +1,5 @@
 // Eviction: exact LRU, LFU with aging, no-eviction, live policy changes and budget reductions.
 import fc from "fast-check";
-import "../../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../../src/base/bytes.js";
 import { Random } from "../../../../src/base/random.js";

@@ -1,7 +1,6 @@
 // Eviction orders under random operations and policy changes: exact policies match reference
 // models, and all rank every item without side effects.
 import fc from "fast-check";
-import "../../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { mix32 } from "../../../../src/base/hash.js";
 import { LiveOrder } from "../../../../src/core/cache/eviction/live-order.js";

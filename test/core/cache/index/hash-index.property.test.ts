@@ -1,7 +1,6 @@
 // The hash index against a Map under random operations: lookups find every item, a scan returns
 // each surviving item once, and expired items are found in bounded steps.
 import fc from "fast-check";
-import "../../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { Random } from "../../../../src/base/random.js";
 import type { Handle } from "../../../../src/core/cache/eviction/item-access.js";

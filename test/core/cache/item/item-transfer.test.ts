@@ -1,6 +1,5 @@
 // Items that are copied as bytes equal those that are decoded and written field by field.
 import fc from "fast-check";
-import "../../../model/fixed-seed.js";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { Reader, Writer } from "../../../../src/base/binary.js";
 import { utf8 } from "../../../../src/base/bytes.js";

@@ -1,7 +1,6 @@
 // Large, multi-piece items under random operations and compaction: contents stay intact, and memory
 // use stays close to the accounted size.
 import fc from "fast-check";
-import "../../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { hashRange } from "../../../../src/base/hash.js";
 import { Random } from "../../../../src/base/random.js";

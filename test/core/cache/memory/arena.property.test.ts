@@ -1,6 +1,5 @@
 // The arena against a reference model under random operations, including out-of-memory conditions.
 import fc from "fast-check";
-import "../../../model/fixed-seed.js";
 import { describe, expect, it } from "vitest";
 import { Random } from "../../../../src/base/random.js";
 import { Arena } from "../../../../src/core/cache/memory/arena.js";

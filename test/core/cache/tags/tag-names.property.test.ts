@@ -1,6 +1,5 @@
 // Tag interning against a plain Map: each tag has one id for as long as it is referenced.
 import fc from "fast-check";
-import "../../../model/fixed-seed.js";
 import { expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../../src/base/bytes.js";
 import { TagNames } from "../../../../src/core/cache/tags/tag-names.js";
@@ -44,6 +43,6 @@ it("assigns each tag one id and frees it with the last reference", () => {
       }
       expect(names.bytes).toBe(0);
     }),
-    { numRuns: 15, interruptAfterTimeLimit: 15_000 },
+    { numRuns: 15 },
   );
 });

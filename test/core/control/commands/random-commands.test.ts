@@ -20,12 +20,7 @@ import { resolve, type Step, stepArbitrary } from "./random-commands.js";
 
 const steps = fc.array(stepArbitrary, { minLength: 20, maxLength: 120, size: "max" });
 // Shrinking a long counterexample can take too long to be worthwhile.
-const parameters = {
-  seed: 20_250_101,
-  numRuns: 100,
-  interruptAfterTimeLimit: 20_000,
-  markInterruptAsFailure: true,
-};
+const parameters = { seed: 20_250_101, numRuns: 100, endOnFailure: true };
 
 /** Three nodes and four served shards, from which a sequence continues. */
 const servingCluster = (): Machine =>
