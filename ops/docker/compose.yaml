@@ -3,8 +3,7 @@
 # containers, to the same ports of cache-1. TLS and authentication are off, so the ports are
 # published on loopback only.
 
-x-node: &node
-  image: holdfast
+x-node: &node # No shared `image`: concurrent builds of one tag can fail.
   build:
     context: ../..
     dockerfile: ops/docker/Dockerfile

@@ -188,11 +188,15 @@ spec:
   publishNotReadyAddresses: true
   selector:
     app: "cache"
+  # A service mesh would infer plaintext protocols from the names. The ports can have TLS, and
+  # 7401 also carries streams that are not HTTP/2.
   ports:
     - name: grpc
       port: 7401
+      appProtocol: tcp
     - name: http
       port: 7501
+      appProtocol: tcp
 
 ---
 # Rolls out updates, and removes nodes after a scale-down. The cluster keeps serving without it.

@@ -1,4 +1,6 @@
-# Prometheus alerting rules for a Holdfast cluster. Each `runbook` annotation says what to do.
+# Prometheus alerting rules for Holdfast. Each `runbook` annotation says what to do.
+# With several clusters, give their targets the label `holdfast_cluster`. Every aggregation keeps
+# it, so that a healthy cluster cannot hide the state of another.
 groups:
   - name: holdfast
     rules:
@@ -10,14 +12,14 @@ groups:
           summary: "{{ $labels.instance }} is down, or disconnected from its cluster"
           runbook: Its shards have failed over. If the process is running, check its /readyz endpoint and its log. Otherwise restart it, or run `cachectl node remove` if it will not return.
       - alert: HoldfastShardsDown
-        expr: max(holdfast_shards_without_primary) > 0
+        expr: max by (holdfast_cluster) (holdfast_shards_without_primary) > 0
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} shards have no primary"
           runbook: Run `cachectl status` to see which shards are unavailable and why, then start the nodes that hosted them.
       - alert: HoldfastNamespaceClosed
-        expr: max(holdfast_namespaces_closed) > 0
+        expr: max by (holdfast_cluster) (holdfast_namespaces_closed) > 0
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -38,28 +40,36 @@ groups:
           summary: "The disk of {{ $labels.instance }} hangs, fails or is nearly full"
           runbook: Free or replace the disk; `cachectl status` has the cause. A power cut would lose the writes that are not synced.
       - alert: HoldfastNoLeader
-        expr: (sum(holdfast_raft_leader) or vector(0)) == 0
+        # Nodes without a leader may serve no metrics. The alternatives stand for a cluster whose
+        # targets are all down, one whose targets have left service discovery, and no target at all.
+        expr: |
+          (
+            sum by (holdfast_cluster) (holdfast_raft_leader)
+            or 0 * count by (holdfast_cluster) (up{job="holdfast"})
+            or 0 * count by (holdfast_cluster) (count_over_time(up{job="holdfast",holdfast_cluster!=""}[1h]))
+            or on () vector(0)
+          ) == 0
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: The control plane has no Raft leader
           runbook: Start the missing voters (`cachectl raft status` lists them). Failover is impossible without a quorum.
       - alert: HoldfastCopiesMissing
-        expr: max(holdfast_shards_lacking_copies) > 0
+        expr: max by (holdfast_cluster) (holdfast_shards_lacking_copies) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} shards are under-replicated"
           runbook: Another failure may lose their items. Restore the missing node, or add one (`cachectl node add`).
       - alert: HoldfastVotersMissing
-        expr: max(holdfast_voters_missing) > 0
+        expr: max by (holdfast_cluster) (holdfast_voters_missing) > 0
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} Raft voters are missing"
           runbook: Failover stops if the quorum is lost. Restart them, or run `cachectl node remove` if they will not return.
       - alert: HoldfastUnhealthy
-        expr: max(holdfast_healthy) == 0
+        expr: max by (holdfast_cluster) (holdfast_healthy) == 0
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -80,7 +90,7 @@ groups:
           summary: "Clock skew on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook: Synchronize the host's clock with NTP. Certificate validity and token expiry depend on it.
       - alert: HoldfastWritesLost
-        expr: max(increase(holdfast_cluster_events_total{kind="loss"}[10m])) > 0
+        expr: max by (holdfast_cluster) (increase(holdfast_cluster_events_total{kind="loss"}[10m])) > 0
         labels: { severity: warning }
         annotations:
           summary: Writes were lost in a failover
@@ -106,14 +116,14 @@ groups:
           summary: "A namespace on {{ $labels.instance }} is {{ $value | humanizePercentage }} full of data that cannot be evicted"
           runbook: Find it with `cachectl memory`. Raise its max_bytes, add a node, or delete data before writes fail with OUT_OF_MEMORY.
       - alert: HoldfastSlowDisk
-        expr: histogram_quantile(0.99, sum by (le, instance) (rate(holdfast_raft_sync_seconds_bucket[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (holdfast_cluster, le, instance) (rate(holdfast_raft_sync_seconds_bucket[5m]))) > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "p99 Raft log fsync latency on {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook: Move its data directory to a faster disk. Every failover waits for an fsync on a majority of the voters.
       - alert: HoldfastSlowJournal
-        expr: histogram_quantile(0.99, sum by (le, instance) (rate(holdfast_journal_sync_seconds_bucket[5m]))) > 0.5
+        expr: histogram_quantile(0.99, sum by (holdfast_cluster, le, instance) (rate(holdfast_journal_sync_seconds_bucket[5m]))) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -134,7 +144,7 @@ groups:
           summary: "{{ $labels.instance }} is overloaded (high event loop lag)"
           runbook: Check for hot keys (`cachectl hotkeys`), then add a node or give this one more CPU.
       - alert: HoldfastSlowNode
-        expr: holdfast_delay_seconds{kind="event_loop"} >= 0.025 and holdfast_delay_seconds{kind="event_loop"} >= on (job) group_left 5 * min by (job) (holdfast_delay_seconds{kind="event_loop"})
+        expr: holdfast_delay_seconds{kind="event_loop"} >= 0.025 and holdfast_delay_seconds{kind="event_loop"} >= on (holdfast_cluster, job) group_left 5 * min by (holdfast_cluster, job) (holdfast_delay_seconds{kind="event_loop"})
         labels: { severity: warning }
         annotations:
           summary: "The event loop of {{ $labels.instance }} lags {{ $value | humanizeDuration }}, far more than its peers'"
@@ -146,21 +156,21 @@ groups:
           summary: "Requests arrive faster than {{ $labels.instance }} or its links can serve them"
           runbook: "`cachectl status` shows where they queue. Check for hot keys, large values and bulk loads, then add nodes or bandwidth."
       - alert: HoldfastRequestsFail
-        expr: sum by (namespace) (rate(holdfast_request_failures_total[5m])) / sum by (namespace) (rate(holdfast_request_seconds_count[5m])) > 0.01
+        expr: sum by (holdfast_cluster, namespace) (rate(holdfast_request_failures_total[5m])) / sum by (holdfast_cluster, namespace) (rate(holdfast_request_seconds_count[5m])) > 0.01
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $value | humanizePercentage }} of requests to namespace {{ $labels.namespace }} are failing"
           runbook: Find the start time in the console and compare it with the event history. Look up the clients' error codes in docs/reference/errors.md.
       - alert: HoldfastLinkLagging
-        expr: max by (link) (holdfast_link_lag_seconds) > 30
+        expr: max by (holdfast_cluster, link) (holdfast_link_lag_seconds) > 30
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: "Invalidations for link {{ $labels.link }} are {{ $value | humanizeDuration }} behind, so that region may serve old values"
           runbook: Run `cachectl link status` for the cause. Check the link worker, the network to the target, and its database replicas.
       - alert: HoldfastIncomingLinkLagging
-        expr: max by (link) (holdfast_link_incoming_lag_seconds) > 30
+        expr: max by (holdfast_cluster, link) (holdfast_link_incoming_lag_seconds) > 30
         for: 1m
         labels: { severity: warning }
         annotations:

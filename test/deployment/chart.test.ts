@@ -205,4 +205,15 @@ describe.skipIf(!hasHelm)("the chart (needs helm in PATH or HELM_BIN)", () => {
     expect(findObject(objects, "PrometheusRule")).toMatchObject({ metadata, spec });
     expect(findObject(objects, "PodMonitor")).toMatchObject({ metadata });
   });
+
+  it("labels the targets of each release with its own cluster", () => {
+    const text = chartText({ ...allFeatures, release: "cache", namespace: "staging" });
+    expect(text).toMatch(/targetLabel: holdfast_cluster\s+replacement: "staging\/cache"/);
+  });
+
+  it("declares every Service port as opaque TCP, for service meshes", () => {
+    const services = chartObjects({ set: ["redis=true"] }).filter(({ kind }) => kind === "Service");
+    const tcp = { appProtocol: "tcp" };
+    expect(services).toMatchObject([{ spec: { ports: [tcp, tcp] } }, { spec: { ports: [tcp] } }]);
+  });
 });

@@ -84,6 +84,16 @@ it("Compose publishes every listener of every node, on loopback only", () => {
   }
 });
 
+it("Compose builds no image tag twice, which can fail", () => {
+  const { services } = parse(text("docker/compose.yaml"), { merge: true });
+  const tags = Object.values<{ image?: string }>(services).flatMap(({ image }) => image ?? []);
+  expect(tags).toEqual([...new Set(tags)]);
+});
+
+it("the unit lets a node read the boot ID", () => {
+  expect(text("systemd/holdfast.service")).not.toMatch(/^ProcSubset=pid/m);
+});
+
 it("a node accepts the example configuration", () => {
   const flags = parseFlags(["--config", file("systemd/node.json"), "--data", "/d"], nodeFlags);
   expect(readNodeConfig(flags, "/").founders).toHaveLength(3);

@@ -19,6 +19,24 @@ const alertsFile = join(repoRoot, "ops/prometheus/alerts.yml");
 type Dashboard = { panels: { title: string; targets?: { expr: string }[] }[] };
 type Alerts = { groups: { rules: { alert: string; expr: string }[] }[] };
 
+const { groups }: Alerts = parse(readFileSync(alertsFile, "utf8"));
+const rules = groups.flatMap((group) => group.rules);
+const { panels }: Dashboard = JSON.parse(
+  readFileSync(join(repoRoot, "ops/grafana/holdfast.json"), "utf8"),
+);
+const panelQueries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
+
+/** Runs promtool's unit tests, with one sample a minute. */
+function testRules(cases: readonly object[]): void {
+  const tests = cases.map((one) => ({ interval: "1m", ...one }));
+  const folder = mkdtempSync(join(tmpdir(), "holdfast-promtool-"));
+  const file = join(folder, "tests.yml");
+  writeFileSync(file, JSON.stringify({ rule_files: [alertsFile], tests }));
+  const { status, output } = spawnSync("promtool", ["test", "rules", file]);
+  rmSync(folder, { recursive: true });
+  expect(status, output.join("")).toBe(0);
+}
+
 /** Metrics without a value on a healthy node without traffic of that kind. */
 const mayBeEmpty = /evictions|failures_total|replication_lag|namespace_budget|result!="miss"/;
 
@@ -40,15 +58,63 @@ it.skipIf(isPrometheusMissing)(
         { labels: '{alertname="HoldfastRequestsQueue",instance="a2"}', value: 1 },
       ],
     };
-    const tests = [{ interval: "1m", input_series: series, promql_expr_test: [firing] }];
-    const folder = mkdtempSync(join(tmpdir(), "holdfast-promtool-"));
-    const file = join(folder, "tests.yml");
-    writeFileSync(file, JSON.stringify({ rule_files: [alertsFile], tests }));
-    const { status, output } = spawnSync("promtool", ["test", "rules", file]);
-    rmSync(folder, { recursive: true });
-    expect(status, output.join("")).toBe(0);
+    testRules([{ input_series: series, promql_expr_test: [firing] }]);
   },
 );
+
+/** Twenty minutes of one node's series. */
+const states = {
+  healthy: { up: "1+0x20", holdfast_raft_leader: "1+0x20", holdfast_healthy: "1+0x20" },
+  leaderless: { up: "1+0x20", holdfast_raft_leader: "0+0x20", holdfast_healthy: "0+0x20" },
+  unreachable: { up: "0+0x20" },
+  vanished: { up: "1 stale", holdfast_raft_leader: "1 stale", holdfast_healthy: "1 stale" },
+};
+
+type Clusters = Record<string, keyof typeof states>;
+
+/** Expects exactly these alerts, all for one cluster. An empty name stands for no label. */
+function alertCase(clusters: Clusters, cluster = "", ...alerts: string[]) {
+  const labelOf = (name: string): string => name && `,holdfast_cluster="${name}"`;
+  const series = Object.entries(clusters).flatMap(([name, state]) =>
+    Object.entries(states[state]).map(([metric, values]) => ({
+      series: `${metric}{job="holdfast",instance="${name}:7501"${labelOf(name)}}`,
+      values,
+    })),
+  );
+  const firing = {
+    expr: 'count by (alertname, holdfast_cluster) (ALERTS{alertstate="firing"})',
+    eval_time: "20m",
+    exp_samples: alerts.map((alert) => ({
+      labels: `{alertname="Holdfast${alert}"${labelOf(cluster)}}`,
+      value: 1,
+    })),
+  };
+  return { name: JSON.stringify(clusters), input_series: series, promql_expr_test: [firing] };
+}
+
+it.skipIf(isPrometheusMissing)("alerts on each cluster separately, with or without a label", () => {
+  const neighbours: Clusters[] = [{}, { staging: "healthy" }];
+  const cases = neighbours.flatMap((others) => [
+    ...["production", ""].flatMap((name) => [
+      alertCase({ ...others, [name]: "healthy" }),
+      alertCase({ ...others, [name]: "leaderless" }, name, "NoLeader", "Unhealthy"),
+      alertCase({ ...others, [name]: "unreachable" }, name, "NoLeader", "NodeDown"),
+    ]),
+    alertCase({ ...others, production: "vanished" }, "production", "NoLeader"),
+  ]);
+  const labelAdded = alertCase({ "": "vanished", production: "healthy" });
+  testRules([...cases, labelAdded, alertCase({}, "", "NoLeader")]);
+});
+
+it("merges no clusters in any alert or panel", () => {
+  for (const { expr } of rules) {
+    expect(expr).not.toMatch(/\b(?:sum|min|max|avg|count)\b(?! by \(holdfast_cluster\b)/);
+  }
+  for (const query of panelQueries) {
+    const others = query.replace(/\w+\{[^}]*holdfast_cluster="\$cluster"[^}]*\}/g, "");
+    expect(others).not.toMatch(/holdfast_|nodejs_|process_/);
+  }
+});
 
 it.skipIf(isPrometheusMissing)("runs every dashboard query and every alert", async () => {
   await using node = await startOneNode();
@@ -74,10 +140,8 @@ it.skipIf(isPrometheusMissing)("runs every dashboard query and every alert", asy
     return response.data?.result ?? [];
   };
   try {
-    const dashboard = JSON.parse(
-      readFileSync(join(repoRoot, "ops/grafana/holdfast.json"), "utf8"),
-    ) as Dashboard;
-    const queries = dashboard.panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
+    // The variable is empty if the targets have no cluster label.
+    const queries = panelQueries.map((query) => query.replaceAll("$cluster", ""));
     expect(queries.length).toBeGreaterThan(15);
     const items = client.namespace("default");
     await eventually(async () => {
@@ -89,9 +153,8 @@ it.skipIf(isPrometheusMissing)("runs every dashboard query and every alert", asy
       }
       expect(empty).toEqual([]);
     }, 500);
-    const alerts = parse(readFileSync(alertsFile, "utf8")) as Alerts;
     const firing: string[] = [];
-    for (const { alert, expr } of alerts.groups.flatMap(({ rules }) => rules)) {
+    for (const { alert, expr } of rules) {
       if ((await send(expr)).length > 0) firing.push(alert);
     }
     // A single node has no redundancy. Alerts about a busy machine are irrelevant here.

@@ -22,6 +22,9 @@ spec:
           targetLabel: job
           replacement: holdfast
         - action: replace
+          targetLabel: holdfast_cluster
+          replacement: {{ printf "%s/%s" .Release.Namespace $name | quote }}
+        - action: replace
           sourceLabels: [namespace]
           targetLabel: kubernetes_namespace
         - action: labeldrop

@@ -10,11 +10,15 @@ spec:
   publishNotReadyAddresses: true
   selector:
     app: {{ $name | quote }}
+  # A service mesh would infer plaintext protocols from the names. The ports can have TLS, and
+  # 7401 also carries streams that are not HTTP/2.
   ports:
     - name: grpc
       port: 7401
+      appProtocol: tcp
     - name: http
       port: 7501
+      appProtocol: tcp
 {{- if .Values.redis }}
 ---
 apiVersion: v1
@@ -27,4 +31,5 @@ spec:
   ports:
     - name: redis
       port: 6379
+      appProtocol: tcp
 {{- end }}
