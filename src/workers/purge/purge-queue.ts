@@ -18,6 +18,7 @@ const backoffMsMax = 30_000;
 const retryAfterMsMax = 3_600_000;
 /** With more keys than this queued, the whole target is purged instead. */
 const queuedMax = 50_000;
+const never = Number.POSITIVE_INFINITY;
 
 export type QueueListener = {
   readonly onFailure: (target: string, error: unknown) => void;
@@ -42,9 +43,11 @@ export class PurgeQueue {
   readonly #fullPurgeLimiter: RateBucket | undefined;
   #queued = new Map<string, Entry>();
   #inFlight = new Map<string, Entry>();
-  /** When each purged key is purged a second time, earliest first. */
+  /** When each purged tag is purged a second time, earliest first. */
   readonly #repeats = new Map<string, number>();
   readonly #waiters: { readonly ticket: number; readonly resolve: () => void }[] = [];
+  /** When a full purge is repeated. Its delay may be longer, so it is not in `#repeats`. */
+  #fullRepeatAt = never;
   #lastTicket = 0;
   #lastAdded = 0;
   #notBefore = 0;
@@ -88,9 +91,13 @@ export class PurgeQueue {
 
   /** The keys that still need a request, repeats included. */
   pending(): string[] {
-    return [
-      ...new Set([...this.#inFlight.keys(), ...this.#queued.keys(), ...this.#repeats.keys()]),
-    ];
+    const keys = new Set([
+      ...this.#inFlight.keys(),
+      ...this.#queued.keys(),
+      ...this.#repeats.keys(),
+    ]);
+    if (this.#fullRepeatAt !== never) keys.add(purgeAllKey);
+    return [...keys];
   }
 
   close(): void {
@@ -113,8 +120,13 @@ export class PurgeQueue {
       this.#repeats.delete(key);
       this.#enqueue(key, false);
     }
-    const [dueAt] = this.#queued.size > 0 ? [this.#notBefore] : this.#repeats.values();
-    if (dueAt === undefined) return;
+    if (this.#fullRepeatAt <= at) {
+      this.#fullRepeatAt = never;
+      this.#enqueue(purgeAllKey, false);
+    }
+    const [repeatAt = never] = this.#repeats.values();
+    const dueAt = this.#queued.size > 0 ? this.#notBefore : Math.min(repeatAt, this.#fullRepeatAt);
+    if (dueAt === never) return;
     const buckets = [
       this.#requestLimiter,
       this.#queued.has(purgeAllKey) ? this.#fullPurgeLimiter : undefined,
@@ -157,8 +169,12 @@ export class PurgeQueue {
     const dueAt = now() + this.#repeatDelayMs;
     for (const [key, { needsRepeat }] of this.#inFlight) {
       if (!needsRepeat || this.#repeatDelayMs === 0) continue;
-      this.#repeats.delete(key);
-      this.#repeats.set(key, dueAt);
+      if (key === purgeAllKey) {
+        this.#fullRepeatAt = Math.max(dueAt, now() + (this.#target.fullRepeatMsMin ?? 0));
+      } else {
+        this.#repeats.delete(key);
+        this.#repeats.set(key, dueAt);
+      }
     }
     this.#inFlight.clear();
     this.#resolveWaiters();

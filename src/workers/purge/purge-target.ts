@@ -15,6 +15,8 @@ export type PurgeTarget = {
   readonly rate: RequestRate | undefined;
   /** An additional limit on full purges. */
   readonly fullPurgeRate?: RequestRate;
+  /** The minimum delay before a full purge is repeated. */
+  readonly fullRepeatMsMin?: number;
   /**
    * Purges the pages that have one of the keys; undefined means all pages.
    * @throws {PurgeError} when the purge is not confirmed
@@ -154,6 +156,8 @@ export function fastly({ id, token, api }: CdnOptions, isSoft: boolean): PurgeTa
     rate: { perSecond: 27, burst: 1000 },
     // These count against the 1,000 API writes per hour of the token's user.
     fullPurgeRate: { perSecond: 0.25, burst: 50 },
+    // Until a full purge has reached the shield, an edge can refill from it.
+    fullRepeatMsMin: 30_000,
     purge: async (keys, signal) => {
       if (keys === undefined)
         await send(endpoint("purge_all"), { method: "POST", headers }, signal);

@@ -21,7 +21,8 @@ function queueOf(options: TargetOptions, repeatMs: number, failures: ResponseIni
     // A client of an earlier test file in this process may still be retrying.
     if (!String(url).startsWith(`${api.api}/`)) return Promise.reject(new Error("not the target"));
     const second = Math.floor((Date.now() - start) / 1000);
-    requests.push({ second, tags: JSON.parse(body).tags ?? "all" });
+    const sent = JSON.parse(body);
+    requests.push({ second, tags: sent.tags ?? sent.surrogate_keys ?? "all" });
     return Promise.resolve(new Response(null, failures.shift()));
   });
   const [target] = purgeSettings({ cache: "127.0.0.1:1", purge: [{ ...api, ...options }] }).targets;
@@ -87,6 +88,19 @@ it("replaces an overlong queue with a full purge", async () => {
   queue.add(tags(50_001));
   await vi.runAllTimersAsync();
   expect(requests).toEqual([{ second: 0, tags: "all" }]);
+});
+
+it.each([
+  [0, ["0 all", "1 a"]],
+  [5000, ["0 all", "1 a", "6 a", "30 all"]],
+  [40_000, ["0 all", "1 a", "40 all", "41 a"]],
+])("repeats a full Fastly purge after at least 30 s (again: %i)", async (repeatMs, expected) => {
+  const { queue, requests } = queueOf({ fastly: "service" }, repeatMs);
+  queue.add([purgeAllKey]);
+  await vi.advanceTimersByTimeAsync(1000);
+  queue.add(["a"]);
+  await vi.runAllTimersAsync();
+  expect(requests.map((one) => `${one.second} ${one.tags}`)).toEqual(expected);
 });
 
 it("sends Fastly fewer than 1,000 full purges in an hour", async () => {
