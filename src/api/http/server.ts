@@ -90,10 +90,10 @@ export const pages: Readonly<Record<string, Page>> = {
 /** The default time limit for receiving a request. */
 const requestMsMax = 5000;
 /**
- * The idle timeout, which exceeds that of load balancers. A client that sends just as the
- * connection closes cannot know whether its command ran.
+ * The idle timeout, which exceeds that of load balancers; Google Cloud's is fixed at 600 s. A
+ * client that sends just as the connection closes cannot know whether its command ran.
  */
-const idleMsMax = 75_000;
+const idleMsMax = 620_000;
 /** The number of checks per request timeout. By default, Node.js checks only every 30 seconds. */
 const checksPerTimeout = 5;
 

@@ -4,12 +4,22 @@ import { expect, it } from "vitest";
 import { HttpServer } from "../../../src/api/http/server.js";
 import { freePort } from "../../support/port-block.js";
 
+const sources = {
+  notReady: () => undefined,
+  metrics: () => Promise.resolve(""),
+  metricsType: "text/plain",
+};
+
+it("keeps an idle connection longer than a load balancer's ten minutes", async () => {
+  const server = new HttpServer(sources);
+  const address = `127.0.0.1:${await freePort()}`;
+  await server.listen(address);
+  const { headers } = await fetch(`http://${address}/livez`);
+  await server.close();
+  expect(headers.get("keep-alive")).toBe("timeout=620");
+});
+
 it("disconnects a client that stalls in mid-request", async () => {
-  const sources = {
-    notReady: () => undefined,
-    metrics: () => Promise.resolve(""),
-    metricsType: "text/plain",
-  };
   const server = new HttpServer(sources, 100);
   const port = await freePort();
   await server.listen(`127.0.0.1:${port}`);
