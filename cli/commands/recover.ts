@@ -45,7 +45,7 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
         ["nodes to rejoin", others],
       ]);
       const result = `recovered the cluster into ${data}`;
-      const start = `npx holdfast --id ${id} --data ${data}`;
+      const start = `holdfast --id ${id} --data ${data}`;
       const join = "Start the other nodes with empty data directories, and its address as --join.";
       return `${result}\n${text}\n\nStart it with its usual flags: ${start} …\n${join}`;
     });

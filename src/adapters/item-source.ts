@@ -112,7 +112,7 @@ export class ItemSource<Value> {
       .get("?")
       .catch((reason) => reason);
     if (!(error instanceof CacheError) || error.code !== "UNKNOWN_NAMESPACE") return;
-    const command = `npx cachectl namespace create ${namespace} ${settings}`.trim();
+    const command = `cachectl namespace create ${namespace} ${settings}`.trim();
     const text = `the namespace ${namespace} does not exist, so nothing is stored. Create it with`;
     process.emitWarning(`${text}: ${command}`, "HoldfastWarning");
   }

@@ -205,7 +205,7 @@ class Sessions {
       throw new CacheError(
         "INVALID_ARGUMENT",
         `clear() cannot list the sessions in the origin of namespace ${items.name}; ` +
-          `delete the rows there, then run: npx cachectl namespace flush ${items.name}`,
+          `delete the rows there, then run: cachectl namespace flush ${items.name}`,
       );
     }
     for await (const keys of keyBatches(items, this.#prefix)) await items.invalidateKeys(keys);

@@ -151,7 +151,7 @@ it("closes its own client, and suggests the command that creates its namespace",
   const store = sessionStore(session, async () => cache, { namespace: "web" });
   await expect(promisify(store.get.bind(store))("a")).rejects.toThrow();
   await eventually(() => {
-    const command = /npx cachectl namespace create web eviction=none write_concern=insync$/;
+    const command = /cachectl namespace create web eviction=none write_concern=insync$/;
     expect(warn.mock.calls.map(([text]) => String(text))).toEqual([expect.stringMatching(command)]);
   });
   warn.mockRestore();
