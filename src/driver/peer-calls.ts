@@ -89,6 +89,10 @@ export const methods = [
   "test-disk",
   "invalidate-6",
   "rounds-closed",
+  "data-7",
+  "data-batch-7",
+  "ordered-7",
+  "near-read-7",
 ] as const;
 export type CallMethod = (typeof methods)[number];
 

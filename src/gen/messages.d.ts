@@ -10973,6 +10973,18 @@ export namespace cache {
             epoch: number;
 
             /**
+             * Optional, as in SetRequest. From cluster version 7, a retry does not delete again if the
+             * namespace has a write policy or may hold unevictable items.
+             */
+            clientId: string;
+
+            /** DeleteRequest requestSeq. */
+            requestSeq: number;
+
+            /** DeleteRequest ackedUpTo. */
+            ackedUpTo: number;
+
+            /**
              * Creates a new DeleteRequest instance using the specified properties.
              * @param [properties] Properties to set
              * @returns DeleteRequest instance
@@ -11012,6 +11024,18 @@ export namespace cache {
 
                 /** DeleteRequest epoch */
                 epoch?: (number|null)|undefined;
+
+                /**
+                 * Optional, as in SetRequest. From cluster version 7, a retry does not delete again if the
+                 * namespace has a write policy or may hold unevictable items.
+                 */
+                clientId?: (string|null)|undefined;
+
+                /** DeleteRequest requestSeq */
+                requestSeq?: (number|null)|undefined;
+
+                /** DeleteRequest ackedUpTo */
+                ackedUpTo?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -11962,6 +11986,15 @@ export namespace cache {
             /** LimitRequest epoch. */
             epoch: number;
 
+            /** Optional, as in SetRequest. A retry of an allowed request is not counted again. */
+            clientId: string;
+
+            /** LimitRequest requestSeq. */
+            requestSeq: number;
+
+            /** LimitRequest ackedUpTo. */
+            ackedUpTo: number;
+
             /**
              * Creates a new LimitRequest instance using the specified properties.
              * @param [properties] Properties to set
@@ -12011,6 +12044,15 @@ export namespace cache {
 
                 /** LimitRequest epoch */
                 epoch?: (number|null)|undefined;
+
+                /** Optional, as in SetRequest. A retry of an allowed request is not counted again. */
+                clientId?: (string|null)|undefined;
+
+                /** LimitRequest requestSeq */
+                requestSeq?: (number|null)|undefined;
+
+                /** LimitRequest ackedUpTo */
+                ackedUpTo?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

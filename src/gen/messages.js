@@ -16297,6 +16297,9 @@ export const cache = $root.cache = (() => {
             DeleteRequest.prototype.namespace = "";
             DeleteRequest.prototype.key = $util.newBuffer([]);
             DeleteRequest.prototype.epoch = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            DeleteRequest.prototype.clientId = "";
+            DeleteRequest.prototype.requestSeq = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            DeleteRequest.prototype.ackedUpTo = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             DeleteRequest.create = function(properties) {
                 return new DeleteRequest(properties);
@@ -16315,6 +16318,12 @@ export const cache = $root.cache = (() => {
                     writer.uint32(18).bytes(message.key);
                 if (message.epoch != null && $Object.hasOwnProperty.call(message, "epoch") && (typeof message.epoch === "object" ? message.epoch.low || message.epoch.high : message.epoch !== 0))
                     writer.uint32(24).uint64(message.epoch);
+                if (message.clientId != null && $Object.hasOwnProperty.call(message, "clientId") && message.clientId !== "")
+                    writer.uint32(98).string(message.clientId);
+                if (message.requestSeq != null && $Object.hasOwnProperty.call(message, "requestSeq") && (typeof message.requestSeq === "object" ? message.requestSeq.low || message.requestSeq.high : message.requestSeq !== 0))
+                    writer.uint32(104).uint64(message.requestSeq);
+                if (message.ackedUpTo != null && $Object.hasOwnProperty.call(message, "ackedUpTo") && (typeof message.ackedUpTo === "object" ? message.ackedUpTo.low || message.ackedUpTo.high : message.ackedUpTo !== 0))
+                    writer.uint32(112).uint64(message.ackedUpTo);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -16373,6 +16382,33 @@ export const cache = $root.cache = (() => {
                                 message.epoch = value;
                             else
                                 delete message.epoch;
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.clientId = value;
+                            else
+                                delete message.clientId;
+                            continue;
+                        }
+                    case 13: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.requestSeq = value;
+                            else
+                                delete message.requestSeq;
+                            continue;
+                        }
+                    case 14: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.ackedUpTo = value;
+                            else
+                                delete message.ackedUpTo;
                             continue;
                         }
                     }
@@ -17710,6 +17746,9 @@ export const cache = $root.cache = (() => {
             LimitRequest.prototype.periodMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             LimitRequest.prototype.cost = null;
             LimitRequest.prototype.epoch = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            LimitRequest.prototype.clientId = "";
+            LimitRequest.prototype.requestSeq = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            LimitRequest.prototype.ackedUpTo = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
             let $oneOfFields;
 
@@ -17742,6 +17781,12 @@ export const cache = $root.cache = (() => {
                     writer.uint32(40).uint64(message.cost);
                 if (message.epoch != null && $Object.hasOwnProperty.call(message, "epoch") && (typeof message.epoch === "object" ? message.epoch.low || message.epoch.high : message.epoch !== 0))
                     writer.uint32(48).uint64(message.epoch);
+                if (message.clientId != null && $Object.hasOwnProperty.call(message, "clientId") && message.clientId !== "")
+                    writer.uint32(58).string(message.clientId);
+                if (message.requestSeq != null && $Object.hasOwnProperty.call(message, "requestSeq") && (typeof message.requestSeq === "object" ? message.requestSeq.low || message.requestSeq.high : message.requestSeq !== 0))
+                    writer.uint32(64).uint64(message.requestSeq);
+                if (message.ackedUpTo != null && $Object.hasOwnProperty.call(message, "ackedUpTo") && (typeof message.ackedUpTo === "object" ? message.ackedUpTo.low || message.ackedUpTo.high : message.ackedUpTo !== 0))
+                    writer.uint32(72).uint64(message.ackedUpTo);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -17825,6 +17870,33 @@ export const cache = $root.cache = (() => {
                                 message.epoch = value;
                             else
                                 delete message.epoch;
+                            continue;
+                        }
+                    case 7: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.clientId = value;
+                            else
+                                delete message.clientId;
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.requestSeq = value;
+                            else
+                                delete message.requestSeq;
+                            continue;
+                        }
+                    case 9: {
+                            if (wireType !== 0)
+                                break;
+                            if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                message.ackedUpTo = value;
+                            else
+                                delete message.ackedUpTo;
                             continue;
                         }
                     }

@@ -120,4 +120,8 @@ export const introducedIn = {
   coldStartReports: 6,
 
   // Release 0.7.0
+  /** Primaries deduplicate deletes, and grant each write-through to one attempt. */
+  writeClaims: 7,
+  /** Write-behind tells readers which partial rows are new, and which cannot be completed. */
+  completeRows: 7,
 } as const;

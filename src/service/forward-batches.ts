@@ -28,9 +28,10 @@ import {
 import type { RequestContext } from "./request-context.js";
 import { resendTimer } from "./resends.js";
 
-const formats: readonly [CallFormat, CallFormat] = [
+const formats: readonly [CallFormat, ...CallFormat[]] = [
   { method: "data-batch", version: introducedIn.forwardBatches },
   { method: "data-batch-6", version: 6 },
+  { method: "data-batch-7", version: 7 },
 ];
 
 /** A request with larger values is not batched. */

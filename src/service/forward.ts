@@ -101,6 +101,7 @@ export const forwardFormats = [
   forwardFormat("data-3", 3),
   forwardFormat("data-4", 4),
   forwardFormat("data-6", 6),
+  forwardFormat("data-7", 7),
 ] as const;
 
 export function forwardFormatOf(version: ClusterVersion): ForwardFormat {

@@ -24,9 +24,10 @@ import { shardOf } from "./request-shard.js";
 const requestTimeoutMs = 150;
 const backoffMs = 1000;
 
-const formats: readonly [CallFormat, CallFormat] = [
+const formats: readonly [CallFormat, ...CallFormat[]] = [
   { method: "near-read", version: introducedIn.nearbyReads },
   { method: "near-read-6", version: 6 },
+  { method: "near-read-7", version: 7 },
 ];
 
 /** The read, including fields that forwarded requests normally omit. */

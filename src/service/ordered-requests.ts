@@ -25,9 +25,10 @@ import type { ConnectionQueue, ExecuteOptions, QueuedRequest } from "./request-c
 import { shardOf } from "./request-shard.js";
 import { EarlierAttempts, hasPrimaryFailed, resendTimer } from "./resends.js";
 
-const formats: readonly [CallFormat, CallFormat] = [
+const formats: readonly [CallFormat, ...CallFormat[]] = [
   { method: "ordered", version: introducedIn.orderedRequests },
   { method: "ordered-6", version: 6 },
+  { method: "ordered-7", version: 7 },
 ];
 const batchRequest = list(dataRequest);
 /** The responses to the first requests of the batch. The others have not started. */
