@@ -124,4 +124,10 @@ export const introducedIn = {
   writeClaims: 7,
   /** Write-behind tells readers which partial rows are new, and which cannot be completed. */
   completeRows: 7,
+  /** A primary's new epoch is a clean takeover, with a history event of its own. */
+  epochRenewals: 7,
+  /** Removed nodes do not count towards the node limit. */
+  uncountedRemovals: 7,
+  /** Replicas acknowledge each part of a shard's tables. */
+  tablePartAcks: 7,
 } as const;

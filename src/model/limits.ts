@@ -61,7 +61,7 @@ export const limits = {
   nearStalenessMs: 1000,
   /** Shards of a cluster: a shard owns at least one slot. */
   shardsMax: 16_384,
-  /** Nodes of a cluster. */
+  /** Nodes of a cluster, not counting removed ones. */
   nodesMax: 1024,
   /** Items that one step may change below cluster version 4, where it blocks its node. */
   stepChangesMax: 4096,
@@ -136,7 +136,11 @@ export const limits = {
   dedupeRowsPerClientMax: 16_384,
   /** Clients whose outcomes a shard remembers. */
   dedupeClientsMax: 8192,
-  /** Milliseconds of shard time after which an idle client's outcomes are discarded. */
+  /** Heap bytes of the outcomes in all primaries of a node. Backups hold the same outcomes. */
+  dedupeBytesMax: 32 * mib,
+  /** Milliseconds within which clients must finish their retries. */
+  retryWindowMs: 60_000,
+  /** Milliseconds after which an outcome is discarded, and the session of an idle client ends. */
   clientSessionMs: 10 * 60_000,
   /** Concurrent load leases per shard: each is a row in its tables. */
   loadLeasesPerShardMax: 16_384,
