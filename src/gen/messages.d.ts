@@ -13429,6 +13429,9 @@ export namespace cache {
              */
             namespaces: string[];
 
+            /** For tags with DROP_COPY or SOFTEN_COPY: only the shards that own these slots; empty = all. */
+            slots: cache.v1.SlotRange[];
+
             /** Set by link workers. The receipt then lists no shards. */
             fromLink: boolean;
 
@@ -13500,6 +13503,9 @@ export namespace cache {
                  */
                 namespaces?: (string[]|null)|undefined;
 
+                /** For tags with DROP_COPY or SOFTEN_COPY: only the shards that own these slots; empty = all. */
+                slots?: (cache.v1.SlotRange.$Properties[]|null)|undefined;
+
                 /** Set by link workers. The receipt then lists no shards. */
                 fromLink?: (boolean|null)|undefined;
 
@@ -13526,10 +13532,15 @@ export namespace cache {
                 SOFT = 1,
 
                 /**
-                 * Removes one key whose cached value the client cannot use. Fails with INVALID_ARGUMENT if the
-                 * item is unevictable or unflushed, or during an import. Needs nodes of release 0.6.0.
+                 * Removes only items that can be loaded again, for cleanup and for invalidations that are
+                 * delivered late. Fails with INVALID_ARGUMENT during an import, for a single key whose item is
+                 * unevictable or unflushed, and for tags in a namespace that may have such items. One key needs
+                 * nodes of release 0.6.0, several keys release 0.7.0, and tags cluster version 7.
                  */
-                DROP_COPY = 2
+                DROP_COPY = 2,
+
+                /** Like DROP_COPY, but marks the items stale. Needs nodes of release 0.7.0. */
+                SOFTEN_COPY = 3
             }
 
             /** Who must apply the invalidation before the response is sent. */
@@ -13719,6 +13730,9 @@ export namespace cache {
             /** If the request had `namespaces`: all that were invalidated. Those that do not exist are omitted. */
             namespaces: string[];
 
+            /** For several keys with DROP_COPY or SOFTEN_COPY: those whose items are unevictable or unflushed. */
+            kept: Uint8Array[];
+
             /**
              * Creates a new InvalidateResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -13765,6 +13779,9 @@ export namespace cache {
 
                 /** If the request had `namespaces`: all that were invalidated. Those that do not exist are omitted. */
                 namespaces?: (string[]|null)|undefined;
+
+                /** For several keys with DROP_COPY or SOFTEN_COPY: those whose items are unevictable or unflushed. */
+                kept?: (Uint8Array[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -15056,6 +15073,9 @@ export namespace cache {
             /** Unset = the namespace neither reads from nor writes to an origin. */
             origin?: (cache.v1.OriginSummary|null)|undefined;
 
+            /** With `one_slot`: the slot that stores all keys of the namespace. */
+            homeSlot?: (number|null)|undefined;
+
             /**
              * Creates a new NamespaceSummary instance using the specified properties.
              * @param [properties] Properties to set
@@ -15120,6 +15140,9 @@ export namespace cache {
 
                 /** Unset = the namespace neither reads from nor writes to an origin. */
                 origin?: (cache.v1.OriginSummary.$Properties|null)|undefined;
+
+                /** With `one_slot`: the slot that stores all keys of the namespace. */
+                homeSlot?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -16351,6 +16374,12 @@ export namespace cache {
             shed: boolean;
 
             /**
+             * This node has found no serving primary of the shard for longer than a failover takes. Other
+             * nodes may still reach one.
+             */
+            unavailable: boolean;
+
+            /**
              * Creates a new Error instance using the specified properties.
              * @param [properties] Properties to set
              * @returns Error instance
@@ -16411,6 +16440,12 @@ export namespace cache {
 
                 /** With OVERLOADED: the request waited too long in the node. Retry only few of these. */
                 shed?: (boolean|null)|undefined;
+
+                /**
+                 * This node has found no serving primary of the shard for longer than a failover takes. Other
+                 * nodes may still reach one.
+                 */
+                unavailable?: (boolean|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

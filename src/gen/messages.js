@@ -19674,6 +19674,7 @@ export const cache = $root.cache = (() => {
                 this.keys = [];
                 this.tags = [];
                 this.namespaces = [];
+                this.slots = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -19689,6 +19690,7 @@ export const cache = $root.cache = (() => {
             InvalidateRequest.prototype.scope = 0;
             InvalidateRequest.prototype.local = false;
             InvalidateRequest.prototype.namespaces = $util.emptyArray;
+            InvalidateRequest.prototype.slots = $util.emptyArray;
             InvalidateRequest.prototype.fromLink = false;
             InvalidateRequest.prototype.gap = false;
 
@@ -19724,6 +19726,9 @@ export const cache = $root.cache = (() => {
                 if (message.namespaces != null && message.namespaces.length)
                     for (let i = 0; i < message.namespaces.length; ++i)
                         writer.uint32(74).string(message.namespaces[i]);
+                if (message.slots != null && message.slots.length)
+                    for (let i = 0; i < message.slots.length; ++i)
+                        $root.cache.v1.SlotRange.encode(message.slots[i], writer.uint32(98).fork(), _depth + 1).ldelim();
                 if (message.fromLink != null && $Object.hasOwnProperty.call(message, "fromLink") && message.fromLink !== false)
                     writer.uint32(160).bool(message.fromLink);
                 if (message.gap != null && $Object.hasOwnProperty.call(message, "gap") && message.gap !== false)
@@ -19839,6 +19844,14 @@ export const cache = $root.cache = (() => {
                             message.namespaces.push(reader.stringVerify());
                             continue;
                         }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.slots && message.slots.length))
+                                message.slots = [];
+                            message.slots.push($root.cache.v1.SlotRange.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     case 20: {
                             if (wireType !== 0)
                                 break;
@@ -19879,6 +19892,7 @@ export const cache = $root.cache = (() => {
                 values[valuesById[0] = "HARD"] = 0;
                 values[valuesById[1] = "SOFT"] = 1;
                 values[valuesById[2] = "DROP_COPY"] = 2;
+                values[valuesById[3] = "SOFTEN_COPY"] = 3;
                 return values;
             })();
 
@@ -20075,6 +20089,7 @@ export const cache = $root.cache = (() => {
                 this.shards = [];
                 this.appliedMs = {};
                 this.namespaces = [];
+                this.kept = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -20086,6 +20101,7 @@ export const cache = $root.cache = (() => {
             InvalidateResponse.prototype.mapVersion = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             InvalidateResponse.prototype.id = "";
             InvalidateResponse.prototype.namespaces = $util.emptyArray;
+            InvalidateResponse.prototype.kept = $util.emptyArray;
 
             InvalidateResponse.create = function(properties) {
                 return new InvalidateResponse(properties);
@@ -20111,6 +20127,9 @@ export const cache = $root.cache = (() => {
                 if (message.namespaces != null && message.namespaces.length)
                     for (let i = 0; i < message.namespaces.length; ++i)
                         writer.uint32(42).string(message.namespaces[i]);
+                if (message.kept != null && message.kept.length)
+                    for (let i = 0; i < message.kept.length; ++i)
+                        writer.uint32(66).bytes(message.kept[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -20212,6 +20231,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.namespaces && message.namespaces.length))
                                 message.namespaces = [];
                             message.namespaces.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 8: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.kept && message.kept.length))
+                                message.kept = [];
+                            message.kept.push(reader.bytes());
                             continue;
                         }
                     }
@@ -22085,12 +22112,19 @@ export const cache = $root.cache = (() => {
             NamespaceSummary.prototype.link = "";
             NamespaceSummary.prototype.ttlMaxMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             NamespaceSummary.prototype.origin = null;
+            NamespaceSummary.prototype.homeSlot = null;
 
             let $oneOfFields;
 
             // Virtual OneOf for proto3 optional field
             $Object.defineProperty(NamespaceSummary.prototype, "_ttlNegativeMs", {
                 get: $util.oneOfGetter($oneOfFields = ["ttlNegativeMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(NamespaceSummary.prototype, "_homeSlot", {
+                get: $util.oneOfGetter($oneOfFields = ["homeSlot"]),
                 set: $util.oneOfSetter($oneOfFields)
             });
 
@@ -22125,6 +22159,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(72).uint64(message.ttlMaxMs);
                 if (message.origin != null && $Object.hasOwnProperty.call(message, "origin"))
                     $root.cache.v1.OriginSummary.encode(message.origin, writer.uint32(82).fork(), _depth + 1).ldelim();
+                if (message.homeSlot != null && $Object.hasOwnProperty.call(message, "homeSlot"))
+                    writer.uint32(88).uint32(message.homeSlot);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -22241,6 +22277,13 @@ export const cache = $root.cache = (() => {
                             if (wireType !== 2)
                                 break;
                             message.origin = $root.cache.v1.OriginSummary.decode(reader, reader.size(), $undefined, _depth + 1, message.origin);
+                            continue;
+                        }
+                    case 11: {
+                            if (wireType !== 0)
+                                break;
+                            message.homeSlot = reader.uint32();
+                            message._homeSlot = "homeSlot";
                             continue;
                         }
                     }
@@ -23881,6 +23924,7 @@ export const cache = $root.cache = (() => {
             Error.prototype.cutOff = false;
             Error.prototype.retryAfterMs = 0;
             Error.prototype.shed = false;
+            Error.prototype.unavailable = false;
 
             Error.create = function(properties) {
                 return new Error(properties);
@@ -23912,6 +23956,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(64).uint32(message.retryAfterMs);
                 if (message.shed != null && $Object.hasOwnProperty.call(message, "shed") && message.shed !== false)
                     writer.uint32(72).bool(message.shed);
+                if (message.unavailable != null && $Object.hasOwnProperty.call(message, "unavailable") && message.unavailable !== false)
+                    writer.uint32(80).bool(message.unavailable);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -24020,6 +24066,15 @@ export const cache = $root.cache = (() => {
                                 message.shed = value;
                             else
                                 delete message.shed;
+                            continue;
+                        }
+                    case 10: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.unavailable = value;
+                            else
+                                delete message.unavailable;
                             continue;
                         }
                     }

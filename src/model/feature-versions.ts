@@ -120,6 +120,10 @@ export const introducedIn = {
   coldStartReports: 6,
 
   // Release 0.7.0
+  /** Hangs and lost quorums count towards an explicit `trusted_outage`. */
+  interruptions: 7,
+  /** Primaries check that a late tag invalidation removes only copies. */
+  tagReplays: 7,
   /** Primaries deduplicate deletes, and grant each write-through to one attempt. */
   writeClaims: 7,
   /** Write-behind tells readers which partial rows are new, and which cannot be completed. */
