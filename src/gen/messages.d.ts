@@ -2944,6 +2944,9 @@ export namespace cache {
             /** ListNamespacesResponse namespaces. */
             namespaces: cache.v1.Namespace[];
 
+            /** The names of those that the caller may not write. */
+            unwritable: string[];
+
             /** ListNamespacesResponse asOf. */
             asOf?: (cache.v1.AsOf|null)|undefined;
 
@@ -2981,6 +2984,9 @@ export namespace cache {
 
                 /** ListNamespacesResponse namespaces */
                 namespaces?: (cache.v1.Namespace.$Properties[]|null)|undefined;
+
+                /** The names of those that the caller may not write. */
+                unwritable?: (string[]|null)|undefined;
 
                 /** ListNamespacesResponse asOf */
                 asOf?: (cache.v1.AsOf.$Properties|null)|undefined;
@@ -9787,7 +9793,8 @@ export namespace cache {
 
             /**
              * Set this if the caller can load the value from the origin. Only one such caller at a time gets
-             * the lease. For linearizable reads only.
+             * the lease. With read_mode BOUNDED, a replica may serve a hit, which is never refreshed early;
+             * do not read the inputs of a derived fill that way. SESSION and ANY are not allowed.
              */
             lease: cache.v1.GetRequest.LeaseMode;
 
@@ -9823,6 +9830,9 @@ export namespace cache {
              * Some responses include `load_rate`.
              */
             loader: cache.v1.GetRequest.Loader;
+
+            /** With a lease mode and no read_mode: use BOUNDED if that is the namespace's `read_mode`. */
+            boundedIfDefault: boolean;
 
             /** Set this if the caller has a near cache. A hit then includes `tags` and `near_ttl_ms`. */
             near: boolean;
@@ -9880,7 +9890,8 @@ export namespace cache {
 
                 /**
                  * Set this if the caller can load the value from the origin. Only one such caller at a time gets
-                 * the lease. For linearizable reads only.
+                 * the lease. With read_mode BOUNDED, a replica may serve a hit, which is never refreshed early;
+                 * do not read the inputs of a derived fill that way. SESSION and ANY are not allowed.
                  */
                 lease?: (cache.v1.GetRequest.LeaseMode|null)|undefined;
 
@@ -9916,6 +9927,9 @@ export namespace cache {
                  * Some responses include `load_rate`.
                  */
                 loader?: (cache.v1.GetRequest.Loader|null)|undefined;
+
+                /** With a lease mode and no read_mode: use BOUNDED if that is the namespace's `read_mode`. */
+                boundedIfDefault?: (boolean|null)|undefined;
 
                 /** Set this if the caller has a near cache. A hit then includes `tags` and `near_ttl_ms`. */
                 near?: (boolean|null)|undefined;
@@ -9985,6 +9999,9 @@ export namespace cache {
             /** The lease duration in milliseconds. */
             expiresMs: number;
 
+            /** Only from the unary Get: the namespace's `ttl_negative`, for values that stand for a missing row. */
+            ttlNegativeMs?: (number|null)|undefined;
+
             /**
              * Creates a new Lease instance using the specified properties.
              * @param [properties] Properties to set
@@ -10025,6 +10042,9 @@ export namespace cache {
 
                 /** The lease duration in milliseconds. */
                 expiresMs?: (number|null)|undefined;
+
+                /** Only from the unary Get: the namespace's `ttl_negative`, for values that stand for a missing row. */
+                ttlNegativeMs?: (number|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -10158,7 +10178,10 @@ export namespace cache {
             /** The item's version: the sequence number of its last write. Increases with every write. */
             version: number;
 
-            /** Milliseconds until the item expires; absent if it never does. */
+            /**
+             * Milliseconds until the item expires; absent if it never does. With STALE from a primary: 0 if
+             * the item has only expired, and absent if one of its tags may have been invalidated.
+             */
             ttlMs?: (number|null)|undefined;
 
             /** Milliseconds since the item was written. For older items up to 3% too high, never too low. */
@@ -10264,7 +10287,10 @@ export namespace cache {
                 /** The item's version: the sequence number of its last write. Increases with every write. */
                 version?: (number|null)|undefined;
 
-                /** Milliseconds until the item expires; absent if it never does. */
+                /**
+                 * Milliseconds until the item expires; absent if it never does. With STALE from a primary: 0 if
+                 * the item has only expired, and absent if one of its tags may have been invalidated.
+                 */
                 ttlMs?: (number|null)|undefined;
 
                 /** Milliseconds since the item was written. For older items up to 3% too high, never too low. */
@@ -10502,7 +10528,7 @@ export namespace cache {
              */
             ttlJitterPct?: (number|null)|undefined;
 
-            /** Tags for invalidation: at most 16, each 1 to 256 bytes. */
+            /** Tags for invalidation: at most 127 (16 below cluster version 7), each 1 to 256 bytes. */
             tags: string[];
 
             /** How long the value may be served stale after expiry. Unset: the namespace's `ttl_grace`. */
@@ -10600,7 +10626,7 @@ export namespace cache {
                  */
                 ttlJitterPct?: (number|null)|undefined;
 
-                /** Tags for invalidation: at most 16, each 1 to 256 bytes. */
+                /** Tags for invalidation: at most 127 (16 below cluster version 7), each 1 to 256 bytes. */
                 tags?: (string[]|null)|undefined;
 
                 /** How long the value may be served stale after expiry. Unset: the namespace's `ttl_grace`. */

@@ -4550,6 +4550,7 @@ export const cache = $root.cache = (() => {
 
             const ListNamespacesResponse = function (properties) {
                 this.namespaces = [];
+                this.unwritable = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -4557,6 +4558,7 @@ export const cache = $root.cache = (() => {
             };
 
             ListNamespacesResponse.prototype.namespaces = $util.emptyArray;
+            ListNamespacesResponse.prototype.unwritable = $util.emptyArray;
             ListNamespacesResponse.prototype.asOf = null;
 
             ListNamespacesResponse.create = function(properties) {
@@ -4573,6 +4575,9 @@ export const cache = $root.cache = (() => {
                 if (message.namespaces != null && message.namespaces.length)
                     for (let i = 0; i < message.namespaces.length; ++i)
                         $root.cache.v1.Namespace.encode(message.namespaces[i], writer.uint32(10).fork(), _depth + 1).ldelim();
+                if (message.unwritable != null && message.unwritable.length)
+                    for (let i = 0; i < message.unwritable.length; ++i)
+                        writer.uint32(18).string(message.unwritable[i]);
                 if (message.asOf != null && $Object.hasOwnProperty.call(message, "asOf"))
                     $root.cache.v1.AsOf.encode(message.asOf, writer.uint32(122).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -4614,6 +4619,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.namespaces && message.namespaces.length))
                                 message.namespaces = [];
                             message.namespaces.push($root.cache.v1.Namespace.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 2: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.unwritable && message.unwritable.length))
+                                message.unwritable = [];
+                            message.unwritable.push(reader.stringVerify());
                             continue;
                         }
                     case 15: {
@@ -14735,6 +14748,7 @@ export const cache = $root.cache = (() => {
             GetRequest.prototype.leaseMs = $util.Long ? $util.Long.fromBits(0,0,false) : 0;
             GetRequest.prototype.atLeast = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             GetRequest.prototype.loader = 0;
+            GetRequest.prototype.boundedIfDefault = false;
             GetRequest.prototype.near = false;
 
             let $oneOfFields;
@@ -14780,6 +14794,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(88).uint64(message.atLeast);
                 if (message.loader != null && $Object.hasOwnProperty.call(message, "loader") && message.loader !== 0)
                     writer.uint32(96).int32(message.loader);
+                if (message.boundedIfDefault != null && $Object.hasOwnProperty.call(message, "boundedIfDefault") && message.boundedIfDefault !== false)
+                    writer.uint32(104).bool(message.boundedIfDefault);
                 if (message.near != null && $Object.hasOwnProperty.call(message, "near") && message.near !== false)
                     writer.uint32(120).bool(message.near);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -14921,6 +14937,15 @@ export const cache = $root.cache = (() => {
                                 delete message.loader;
                             continue;
                         }
+                    case 13: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.boundedIfDefault = value;
+                            else
+                                delete message.boundedIfDefault;
+                            continue;
+                        }
                     case 15: {
                             if (wireType !== 0)
                                 break;
@@ -14978,6 +15003,15 @@ export const cache = $root.cache = (() => {
             Lease.prototype.token = $util.newBuffer([]);
             Lease.prototype.stamp = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
             Lease.prototype.expiresMs = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+            Lease.prototype.ttlNegativeMs = null;
+
+            let $oneOfFields;
+
+            // Virtual OneOf for proto3 optional field
+            $Object.defineProperty(Lease.prototype, "_ttlNegativeMs", {
+                get: $util.oneOfGetter($oneOfFields = ["ttlNegativeMs"]),
+                set: $util.oneOfSetter($oneOfFields)
+            });
 
             Lease.create = function(properties) {
                 return new Lease(properties);
@@ -14996,6 +15030,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(16).uint64(message.stamp);
                 if (message.expiresMs != null && $Object.hasOwnProperty.call(message, "expiresMs") && (typeof message.expiresMs === "object" ? message.expiresMs.low || message.expiresMs.high : message.expiresMs !== 0))
                     writer.uint32(24).uint64(message.expiresMs);
+                if (message.ttlNegativeMs != null && $Object.hasOwnProperty.call(message, "ttlNegativeMs"))
+                    writer.uint32(32).uint64(message.ttlNegativeMs);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -15054,6 +15090,13 @@ export const cache = $root.cache = (() => {
                                 message.expiresMs = value;
                             else
                                 delete message.expiresMs;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            message.ttlNegativeMs = reader.uint64();
+                            message._ttlNegativeMs = "ttlNegativeMs";
                             continue;
                         }
                     }

@@ -120,6 +120,8 @@ export const introducedIn = {
   coldStartReports: 6,
 
   // Release 0.7.0
+  /** An item may have more than 16 tags. */
+  manyTags: 7,
   /** Hangs and lost quorums count towards an explicit `trusted_outage`. */
   interruptions: 7,
   /** Primaries check that a late tag invalidation removes only copies. */
