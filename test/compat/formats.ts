@@ -51,8 +51,10 @@ import {
   encodeRequest,
 } from "../../src/service/invalidation/delivery-message.js";
 import {
+  closedRounds,
   invalidateRequest,
   invalidateResponse,
+  responseFormatOf,
 } from "../../src/service/invalidation/fan-out-message.js";
 import { traceRequest, traceResponse } from "../../src/service/invalidation/receipts.js";
 import { positionRequest, positionResponse } from "../../src/service/replica-reads.js";
@@ -201,6 +203,8 @@ export const formats: Readonly<Record<string, Format>> = {
   "forward-answer-3": forwardFormats[2].responseCodec,
   "forward-4": forwardFormats[3].requestCodec,
   "forward-answer-4": forwardFormats[3].responseCodec,
+  "forward-6": forwardFormats[4].requestCodec,
+  "forward-answer-6": forwardFormats[4].responseCodec,
   "import-question": relayRequest,
   "import-answer": relayResponse,
   "submit-answer": { encode: encodeSubmitAnswer, decode: decodeSubmitAnswer },
@@ -209,11 +213,14 @@ export const formats: Readonly<Record<string, Format>> = {
   invalidate: invalidateRequest,
   "invalidate-answer": invalidateResponse,
   "invalidate-answer-5": invalidationResultsFormat,
+  "invalidate-6": responseFormatOf(6).requestCodec,
+  "rounds-closed": closedRounds,
   "position-question": positionRequest,
   position: positionResponse,
   "read-index": readIndexResponse,
   status: nodeReportFormat(new Uint8Array()),
   "status-5": nodeReportFormat(Uint8Array.of(5)),
+  "status-6": nodeReportFormat(Uint8Array.of(6)),
   run: runFormat,
   transfers: transferResponse,
   reach: deliveryRequest,
