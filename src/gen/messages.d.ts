@@ -18583,6 +18583,9 @@ export namespace cache {
             /** The sender supports the PeerFrame fields from `listens` on. Both sides must, to use them. */
             twoWay: boolean;
 
+            /** The id of the sender's data directory. It reveals a replaced disk while there is no leader. */
+            storeId: string;
+
             /**
              * Creates a new PeerHello instance using the specified properties.
              * @param [properties] Properties to set
@@ -18650,6 +18653,9 @@ export namespace cache {
 
                 /** The sender supports the PeerFrame fields from `listens` on. Both sides must, to use them. */
                 twoWay?: (boolean|null)|undefined;
+
+                /** The id of the sender's data directory. It reveals a replaced disk while there is no leader. */
+                storeId?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -27007,6 +27007,7 @@ export const cache = $root.cache = (() => {
             PeerHello.prototype.address = "";
             PeerHello.prototype.process = "";
             PeerHello.prototype.twoWay = false;
+            PeerHello.prototype.storeId = "";
 
             PeerHello.create = function(properties) {
                 return new PeerHello(properties);
@@ -27041,6 +27042,8 @@ export const cache = $root.cache = (() => {
                     writer.uint32(82).string(message.process);
                 if (message.twoWay != null && $Object.hasOwnProperty.call(message, "twoWay") && message.twoWay !== false)
                     writer.uint32(88).bool(message.twoWay);
+                if (message.storeId != null && $Object.hasOwnProperty.call(message, "storeId") && message.storeId !== "")
+                    writer.uint32(98).string(message.storeId);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -27171,6 +27174,15 @@ export const cache = $root.cache = (() => {
                                 message.twoWay = value;
                             else
                                 delete message.twoWay;
+                            continue;
+                        }
+                    case 12: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.storeId = value;
+                            else
+                                delete message.storeId;
                             continue;
                         }
                     }
