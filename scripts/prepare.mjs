@@ -22,6 +22,8 @@ import { fileURLToPath } from "node:url";
 const root = resolve(dirname(fileURLToPath(import.meta.url)), "..");
 const dist = join(root, "dist");
 const own = `${process.pid}-${randomBytes(4).toString("hex")}`;
+/** Coverage is measured on separate modules: see coverage.mjs. */
+const isBundled = !process.env.NODE_V8_COVERAGE;
 
 /** Matches the temporary directories of this run, and of concurrent or killed runs. */
 const leftOver = /^dist\.(?:tmp|old)-(\d+)-[0-9a-f]+$/;
@@ -49,7 +51,7 @@ function findCompiler() {
 
 /** Hashes the name and content of every build input. */
 function hashInputs(compilerVersion) {
-  const hash = createHash("sha256").update(`typescript ${compilerVersion}\n`);
+  const hash = createHash("sha256").update(`typescript ${compilerVersion} ${isBundled}\n`);
   const single = ["package.json", "tsconfig.json", "tsconfig.build.json"];
   const inputs = [
     ...single.map((name) => join(root, name)).filter((path) => existsSync(path)),
@@ -232,8 +234,8 @@ async function main() {
     compile(compiler, built);
     copyAssets(built);
     bundlePage(built);
-    await bundleNode(built);
-    if (existsSync(join(built, "cli/program.js"))) {
+    if (isBundled) await bundleNode(built);
+    if (isBundled && existsSync(join(built, "cli/program.js"))) {
       const { bundleCachectl } = await import("./bundle-cachectl.js");
       await bundleCachectl(root, join(built, "cli"));
     }

@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import { afterAll, afterEach, vi } from "vitest";
 import "./support/byte-equality.js";
+import "./support/worker-coverage.js";
 
 // Every run draws the same samples, in any order of files. `SEED=n npx vitest run …` draws others.
 fc.configureGlobal({ seed: Number(process.env["SEED"] ?? 1) });

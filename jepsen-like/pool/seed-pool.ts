@@ -4,13 +4,13 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { RingBuffer } from "../../src/base/ring-buffer.js";
-import { optimizeLate } from "../../test/support/node-options.js";
+import { importTypeScript, optimizeLate } from "../../test/support/node-options.js";
 import type { CheckCounts } from "../invariants/violation.js";
 import { noAvailability } from "../scenarios/availability.js";
 import { noCoverage } from "../scenarios/coverage.js";
 import type { Plan } from "../scenarios/plan.js";
 import type { SeedReport } from "../scenarios/seed-report.js";
-import { workerProgram } from "./worker-program.js";
+import { measuresCoverage, workerProgram } from "./worker-program.js";
 
 /** A job for a worker: a seed of a scenario by its name, or a plan. */
 export type SeedJob =
@@ -99,6 +99,11 @@ async function work(queue: OrderedQueue, seedMsMax: number): Promise<void> {
       queue.finish(next.index, typeof result === "string" ? crashReport(next.job, result) : result);
     }
   } finally {
+    if (measuresCoverage && child?.connected) {
+      // A process writes its coverage only if it exits by itself.
+      child.disconnect();
+      await nextMessage(child, startMsMax);
+    }
     child?.kill("SIGKILL");
   }
 }
@@ -106,7 +111,7 @@ async function work(queue: OrderedQueue, seedMsMax: number): Promise<void> {
 /** Starts a process and waits until it is ready. */
 async function start(): Promise<ChildProcess> {
   const child = fork(await workerProgram(), {
-    execArgv: [...engineOptions],
+    execArgv: [...engineOptions, ...(measuresCoverage ? importTypeScript : [])],
     // Standard output belongs to the caller of the pool.
     stdio: ["ignore", "ignore", "inherit", "ipc"],
   });

@@ -19,6 +19,9 @@ export const bundleOptions: BuildOptions = {
   logLevel: "silent",
 };
 
+/** Coverage is measured on the source files: see scripts/coverage.mjs. */
+export const measuresCoverage: boolean = Boolean(process.env["NODE_V8_COVERAGE"]);
+
 let scratch: string | undefined;
 let written: Promise<string> | undefined;
 
@@ -40,6 +43,7 @@ export async function builtProgram(entry: string): Promise<string> {
  * constant, which lets V8 inline them.
  */
 export async function optimizedProgram(entry: string): Promise<string> {
+  if (measuresCoverage) return entry;
   const file = outputFor(entry);
   const rolldown = await import("rolldown");
   await rolldown.build({
