@@ -99,3 +99,7 @@ function invalid(text: string): CacheError {
  * builds. It is registered, since an adapter and its client may come from different bundles.
  */
 export const notAnInput: unique symbol = Symbol.for("holdfast.notAnInput");
+
+/** The key of an internal option: a function that returns true once no attempt may start. */
+export const stopsRetrying: unique symbol = Symbol("stopsRetrying");
+export type RetryOptions = CallOptions & { readonly [stopsRetrying]?: () => boolean };

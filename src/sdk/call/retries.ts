@@ -3,15 +3,16 @@
 // writes by request id.
 
 import type { CacheError } from "../../model/cache-error.js";
+import { isDuplicateWrite } from "../../model/duplicate-write.js";
 import { type Epoch, epoch } from "../../model/ids.js";
-import { notifyRetry } from "../call-options.js";
+import { notifyRetry, stopsRetrying } from "../call-options.js";
 import type { FailedAttempt, Route } from "../map/router.js";
 import type { ShardView } from "../map/shard-view.js";
 import type { Attempt } from "./attempt.js";
 import { failureOf, noResponseError, outageError } from "./call-failure.js";
 import { finalError } from "./final-error.js";
 import { detourOf, nextRoute, type RouteHistory } from "./next-route.js";
-import type { Operation } from "./operation.js";
+import { isMutation, type Operation } from "./operation.js";
 import { outageWaitMs } from "./reachability.js";
 import { nextDelay } from "./retry-policy.js";
 import type { Run, RunParts } from "./run-parts.js";
@@ -46,6 +47,8 @@ export class Retries implements RouteHistory {
   #maybeApplied = false;
   /** The last rejection that indicates a cluster failure, rather than a redirect. */
   #refusal: CacheError | undefined;
+  /** Set once no further attempt may start: the error to report unless an open one succeeds. */
+  #closingError: CacheError | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   /** @param run an operation with at most one attempt so far */
@@ -85,6 +88,7 @@ export class Retries implements RouteHistory {
 
   /** Starts another attempt elsewhere. This one stays open. */
   onOverdue(attempt: Attempt): void {
+    if (this.#closingError !== undefined) return;
     const waited = this.#parts.now() - attempt.startedAt;
     if (this.#waiting !== undefined) this.#discountPause(attempt);
     this.wasPartitioned = false;
@@ -98,7 +102,12 @@ export class Retries implements RouteHistory {
   onFailure(attempt: Attempt, failure: CacheError): void {
     this.#inFlight--;
     if (this.#waiting !== undefined) this.#discountPause(attempt);
-    if (failure.outcome === "indeterminate") this.#maybeApplied = true;
+    if (failure.outcome === "indeterminate" && !isDuplicateWrite(failure))
+      this.#maybeApplied = true;
+    if (this.#closingError !== undefined || this.#endsRetries(failure)) {
+      this.#awaitOpenAttempts(failure);
+      return;
+    }
     const details = failureOf(failure);
     if (indicatesClusterFailure(failure)) this.#refusal = failure;
     const isRedirected = details?.shard !== undefined && this.#updateShard(details.shard);
@@ -132,6 +141,25 @@ export class Retries implements RouteHistory {
       maybeApplied: this.#maybeApplied || this.#inFlight > 0,
       refusal: failure.retryable && failureOf(failure) ? this.#refusal : undefined,
     });
+  }
+
+  /** Whether new attempts are useless, although an open one may still write to the origin. */
+  #endsRetries(failure: CacheError): boolean {
+    if (this.#run.options[stopsRetrying]?.() === true) return true;
+    if (!isMutation(this.#operation.kind)) return false;
+    // ⚑ client-awaits-owner
+    return isDuplicateWrite(failure) || failure.code === "ORIGIN_FAILED";
+  }
+
+  #awaitOpenAttempts(failure: CacheError): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    // The origin's response says more than that of an attempt which did not reach it.
+    const earlier = this.#closingError;
+    const keepsEarlier =
+      earlier?.retryable === false ? failure.retryable : isDuplicateWrite(failure);
+    this.#closingError = keepsEarlier ? (earlier ?? failure) : failure;
+    if (this.#inFlight === 0) this.#run.fail(this.#closingError);
   }
 
   #hasDetour(): boolean {

@@ -2,7 +2,7 @@
 
 import type { CacheError } from "../../model/cache-error.js";
 import type { IdentitySource } from "../../model/identity-source.js";
-import type { CallOptions } from "../call-options.js";
+import type { RetryOptions } from "../call-options.js";
 import type { Events } from "../events.js";
 import type { Route } from "../map/router.js";
 import type { CallSpan, Telemetry } from "../telemetry/telemetry.js";
@@ -33,7 +33,7 @@ export type RunParts = RouteDeps & {
 export type Run = {
   readonly parts: RunParts;
   readonly operation: Operation;
-  readonly options: CallOptions;
+  readonly options: RetryOptions;
   readonly startedAt: number;
   readonly deadline: number;
   /** The tracing span of the application's call. */

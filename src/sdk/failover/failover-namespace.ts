@@ -5,7 +5,7 @@
 
 import { CacheError } from "../../model/cache-error.js";
 import type { SetResult } from "../call/operation.js";
-import { type CallOptions, checkCallOptions, noOptions } from "../call-options.js";
+import { type CallOptions, checkCallOptions, noOptions, stopsRetrying } from "../call-options.js";
 import type { Codec } from "../codec.js";
 import type { LimitOptions, LimitResult } from "../coordination/limit.js";
 import type { InvalidateOptions } from "../invalidator.js";
@@ -53,7 +53,12 @@ import {
   translateOptions,
 } from "./linked-sets.js";
 import type { Change } from "./missing-changes.js";
-import type { LinkedCall, Placement, RegionFailover } from "./region-failover.js";
+import {
+  isRetryableRefusal,
+  type LinkedCall,
+  type Placement,
+  type RegionFailover,
+} from "./region-failover.js";
 
 export type ClientDeps = WatchedDeps & { readonly failover?: RegionFailover | undefined };
 
@@ -69,7 +74,10 @@ export function namespaceClient<Value>(
   return new FailoverNamespace(name, codec, { parts: deps, failover }, seen);
 }
 
-type Call<Result> = Pick<LinkedCall<Result>, "send" | "write" | "isLoad" | "mayBypass"> & {
+type Call<Result> = Pick<
+  LinkedCall<Result>,
+  "send" | "write" | "writesOrigin" | "isLoad" | "mayBypass"
+> & {
   readonly keys: readonly Key[];
   readonly isList?: boolean;
   readonly hits?: (result: Result) => number;
@@ -212,7 +220,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       isForwarded: (link, result) => link === "writes" && isForwardedSet(options, result),
       renewed: (result) => (isStored(result) ? [latin1Key(key)] : []),
     };
-    const call = { keys: [key], send, write };
+    const call = { keys: [key], send, write, writesOrigin: this.#writesOrigin(options) };
     return this.#instrument("set", { keys: call.keys }, async () => {
       const result = await this.#send(options, call);
       if (result instanceof CacheError) throw result;
@@ -234,6 +242,9 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       const callOptions = translateOptions(at.cluster, withTimeout(options, at));
       if (callOptions === undefined) return pairs.map(() => notStored);
       const results = await this.#setters.clientFor(at.cluster).setMany(pairs, callOptions);
+      // The batch can move to another cluster only if none of it was written.
+      if (at.hasLeft?.() && results.length > 0 && results.every(isRetryableRefusal))
+        throw results[0];
       return results.map((it) => (it instanceof CacheError ? it : markVersion(it, at.cluster)));
     };
     const keysOf = (subset: typeof all): Key[] => subset.flatMap(({ key }) => key ?? []);
@@ -244,7 +255,9 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
         link === "writes" && results.every((result) => isForwardedSet(options, result)),
       renewed: (results) => keysOf(all.filter((_, at) => isStored(results[at]))).map(latin1Key),
     };
-    const running = this.#run("setMany", options, { keys: keysOf(all), isList: true, send, write });
+    const writesOrigin = this.#writesOrigin(options);
+    const call = { keys: keysOf(all), isList: true, send, write, writesOrigin };
+    const running = this.#run("setMany", options, call);
     return running.catch((error: CacheError) => pairs.map(() => error));
   }
 
@@ -253,7 +266,8 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     const key = copyKey(input);
     const send = (at: Placement) => this.#clientAt(at).delete(key, withTimeout(options, at));
     const write = this.#invalidation("keys", [latin1Key(key)], noOptions);
-    return this.#run("delete", options, { keys: [key], send, write });
+    const writesOrigin = this.#writesOrigin();
+    return this.#run("delete", options, { keys: [key], send, write, writesOrigin });
   }
 
   override async touch(input: Key, options: WriteOptions = noOptions): Promise<TouchResult> {
@@ -334,6 +348,13 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     return this.#failover.isLinked(this.name);
   }
 
+  /** A set with a load stamp only stores a copy. */
+  #writesOrigin(options?: SetOptions): boolean {
+    const { rules } = this.#failover.cluster(this.#failover.clusterFor(this.name)).map;
+    const policy = rules.get(this.name)?.origin?.writePolicy ?? "cache";
+    return policy !== "cache" && !options?.loadStamp;
+  }
+
   #clientAt({ cluster }: Placement): NamespaceClient<Value> {
     return this.#clients.clientFor(cluster);
   }
@@ -401,7 +422,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     checkCallOptions(options);
     const { settings, inFlight } = this.#deps;
     const { timeoutMs = settings.timeoutMs, signal } = options;
-    const { send, write, isLoad, mayBypass } = call;
+    const { send, write, writesOrigin, isLoad, mayBypass } = call;
     let names: readonly string[] | undefined;
     const keys = (): readonly string[] => {
       names ??= call.keys.map(latin1Key);
@@ -415,6 +436,7 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
       signal,
       send,
       write,
+      writesOrigin,
       isLoad,
       mayBypass,
     });
@@ -435,9 +457,10 @@ function latin1Key(key: Key): string {
 
 function withTimeout<Options extends CallOptions>(
   options: Options,
-  { timeoutMs }: Placement,
+  { timeoutMs, hasLeft }: Placement,
 ): Options {
-  return timeoutMs === undefined ? options : { ...options, timeoutMs };
+  const timed = timeoutMs === undefined ? options : { ...options, timeoutMs };
+  return hasLeft === undefined ? timed : { ...timed, [stopsRetrying]: hasLeft };
 }
 
 /** Makes sure that a call runs its loader in only one cluster. */

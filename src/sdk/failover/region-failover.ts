@@ -27,6 +27,8 @@ export type Placement = {
   readonly timeoutMs: number | undefined;
   /** Pins the call to this cluster. Returns false if it has already failed over. */
   readonly pin: () => boolean;
+  /** For a write to a database: whether the client has left this cluster. */
+  readonly hasLeft?: () => boolean;
 };
 
 export type LinkedCall<Result> = KeyAccess & {
@@ -36,6 +38,8 @@ export type LinkedCall<Result> = KeyAccess & {
   /** Whether it bypasses the cluster instead of failing when it cannot wait any longer. */
   readonly mayBypass?: boolean | undefined;
   readonly write?: Write<Result> | undefined;
+  /** Whether it changes a database, so that it may only move once it has certainly failed. */
+  readonly writesOrigin?: boolean | undefined;
 };
 
 type Write<Result> = {
@@ -151,8 +155,10 @@ export class RegionFailover {
           continue;
         }
         const sentAt = now();
-        const result = await this.#attempt(call, cluster, access, remainingMs);
-        hasMoved ||= result === moved;
+        const result = await (call.writesOrigin
+          ? this.#attemptOriginWrite(call, cluster, access, remainingMs)
+          : this.#attempt(call, cluster, access, remainingMs));
+        hasMoved ||= result === moved && !call.writesOrigin;
         if (result === moved) continue;
         if (write === undefined) return result;
         const keys = (): readonly string[] => write.renewed?.(result) ?? [];
@@ -238,6 +244,22 @@ export class RegionFailover {
       sent.then(onSettled, onSettled);
       sent.then(resolve, reject);
     });
+  }
+
+  /** Clusters do not share request identities, so a write in doubt could commit through both. */
+  async #attemptOriginWrite<Result>(
+    call: LinkedCall<Result>,
+    cluster: number,
+    bypassed: readonly string[],
+    timeoutMs: number | undefined,
+  ): Promise<Result | typeof moved> {
+    const hasLeft = (): boolean => this.clusterFor(call.namespace) !== cluster;
+    try {
+      return await call.send({ cluster, bypassed, timeoutMs, pin: () => true, hasLeft });
+    } catch (error) {
+      if (isRetryableRefusal(error) && hasLeft()) return moved;
+      throw error;
+    }
   }
 
   #record(cluster: number, change: Change, isForwarded: boolean): void {
@@ -338,4 +360,8 @@ export class RegionFailover {
     }
     this.#wake();
   }
+}
+
+export function isRetryableRefusal(error: unknown): boolean {
+  return error instanceof CacheError && error.outcome === "refused" && error.retryable;
 }

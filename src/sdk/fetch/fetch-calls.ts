@@ -2,6 +2,7 @@
 // retries and failover to the next endpoint.
 
 import type { ErrorCode } from "../../model/cache-error.js";
+import { isDuplicateWrite } from "../../model/duplicate-write.js";
 import type { CallOptions } from "../call-options.js";
 import { type HttpTarget, httpTargetOf } from "../http-target.js";
 import { CacheError, invalid } from "./fetch-error.js";
@@ -114,6 +115,7 @@ export class FetchCalls {
     const hedgeMs = waitMs + Math.min(hedgeMsMax, timeoutMs / targets.length);
     const running = new Map<number, Promise<readonly [number, ProtoMessage | CacheError]>>();
     let isInDoubt = false;
+    let originError: CacheError | undefined;
     try {
       for (let attempt = 1; ; attempt++) {
         let index = this.#preferred;
@@ -136,7 +138,10 @@ export class FetchCalls {
           const [from, result] = settled;
           running.delete(from);
           if (result instanceof ProtoMessage) return result;
-          isInDoubt ||= result.outcome !== "refused";
+          // Only the attempt that owns a write to the origin has its result, so it is awaited.
+          if (isDuplicateWrite(result)) mayRetry = false;
+          else isInDoubt ||= result.outcome !== "refused";
+          if (result.code === "ORIGIN_FAILED") originError = result;
           const backoffMs =
             (result.cause as { retryAfterMs?: number })?.retryAfterMs ?? pauseMs * attempt;
           mayRetry &&= result.retryable && !signal?.aborted && Date.now() + backoffMs < deadline;
@@ -145,11 +150,12 @@ export class FetchCalls {
             await raceWithTimeout(backoffMs);
             break;
           }
-          if (result.retryable && running.size > 0) continue;
+          if ((result.retryable || result === originError) && running.size > 0) continue;
+          const error = originError ?? result;
           // The last rejection does not rule out that another attempt took effect.
           throw isInDoubt || running.size > 0
-            ? Object.assign(result, { outcome: "indeterminate" })
-            : result;
+            ? Object.assign(error, { outcome: "indeterminate" })
+            : error;
         }
       }
     } finally {
