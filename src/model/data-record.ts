@@ -45,11 +45,21 @@ export const itemTags: Shape<readonly string[]> = {
   read: list(text()).read,
 };
 
-const mutationStatuses = ["STORED", "TOUCHED", "INCREMENTED", "CONDITION_NOT_MET", "MISS"] as const;
+/** Append new statuses: each is encoded as its index. */
+export const mutationStatuses = [
+  "STORED",
+  "TOUCHED",
+  "INCREMENTED",
+  "CONDITION_NOT_MET",
+  "MISS",
+  // Used since cluster version 7; see delete-outcome.ts.
+  "DELETED",
+  "CLAIMED",
+] as const;
 
 const outcomeFields = struct({
   status: enumOf(mutationStatuses),
-  /** An increment's result, or the version that failed a condition; otherwise 0. */
+  /** An increment's result, the version that failed a condition, or a delete's result; else 0. */
   value: signed,
   /** An increment's or touch's expiry in shard time; 0 means none. */
   expiresAt: recordTime,

@@ -111,6 +111,22 @@ const identity = struct({
   fingerprint: omittable(since(6, optional(counter()), undefined), undefined),
 });
 
+/** Requests the exclusive right to send one call's change to the origin (PROTOCOL §14). */
+const writeClaim = struct({
+  /** Distinguishes this attempt from the other attempts of its call. Below 2⁴⁸. */
+  token: counter(),
+  /** The version that the item must have. No item has version 0. */
+  ifVersion: optional(counter()),
+});
+
+const claimResult = union({
+  granted: struct({}),
+  /** Another attempt of the call owns the claim. */
+  taken: struct({}),
+  /** The item had this other version; 0 means that it was absent. */
+  mismatch: struct({ version: counter() }),
+});
+
 /** The result of a load: a value, no value at the origin, or a failure. */
 const loaded = union({
   value: struct({ value: bytes }),
@@ -198,6 +214,10 @@ export const dataRequest = union({
     copyOnly: omittable(since(6, optional(flag), undefined), undefined),
     /** Rejects the request with ORIGIN_BUSY if the item is unflushed. */
     ifFlushed: omittable(since(6, optional(flag), undefined), undefined),
+    /** If the property is absent, nodes may repeat the delete, and assign it no identity. */
+    identity: omittable(since(7, optional(identity), undefined), undefined),
+    /** Set if the delete is the invalidation that begins a write-through. */
+    claim: omittable(since(7, optional(writeClaim), undefined), undefined),
   }),
   touch: struct({ ...item, ttl, ...writeFields }),
   increment: struct({
@@ -418,6 +438,7 @@ export const dataReply = union({
     /** Whether there was a live item. */
     existed: flag,
     achieved,
+    claim: omittable(since(7, optional(claimResult), undefined), undefined),
   }),
   touch: struct({ fence, status: enumOf(["MISS", "TOUCHED"]), ttlMs, achieved }),
   increment: struct({ fence, value: signed, version: counter(), ttlMs, achieved }),
@@ -477,6 +498,8 @@ export const dataReply = union({
 export type SetCondition = ValueOf<typeof setCondition>;
 export type LoadResult = ValueOf<typeof loaded>;
 export type RequestIdentity = ValueOf<typeof identity>;
+export type WriteClaim = ValueOf<typeof writeClaim>;
+export type ClaimResult = ValueOf<typeof claimResult>;
 export type ServedBy = ValueOf<typeof servedBy>;
 export type ReplyFence = ValueOf<typeof fence>;
 export type NearPolicy = ValueOf<typeof nearPolicy>;

@@ -16,6 +16,8 @@ export type NodeLinksParts = {
   readonly describe: () => cache.v1.OriginWorker.$Properties;
   /** Executes a task. Never rejects. */
   readonly perform: (task: cache.v1.OriginTask) => Promise<cache.v1.TaskResult.$Properties>;
+  /** Called when a task has ended after its node disconnected. */
+  readonly onUndelivered?: (task: cache.v1.OriginTask) => void;
 };
 
 /** Milliseconds between reports, and before a lost stream is opened again. */
@@ -86,7 +88,8 @@ export class NodeLinks {
       // The first message only confirms that the node has accepted the worker.
       if (task.id === 0) return;
       void this.#deps.perform(task).then((result) => {
-        if (!isEnded) stream.write({ result: { ...result, id: task.id } });
+        if (isEnded) this.#deps.onUndelivered?.(task);
+        else stream.write({ result: { ...result, id: task.id } });
       });
     });
     stream.write({ worker: this.#deps.describe() });

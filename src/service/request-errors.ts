@@ -3,6 +3,7 @@
 import type { ShardResult } from "../driver/shard/shard-call.js";
 import { CacheError, type ErrorCode } from "../model/cache-error.js";
 import { type DataRequest, isRead } from "../model/data-request.js";
+import { isDuplicateWrite } from "../model/duplicate-write.js";
 import { replyLostText } from "../model/long-steps/signals.js";
 import type { Shard, ShardMap } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
@@ -30,6 +31,7 @@ export function mayRetry(context: RequestContext, error: CacheError, clock: Cloc
     case "INDETERMINATE":
       // ⚑ lost-reply-is-final
       if (error.message === replyLostText) return false;
+      if (isDuplicateWrite(error)) return false;
       return context.options.mayForward && isRepeatable(context.request);
     default:
       return false;

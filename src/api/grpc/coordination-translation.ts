@@ -13,13 +13,13 @@ import {
 import type { DataReply, StepRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import { fenceFields } from "./reply-fence.js";
-import { keyField, namespaceName } from "./request-fields.js";
+import { identityOf, keyField, namespaceName } from "./request-fields.js";
 
 type Target = { readonly namespace: string; readonly key: Uint8Array };
 
 /** @throws {CacheError} when a field is out of range */
 export function limitRequest(message: cache.v1.LimitRequest): StepRequest {
-  return coordinationStep(parseTarget(message), buildLimitRequest(message));
+  return coordinationStep(parseTarget(message), buildLimitRequest(message), identityOf(message));
 }
 
 /** @throws {CacheError} when a field is out of range */

@@ -12,7 +12,7 @@ import {
   valueProblem,
 } from "../../model/argument-check.js";
 import { CacheError, type ErrorCode } from "../../model/cache-error.js";
-import type { RequestIdentity, TtlChoice } from "../../model/data-request.js";
+import type { DeleteRequest, RequestIdentity, TtlChoice } from "../../model/data-request.js";
 import { clientId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
@@ -101,6 +101,16 @@ export function identityOf(message: {
   // A client cannot have the outcome of a request that it is still sending.
   checkRange("acked_up_to", ackedUpTo, 0, requestSeq - 1);
   return identity;
+}
+
+/** A delete without an identity omits the property, so that nodes repeat it after a failover. */
+export function deleteOf(
+  namespace: string,
+  key: Uint8Array,
+  identity: RequestIdentity | undefined,
+): DeleteRequest {
+  const kind = "delete";
+  return identity === undefined ? { kind, namespace, key } : { kind, namespace, key, identity };
 }
 
 /** Indexed by protobuf enum value. */

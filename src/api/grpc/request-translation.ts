@@ -21,6 +21,7 @@ import { limitRequest, lockRequest } from "./coordination-translation.js";
 import { fillRequest, isLoad, loadRequest } from "./load-translation.js";
 import {
   checkRange,
+  deleteOf,
   fieldName,
   identityOf,
   keyField,
@@ -92,8 +93,7 @@ export function setRequest(message: cache.v1.SetRequest): SetRequest {
 
 /** @throws {CacheError} when a field is out of range */
 export function deleteRequest(message: cache.v1.DeleteRequest): DeleteRequest {
-  const { namespace, key } = message;
-  return { kind: "delete", namespace: namespaceName(namespace), key: keyField(key) };
+  return deleteOf(namespaceName(message.namespace), keyField(message.key), identityOf(message));
 }
 
 /** @throws {CacheError} when a field is out of range */

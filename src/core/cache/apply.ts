@@ -24,6 +24,7 @@ import type {
   TagFloorRecord,
   TouchRecord,
 } from "../../model/data-record.js";
+import { isDeleteOutcome } from "../../model/delete-outcome.js";
 import type { NamespaceId, Sequence, ShardTime } from "../../model/ids.js";
 import type { RemovalCause } from "../../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
@@ -264,6 +265,8 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
     return;
   }
   const { hasEvaluated } = state;
+  // A step announces its own deletes.
+  const cause = dedupe !== undefined && isDeleteOutcome(dedupe.outcome) ? "deleted" : undefined;
   for (const change of changes) {
     const { kind, key } = change;
     if (kind === "set") {
@@ -272,7 +275,7 @@ function applyGroup(state: ShardState, record: GroupRecord, context: ApplyContex
     } else if (kind === "touch") {
       const { expiresAt } = change;
       applyTouch(state, { kind, namespace, key, expiresAt, dedupe: undefined }, context);
-    } else applyDelete(state, { kind, namespace, key }, context, undefined);
+    } else applyDelete(state, { kind, namespace, key }, context, cause);
   }
   for (const { key, item } of written) state.put(target, key, item, sequence, context.now);
   for (const { kind, key } of pages) if (kind === "remove") state.freePage(target, key);

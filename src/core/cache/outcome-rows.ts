@@ -2,7 +2,7 @@
 // because every write adds and removes some.
 
 import { NumberQueue } from "../../base/number-queue.js";
-import type { MutationOutcome } from "../../model/data-record.js";
+import { type MutationOutcome, mutationStatuses as statuses } from "../../model/data-record.js";
 import { type Sequence, shardTime, sequence as toSequence } from "../../model/ids.js";
 
 /** The outcome of one mutation. */
@@ -21,14 +21,6 @@ export type DedupeRow = {
  * value and expiry.
  */
 const rowLength = 6;
-
-const statuses: readonly MutationOutcome["status"][] = [
-  "STORED",
-  "TOUCHED",
-  "INCREMENTED",
-  "CONDITION_NOT_MET",
-  "MISS",
-];
 
 /** Rows by request number, in the order in which they were applied. */
 export class OutcomeRows {

@@ -10,6 +10,7 @@ import type {
   ServedBy,
   WriteBehindRequest,
 } from "../../model/data-request.js";
+import { claimResultOf, foundItem } from "../../model/delete-outcome.js";
 import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { SlotRange } from "../../model/shard-map.js";
@@ -75,8 +76,9 @@ export function replyTo(
       return { kind: "fill", status, version, achieved, fence };
     }
     case "delete": {
-      const existed = evaluation.kind === "apply" && evaluation.existed;
-      return { kind: "delete", existed, achieved, fence };
+      const existed = evaluation.kind === "apply" ? evaluation.existed : foundItem(outcome);
+      const claim = request.claim && claimResultOf(outcome, request.claim);
+      return { kind: "delete", existed, achieved, fence, claim };
     }
     case "touch": {
       const status = isNoOp ? "MISS" : "TOUCHED";

@@ -15,7 +15,7 @@ import {
 } from "../../base/shape.js";
 import { assertValid, numberProblem } from "../argument-check.js";
 import { CacheError } from "../cache-error.js";
-import type { StepRequest } from "../data-request.js";
+import type { RequestIdentity, StepRequest } from "../data-request.js";
 import { limits } from "../limits.js";
 import type { PlainItems, StepItems, StepPayload, StepProgram } from "../step.js";
 import {
@@ -118,6 +118,7 @@ export function buildLockRequest({ owner, want, ttlMs, placeMs }: LockFields): C
 export function coordinationStep(
   { namespace, key }: Pick<StepRequest, "namespace" | "key">,
   request: CoordinationRequest,
+  identity?: RequestIdentity,
 ): StepRequest {
   return {
     kind: "step",
@@ -127,14 +128,20 @@ export function coordinationStep(
     isRead: false,
     // A lock that a failover loses would have two holders.
     writeConcern: request.kind === "lock" ? "insync" : undefined,
-    // Lock requests are idempotent, and a repeated rate limit request errs on the safe side.
-    identity: undefined,
+    identity,
   };
 }
 
 /** Whether a step's call, or its result, belongs to a lock or rate limit. */
 export function isCoordination(bytes: Uint8Array): boolean {
   return bytes[0] === format;
+}
+
+/** Whether a step's call is a rate limit request. */
+export function isRateLimitCall(call: StepPayload): boolean {
+  return (
+    call instanceof Uint8Array && isCoordination(call) && requests.decode(call).kind === "limit"
+  );
 }
 
 /** Whether an item's value is a lock that has a holder or waiters. */

@@ -191,6 +191,23 @@ export function writeSet(to: FrameWriter, attempt: AttemptFields, set: SetFields
   endOperation(to, view, inner, width, at);
 }
 
+/** The fields of a delete, which have the same numbers as those of a set. */
+export type DeleteFields = Pick<SetFields, "common" | "item" | "requestSeq">;
+
+export function writeDelete(to: FrameWriter, attempt: AttemptFields, fields: DeleteFields): void {
+  const { common, item } = fields;
+  const max = common.length + item.length + (attempt.trace?.length ?? 0) + numbersBytesMax;
+  const view = to.reserve(max);
+  const width = varintLength(max);
+  const inner = beginOperation(view, to.length, width, attempt);
+  let at = putFields(view, putFields(view, inner + 1 + width, common), item);
+  at = putUint(view, at, 0x68, fields.requestSeq);
+  at = putUint(view, at, 0x70, attempt.ackedUpTo);
+  at = putUint(view, at, 0x18, attempt.epoch);
+  view.setUint8(inner, 0x2a);
+  endOperation(to, view, inner, width, at);
+}
+
 /**
  * One operation in a frame. The object is reused. Numbers ending in `At` and `End` are positions in
  * the frame.
@@ -356,6 +373,9 @@ export class ItemFrame {
       if (key === 0x0a) this.#readNamespace(from, end);
       else if (key === 0x12) this.#readKey(from, end);
       else if (key === 0x18) this.epoch = from.varint();
+      else if (key === 0x62) this.#readClientId(from, end);
+      else if (key === 0x68) this.requestSeq = from.varint();
+      else if (key === 0x70) this.ackedUpTo = from.varint();
       else return false;
     }
     from.expectEnd(end);

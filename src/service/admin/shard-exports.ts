@@ -5,6 +5,7 @@
 import { Writer } from "../../base/binary.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
+import { storedOutcome } from "../../core/cache/write/decision.js";
 import { hasItemsIn } from "../../core/control/state/durable-namespaces.js";
 import type { StreamRecord } from "../../core/replication/message.js";
 import { encodeStreamRecord, estimatedSize } from "../../core/replication/stream-record.js";
@@ -177,7 +178,7 @@ export class ShardExports {
     if (bytes > bufferedBytesMax) this.#close(slowest);
     if (!this.#sessions.has(session.id)) return;
     const { sequence, time, record } = entry;
-    const readable = session.version > introducedIn.shardExports ? record : inVersion5(record);
+    const readable = inVersion(record, session.version);
     encodeStreamRecord(
       session.records,
       readable === record ? entry : { sequence, time, record: readable },
@@ -191,16 +192,15 @@ export class ShardExports {
 }
 
 /**
- * Backup jobs with the `cachectl` of release 0.5.0 must keep working, so they get records without
- * the later fields. None of these affects an item's value.
+ * Backup jobs with the `cachectl` of an earlier release must keep working, so they get records
+ * without the later fields and outcomes. None of these affects an item's value.
  */
-function inVersion5(record: DataRecord): DataRecord {
-  if (record.kind === "dirty" && record.pending !== undefined) {
-    return inVersion5({ ...record, pending: undefined });
+function inVersion(record: DataRecord, version: number): DataRecord {
+  if (record.kind === "dirty" && record.pending && version < introducedIn.pendingChanges) {
+    return inVersion({ ...record, pending: undefined }, version);
   }
-  if (!("dedupe" in record) || record.dedupe?.outcome.fingerprint === undefined) return record;
-  const outcome = { ...record.dedupe.outcome, fingerprint: undefined };
-  return { ...record, dedupe: { ...record.dedupe, outcome } };
+  if (!("dedupe" in record) || !record.dedupe || version >= introducedIn.writeClaims) return record;
+  return { ...record, dedupe: { ...record.dedupe, outcome: storedOutcome } };
 }
 
 /** The buffered records, then the next chunks, which already show their effects. */

@@ -9,9 +9,9 @@ import type { ClientCache } from "../client-cache.js";
 import type { ExecuteOptions } from "../request-context.js";
 import { intentOf, routes } from "../request-routes.js";
 import { PartialRows } from "./partial-rows.js";
-import { type OriginDeps, ReadThrough } from "./read-through.js";
+import { ReadThrough } from "./read-through.js";
 import { WriteBehind } from "./write-behind.js";
-import { WriteThrough } from "./write-through.js";
+import { WriteThrough, type WriteThroughDeps } from "./write-through.js";
 
 type Namespaces = ReadonlyMap<string, { readonly config: NamespaceConfig }>;
 
@@ -27,7 +27,7 @@ export class OriginCache implements ClientCache {
 
   /** @param namespaces returns the current namespaces, as the same object until they change */
   constructor(
-    deps: Omit<OriginDeps, "cache"> & { readonly cache: ClientCache },
+    deps: Omit<WriteThroughDeps, "cache"> & { readonly cache: ClientCache },
     namespaces: () => Namespaces,
   ) {
     this.#cache = deps.cache;

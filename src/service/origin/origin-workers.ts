@@ -1,7 +1,7 @@
 // Tracks the origin workers connected to this node and assigns tasks to them. A task without a
 // worker waits briefly, since one may be connecting.
 
-import { after, earlier, type Instant } from "../../base/time.js";
+import { after, distantFuture, earlier, type Instant } from "../../base/time.js";
 import { CacheError } from "../../model/cache-error.js";
 import type { Flushed, FlushPart, TableMapping, WriteCondition } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
@@ -80,6 +80,8 @@ export type TaskScope = {
   readonly deadline: Instant;
   /** Whether the caller still waits; otherwise the task is not sent to a worker. */
   readonly isAwaited?: (() => boolean) | undefined;
+  /** Called if the task has timed out at a worker, once that responds or disconnects. */
+  readonly onLateResult?: (() => void) | undefined;
 };
 
 type PendingTask = TaskScope & {
@@ -209,7 +211,8 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
 
   #awaitWorker(pending: PendingRequest): void {
     const { namespace, assignDeadline, done } = pending;
-    if (this.#workerFor("write", namespace) !== undefined) done(undefined);
+    const worker = this.#workerFor("write", namespace);
+    if (worker !== undefined) done(isFull(worker) ? workerFullError(worker) : undefined);
     else if (this.#clock.now() >= assignDeadline) done(noWorkerError("write", namespace));
     else if (this.#pendingRequests.length < limits.originTasksMax)
       this.#pendingRequests.push(pending);
@@ -219,7 +222,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
   /** Assigns a task to a worker. Calls `done` once, by the deadline at the latest. */
   submit(
     task: OriginTask,
-    { namespace, deadline, isAwaited }: TaskScope,
+    { namespace, deadline, isAwaited, onLateResult }: TaskScope,
     done: (outcome: TaskOutcome) => void,
   ): void {
     const assignDeadline = earlier(deadline, after(this.#clock.now(), limits.ownerWaitMs));
@@ -230,6 +233,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
       deadline,
       assignDeadline,
       isAwaited,
+      onLateResult,
       done,
     });
   }
@@ -247,9 +251,8 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
       else pending.done(unassigned(new CacheError("OVERLOADED", queueFullText)));
     } else if (worker === undefined) {
       pending.done(unassigned(noWorkerError(ability, namespace)));
-    } else if (worker.tasks.size >= limits.originTasksMax) {
-      const text = `origin worker ${worker.view?.name} has too many tasks`;
-      pending.done(unassigned(new CacheError("OVERLOADED", text)));
+    } else if (isFull(worker)) {
+      pending.done(unassigned(workerFullError(worker)));
     } else {
       worker.tasks.set(id, pending);
       const mapping = declaredMapping(worker.view, namespace) ?? this.#mappings.get(namespace);
@@ -292,9 +295,13 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
       for (const pending of this.#pendingRequests.splice(0)) this.#awaitWorker(pending);
     }
     for (const { tasks } of this.#workers) {
-      for (const [id, { task, deadline, done }] of tasks) {
+      for (const [id, pending] of tasks) {
+        const { task, deadline, done, onLateResult } = pending;
         if (deadline > now) continue;
-        tasks.delete(id);
+        // A retained task counts against the worker's limit, and diverts others from it.
+        // ⚑ late-result-invalidates
+        if (onLateResult === undefined) tasks.delete(id);
+        else tasks.set(id, { ...pending, deadline: distantFuture, done: onLateResult });
         const text = "timed out waiting for the origin";
         if (mayHaveWritten(task)) done(indeterminate(text));
         else done({ kind: "failed", error: new CacheError("ORIGIN_FAILED", text) });
@@ -322,6 +329,14 @@ function withMergedRows(task: OriginTask): OriginTask {
 }
 
 const queueFullText = "no origin worker is available, and too many tasks are waiting for one";
+
+function isFull({ tasks }: Worker<WorkerView>): boolean {
+  return tasks.size >= limits.originTasksMax;
+}
+
+function workerFullError({ view }: Worker<WorkerView>): CacheError {
+  return new CacheError("OVERLOADED", `origin worker ${view?.name} has too many tasks`);
+}
 
 function noWorkerError(kind: Ability, namespace: string): CacheError {
   const text = `no origin worker that can ${kind} items of ${namespace} is connected to this node`;

@@ -85,12 +85,12 @@ function writeBehindRequest(
   request: WriteRequest,
   table: TableMapping | undefined,
 ): WriteBehindRequest | CacheError {
-  const { namespace, key } = request;
+  const { namespace, key, identity } = request;
   if (request.kind === "delete") {
-    const defaults = { ttl: "default", writeConcern: undefined, identity: undefined } as const;
+    const defaults = { ttl: "default", writeConcern: undefined, identity } as const;
     return { kind: "behind", namespace, key, change: { kind: "delete" }, ...defaults };
   }
-  const { ttl, writeConcern, identity } = request;
+  const { ttl, writeConcern } = request;
   const mapping = table && mappingOf(request, table);
   const common = { kind: "behind", mapping, namespace, key, ttl, writeConcern, identity } as const;
   if (request.kind === "increment") {

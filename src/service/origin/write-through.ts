@@ -1,10 +1,21 @@
-// Write-through (PROTOCOL §14): invalidates the item on all in-sync replicas, takes its load lease,
-// has a worker write to the origin, and caches the resulting row.
+// Write-through (PROTOCOL §14): claims the write on the key's primary, which invalidates the item.
+// It then takes the load lease, has a worker write to the origin, and caches the resulting row.
+//
+// Invariant: of all attempts of one call, only the owner of the claim reaches a worker.
 
+import type { Random } from "../../base/random.js";
 import { after, distantPast, earlier, type Instant } from "../../base/time.js";
 import type { Respond, ShardResult } from "../../driver/shard/shard-call.js";
 import { CacheError } from "../../model/cache-error.js";
-import type { DataReply, DeleteRequest, SetRequest } from "../../model/data-request.js";
+import type {
+  DeleteReply,
+  DeleteRequest,
+  FillReply,
+  SetRequest,
+  WriteClaim,
+} from "../../model/data-request.js";
+import { duplicateWriteText, isDuplicateWrite } from "../../model/duplicate-write.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { WriteCondition } from "../../model/flush.js";
 import { limits } from "../../model/limits.js";
 import { releaseLease } from "../release-lease.js";
@@ -12,9 +23,14 @@ import type { ExecuteOptions } from "../request-context.js";
 import { fillRequest, leaseIn, leaseRequest } from "./fill-requests.js";
 import type { TaskOutcome } from "./origin-workers.js";
 import { fillTimeoutMs, type OriginDeps } from "./read-through.js";
+import { claimWithMark } from "./write-marks.js";
 
 type WriteRequest = SetRequest | DeleteRequest;
-type DeleteReply = Extract<DataReply, { kind: "delete" }>;
+
+export type WriteThroughDeps = OriginDeps & {
+  readonly random: Random;
+  readonly clusterVersion: () => number;
+};
 
 type Write = {
   readonly request: WriteRequest;
@@ -22,7 +38,9 @@ type Write = {
   readonly respond: Respond;
   /** How long it may wait for a write-behind flush. */
   readonly busyUntil: Instant;
-  readonly condition?: WriteCondition | "not-met";
+  readonly claim: WriteClaim;
+  /** What the worker checks in the origin. */
+  readonly condition?: WriteCondition;
 };
 
 const unconditional = { kind: "none" } as const;
@@ -30,17 +48,17 @@ const unconditional = { kind: "none" } as const;
 const retryMs = 100;
 
 export class WriteThrough {
-  readonly #deps: OriginDeps;
+  readonly #deps: WriteThroughDeps;
   readonly #waiting: Write[] = [];
   #retryAt: Instant = distantPast;
 
-  constructor(deps: OriginDeps) {
+  constructor(deps: WriteThroughDeps) {
     this.#deps = deps;
   }
 
   /** Responds once the origin has the change and no reader can get the old item. */
   write(request: WriteRequest, options: ExecuteOptions, respond: Respond): void {
-    const { workers } = this.#deps;
+    const { workers, random } = this.#deps;
     const condition = request.kind === "set" ? request.condition : unconditional;
     const version = condition.kind === "if-version" ? condition.version : 0;
     if (condition.kind !== "none" && condition.kind !== "if-present" && version === 0) {
@@ -49,17 +67,24 @@ export class WriteThrough {
       respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
       return;
     }
-    const write = { request, options, respond, busyUntil: this.#busyUntil(request, options) };
+    const claim = { token: random.u32() * 2 ** 16 + (random.u32() >>> 16), ifVersion: undefined };
+    const write = {
+      request,
+      options,
+      respond,
+      claim,
+      busyUntil: this.#busyUntil(request, options),
+    };
     const { namespace } = request;
     // If no worker is available, the item is unchanged and the write has certainly failed.
     workers.whenWritable({ namespace, deadline: options.deadline }, (refusal) => {
       if (refusal !== undefined) respond({ ok: false, error: refusal });
-      else if (condition.kind === "none") this.#begin(write);
+      else if (condition.kind === "none") this.#claim(write);
       else if (!workers.canWriteConditionally(namespace)) {
         const text = "conditional writes with write_through need a newer origin worker";
         respond({ ok: false, error: new CacheError("INVALID_ARGUMENT", text) });
-      } else if (version === 0) this.#begin({ ...write, condition: { value: undefined } });
-      else this.#beginIfVersion(write, version);
+      } else if (version === 0) this.#claim({ ...write, condition: { value: undefined } });
+      else this.#claimIfVersion(write, version);
     });
   }
 
@@ -67,7 +92,7 @@ export class WriteThrough {
   tick(): void {
     if (this.#waiting.length === 0 || this.#deps.clock.now() < this.#retryAt) return;
     this.#retryAt = after(this.#deps.clock.now(), retryMs);
-    for (const write of this.#waiting.splice(0)) this.#begin(write);
+    for (const write of this.#waiting.splice(0)) this.#claim(write);
   }
 
   /**
@@ -75,95 +100,97 @@ export class WriteThrough {
    * would send a second attempt, and one of the two would have an unknown outcome.
    */
   #busyUntil(request: WriteRequest, { epoch, deadline }: ExecuteOptions): Instant {
-    const retries = epoch !== 0 || (request.kind === "set" && request.identity !== undefined);
+    const retries = epoch !== 0 || request.identity !== undefined;
     const until = after(deadline, -2 * retryMs);
     return retries ? earlier(until, after(this.#deps.clock.now(), retryMs)) : until;
   }
 
   /** The origin knows no versions, so the worker compares the row with that version's value. */
-  #beginIfVersion(write: Write, version: number): void {
+  #claimIfVersion(write: Write, version: number): void {
     const { namespace, key } = write.request;
     const request = { kind: "get", namespace, key, readMode: undefined } as const;
     this.#deps.cache.execute(request, write.options, (read) => {
-      if (!read.ok) write.respond({ ok: false, error: notWrittenError(read.error) });
-      else if (read.reply.kind === "get" && read.reply.version === version) {
-        this.#begin({ ...write, condition: { value: Uint8Array.from(read.reply.value) } });
-        // An earlier attempt of this write may have changed the version, which only its mark shows.
-      } else this.#begin({ ...write, condition: "not-met" });
+      if (!read.ok) return write.respond({ ok: false, error: notWrittenError(read.error) });
+      const { reply } = read;
+      // Only the claim may reject the write, since an earlier attempt may have changed the version.
+      const isMet = reply.kind === "get" && reply.version === version;
+      const condition = { value: isMet ? Uint8Array.from(reply.value) : undefined };
+      const claim = { ...write.claim, ifVersion: isMet ? version : 0 };
+      this.#claim({ ...write, claim, condition });
     });
   }
 
-  /** After a change from write-behind, an unflushed change of the key has to be written first. */
-  #begin(write: Write): void {
+  #claim(write: Write): void {
+    const { cache, clusterVersion } = this.#deps;
+    const { request, options, claim } = write;
+    const { namespace, key, identity } = request;
+    // After a change from write-behind, an unflushed change of the key has to be written first.
+    const anonymous = { kind: "delete", namespace, key, ifFlushed: true, claim } as const;
+    // ⚑ claim-has-identity
+    const identified = identity === undefined ? anonymous : { identity, ...anonymous };
+    const done: Respond = (result) => {
+      if (result.ok) this.#onClaim(write, result.reply as DeleteReply);
+      else this.#onClaimError(write, result.error);
+    };
+    // ⚑ claim-is-atomic
+    if (clusterVersion() >= introducedIn.writeClaims) cache.execute(identified, options, done);
+    else claimWithMark(cache, request.kind === "set" ? identified : anonymous, options, done);
+  }
+
+  #onClaim(write: Write, claimed: DeleteReply): void {
+    const { claim } = claimed;
+    if (claim?.kind === "granted") this.#takeLease(write, claimed);
+    else if (claim?.kind === "mismatch") write.respond(conditionNotMet(claimed, claim.version));
+    else write.respond({ ok: false, error: new CacheError("INDETERMINATE", duplicateWriteText) });
+  }
+
+  #onClaimError(write: Write, error: CacheError): void {
     const { options, respond } = write;
-    this.#invalidate(write, { epoch: options.epoch, ifFlushed: true }, (invalidated) => {
-      if (!(invalidated instanceof CacheError)) this.#markStarted(write, invalidated);
-      else if (invalidated.code === "ORIGIN_BUSY" && this.#mayWait(write))
-        this.#waiting.push(write);
-      else respond({ ok: false, error: notWrittenError(invalidated) });
-    });
+    // This attempt may own the claim, and then no other can write. It follows the shard instead.
+    // ⚑ owner-resends-claim
+    const followsShard = error.outcome === "indeterminate" && options.epoch !== 0;
+    if (followsShard) this.#claim({ ...write, options: { ...options, epoch: 0 } });
+    else if (error.code === "ORIGIN_BUSY" && this.#mayWait(write)) this.#waiting.push(write);
+    else respond({ ok: false, error: notWrittenError(error) });
   }
 
   #mayWait({ busyUntil }: Write): boolean {
     return this.#deps.clock.now() < busyUntil && this.#waiting.length < limits.originTasksMax;
   }
 
-  /** Records on all replicas that the write has started, so that a retry cannot write twice. */
-  #markStarted(write: Write, invalidated: DeleteReply): void {
-    const { request, options, respond } = write;
-    const identity = request.kind === "set" ? request.identity : undefined;
-    if (identity === undefined) {
-      this.#takeLease(write, invalidated);
-      return;
-    }
-    const { namespace, key } = request;
-    const mark = { kind: "touch", namespace, key, ttl: "default", identity } as const;
-    const insync = { ...mark, writeConcern: "insync" } as const;
-    this.#deps.cache.execute(insync, { ...options, epoch: 0 }, (marked) => {
-      if (!marked.ok) respond({ ok: false, error: notWrittenError(marked.error) });
-      // A response that predates the invalidation belongs to an earlier attempt ⚑.
-      // ⚑ write-once
-      else if (marked.reply.fence.sequence < invalidated.fence.sequence) {
-        const text = "an earlier attempt of this write may have reached the origin";
-        respond({ ok: false, error: new CacheError("INDETERMINATE", text) });
-      } else this.#takeLease(write, invalidated);
-    });
-  }
-
-  #takeLease(write: Write, invalidated: DeleteReply): void {
+  #takeLease(write: Write, claimed: DeleteReply): void {
     const { options, request } = write;
     const { cache, clock } = this.#deps;
     const leaseMs = options.deadline - clock.now();
     const query = { ...leaseRequest(request, leaseMs), waitMs: 0 };
     cache.execute(query, { ...options, epoch: 0 }, (result) => {
       // Without the lease, the item is invalidated again after the write.
-      this.#writeOrigin(write, invalidated, result.ok ? leaseIn(result.reply) : undefined);
+      this.#writeOrigin(write, claimed, result.ok ? leaseIn(result.reply) : undefined);
     });
   }
 
-  #writeOrigin(write: Write, invalidated: DeleteReply, lease: number | undefined): void {
+  #writeOrigin(write: Write, claimed: DeleteReply, lease: number | undefined): void {
     const { request, options, respond, condition } = write;
     const { namespace, key } = request;
     const value = request.kind === "set" ? request.value : undefined;
-    const scope = { namespace, deadline: options.deadline, isAwaited: options.isAwaited };
+    const { deadline, isAwaited } = options;
+    const onLateResult = (): void => this.#invalidateInBackground(request);
+    const scope = { namespace, deadline, isAwaited, onLateResult };
     const giveUp = (result: ShardResult): void => {
       if (lease !== undefined) this.#sendFill(fillRequest(request, lease, "unused"));
+      // A reader may have cached the old row meanwhile, and not every table has CDC.
+      if (!result.ok && result.error.outcome !== "refused") this.#invalidateInBackground(request);
       respond(result);
     };
-    if (condition === "not-met") {
-      giveUp(conditionNotMet(invalidated));
-      return;
-    }
     this.#deps.workers.submit({ kind: "write", key, value, condition }, scope, (outcome) => {
-      // If the write happened anyway, change data capture invalidates the item.
       if (outcome.kind === "failed") giveUp({ ok: false, error: outcome.error });
-      else if (outcome.kind === "condition-not-met") giveUp(conditionNotMet(invalidated));
-      else if (lease === undefined) this.#invalidateAgain(write);
-      else this.#fill(write, invalidated, lease, outcome);
+      else if (outcome.kind === "condition-not-met") giveUp(conditionNotMet(claimed, 0));
+      else if (lease === undefined) this.#invalidateAgain(write, claimed);
+      else this.#fill(write, claimed, lease, outcome);
     });
   }
 
-  #fill(write: Write, invalidated: DeleteReply, lease: number, outcome: TaskOutcome): void {
+  #fill(write: Write, claimed: DeleteReply, lease: number, outcome: TaskOutcome): void {
     const { request, respond } = write;
     const fields = request.kind === "set" ? request : {};
     const item = outcome.kind === "item" && outcome.ttlMs !== 0 ? outcome : undefined;
@@ -174,55 +201,32 @@ export class WriteThrough {
       // The lease has ended, so another caller may have loaded and stored the old row ⚑.
       // ⚑ refused-fill-kills
       if (reply === undefined || reply.status === "SUPERSEDED") {
-        this.#invalidateAgain(write);
-        return;
-      }
-      const { fence, achieved, version } = reply;
-      respond({
-        ok: true,
-        reply:
-          request.kind === "delete"
-            ? { ...invalidated, fence, achieved }
-            : { kind: "set", status: "STORED", version, achieved, fence },
-      });
+        this.#invalidateAgain(write, claimed);
+      } else respond(written(request, claimed, reply));
     });
   }
 
   /**
-   * Invalidates the item again, since the origin has changed and the old value must not be served.
+   * The origin has changed, so the old value must be removed even if the caller has cancelled. This
+   * delete has no identity, or the primary would skip it as a repetition of the claim.
    */
-  #invalidateAgain(write: Write): void {
-    const { request, respond } = write;
-    // The old value must be removed even if the caller has cancelled.
-    const options = { ...write.options, isAwaited: undefined };
-    this.#invalidate({ ...write, options }, { epoch: 0 }, (invalidated) => {
-      if (invalidated instanceof CacheError) {
-        const text = `the origin was updated, but the invalidation failed: ${invalidated.message}`;
-        respond({ ok: false, error: new CacheError("INDETERMINATE", text) });
-      } else if (request.kind === "delete") respond({ ok: true, reply: invalidated });
-      else {
-        const { fence, achieved } = invalidated;
-        const version = fence.sequence;
-        respond({ ok: true, reply: { kind: "set", status: "STORED", version, achieved, fence } });
-      }
+  #invalidateAgain({ request, options, respond }: Write, claimed: DeleteReply): void {
+    const { namespace, key } = request;
+    const uncancelled = { ...options, epoch: 0, isAwaited: undefined };
+    this.#deps.cache.execute({ kind: "delete", namespace, key }, uncancelled, (result) => {
+      if (result.ok) return respond(written(request, claimed, result.reply as DeleteReply));
+      this.#invalidateInBackground(request);
+      const text = `the origin was updated, but the invalidation failed: ${result.error.message}`;
+      respond({ ok: false, error: new CacheError("INDETERMINATE", text) });
     });
   }
 
-  #invalidate(
-    { request, options }: Write,
-    { epoch, ifFlushed }: { readonly epoch: number; readonly ifFlushed?: boolean },
-    done: (invalidated: DeleteReply | CacheError) => void,
-  ): void {
-    const { namespace, key } = request;
-    const deletion = { kind: "delete", namespace, key, ifFlushed } as const;
-    this.#deps.cache.execute(deletion, { ...options, epoch }, (invalidated) => {
-      if (!invalidated.ok) done(invalidated.error);
-      else if (invalidated.reply.kind === "delete") done(invalidated.reply);
-      else
-        done(
-          new CacheError("INTERNAL", `unexpected response to a delete: ${invalidated.reply.kind}`),
-        );
-    });
+  /** Invalidates the item, regardless of the caller's deadline. */
+  #invalidateInBackground({ namespace, key }: WriteRequest): void {
+    const { cache, clock } = this.#deps;
+    const deadline = after(clock.now(), limits.defaultDeadlineMs);
+    const options = { deadline, mayForward: true, epoch: 0 };
+    cache.execute({ kind: "delete", namespace, key }, options, () => undefined);
   }
 
   /** Ends a lease, regardless of the caller's deadline. */
@@ -239,13 +243,25 @@ export class WriteThrough {
   }
 }
 
-function conditionNotMet({ fence, achieved }: DeleteReply): ShardResult {
+/** The result of a committed write. @param last the reply that made it visible */
+function written(
+  { kind }: WriteRequest,
+  { existed }: DeleteReply,
+  last: DeleteReply | FillReply,
+): ShardResult {
+  const { fence, achieved } = last;
+  if (kind === "delete") return { ok: true, reply: { kind, existed, achieved, fence } };
+  const version = last.kind === "fill" ? last.version : fence.sequence;
+  return { ok: true, reply: { kind, status: "STORED", version, achieved, fence } };
+}
+
+function conditionNotMet({ fence, achieved }: DeleteReply, version: number): ShardResult {
   const status = "CONDITION_NOT_MET";
-  return { ok: true, reply: { kind: "set", status, version: 0, achieved, fence } };
+  return { ok: true, reply: { kind: "set", status, version, achieved, fence } };
 }
 
 /** The error for a caller whose write never reached the origin. */
 function notWrittenError(error: CacheError): CacheError {
-  if (error.outcome === "refused") return error;
+  if (error.outcome === "refused" || isDuplicateWrite(error)) return error;
   return new CacheError("NO_PRIMARY", `nothing was written: ${error.message}`);
 }

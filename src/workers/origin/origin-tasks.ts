@@ -74,6 +74,16 @@ export class OriginTasks {
     }
   }
 
+  /** Invalidates the key of a write in place of its node, since not every table has CDC. */
+  async invalidateWritten({ namespace, write }: cache.v1.OriginTask): Promise<void> {
+    if (!write) return;
+    try {
+      await this.#cache.namespace(namespace).invalidateKeys([write.key]);
+    } catch {
+      this.counts.failures++;
+    }
+  }
+
   async #execute(
     { namespace, load, write, inspect: sample, flush }: cache.v1.OriginTask,
     signal: AbortSignal,

@@ -146,6 +146,7 @@ export class OriginWorker implements AsyncDisposable {
       dial: parts.dial,
       describe: () => this.#describe(),
       perform: (task) => this.#tasks.perform(task),
+      onUndelivered: (task) => void this.#tasks.invalidateWritten(task),
     });
     // Every pending operation of the worker listens to this signal.
     setMaxListeners(0, this.#abort.signal);

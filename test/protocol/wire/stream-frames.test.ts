@@ -337,10 +337,12 @@ describe("deletes, fills and leases", () => {
         const client = reader.buffer.toString("utf8", item.clientIdAt, item.clientIdEnd);
         const filled = decodeFill(reader, item, "n", client);
         expect({ request: filled, epoch: item.epoch }).toEqual(expected({ fill }));
-        reader = readerOf(DeleteRequest.encode(named).finish());
+        reader = readerOf(DeleteRequest.encode({ ...named, ...identity }).finish());
         expect(item.readDelete(reader, reader.buffer.length)).toBe(true);
-        const deleted = decodeDelete(reader, item, "n");
-        expect({ request: deleted, epoch: item.epoch }).toEqual(expected({ delete: named }));
+        const deleted = decodeDelete(reader, item, "n", client);
+        expect({ request: deleted, epoch: item.epoch }).toEqual(
+          expected({ delete: { ...named, ...identity } }),
+        );
       }),
     );
     for (const rare of [{}, { notFound: true }, { value: Buffer.from("v"), graceMs: 0 }]) {

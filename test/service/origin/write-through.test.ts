@@ -1,5 +1,6 @@
 // The parts of write-through that need no cluster.
 import { expect, it } from "vitest";
+import { Random } from "../../../src/base/random.js";
 import { after, type Instant, instant } from "../../../src/base/time.js";
 import type { DataRequest, SetRequest } from "../../../src/model/data-request.js";
 import type { ClientCache } from "../../../src/service/client-cache.js";
@@ -8,6 +9,9 @@ import { ImportedCache } from "../../../src/service/import/imported-cache.js";
 import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
 import { WriteThrough } from "../../../src/service/origin/write-through.js";
 import { isCancelled } from "../../../src/service/request-context.js";
+
+const node = { random: new Random(1), clusterVersion: () => 7 };
+const granted = { fence: {}, claim: { kind: "granted" } };
 
 /** A node's write listener, with a fake clock. */
 function setUp(condition = "none") {
@@ -22,7 +26,7 @@ function setUp(condition = "none") {
   const cache = {
     execute: ({ kind }: DataRequest) => void requests.push(kind),
   };
-  const writes = new WriteThrough({ cache, clock, workers });
+  const writes = new WriteThrough({ cache, clock, workers, ...node });
   const request = { kind: "set", namespace: "users", condition: { kind: condition } } as SetRequest;
   const options = { deadline: after(now, 5000), mayForward: true, epoch: 0 };
   writes.write(request, options, (executed) => results.push(executed));
@@ -74,7 +78,7 @@ it("invalidates the item after the origin was written, even if the caller has ca
   const events: string[] = [];
   const execute: ClientCache["execute"] = ({ kind }, options, respond) => {
     if (!isCancelled(options)) events.push(kind);
-    respond({ ok: true, reply: { kind, fence: {} } as never });
+    respond({ ok: true, reply: { kind, ...granted } as never });
   };
   const workers = {
     whenWritable: (_scope: unknown, ready: () => void) => ready(),
@@ -88,6 +92,7 @@ it("invalidates the item after the origin was written, even if the caller has ca
     cache: { execute },
     clock: { now: () => 0 },
     workers,
+    ...node,
   } as never);
   const options = {
     deadline: instant(5000),
@@ -118,7 +123,7 @@ it.each([
   const parked: (() => void)[] = [];
   const cache: ClientCache = {
     execute: ({ kind }, _options, respond) =>
-      void parked.push(() => respond({ ok: true, reply: { kind, fence: {} } as never })),
+      void parked.push(() => respond({ ok: true, reply: { kind, ...granted } as never })),
   };
   let isAwaited = true;
   const options = {
@@ -129,7 +134,7 @@ it.each([
   };
   const request = { kind: "delete", namespace: "users", key: Uint8Array.of(1) } as const;
   if (target === "origin")
-    new WriteThrough({ cache, clock, workers }).write(request, options, () => undefined);
+    new WriteThrough({ cache, clock, workers, ...node }).write(request, options, () => undefined);
   else {
     const gate = new ImportGate({ workers, clock } as never);
     gate.phaseOf = () => "following";

@@ -15,6 +15,7 @@ import type { FrameReader } from "../../../protocol/wire/frame-reader.js";
 import type { ItemFrame } from "../../../protocol/wire/request-frames.js";
 import { loadRequest, parseLeaseToken } from "../load-translation.js";
 import {
+  deleteOf,
   identityOf,
   keyField,
   requestError,
@@ -81,17 +82,16 @@ export function decodeLoad(frame: FrameReader, item: ItemFrame, namespace: strin
   return loadRequest({ namespace, key, readMode, lease, leaseMs, waitMs, acceptStale, near });
 }
 
-/** @throws {CacheError} when the key is invalid */
+/** @throws {CacheError} when a field is out of range */
 export function decodeDelete(
   frame: FrameReader,
   item: ItemFrame,
   namespace: string,
+  clientId: string,
 ): DeleteRequest {
-  return {
-    kind: "delete",
-    namespace,
-    key: keyField(pooledCopy(frame.buffer, item.keyAt, item.keyEnd)),
-  };
+  const { requestSeq, ackedUpTo } = item;
+  const key = keyField(pooledCopy(frame.buffer, item.keyAt, item.keyEnd));
+  return deleteOf(namespace, key, identityOf({ clientId, requestSeq, ackedUpTo }));
 }
 
 /** @throws {CacheError} when a field is out of range */

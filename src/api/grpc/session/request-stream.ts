@@ -452,8 +452,8 @@ export class RequestStream {
     const reader = this.#reader;
     const item = this.#item;
     const namespace = this.#namespaces.read(reader, item.namespaceAt, item.namespaceEnd);
-    if (field === operationField.delete) return decodeDelete(reader, item, namespace);
     const clientId = this.#clientIds.read(reader, item.clientIdAt, item.clientIdEnd);
+    if (field === operationField.delete) return decodeDelete(reader, item, namespace, clientId);
     return decodeFill(reader, item, namespace, clientId);
   }
 

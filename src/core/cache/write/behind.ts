@@ -8,6 +8,7 @@ import {
   rareFields,
 } from "../../../model/data-record.js";
 import type { WriteBehindRequest } from "../../../model/data-request.js";
+import { deleteOutcome } from "../../../model/delete-outcome.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { Sequence, ShardTime } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
@@ -63,7 +64,11 @@ export function decideWriteBehind(
   if (typeof sum === "object") return sum;
   const expiresAt = decision.expiry(target, ttl);
   const status = sum === undefined ? "STORED" : "INCREMENTED";
-  const outcome: MutationOutcome = { status, value: sum ?? 0, expiresAt };
+  const existed = target.live !== none;
+  const outcome: MutationOutcome =
+    isGone && decision.state.rules.clusterVersion >= introducedIn.writeClaims
+      ? deleteOutcome(existed)
+      : { status, value: sum ?? 0, expiresAt };
   const value = change.kind === "set" ? change.value : isGone ? emptyBytes : utf8(String(sum));
   const record: DirtyRecord = {
     kind: "dirty",
@@ -79,7 +84,7 @@ export function decideWriteBehind(
       ? planRecords(decision, target, record)
       : planCombined(decision, target, record, mapping);
   if ("kind" in records) return records;
-  return { kind: "apply", records, insync: true, outcome, existed: target.live !== none };
+  return { kind: "apply", records, insync: true, outcome, existed };
 }
 
 type Plan = readonly DataRecord[] | Extract<Evaluation, { kind: "refuse" }>;

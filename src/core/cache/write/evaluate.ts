@@ -4,6 +4,7 @@
 
 import { unreachable } from "../../../base/assert.js";
 import type { RequestIdentity } from "../../../model/data-request.js";
+import { duplicateWriteText } from "../../../model/duplicate-write.js";
 import { replyLostText } from "../../../model/long-steps/signals.js";
 import type { Evaluation, EvaluationContext, MutationRequest } from "../../../model/shard-store.js";
 import { codedResult, type StepProgram } from "../../../model/step.js";
@@ -13,7 +14,7 @@ import type { ShardState } from "../shard-state.js";
 import { decideWriteBehind } from "./behind.js";
 import { Decision, dirtyMessage, type WriterOptions } from "./decision.js";
 import { decideFill } from "./fill.js";
-import { decideDelete, decideInvalidation } from "./invalidate.js";
+import { decideDelete, decideInvalidation, isDeduplicated } from "./invalidate.js";
 import { checkIdentity, checkKey, checkRecords, refuse } from "./request-check.js";
 import { decideIncrement, decideSet, decideTouch, rejectLateSet } from "./set.js";
 import { decideStep } from "./step.js";
@@ -25,8 +26,7 @@ export function evaluate(
   context: EvaluationContext,
   program: StepProgram | undefined,
 ): Evaluation {
-  const writer: WriterOptions =
-    request.kind === "delete" || request.kind === "invalidate" ? {} : request;
+  const writer: WriterOptions = request.kind === "invalidate" ? {} : request;
   // This must come first: a retry of a successful mutation must never be rejected.
   const repeated =
     writer.identity && replayResponse(state, request, writer, writer.identity, context);
@@ -88,16 +88,21 @@ function decide(
 /** The response to a repeated request; undefined if it is new. */
 function replayResponse(
   state: ShardState,
-  { kind, namespace }: MutationRequest,
+  request: MutationRequest,
   { writeConcern }: WriterOptions,
   identity: RequestIdentity,
   { retained }: EvaluationContext,
 ): Evaluation | undefined {
+  const { kind, namespace } = request;
   const malformed = checkIdentity(identity);
   if (malformed !== undefined) return malformed;
   const earlier = state.dedupe.lookup(identity);
   if (earlier.kind === "new") return undefined;
   if (earlier.kind === "expired") {
+    // An invalidation must not fail because of a table that it does not use.
+    if (kind === "delete" && !isDeduplicated(state, state.findByName(namespace), request)) {
+      return undefined;
+    }
     const text = `request_seq ${identity.requestSeq} of client ${identity.clientId}`;
     return refuse("REQUEST_EXPIRED", `${text} is too old to be deduplicated`);
   }
@@ -105,6 +110,10 @@ function replayResponse(
   // ⚑ reused-identity-is-refused
   if (outcome.fingerprint && identity.fingerprint && outcome.fingerprint !== identity.fingerprint) {
     return refuse("INVALID_ARGUMENT", reusedIdentityText(identity));
+  }
+  // The write policy has changed between two attempts, and only the first knows the result.
+  if (outcome.status === "CLAIMED" && (kind !== "delete" || request.claim === undefined)) {
+    return refuse("INDETERMINATE", duplicateWriteText);
   }
   const isCoded = kind === "step" && outcome.value > 0;
   const logged = isCoded ? codedResult.encode(outcome.value) : earlier.row.result;

@@ -1,20 +1,26 @@
 // Evaluates deletes and invalidations of a key, of tags, or of a whole namespace.
 
-import type { DataRecord } from "../../../model/data-record.js";
+import type { DataRecord, Dedupe } from "../../../model/data-record.js";
 import type { DeleteRequest, InvalidateShardRequest } from "../../../model/data-request.js";
+import { deleteOutcome } from "../../../model/delete-outcome.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { Evaluation } from "../../../model/shard-store.js";
 import { isOnlyCopy } from "../copies.js";
 import { none } from "../eviction/item-access.js";
+import type { Namespace } from "../namespace.js";
+import type { ShardState } from "../shard-state.js";
 import { type Decision, dirtyMessage, storedOutcome, type Target } from "./decision.js";
 import { checkTags, refuse } from "./request-check.js";
 
 /** Logs a record even for an absent key: fills whose load began earlier must be refused. */
 export function decideDelete(
-  { state, namespace }: Decision,
-  { live, present }: Target,
-  { key, soft, copyOnly, ifFlushed }: DeleteRequest,
+  decision: Decision,
+  target: Target,
+  request: DeleteRequest,
 ): Evaluation {
+  const { state, namespace } = decision;
+  const { live, present } = target;
+  const { key, soft, copyOnly, ifFlushed, claim } = request;
   // ⚑ write-through-awaits-flush
   if (ifFlushed && state.dirty.has(namespace.id, key)) {
     const hint = `if this persists, see: cachectl origin failed ${namespace.settings.name}`;
@@ -24,14 +30,46 @@ export function decideDelete(
   if (copyOnly && isOnlyCopy(state, namespace, present)) {
     return refuse("INVALID_ARGUMENT", "the item was kept, since it is unevictable or unflushed");
   }
+  const version = claim?.ifVersion;
+  // An invalidation here would make the conditions of competing writers fail too.
+  // ⚑ mismatch-invalidates-nothing
+  if (version !== undefined && !decision.meetsCondition({ kind: "if-version", version }, target)) {
+    return decision.withOutcomeRecord(decision.conditionFailed(target, true));
+  }
+  const hasOutcome = isDeduplicated(state, namespace, request);
+  const outcome = hasOutcome ? deleteOutcome(live !== none, claim) : storedOutcome;
+  // ⚑ delete-is-remembered
+  const dedupe = hasOutcome ? decision.dedupe(outcome) : undefined;
+  const record: DataRecord =
+    dedupe === undefined
+      ? { kind: soft ? "soften-key" : "delete", namespace: namespace.id, key }
+      : deleteWithOutcome(namespace, key, dedupe);
   return {
     kind: "apply",
-    records: [{ kind: soft ? "soften-key" : "delete", namespace: namespace.id, key }],
+    records: [record],
     insync: true,
-    outcome: storedOutcome,
+    outcome,
     // ⚑ delete-in-sync
     existed: live !== none,
   };
+}
+
+/** Only deletes that may remove more than a copy qualify. Repeating another is an eviction. */
+export function isDeduplicated(
+  { rules }: ShardState,
+  namespace: Namespace | undefined,
+  { claim, identity }: DeleteRequest,
+): boolean {
+  // The sender of a claim has checked the cluster version, and may know it before this node does.
+  if (claim !== undefined) return true;
+  if (identity === undefined || rules.clusterVersion < introducedIn.writeClaims) return false;
+  return namespace?.mayRefuse === true;
+}
+
+/** One record, so that no failover can keep the delete and lose its outcome. */
+function deleteWithOutcome({ id }: Namespace, key: Uint8Array, dedupe: Dedupe): DataRecord {
+  const changes = [{ kind: "delete", key } as const];
+  return { kind: "group", namespace: id, changes, insync: true, dedupe, result: undefined };
 }
 
 export function decideInvalidation(

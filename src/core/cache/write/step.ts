@@ -3,6 +3,7 @@
 
 import { CacheError } from "../../../model/cache-error.js";
 import { versionRequiredError } from "../../../model/cluster-version.js";
+import { isRateLimitCall } from "../../../model/coordination/coordinate.js";
 import type { GroupRecord } from "../../../model/data-record.js";
 import type { StepRequest } from "../../../model/data-request.js";
 import { introducedIn } from "../../../model/feature-versions.js";
@@ -36,7 +37,7 @@ export function decideStep(
   // Both records together might exceed a limit that only counts stored items.
   if (view.isReplay && decision.namespace.mayRefuse) while (decision.state.memory.writeDeferred());
   try {
-    return commit(decision, view, program(request.call, view));
+    return commit(decision, request, view, program(request.call, view));
   } catch (error) {
     // Nothing has been changed yet.
     if (error instanceof CacheError) return refusalOf(error);
@@ -45,13 +46,22 @@ export function decideStep(
 }
 
 /** Turns the drafts of a finished step into its record. @throws {CacheError} if it is too large */
-function commit(decision: Decision, view: StepView, result: Uint8Array): Evaluation {
+function commit(
+  decision: Decision,
+  { call }: StepRequest,
+  view: StepView,
+  result: Uint8Array,
+): Evaluation {
   const needsReplicas = view.needsReplicas();
   const changes = view.changes(needsReplicas);
   const dedupe = decision.dedupe(storedOutcome);
   const { dependsOn, awaits } = view;
-  // A no-op result is recorded too if the request may be retried.
-  if (changes.length === 0 && (dedupe === undefined || awaits !== undefined)) {
+  // A no-op result is recorded too if the request may be retried. A denied rate limit is not,
+  // since a flood would then become replicated writes.
+  if (
+    changes.length === 0 &&
+    (dedupe === undefined || awaits !== undefined || isRateLimitCall(call))
+  ) {
     const status = view.hasMissed ? "MISS" : "UNCHANGED";
     const version = view.newest;
     return {
