@@ -197,6 +197,8 @@ export const limits = {
   movesPerRebalanceMax: 4096,
   /** Replies that a shard holds back while it waits for a takeover or acknowledgement. */
   heldRepliesMax: 16_384,
+  /** Shards that the error of an invalidation lists. More might not fit into a trailer. */
+  unreachedShardsMax: 64,
   /** Requests a node parks while a shard has no primary. */
   parkedRequestsMax: 16_384,
   /** Bytes of values in requests that a node parks. */

@@ -45,6 +45,7 @@ import {
   RunningForwards,
   renewOwnerWait,
   requestContextOf,
+  waitsOutOutages,
 } from "./request-context.js";
 import { asIndeterminate, mayRetry, RefusalCache } from "./request-errors.js";
 import { shardOf } from "./request-shard.js";
@@ -196,7 +197,8 @@ export class CacheService {
     const map = this.#node.map();
     const shard = shardOf(map, context.request);
     if (shard === undefined) {
-      this.#park(context, undefined);
+      if (this.#failsFast(context, shard)) this.#failNoPrimary(context);
+      else this.#park(context, undefined);
       return;
     }
     const { epoch, mayForward } = context.options;
@@ -219,12 +221,21 @@ export class CacheService {
       return;
     }
     if (this.#readLocally(context, shard, now) || this.#readNearby(context, shard)) return;
-    if (shard.primary === undefined) this.#park(context, shard.id);
+    // ⚑ outage-fails-fast
+    if (this.#failsFast(context, shard)) this.#failNoPrimary(context);
+    else if (shard.primary === undefined) this.#park(context, shard.id);
     else if (shard.primary.node === this.#node.self) this.#runLocally(context, shard, now);
     else if (this.#node.isCutOffFrom(shard.primary.node)) this.#failNoPrimary(context);
     // Other requests are already waiting, and one of them retries at every tick.
     else if (context.attempt === 1 && this.#isUnreachable(shard)) this.#park(context, shard.id);
     else this.#forward(context, shard, shard.primary.node, now);
+  }
+
+  #failsFast(context: RequestContext, shard: Shard | undefined): boolean {
+    if (!this.#node.availability.isUnavailable(shard)) return false;
+    const config = this.#node.state.namespaces.get(context.request.namespace)?.config;
+    // ⚑ patient-caller-waits
+    return !waitsOutOutages(context, config);
   }
 
   /** Serves a read from local data, if the read mode allows it and the data is fresh enough. */
@@ -408,6 +419,7 @@ export class CacheService {
       if (answer.ok || !mayRetry(context, answer.error, this.#node.clock)) {
         // The primary is reachable again, so the parked requests can resume.
         this.#unreachableShards.delete(shard);
+        if (answer.ok) this.#node.availability.recordResponse(shard);
         this.#finish(context, answer);
         return;
       }
@@ -418,6 +430,7 @@ export class CacheService {
     // ⚑ late-forward-is-unknown
     if (outcome.kind === "timed-out" && !isRead(context.request)) context.maybeApplied = true;
     if (outcome.kind === "timed-out") {
+      this.#node.availability.recordFailure(shard);
       this.#refuse(context, "NO_PRIMARY", `the primary of shard ${shard} did not respond in time`);
       return;
     }
@@ -459,6 +472,7 @@ export class CacheService {
       return;
     }
     const now = this.#node.clock.now();
+    if (shard !== undefined) this.#node.availability.recordFailure(shard);
     // A partitioned node will not find a primary soon.
     if (now >= context.ownerDeadline || this.#node.isCutOff()) {
       this.#failNoPrimary(context);

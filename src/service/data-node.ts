@@ -16,6 +16,7 @@ import type { ShardMap } from "../model/shard-map.js";
 import type { Clock } from "../ports/clock.js";
 import type { Metrics } from "../ports/metrics.js";
 import type { Timers } from "../ports/timers.js";
+import { ShardAvailability } from "./shard-availability.js";
 import { TracedRequests } from "./traced-requests.js";
 
 export type DataNode = {
@@ -43,6 +44,7 @@ export type DataNode = {
   readonly ages: AgeDriver | undefined;
   /** The number of reads served by a local replica instead of the primary. */
   copyReads: number;
+  readonly availability: Omit<ShardAvailability, "tick">;
   /** Whether this node is partitioned from the cluster's majority. */
   isCutOff(): boolean;
   /** Whether this node is partitioned from `node`. */
@@ -60,8 +62,11 @@ export type DataNode = {
 
 export function dataNodeOf(node: NodeDriver): DataNode {
   const { clock, timers, metrics, logger, transport } = node.options.ports;
+  const availability = new ShardAvailability(node);
+  node.onTick((now) => availability.tick(now));
   return {
     self: node.self,
+    availability,
     clock,
     timers,
     background: node.background,

@@ -162,7 +162,9 @@ export class OrderedRequests implements ClientCache {
     const node = this.#node;
     if (request.kind !== "step" || request.isRead || options.isRepeated !== undefined)
       return undefined;
-    const primary = shardOf(node.map(), request)?.primary?.node;
+    const shard = shardOf(node.map(), request);
+    if (node.availability.isUnavailable(shard)) return undefined;
+    const primary = shard?.primary?.node;
     if (primary === undefined || primary === node.self || node.isCutOffFrom(primary))
       return undefined;
     return node.state.clusterVersion < introducedIn.orderedRequests ? undefined : primary;

@@ -2,22 +2,16 @@
 // provably fresh enough, and for a session read it must have everything that the session has seen.
 // Otherwise the read goes to the primary.
 
-import { counter, message, optional } from "../base/shape.js";
 import type { Instant } from "../base/time.js";
 import type { ShardDriver } from "../driver/shard/shard-driver.js";
-import { position, type ReplicaRead, type ReplicaReply } from "../model/data-request.js";
-import type { ShardId } from "../model/ids.js";
+import type { ReplicaRead, ReplicaReply } from "../model/data-request.js";
 import { noSequence } from "../model/sequence.js";
 import type { Shard } from "../model/shard-map.js";
 import type { DataNode } from "./data-node.js";
+import { positionRequest, positionResponse } from "./shard-availability.js";
 
 /** A staleness proof is renewed once it reaches this fraction of the allowed age. */
 const renewalShare = 0.5;
-
-/** Nodes of the first release request a shard's position on demand. */
-export const positionRequest = message(counter<ShardId>());
-/** Undefined means that the node does not serve the shard. */
-export const positionResponse = message(optional(position));
 
 export class ReplicaReads {
   readonly #node: DataNode;
@@ -52,7 +46,11 @@ export class ReplicaReads {
           : undefined;
       }
       case "bounded":
-        return hasOwnWrites ? this.#readBounded(request, replica, shard, now) : undefined;
+        if (!hasOwnWrites) return undefined;
+        return (
+          this.#readBounded(request, replica, shard, now) ??
+          (this.#isHomeLost(shard) ? this.readStale(request, shard, now) : undefined)
+        );
       default:
         return undefined;
     }
@@ -73,6 +71,15 @@ export class ReplicaReads {
       return reply.status === "HIT" ? { ...reply, status: "STALE" } : reply;
     }
     return reply?.kind === "scan" || reply?.isWhole === true ? reply : undefined;
+  }
+
+  /** A failover names its successor at once, so a shard without a primary has lost all of them. */
+  #isHomeLost(shard: Shard): boolean {
+    const { self, state, availability } = this.#node;
+    const { home } = state.settings;
+    if (home === "" || state.nodes.get(self)?.region === home) return false;
+    // ⚑ lost-home-is-a-partition
+    return shard.primary === undefined || availability.isUnavailable(shard);
   }
 
   #readBounded(

@@ -6,6 +6,7 @@ import type { CacheError } from "../model/cache-error.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
+import { isUnevictable, type NamespaceConfig } from "../model/namespace-config.js";
 import type { TraceContext } from "../model/trace-context.js";
 import type { ReadYourWrites } from "./read-your-writes.js";
 import type { EarlierAttempts } from "./resends.js";
@@ -181,6 +182,24 @@ function ownerWaitMs(request: DataRequest, options: ExecuteOptions, now: Instant
     return mayForward ? remainingMs : remainingMs * forwardedWaitShare;
   const max = Math.max(requested, Math.min(waitMs, limits.longOwnerWaitMs));
   return Math.min(max, mayForward ? remainingMs : remainingMs * forwardedWaitShare);
+}
+
+/** Whether a request keeps waiting for an unavailable shard, as its caller has no alternative. */
+export function waitsOutOutages(
+  { request, options, startedAt }: RequestContext,
+  config: NamespaceConfig | undefined,
+): boolean {
+  // The forwarding node has decided already.
+  if (!options.mayForward) return true;
+  const waitMs = waitMsOf(request);
+  if (request.kind === "step" && waitMs > 0) return true;
+  // Job queues and locks live in unevictable namespaces. Redis commands may take long, and lock
+  // calls are steps.
+  const mayBeQueueOrLock = options.mayTakeLong === true || request.kind === "step";
+  if (mayBeQueueOrLock && config !== undefined && isUnevictable(config)) return true;
+  // Only a unary caller chooses its whole deadline. Others add the wait for a load to theirs.
+  const timeoutMs = limits.defaultDeadlineMs + (options.waitsForFailover ? 0 : waitMs);
+  return options.deadline > after(startedAt, timeoutMs);
 }
 
 /** The minimum time allowed for resending a request after a lost message. */

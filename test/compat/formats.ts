@@ -57,7 +57,7 @@ import {
   responseFormatOf,
 } from "../../src/service/invalidation/fan-out-message.js";
 import { traceRequest, traceResponse } from "../../src/service/invalidation/receipts.js";
-import { positionRequest, positionResponse } from "../../src/service/replica-reads.js";
+import { positionRequest, positionResponse } from "../../src/service/shard-availability.js";
 import { invalidationResultsFormat, runFormat } from "./batch-formats.js";
 import { callFormat, responseFormat } from "./call-formats.js";
 

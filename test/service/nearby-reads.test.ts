@@ -134,6 +134,7 @@ it.each([
     map: () => map,
     shard: () => undefined,
     isCutOff: () => false,
+    availability: { isUnavailable: () => false, recordFailure() {}, recordResponse() {} },
     isCutOffFrom: () => false,
     onProgress: ignore,
     onTick: ignore,

@@ -82,6 +82,7 @@ function setUp() {
     state: { clusterVersion: 1 },
     shard: () => undefined,
     isCutOff: () => false,
+    availability: { isUnavailable: () => false, recordFailure() {}, recordResponse() {} },
     isCutOffFrom: () => false,
     onProgress: () => undefined,
     onStop: () => undefined,

@@ -87,7 +87,10 @@ function sendError(response: ServerResponse, { metadata }: CallError): void {
     error.outcome === cache.v1.Error.Outcome.INDETERMINATE ? "indeterminate" : "refused";
   const status = isErrorCode(code) ? httpStatusOf(errorTable[code].grpcStatus) : 500;
   const retry = retryAfterMs ? { retryAfterMs } : {};
-  const body = JSON.stringify({ error: { code, message, outcome, retryable, ...retry } });
+  const outage = error.unavailable ? { unavailable: true } : {};
+  const body = JSON.stringify({
+    error: { code, message, outcome, retryable, ...retry, ...outage },
+  });
   const type = { "content-type": "application/json", "content-length": Buffer.byteLength(body) };
   response.writeHead(status, { ...defaultHeaders, ...type });
   response.end(body);

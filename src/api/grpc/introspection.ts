@@ -26,6 +26,9 @@ const services = [
   "cache.v1.InvalidationService",
 ] as const;
 
+/** The name for clients that accept stale values, which a partitioned node still serves. */
+const staleReads = "cache.v1.CacheService.stale";
+
 const protoFiles = ["cache/v1/cache.proto", "cache/v1/admin.proto", "cache/v1/peer.proto"];
 
 /** Shared by the nodes of a process, since parsing the files dominates a node's startup. */
@@ -88,6 +91,7 @@ type ServingStatus = "SERVING" | "NOT_SERVING";
 export class HealthService {
   readonly #health = new HealthImplementation();
   #status: ServingStatus | undefined;
+  #staleStatus: ServingStatus | undefined;
 
   constructor(server: Services) {
     this.#health.addToServer(server as Server);
@@ -95,7 +99,10 @@ export class HealthService {
   }
 
   /** Sets the status for all services. Watchers are notified only of changes. */
-  set(status: ServingStatus): void {
+  set(status: ServingStatus, servesStale = false): void {
+    const staleStatus = servesStale ? "SERVING" : status;
+    if (staleStatus !== this.#staleStatus) this.#health.setStatus(staleReads, staleStatus);
+    this.#staleStatus = staleStatus;
     if (status === this.#status) return;
     this.#status = status;
     for (const service of services) this.#health.setStatus(service, status);

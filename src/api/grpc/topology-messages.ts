@@ -11,6 +11,7 @@ import { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import { loadedTtlRange } from "../../model/loaded-ttl.js";
 import type { NamespaceConfig } from "../../model/namespace-config.js";
+import { namespaceTagOf } from "../../model/one-slot.js";
 import {
   followersOf,
   type NodeAddress,
@@ -18,6 +19,7 @@ import {
   type Shard,
   type ShardMap,
 } from "../../model/shard-map.js";
+import { slotOf } from "../../model/slot.js";
 import { readModes } from "../../protocol/wire/read-modes.js";
 
 const { v1 } = cache;
@@ -69,6 +71,7 @@ function namespaceSummary(record: NamespaceRecord): cache.v1.NamespaceSummary.$P
     droppable: isDroppable(config),
     ttlNegativeMs: config.ttlNegativeMs,
     ...originSummary(config),
+    ...(config.oneSlot && { homeSlot: slotOf(namespaceTagOf(record.id)) }),
   };
   const link = config.link === "none" ? "" : config.link;
   const summary = { name, configVersion, generation, link, ttlMaxMs: config.ttlMaxMs, ...rules };

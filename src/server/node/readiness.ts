@@ -16,6 +16,12 @@ export function notReadyReason(node: NodeDriver, startUp: StartUp): string | und
   return problem === undefined ? "no lease" : `no lease; the node ${problem}`;
 }
 
+/** Whether a node that is not ready can still serve reads under `stale_if_cut_off`. */
+export function servesStale(node: NodeDriver): boolean {
+  if (node.leaving || !node.isCutOff()) return false;
+  return [...node.state.namespaces.values()].some(({ config }) => config.staleIfCutOff);
+}
+
 /**
  * Why a rolling update must not stop the next node yet, according to the control state; undefined
  * if it may. A restarted node is still a member, so its replicas count as missing until they have

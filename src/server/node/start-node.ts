@@ -57,7 +57,7 @@ import { ClusterGauges } from "./cluster-gauges.js";
 import { ExclusionDetector } from "./exclusion-detector.js";
 import { measureFlushes, measureLinks, measureNode } from "./node-gauges.js";
 import { openRedisListeners, redisStatus } from "./open-redis-listeners.js";
-import { notReadyReason, unhealthyReason } from "./readiness.js";
+import { notReadyReason, servesStale, unhealthyReason } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
 import { StartUp } from "./start-up.js";
 
@@ -185,7 +185,9 @@ async function compose(
   if (config.http !== "")
     await http.listen(config.http, tls && ((listener) => tls.tlsListener.wrap(listener)));
   const stopRetries = await openRedisListeners(redis, config, logger);
-  node.onTick(() => grpc.health.set(notReadyReason(node, startUp) ? "NOT_SERVING" : "SERVING"));
+  node.onTick(() =>
+    grpc.health.set(notReadyReason(node, startUp) ? "NOT_SERVING" : "SERVING", servesStale(node)),
+  );
   node.start();
   const unwatch = watchDescriptors(logger);
   const stopAdaptingLeases = adaptLeases(node, backend.admin, systemClock);

@@ -67,6 +67,7 @@ export class RunForwarder {
     const shard = shards[slotTable[slot] ?? -1];
     const to = shard?.primary?.node;
     if (to === undefined || to === self) return undefined;
+    if (this.#node.availability.isUnavailable(shard)) return undefined;
     // A declined command costs a round trip, which is too expensive between regions.
     if (nodes.get(to)?.region !== nodes.get(self)?.region) return undefined;
     return (this.#inFlight.get(to) ?? 0) < limits.peerCallsMax ? shard : undefined;

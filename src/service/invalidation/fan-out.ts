@@ -10,6 +10,7 @@ import { introducedIn } from "../../model/feature-versions.js";
 import { type NodeId, type ShardId, slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard, SlotRange } from "../../model/shard-map.js";
+import { overlaps } from "../../model/slot-ranges.js";
 import { hashedTag, tagLogSlotOf } from "../../model/tag-skips.js";
 import type { CacheService } from "../cache-service.js";
 import type { DataNode } from "../data-node.js";
@@ -29,6 +30,8 @@ import type { Recipients, RoundNotices } from "./round-notices.js";
 export type FanOutTerms = {
   readonly waiting: WaitOptions;
   readonly isBarrier: boolean;
+  /** Restricts it to the shards that own these slots. */
+  readonly slots?: readonly SlotRange[] | undefined;
   /** For a round: collects the nodes that must be notified of its end. */
   readonly recipients?: Recipients;
 };
@@ -90,15 +93,16 @@ export class FanOut {
     });
   }
 
-  /** Calls `done` once, with parts that cover all slots. The map must have shards. */
+  /** Calls `done` once, with parts that cover the slots. The map must have shards. */
   execute(
     request: SharedRequest,
     terms: FanOutTerms,
     done: (parts: readonly ReceiptPart[]) => void,
   ): void {
-    const { waiting, isBarrier, recipients } = terms;
+    const { waiting, isBarrier, recipients, slots } = terms;
     const maySkip = this.#node.state.clusterVersion >= introducedIn.tagSkips;
-    const { shards } = this.#node.map();
+    const all = this.#node.map().shards;
+    const shards = slots ? all.filter((shard) => overlaps(slots, shard.slots)) : all;
     const options = { mayForward: true, epoch: anyEpoch, ...waiting };
     const results: ReceiptPart[] = [];
     let pending = shards.length;
@@ -112,7 +116,8 @@ export class FanOut {
     };
     const byNode = new Map<NodeId, Shard[]>();
     for (const shard of shards) {
-      const to = shard.primary?.node ?? this.#node.self;
+      const isUnavailable = this.#node.availability.isUnavailable(shard);
+      const to = (isUnavailable ? undefined : shard.primary?.node) ?? this.#node.self;
       const parts = byNode.get(to);
       if (parts === undefined) byNode.set(to, [shard]);
       else parts.push(shard);

@@ -52,7 +52,7 @@ export class RoundCoordinator {
       forEachNamespace(requests, (request, end) => fanOut.execute(request, terms, end), done);
       return;
     }
-    const { waiting, isBarrier } = terms;
+    const { waiting, isBarrier, slots } = terms;
     const startedAt = clock.now();
     const startedWall = clock.wall();
     const { shards } = node.map();
@@ -65,7 +65,7 @@ export class RoundCoordinator {
       const round = { id: ++this.#lastId, lifetimeMs };
       ids.push(round.id);
       // ⚑ round-closes-last
-      fanOut.execute(inRound(request, round), { waiting, isBarrier, recipients }, end);
+      fanOut.execute(inRound(request, round), { waiting, isBarrier, slots, recipients }, end);
     };
     forEachNamespace(requests, start, (results) => {
       const now = clock.now();

@@ -318,6 +318,11 @@ export class ShardReader {
     if (record.kind === "epoch") return { kind: "lost", after: previous(), sequence };
     // All values read earlier are now invalid.
     if (record.kind === "distrust") return { kind: "lost", after: 0 as Sequence, sequence };
+    if (record.kind === "distrust-loaded") {
+      // A record of several namespaces follows a `distrust`, which has covered them.
+      const info = record.namespaces[0] && this.#namespaces.get(record.namespaces[0]);
+      return info ? { kind: "namespace", namespace: info.name, sequence } : undefined;
+    }
     if (!("namespace" in record)) return undefined;
     if (record.kind === "config") {
       const { name, config } = record;

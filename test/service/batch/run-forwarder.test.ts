@@ -13,6 +13,7 @@ it.each([
   let map = { shards: [shard] };
   const [call, soon, onProgress, ended] = [vi.fn(), vi.fn(), vi.fn(), vi.fn()];
   const forwarder = new RunForwarder({
+    availability: { isUnavailable: () => false },
     bootId: "boot",
     calls: { call, serve: vi.fn() },
     clock: { now: () => 0 },

@@ -99,7 +99,12 @@ function setUp(refused: number, clusterVersion: number) {
       onTick: () => undefined,
     };
     return new FanOut(
-      { ...node, ...idle, openRounds: new OpenRounds() } as unknown as DataNode,
+      {
+        ...node,
+        ...idle,
+        availability: { isUnavailable: () => false },
+        openRounds: new OpenRounds(),
+      } as unknown as DataNode,
       { execute: (request, _options, respond) => respond(execute(request)) },
       { hasOtherRecipients: () => false, isDelivered: () => true },
       { take: () => [], receive: () => undefined },
