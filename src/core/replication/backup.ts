@@ -7,7 +7,6 @@ import { after, type Instant } from "../../base/time.js";
 import { noSequence } from "../../model/sequence.js";
 import { hasMember, type Member, type Shard } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
-import { TablesAssembler } from "./catch-up.js";
 import { cloneMessage } from "./codec.js";
 import { assertSameRecord, assertUnderEpoch } from "./invariants.js";
 import { lostChanges } from "./lost-changes.js";
@@ -31,6 +30,7 @@ import { unjournaledCursor } from "./replica-journal.js";
 import { Rewind, type RewindStep } from "./rewind.js";
 import type { ResolvedSettings } from "./settings.js";
 import { estimatedSize, toRetainable } from "./stream-record.js";
+import { TablesAssembler } from "./tables-transfer.js";
 
 /**
  * The initial and maximum exponential backoff before a replica that ran out of memory requests the
@@ -414,7 +414,10 @@ export class Backup {
     this.#assembly ??= new TablesAssembler();
     this.#resumedAt = now;
     const tables = this.#assembly.add(message);
+    const { received } = this.#assembly;
     if (tables !== undefined) this.#beginScan(tables, now);
+    // A part was lost. The new round makes the primary start again.
+    else if (received !== message.offset + message.bytes.length) this.#resume(now);
   }
 
   /** Clears the replica and starts the scan at the tables' sequence. */

@@ -1,16 +1,11 @@
-// Sends and receives a full resynchronization (PROTOCOL §7): the shard's metadata, the hottest
-// items, then a scan of all items. Each chunk is ordered in the stream at the sequence at which it
-// was read.
+// Sends the items of a full resynchronization (PROTOCOL §7): the hottest, then a scan of all. Each
+// chunk is ordered in the stream at the sequence at which it was read.
 
-import type { Instant } from "../../base/time.js";
-import type { Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { type HeldRange, type ScanChunk, scanEnd } from "../../model/shard-store.js";
-import type { CatchUpPacer } from "./catch-up-pacer.js";
-import type { MessageHead, Tables } from "./message.js";
-import type { Outbox } from "./outbox.js";
 import type { ReplicaProgress } from "./progress.js";
 import type { ReplicaData } from "./replica-data.js";
+import type { CatchUpContext } from "./tables-transfer.js";
 
 /** The window of a scan, in chunks of the maximum size: one arrives while the other is applied. */
 const chunksInFlightMax = 2;
@@ -22,50 +17,6 @@ const hottestMax = 4096;
 
 /** A scratch buffer for all chunks, which is safe because `send` encodes synchronously (ADR 37). */
 const buffer = new Uint8Array(2 * limits.catchUpChunkBytes);
-
-/** The size limit for received tables, far above that of any valid export. */
-const tablesBytesMax = 1024 * 1024 * 1024;
-
-export type CatchUpContext = {
-  readonly data: ReplicaData;
-  readonly outbox: Outbox;
-  readonly head: MessageHead;
-  readonly time: ShardTime;
-  readonly now: Instant;
-  /** Bytes of one part or chunk. */
-  readonly chunkBytes: number;
-  readonly pacer: CatchUpPacer;
-};
-
-/**
- * Sends all tables as they are now, in parts.
- * @param full true at the start of a full catch-up, false at the end of a rewind's responses
- */
-export function sendTables(
-  progress: ReplicaProgress,
-  context: CatchUpContext,
-  full: boolean,
-): void {
-  const { data, outbox, head, time, chunkBytes } = context;
-  const tables = data.store.exportTables();
-  context.pacer.spend(tables.length);
-  let offset = 0;
-  do {
-    const bytes = tables.subarray(offset, offset + chunkBytes);
-    outbox.send(progress.member, {
-      kind: "tables",
-      ...head,
-      full,
-      at: data.last,
-      time,
-      lineage: data.lineage,
-      offset,
-      total: tables.length,
-      bytes,
-    });
-    offset += bytes.length;
-  } while (offset < tables.length);
-}
 
 /**
  * Sends chunks of the scan while few are in flight and the pacer allows. Call this only after the
@@ -121,35 +72,4 @@ function takeHottest(
   progress.hottest = hashes.slice(taken);
   // ⚑ ahead-of-one-position
   return { items, skipped: [], to: from + 1 };
-}
-
-/** Reassembles the parts of a table export at a replica; parts of one export arrive in order. */
-export class TablesAssembler {
-  #at: Sequence | undefined;
-  #bytes = new Uint8Array(0);
-  #filled = 0;
-
-  /** Returns the last part's message, with all bytes, once the export is complete. */
-  add(part: Tables): Tables | undefined {
-    if (part.offset === 0 && part.bytes.length <= part.total && part.total <= tablesBytesMax) {
-      this.#at = part.at;
-      this.#bytes = new Uint8Array(part.total);
-      this.#filled = 0;
-    }
-    // ⚑ tables-of-one-export
-    const isNext =
-      part.at === this.#at &&
-      part.total === this.#bytes.length &&
-      part.offset === this.#filled &&
-      part.offset + part.bytes.length <= part.total;
-    if (!isNext) return undefined;
-    this.#bytes.set(part.bytes, part.offset);
-    this.#filled += part.bytes.length;
-    if (this.#filled < part.total) return undefined;
-    return { ...part, offset: 0, bytes: this.#bytes };
-  }
-
-  get hasStarted(): boolean {
-    return this.#at !== undefined;
-  }
 }

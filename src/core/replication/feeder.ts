@@ -14,7 +14,7 @@ import {
   sameMember,
 } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
-import { type CatchUpContext, sendChunks, sendTables } from "./catch-up.js";
+import { sendChunks } from "./catch-up.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { Contacts } from "./contacts.js";
 import { lastCommon } from "./lineage.js";
@@ -26,6 +26,7 @@ import type { ReplicaData } from "./replica-data.js";
 import type { RecordRun } from "./replication-log.js";
 import { RetainedItems } from "./retained-items.js";
 import type { ResolvedSettings } from "./settings.js";
+import { type CatchUpContext, OutgoingTables } from "./tables-transfer.js";
 
 /** Records per append message: limits the time a replica spends on one. */
 const recordsPerAppendMax = 1024;
@@ -187,7 +188,22 @@ export class Feeder {
     const isCompared = hasItems && this.#data.store.comparesItems;
     progress.retained = isCompared ? new RetainedItems(now) : undefined;
     progress.hottest = isCompared ? [] : undefined;
-    sendTables(progress, this.contextOf(progress, now), true);
+    const context = this.contextOf(progress, now);
+    progress.tables = new OutgoingTables(progress.member, context, true);
+    // The first part responds to the resume, so it does not wait for the pacer.
+    progress.tables.sendPart(context);
+    this.#sendTables(progress, now);
+  }
+
+  /** Returns whether the replica has been sent all of its tables. */
+  #sendTables(progress: ReplicaProgress, now: Instant): boolean {
+    const { tables } = progress;
+    if (tables === undefined) return true;
+    tables.send(this.contextOf(progress, now));
+    if (!tables.parts.isSent) return false;
+    progress.tables = undefined;
+    progress.respondedAt = now;
+    return true;
   }
 
   /** Asks replicas to acknowledge immediately instead of at their next tick. */
@@ -200,7 +216,7 @@ export class Feeder {
     const isAckAwaited = this.#isAckAwaited;
     this.#isAckAwaited = false;
     for (const progress of this.#replicas) {
-      if (!progress.isStreaming) continue;
+      if (!progress.isStreaming || !this.#sendTables(progress, now)) continue;
       this.#sendRecords(progress, now);
       const requestsAck = isAckAwaited && progress.acked < this.#data.last;
       if (requestsAck) this.#sendAppend(progress, now);

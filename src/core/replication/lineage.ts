@@ -51,7 +51,7 @@ export function lastCommonWithReader(
   epoch: Epoch,
   sequence: Sequence,
 ): Sequence | undefined {
-  const index = replica.lineage.findIndex((entry) => entry.epoch === epoch);
+  const index = replica.lineage.findLastIndex((entry) => entry.epoch === epoch);
   return index < 0 ? undefined : (Math.min(sequence, epochEnd(replica, index)) as Sequence);
 }
 
@@ -76,7 +76,8 @@ export function epochOfSequence(lineage: Lineage, sequence: Sequence): Epoch | u
 
 /** Whether this lineage lacks a record of this sequence: a later epoch began without it. */
 export function isLost(lineage: Lineage, sequence: Sequence): boolean {
-  const next = lineage.find((entry) => entry.start > sequence);
+  // Session reads come here, mostly with recent sequences, and an old shard has many epochs.
+  const next = lineage[lineage.findLastIndex((entry) => entry.start <= sequence) + 1];
   // ⚑ inherited-is-not-lost
   return next !== undefined && sequence > next.inherited;
 }

@@ -225,7 +225,7 @@ export const rareMessage = union(
       bytes,
       time,
     }),
-    /** Replica → primary: the bytes received of that record. Only for flow control. */
+    /** Replica → primary: the bytes received of that record or of tables, for flow control. */
     "part-ack": struct({ ...head, sequence: streamSequence, received: counter() }),
   },
   2,

@@ -4,15 +4,9 @@
 import { assert } from "../../base/assert.js";
 import { after, type Duration, distantPast, type Instant, later } from "../../base/time.js";
 import type { DataRecord } from "../../model/data-record.js";
-import type { Sequence } from "../../model/ids.js";
+import type { Sequence, ShardTime } from "../../model/ids.js";
 import type { PlainItem } from "../../model/plain-item.js";
-import {
-  counterCeiling,
-  counterOf,
-  firstSequence,
-  nextSequence,
-  noSequence,
-} from "../../model/sequence.js";
+import { firstSequence, nextSequence, noSequence } from "../../model/sequence.js";
 import {
   departedMembersOf,
   hasMember,
@@ -21,7 +15,6 @@ import {
   sameMember,
 } from "../../model/shard-map.js";
 import { scanEnd } from "../../model/shard-store.js";
-import { sendTables } from "./catch-up.js";
 import type { CatchUpPacer } from "./catch-up-pacer.js";
 import type { Contacts } from "./contacts.js";
 import { EarlyResumes } from "./early-resumes.js";
@@ -38,6 +31,7 @@ import type { Release, ReplicaProgressStatus } from "./ready.js";
 import type { ReplicaData } from "./replica-data.js";
 import { serveFetch } from "./rewind-response.js";
 import type { ResolvedSettings } from "./settings.js";
+import { sendRewindTables } from "./tables-transfer.js";
 
 /** A replica that lacks at most this many records begins to count towards the in-sync set. */
 const candidateLagMax = 256;
@@ -51,6 +45,9 @@ const timeRecordMs = 100;
 /** Time between two checks of the in-sync set; acks cause further ones. */
 const maintenanceMs = 100;
 
+/** Lets a simulation start an epoch as if it had already logged `records`, at this shard time. */
+export type SimulatedAge = (shard: Shard) => { readonly records: number; readonly time: ShardTime };
+
 export type PrimaryOptions = {
   readonly data: ReplicaData;
   readonly outbox: Outbox;
@@ -59,6 +56,7 @@ export type PrimaryOptions = {
   readonly pacer: CatchUpPacer;
   readonly contacts: Contacts;
   readonly regionOf: FeederOptions["regionOf"];
+  readonly simulatedAge: SimulatedAge | undefined;
   readonly now: Instant;
 };
 
@@ -100,7 +98,6 @@ export class Primary {
   #tickedAt: Instant;
   #timeLoggedAt: Instant;
   #maintainedAt: Instant = distantPast;
-  #warnedFull = false;
   /** Where this replica's own journal is waiting for the disk, and since when. */
   #journalWait: { readonly at: Sequence; readonly since: Instant } | undefined;
 
@@ -114,8 +111,10 @@ export class Primary {
     this.#contacts = contacts;
     this.#tickedAt = now;
     this.#timeLoggedAt = now;
+    const age = options.simulatedAge?.(shard);
+    if (age !== undefined && age.time > data.clock.now(now)) data.clock.beginAt(age.time, now);
     // ⚑ epoch-begins-higher
-    this.#start = firstSequence(shard.ordinal);
+    this.#start = (firstSequence(shard.ordinal) + (age?.records ?? 0)) as Sequence;
     assertSameProcess(shard.primary ?? data.self, data.self);
     assert(
       this.#start > data.last,
@@ -281,6 +280,8 @@ export class Primary {
     }
     this.#contacts.recordContact(from);
     progress.confirmed = true;
+    // The replica has the tables of an earlier response to the same resume.
+    progress.tables = undefined;
     progress.recordAck(ack, now);
     const hasCaughtUp =
       progress.state === "rewinding"
@@ -300,6 +301,11 @@ export class Primary {
       if (!isRetained) this.#outbox.drop(from, resume, "not-a-copy");
       return;
     }
+    if (resume.round === progress.round && progress.tables !== undefined) {
+      progress.recordContact(now, false);
+      progress.tables.probe(this.#feeder.contextOf(progress, now));
+      return;
+    }
     if (resume.round < progress.round || this.#feeder.hasResponded(progress, resume, now)) {
       this.#outbox.drop(from, resume, "stale-round");
       return;
@@ -307,6 +313,7 @@ export class Primary {
     progress.recordContact(now, false);
     progress.round = resume.round;
     progress.confirmed = false;
+    progress.tables = undefined;
     progress.respondedAt = now;
     // ⚑ lost-changes-are-named
     if (this.#requestLostChanges(progress, resume)) return;
@@ -374,7 +381,7 @@ export class Primary {
   receivePartAck(from: Member, { round, sequence, received }: PartAck, now: Instant): void {
     const progress = this.#feeder.progressOf(from);
     if (progress?.round !== round) return;
-    const { outgoing } = progress;
+    const outgoing = progress.tables?.parts ?? progress.outgoing;
     // The last acknowledgements arrive when all parts have been sent.
     const isProgress =
       outgoing?.sequence === sequence
@@ -394,7 +401,7 @@ export class Primary {
     progress.confirmed = true;
     const context = this.#feeder.contextOf(progress, now);
     if (fetch.names.length === 0) {
-      sendTables(progress, context, false);
+      sendRewindTables(progress, context, this.#settings().rewindBytesMax);
       progress.recordContact(now, true);
       return;
     }
@@ -453,7 +460,6 @@ export class Primary {
     for (const progress of this.#feeder.all()) {
       if (progress.acked >= before) progress.recordBehind(now);
     }
-    this.#warnWhenFull();
   }
 
   #log(record: DataRecord, sequence: Sequence, now: Instant): void {
@@ -575,11 +581,5 @@ export class Primary {
     this.#tickedAt = now;
     if (gap <= 0) return;
     for (const progress of this.#feeder.all()) progress.discountPause(gap);
-  }
-
-  #warnWhenFull(): void {
-    if (this.#warnedFull || counterOf(this.#data.last) < counterCeiling) return;
-    this.#warnedFull = true;
-    this.#outbox.record({ kind: "epoch-nearly-full" });
   }
 }

@@ -13,6 +13,7 @@ import type { OutgoingRecord } from "./record-parts.js";
 import { unjournaledCursor } from "./replica-journal.js";
 import type { RecordRun } from "./replication-log.js";
 import type { RetainedItems } from "./retained-items.js";
+import type { OutgoingTables } from "./tables-transfer.js";
 
 export class ReplicaProgress {
   readonly member: Member;
@@ -69,6 +70,8 @@ export class ReplicaProgress {
   inFlightBytes = 0;
   /** The record at `next`, while it is sent in parts. */
   outgoing: OutgoingRecord | undefined;
+  /** The tables of a full resynchronization while they are being sent. Records follow them. */
+  tables: OutgoingTables | undefined;
   /** The part of the scan's window that is in use. */
   chunkBytesInFlight = 0;
   /** Alternating entries: the end and the size of each chunk in flight. */

@@ -71,9 +71,7 @@ export type ReplicaEvent =
   /** The primary invalidated keys that a deposed primary had overwritten. */
   | { readonly kind: "lost-keys-invalidated"; readonly by: Member; readonly count: number }
   /** The primary proposes to continue without this replica. */
-  | { readonly kind: "lagging"; readonly member: Member; readonly acked: Sequence }
-  /** The epoch's sequences are nearly exhausted: the shard needs a new epoch. */
-  | { readonly kind: "epoch-nearly-full" };
+  | { readonly kind: "lagging"; readonly member: Member; readonly acked: Sequence };
 
 /** A message that was ignored, and why. */
 export type DroppedMessage = {

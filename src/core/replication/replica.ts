@@ -25,7 +25,7 @@ import { isLost, lastCommonWithReader, lostRanges } from "./lineage.js";
 import { LogMemory } from "./log-memory.js";
 import type { Append, ReplicationMessage } from "./message.js";
 import { Outbox } from "./outbox.js";
-import { Primary } from "./primary.js";
+import { Primary, type SimulatedAge } from "./primary.js";
 import type {
   Release,
   ReplicaPosition,
@@ -80,6 +80,7 @@ export type ReplicaOptions = {
   readonly logMemory?: LogMemory;
   /** The region of a member's node. Default: unknown, so that no replica relays records. */
   readonly regionOf?: (member: Member) => string | undefined;
+  readonly simulatedAge?: SimulatedAge | undefined;
 };
 
 const unlimited: CatchUpPace = {
@@ -98,6 +99,7 @@ export class Replica {
   readonly #pacer: CatchUpPacer;
   readonly #contacts: Contacts;
   readonly #regionOf: (member: Member) => string | undefined;
+  readonly #simulatedAge: SimulatedAge | undefined;
   #settings: ResolvedSettings;
   #shard: Shard | undefined;
   #role: ReplicaRole = "none";
@@ -114,6 +116,7 @@ export class Replica {
     this.#pacer = options.pacer ?? new CatchUpPacer(unlimited);
     this.#contacts = options.contacts ?? new Contacts();
     this.#regionOf = options.regionOf ?? (() => undefined);
+    this.#simulatedAge = options.simulatedAge;
     const memory = options.logMemory ?? new LogMemory();
     const log = { recordsMax: this.#settings.logRecordsMax, memory };
     this.#data = new ReplicaData(options.self, options.store, log, options.journal);
@@ -268,6 +271,11 @@ export class Replica {
       append.epoch === this.#fence.epoch && sameMember(this.#shard?.primary, from);
     // ⚑ response-stands-for-an-ack
     return isFromPrimary && this.#backup?.coalesceAck(append) === true;
+  }
+
+  /** Whether an export is following the records. A new epoch would restart it. */
+  get isObserved(): boolean {
+    return this.#data.observers.length > 0;
   }
 
   /** Subscribes to applied records. Returns a function that unsubscribes. */
@@ -449,6 +457,7 @@ export class Replica {
       pacer: this.#pacer,
       contacts: this.#contacts,
       regionOf: this.#regionOf,
+      simulatedAge: this.#simulatedAge,
       now,
     };
     if (this.#role === "primary") this.#primary = new Primary(parts);

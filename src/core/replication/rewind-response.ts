@@ -5,8 +5,8 @@ import type { DataRecord } from "../../model/data-record.js";
 import type { Sequence } from "../../model/ids.js";
 import type { Member } from "../../model/shard-map.js";
 import type { TransferredItem } from "../../model/shard-store.js";
-import type { CatchUpContext } from "./catch-up.js";
 import type { RewindFetch } from "./message.js";
+import type { CatchUpContext } from "./tables-transfer.js";
 
 export type FetchContext = CatchUpContext & {
   readonly member: Member;

@@ -7,7 +7,6 @@ import { toHex } from "../../base/bytes.js";
 import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { Epoch, Sequence } from "../../model/ids.js";
 import type { NamespacedKey, TransferredItem } from "../../model/shard-store.js";
-import { TablesAssembler } from "./catch-up.js";
 import { epochOfSequence } from "./lineage.js";
 import type {
   Append,
@@ -19,6 +18,7 @@ import type {
 } from "./message.js";
 import type { ReplicaData } from "./replica-data.js";
 import { bytesOfRecord } from "./stream-record.js";
+import { TablesAssembler } from "./tables-transfer.js";
 
 /** The maximum keys per fetch. */
 const keysPerFetchMax = 1024;

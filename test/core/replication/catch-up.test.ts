@@ -1,8 +1,8 @@
 // Replica catch-up: full synchronization (tables, scan and stream), resuming from the replication
 // log, and limits.
 import { describe, expect, it, vi } from "vitest";
-import { TablesAssembler } from "../../../src/core/replication/catch-up.js";
 import type { ReplicationMessage, Tables } from "../../../src/core/replication/message.js";
+import { TablesAssembler } from "../../../src/core/replication/tables-transfer.js";
 import { epoch, sequence, shardTime } from "../../../src/model/ids.js";
 import { setRequest, testNamespace } from "./replica-node.js";
 import { testShard, World } from "./world.js";
