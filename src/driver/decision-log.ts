@@ -2,7 +2,7 @@
 // explains a failover.
 
 import type { ControlState, HistoryRow } from "../core/control/state/control-state.js";
-import type { HistoryKind } from "../core/control/state/history.js";
+import { type HistoryKind, reportedKind } from "../core/control/state/history.js";
 import { idRanges } from "../model/id-ranges.js";
 import type { Logger } from "../ports/logger.js";
 
@@ -27,14 +27,16 @@ export function logDecisions(after: ControlState, before: ControlState, logger: 
   if (history === before.history) return;
   const lastLogged = history.findLastIndex(({ index }) => index <= before.appliedIndex);
   for (const row of history.slice(lastLogged + 1)) {
-    const level = warningKinds.has(row.kind) ? "warn" : "info";
-    logger[level](row.kind, fieldsOf(row));
+    const kind = reportedKind(row);
+    const level = warningKinds.has(kind) ? "warn" : "info";
+    logger[level](kind, fieldsOf(row));
   }
 }
 
 /** Decisions that start a new epoch for their shards. The epoch is the entry's index. */
 const newEpochKinds: ReadonlySet<string> = new Set<HistoryKind>([
   "install",
+  "renewal",
   "failover",
   "cold-start",
   "promotion",

@@ -7,6 +7,7 @@ import { encodeLoggedCommand } from "../core/control/codec.js";
 import type { Bootstrap, Command, CommandResult } from "../core/control/commands/command.js";
 import { missingHistoryRow } from "../core/control/commands/note-change.js";
 import { Coordinator } from "../core/control/leader/coordinator.js";
+import type { Divergence } from "../core/control/leader/divergence.js";
 import type { LeaseMessage } from "../core/control/lease/message.js";
 import type { ControlState } from "../core/control/state/control-state.js";
 import type { Membership } from "../core/raft/membership.js";
@@ -18,6 +19,7 @@ import type { Clock } from "../ports/clock.js";
 import type { Logger } from "../ports/logger.js";
 import { logDecisions } from "./decision-log.js";
 import { HeldConfirmations } from "./held-confirmations.js";
+import type { NodeWarnings } from "./node-warnings.js";
 import type { ClusterUpgrade } from "./raft/cluster-upgrade.js";
 import type { ControlMachine } from "./raft/control-machine.js";
 import type { RaftDriver } from "./raft/raft-driver.js";
@@ -30,6 +32,7 @@ export type LeaderDriverOptions = {
   readonly machine: ControlMachine;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly warnings: NodeWarnings;
   readonly expectedNodes: number;
   readonly voters: VoterChanges;
   readonly upgrade: ClusterUpgrade;
@@ -162,16 +165,20 @@ export class LeaderDriver {
       if (!mayWait || !this.#held.hold(to, message)) this.#options.send(to, message);
     }
     if (ready.successor !== undefined) this.#transferLeadership(ready.successor, now);
-    for (const divergence of ready.divergences) {
-      this.#options.logger.error(
-        "a node's Raft state machine has diverged from the leader's (I4)",
-        {
-          node: divergence.node,
-          appliedIndex: divergence.appliedIndex,
-        },
-      );
-    }
+    for (const divergence of ready.divergences) this.#reportDivergence(divergence, now);
     return true;
+  }
+
+  /** No node is stopped, since the leader may be the one whose state is wrong. */
+  #reportDivergence({ node, appliedIndex }: Divergence, now: Instant): void {
+    const { self, warnings, logger } = this.#options;
+    const remedy =
+      "compare the state hashes in `cachectl raft status` on each node, " +
+      "and replace the node that differs from the majority";
+    const text = `the control state of ${node} differs from that of the leader, ${self}: ${remedy}`;
+    if (!warnings.raise({ kind: "state_diverged", text }, now)) return;
+    const message = "a node's Raft state machine has diverged from the leader's (I4)";
+    logger.error(message, { node, appliedIndex });
   }
 
   #voters(): { readonly self: NodeId; readonly ids: readonly NodeId[] } {

@@ -2,6 +2,7 @@
 // network).
 
 import type { RaftConfig } from "../core/raft/config.js";
+import type { SimulatedAge } from "../core/replication/primary.js";
 import type { NodeId, StoreId } from "../model/ids.js";
 import type { Settings } from "../model/settings.js";
 import type { CacheEngine } from "../model/shard-store.js";
@@ -78,6 +79,10 @@ export type NodeOptions = {
   readonly compaction?: CompactionPolicy;
   /** For simulations, whose journals are tiny. */
   readonly journalPace?: JournalTuning;
+  /** For simulations of an old cluster. */
+  readonly simulatedAge?: SimulatedAge | undefined;
+  /** For simulations, which store few outcomes. Default: `limits.dedupeBytesMax`. */
+  readonly dedupeBytesMax?: number | undefined;
   /** The seed for election timeouts. */
   readonly seed: number;
   readonly engine: CacheEngine;

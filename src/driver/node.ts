@@ -27,6 +27,7 @@ import { InternalErrors } from "./internal-errors.js";
 import { LeaderDriver } from "./leader-driver.js";
 import { MessageRouter } from "./message-router.js";
 import type { NodeOptions } from "./node-options.js";
+import { NodeWarnings } from "./node-warnings.js";
 import { Pacing, type TickListener } from "./pacing.js";
 import { PeerCalls } from "./peer-calls.js";
 import { PeerDirectory } from "./peer-directory.js";
@@ -61,6 +62,7 @@ export class NodeDriver {
   readonly hotKeys: HotKeys;
   readonly openRounds = new OpenRounds();
   readonly errors: InternalErrors;
+  readonly warnings: NodeWarnings;
   readonly disk: DiskWatch;
   readonly background: Background;
   readonly #raft: Raft;
@@ -90,6 +92,7 @@ export class NodeDriver {
   constructor(options: NodeOptions) {
     this.options = options;
     this.background = new Background(options.ports);
+    this.warnings = new NodeWarnings(options.ports);
     this.disk = new DiskWatch(options.ports);
     this.hotKeys = new HotKeys(options.busyShare ?? (() => 0), options.requestsPerSecondMin);
     this.#directory = new PeerDirectory(options);
@@ -186,6 +189,7 @@ export class NodeDriver {
       machine,
       clock,
       logger,
+      warnings: this.warnings,
       expectedNodes: options.expectedNodes,
       send: (to, message) => this.#router.sendLease(to, message),
       isQuiet: () => this.#ticker.pace === "quiet",
@@ -482,6 +486,7 @@ export class NodeDriver {
     this.#hasActivity = true;
     if (depth === "tend") this.#maintain(now);
     this.#process?.shards.tick(now, lateMs);
+    for (const task of this.#process?.upkeep ?? []) task.tick(now);
     this.#process?.ages.tick(now);
     this.#process?.regions.tick(now, lateMs);
     this.#pacing.callListeners(now);
@@ -575,6 +580,7 @@ export class NodeDriver {
       hotKeys: this.hotKeys,
       openRounds: this.openRounds,
       errors: this.errors,
+      warnings: this.warnings,
       disk: this.disk,
       background: this.background,
       calls: this.calls,

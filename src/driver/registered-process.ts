@@ -2,6 +2,7 @@
 // replicas and its lease.
 
 import { Random } from "../base/random.js";
+import type { Instant } from "../base/time.js";
 import type { Command } from "../core/control/commands/command.js";
 import type { LeaseMessage } from "../core/control/lease/message.js";
 import { Origins } from "../core/control/origin/origins.js";
@@ -17,8 +18,10 @@ import { IndirectProbeDriver } from "./indirect-probe-driver.js";
 import type { ErrorReporter } from "./internal-errors.js";
 import { LeaseDriver } from "./lease-driver.js";
 import type { NodeOptions } from "./node-options.js";
+import type { NodeWarnings } from "./node-warnings.js";
 import type { PeerCalls } from "./peer-calls.js";
 import { RegionWatch } from "./region-watch.js";
+import { EpochRenewals } from "./shard/epoch-renewals.js";
 import { LeaderRequests } from "./shard/leader-requests.js";
 import { LoadEnds } from "./shard/load-ends.js";
 import { LockGuard } from "./shard/lock-guard.js";
@@ -31,6 +34,8 @@ export type RegisteredProcess = {
   readonly shards: ShardTable;
   readonly leases: LeaseDriver;
   readonly requests: LeaderRequests;
+  /** The periodic work that keeps the counters and tables of primaries within bounds. */
+  readonly upkeep: readonly { tick(now: Instant): void }[];
   readonly ages: AgeDriver;
   readonly regions: RegionWatch;
   readonly origins: Origins;
@@ -49,6 +54,7 @@ export type ProcessEnvironment = {
   readonly leader: () => NodeId | undefined;
   readonly raftTerm: () => Term;
   readonly errors: ErrorReporter;
+  readonly warnings: NodeWarnings;
   readonly voters: () => readonly NodeId[];
   readonly submit: (command: Command, retry: boolean) => void;
   readonly send: (to: NodeId, message: LeaseMessage) => void;
@@ -56,6 +62,7 @@ export type ProcessEnvironment = {
 };
 
 /** Creates the parts of a newly registered process. */
+// tidy: wiring, it only connects the parts of a process
 export function openProcess(member: Member, node: ProcessEnvironment): RegisteredProcess {
   const { options, calls, hotKeys, state, leader, raftTerm, voters, submit, send, wake } = node;
   const { clock, timers, transport, logger, metrics } = options.ports;
@@ -63,6 +70,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const loadEnds = new LoadEnds({ self: member.node, calls, clock, origins, wake });
   const shards: ShardTable = new ShardTable({
     errors: node.errors,
+    warnings: node.warnings,
     background: node.background,
     origins,
     loadEnds,
@@ -78,6 +86,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     stepRunner: options.ports.stepRunner,
     memoryBytes: options.memoryBytes,
     trustsOutages: options.trustsOutages === true,
+    simulatedAge: options.simulatedAge,
     hotKeys,
     openRounds: node.openRounds,
     transport,
@@ -119,7 +128,8 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const regions = new RegionWatch({ self: member.node, state, voters, logger });
   const ages = new AgeDriver({ self: member, clock, calls, state, shards, regions, wake });
   const probe = new IndirectProbeDriver({ self: member, calls, send });
-  return { member, shards, leases, requests, ages, regions, origins, loadEnds, probe };
+  const upkeep = [new EpochRenewals(shards, (command) => submit(command, false))];
+  return { member, shards, leases, requests, upkeep, ages, regions, origins, loadEnds, probe };
 }
 
 /** Reports the replication positions that the leader requested. */

@@ -14,8 +14,17 @@ export const ordinalLimit = 2 ** 21;
 /** A sequence in records and messages of replication. */
 export const streamSequence: Shape<Sequence> = intRange(0, ordinalLimit * countersPerEpoch - 1);
 
-/** At this counter, the primary requests a new epoch. */
-export const counterCeiling = countersPerEpoch - 2 ** 20;
+/** The counters at which a primary acts, so that its epoch never runs out of sequences. */
+export const counterThresholds = {
+  /** It requests a new epoch at a convenient moment. */
+  renew: countersPerEpoch / 2,
+  /** It no longer waits for such a moment. */
+  renewNow: (countersPerEpoch / 4) * 3,
+  /** It rejects writes. The rest is for expirations, evictions and load leases. */
+  rejectWrites: countersPerEpoch - 2 ** 24,
+  /** It logs nothing more. The rest covers the time until the next check. */
+  stop: countersPerEpoch - 2 ** 23,
+} as const;
 
 /** The sequence before the first record of every shard. */
 export const noSequence = 0 as Sequence;

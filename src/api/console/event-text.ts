@@ -53,6 +53,7 @@ const formatters: Readonly<Record<HistoryKind, Formatter>> = {
     (row, shards) =>
       `${shards} failed over from ${row.from || "a lost node"} to ${row.to}${because(row)}.`,
   ],
+  renewal: ["cluster", ({ to }, shards) => `${shards} began a new epoch on ${to}.`],
   "cold-start": [
     "failure",
     (row, shards) => `${shards} started empty on ${row.to}${because(row)}.`,

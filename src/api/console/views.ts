@@ -6,6 +6,7 @@ import type {
   HistoryRow,
   LossRecord,
 } from "../../core/control/state/control-state.js";
+import { reportedKind } from "../../core/control/state/history.js";
 import { healthOf } from "../../model/cluster-health.js";
 import { settingRows } from "../../model/namespace-config.js";
 import { configTexts } from "../../model/namespace-schema.js";
@@ -161,7 +162,8 @@ export function operationViews({ reports }: WatchedState, state: ControlState): 
 
 export function eventViews(history: readonly HistoryRow[]): EventView[] {
   return history.slice(-eventsMax).map((row) => {
-    return { index: row.index, time: row.time, by: row.by ?? "", ...eventText(row) };
+    const text = eventText({ ...row, kind: reportedKind(row) });
+    return { index: row.index, time: row.time, by: row.by ?? "", ...text };
   });
 }
 

@@ -59,6 +59,19 @@ export class KeySampler {
     this.#sample(namespace, key, "writes", bytes);
   }
 
+  /** Adds bytes to a request that was already counted. They are not sampled. */
+  addBytes(namespace: ResolvedNamespace, key: Uint8Array, bytes: number): void {
+    const cost = bytes / bytesPerUnit;
+    const at = this.#indexOf(namespace, key);
+    this.#cost += cost;
+    this.#heaviest.add(at, cost);
+    const use = this.#uses[at];
+    if (use === undefined) return;
+    use.bytes += bytes;
+    use.cost += cost;
+    use.key ??= key.slice();
+  }
+
   /** Counts near cache hits, which cost the node nothing but add to the key's weight. */
   recordNearHits(namespace: ResolvedNamespace, key: Uint8Array, reads: number): void {
     const at = this.#indexOf(namespace, key);

@@ -1,9 +1,16 @@
 // Counts the reads and writes of keys in one shard replica.
 
-import type { HotHint } from "../../model/data-request.js";
+import { type HotHint, valueBytesOf } from "../../model/data-request.js";
 import type { PlainItem } from "../../model/plain-item.js";
-import type { MutationRequest, ResolvedNamespace, ShardStore } from "../../model/shard-store.js";
+import type {
+  Evaluation,
+  MutationRequest,
+  ResolvedNamespace,
+  ShardStore,
+} from "../../model/shard-store.js";
 import type { HotKeys } from "./hot-keys.js";
+
+const noKeys: readonly Uint8Array[] = [];
 
 export class KeyUses {
   readonly #hotKeys: HotKeys;
@@ -34,22 +41,26 @@ export class KeyUses {
     return namespace && this.#hotKeys.hint(namespace, item.key);
   }
 
-  write(request: MutationRequest): void {
+  /** Counts a write or an atomic operation. The keys that it read share its bytes equally. */
+  recordEvaluated(request: MutationRequest, evaluation: Evaluation): void {
     const { sampler } = this.#hotKeys;
-    if (!sampler.shouldSample() || request.kind === "invalidate") return;
-    const namespace = this.#store.resolve(request.namespace);
-    const bytes = request.kind === "set" ? request.value.length : 0;
-    const use = request.kind === "step" && request.isRead ? "read" : "write";
-    if (namespace !== undefined) sampler[use](namespace, request.key, bytes);
+    const keys = (evaluation.kind === "answer" && evaluation.keysRead) || noKeys;
+    const count = Math.max(1, keys.length);
+    for (let at = 0; at < count; at++) {
+      if (!sampler.shouldSample() || request.kind === "invalidate") continue;
+      const namespace = this.#store.resolve(request.namespace);
+      if (namespace === undefined) return;
+      const bytes = (valueBytesOf(request) + resultBytesOf(evaluation)) / count;
+      const isRead = at > 0 || (request.kind === "step" && request.isRead);
+      const key = at === 0 ? request.key : (keys[at] as Uint8Array);
+      sampler[isRead ? "read" : "write"](namespace, key, bytes);
+    }
   }
 
-  /** Counts the lookups of an atomic operation after its first, which {@link write} has counted. */
-  recordExtraReads(name: string, keys: readonly Uint8Array[] = []): void {
-    const { sampler } = this.#hotKeys;
-    for (let at = 1; at < keys.length; at++) {
-      const namespace = sampler.shouldSample() ? this.#store.resolve(name) : undefined;
-      if (namespace !== undefined) sampler.read(namespace, keys[at] as Uint8Array, 0);
-    }
+  /** Counts the reply to a fast path read of a large collection, whose item has no elements. */
+  recordPagedReply(item: PlainItem, bytes: number): void {
+    const namespace = this.#store.configOf(item.namespace);
+    if (namespace !== undefined) this.#hotKeys.sampler.addBytes(namespace, item.key, bytes);
   }
 
   /** Counts hits in clients' near caches. */
@@ -57,4 +68,9 @@ export class KeyUses {
     const namespace = this.#store.resolve(name);
     if (namespace !== undefined) this.#hotKeys.sampler.recordNearHits(namespace, key, reads);
   }
+}
+
+function resultBytesOf(evaluation: Evaluation): number {
+  if (evaluation.kind === "refuse") return 0;
+  return (evaluation.kind === "answer" ? evaluation.result : evaluation.step?.result)?.length ?? 0;
 }

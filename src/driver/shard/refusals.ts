@@ -14,6 +14,11 @@ export function overloaded(): CacheError {
   return new CacheError("OVERLOADED", "too many pending replies on this shard; retry later");
 }
 
+export function epochExhausted(): CacheError {
+  const message = "the shard has run out of sequence numbers and awaits a new epoch; retry later";
+  return new CacheError("OVERLOADED", message);
+}
+
 /** The error for a write whose primary changed while it waited for eviction. */
 export function demotedDuringEviction(): CacheError {
   return new CacheError("STALE_EPOCH", "the primary changed while the write awaited eviction");

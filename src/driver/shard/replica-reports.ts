@@ -1,6 +1,7 @@
 // Dispatches the reports of local replicas: in-sync set changes and lost writes go to the Raft log,
 // and replication events go to the logger and the metrics.
 
+import { unreachable } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
 import type { Command } from "../../core/control/commands/command.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
@@ -118,8 +119,20 @@ export class ReplicaReports {
         this.events.record(shard, { level, message, fields: { reason: event.reason } }, now);
         return;
       }
-      default:
+      case "loss-uncounted": {
+        const message = "unreplicated writes of a former primary were lost and cannot be counted";
+        const fields = { fromEpoch: event.fromEpoch };
+        this.events.record(shard, { level: "warn", message, fields }, now);
+        return;
+      }
+      case "snapshot-begun":
+      case "caught-up":
+      case "lost-keys-invalidated":
+      case "lagging":
         this.events.record(shard, { level: "debug", message: event.kind }, now);
+        return;
+      default:
+        unreachable(event);
     }
   }
 }

@@ -23,6 +23,7 @@ import type { Settings } from "../../model/settings.js";
 import type { Member, Shard } from "../../model/shard-map.js";
 import { sameMember } from "../../model/shard-map.js";
 import type { Eviction, MutationRequest, ShardStore } from "../../model/shard-store.js";
+import { type OutcomeCut, recordOfCut } from "../../model/stored-outcomes.js";
 import { KeyUses } from "../hot-keys/key-uses.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
 import { ConfigLog, type LatestUpdate } from "./config-records.js";
@@ -81,6 +82,7 @@ export class ShardDriver {
   #splitSlot: Slot | undefined;
   /** Whether an earlier primary may still skip tag invalidations. */
   #inheritsSkips = false;
+  #isPaused = false;
 
   constructor(options: ShardDriverOptions) {
     this.#options = options;
@@ -105,6 +107,7 @@ export class ShardDriver {
       regionOf,
       merged: options.merged,
       restored: options.restored,
+      simulatedAge: options.simulatedAge,
     });
     const { store, replica } = this;
     const { shard, settings, origins, loadEnds, loadWaiters: waiters, hotKeys } = options;
@@ -199,6 +202,11 @@ export class ShardDriver {
     return this.#configs.loggedIndex;
   }
 
+  /** Whether any reply is waiting for replicas. */
+  get hasHeldReplies(): boolean {
+    return this.#responses.held > 0;
+  }
+
   /** Whether any client is blocked on one of its keys. */
   get hasBlockedClients(): boolean {
     return this.#waits.hasWaiters;
@@ -211,7 +219,7 @@ export class ShardDriver {
   get isIdle(): boolean {
     const { replica, store } = this;
     if (replica.last() !== this.#lastTickSequence || !replica.isIdle) return false;
-    const isAwaited = this.#loads.hasWaiters || this.#waits.hasWaiters;
+    const isAwaited = this.#isPaused || this.#loads.hasWaiters || this.#waits.hasWaiters;
     return this.#responses.held === 0 && !isAwaited && !store.hasDirty();
   }
 
@@ -221,6 +229,7 @@ export class ShardDriver {
     this.fastPath.invalidate();
     const newEpoch = this.#record?.epoch !== shard.epoch;
     if (newEpoch) this.predecessorGoneAt = leaseEndOf(shard, state.settings, now);
+    if (newEpoch) this.#isPaused = false;
     if (newEpoch) this.store.skips.reset();
     if (newEpoch)
       this.#inheritsSkips = shard.ordinal > 1 && state.clusterVersion >= introducedIn.tagSkips;
@@ -270,6 +279,7 @@ export class ShardDriver {
 
   /** Whether it can serve as primary now. Side effect: the first success outdates tagged loads. */
   mayServe(): boolean {
+    if (this.#isPaused) return false;
     // ⚑ released-serves-no-more
     const serves = this.replica.isPrimary() && this.#configs.loggedIndex > 0 && this.hasLease();
     // Do this when serving starts, not when the epoch does: replicas already issue this epoch's
@@ -281,6 +291,13 @@ export class ShardDriver {
       this.#derived.beginServing(this.#options.journals.now());
     }
     return serves;
+  }
+
+  /** Makes new requests wait, at most until the next epoch. Held replies are still sent. */
+  setPaused(isPaused: boolean): void {
+    this.#isPaused = isPaused;
+    this.fastPath.invalidate();
+    this.#options.markDirty(this);
   }
 
   /** Whether lease and takeover wait allow the primary to serve at the current epoch now (§4). */
@@ -331,6 +348,11 @@ export class ShardDriver {
   /** Logs the links' delivery positions. Requires {@link mayServe}. */
   logLinkPositions(positions: readonly StoredPosition[], now: Instant): void {
     this.#append([{ kind: "link-positions", positions }], now);
+  }
+
+  /** Discards outcomes on all replicas. Requires {@link mayServe}. */
+  logOutcomeCut(cut: OutcomeCut, now: Instant): void {
+    this.#append([recordOfCut(cut)], now);
   }
 
   /** Cancels a blocked step whose caller has disconnected. */

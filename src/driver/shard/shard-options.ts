@@ -8,6 +8,7 @@ import type { RoundCounter } from "../../core/replication/backup.js";
 import type { CatchUpPacer } from "../../core/replication/catch-up-pacer.js";
 import type { Contacts } from "../../core/replication/contacts.js";
 import type { LogMemory } from "../../core/replication/log-memory.js";
+import type { SimulatedAge } from "../../core/replication/primary.js";
 import type { Send } from "../../core/replication/ready.js";
 import type { MergedReplica } from "../../core/replication/replica.js";
 import type { RestoredReplica } from "../../core/replication/sealed-replica.js";
@@ -20,6 +21,7 @@ import type { HotKeys } from "../hot-keys/hot-keys.js";
 import type { ErrorReporter } from "../internal-errors.js";
 import type { Journals } from "../journal/journals.js";
 import type { SegmentAncestry } from "../journal/shard-journal.js";
+import type { NodeWarnings } from "../node-warnings.js";
 import type { KeyHolds } from "./key-holds.js";
 import type { LoadEnds } from "./load-ends.js";
 import type { LockGuard } from "./lock-guard.js";
@@ -36,6 +38,7 @@ export type ShardOptions<Driver> = {
   readonly store: ShardStore;
   readonly settings: Settings;
   readonly errors: ErrorReporter;
+  readonly warnings: Pick<NodeWarnings, "raise">;
   readonly metrics: Metrics;
   /** The replica that this one was split from. */
   readonly origin?: Driver | undefined;
@@ -49,6 +52,7 @@ export type ShardOptions<Driver> = {
   readonly restored?: { readonly copy: RestoredReplica; readonly now: Instant } | undefined;
   /** Whether restored items stay valid after an outage of any length. */
   readonly trustsOutages: boolean;
+  readonly simulatedAge?: SimulatedAge | undefined;
   readonly send: Send;
   readonly rounds?: RoundCounter;
   /** Limits the catch-up traffic of all replicas that this process replicates to. */

@@ -217,6 +217,7 @@ export class ShardReads {
         last: this.#replica.last(),
       });
       if (evaluation.kind !== "answer") return undefined;
+      this.#driver.uses.recordEvaluated(request, evaluation);
       const reply = replyTo(request, evaluation, this.replyContext(now, evaluation.dependsOn));
       return reply.kind === "step" ? reply : undefined;
     } catch (error) {

@@ -69,10 +69,12 @@ import { WriteThrottles } from "./write-throttles.js";
 
 export type ShardTableOptions = ReplicaReportsOptions & {
   readonly errors: ShardDriverOptions["errors"];
+  readonly warnings: ShardDriverOptions["warnings"];
   readonly engine: CacheEngine;
   /** The node's memory for items. Its replication logs may use an additional fraction of it. */
   readonly memoryBytes: number;
   readonly trustsOutages: boolean;
+  readonly simulatedAge?: ShardDriverOptions["simulatedAge"];
   readonly hotKeys: HotKeys;
   readonly openRounds: OpenRounds;
   readonly origins: Origins;
@@ -613,6 +615,7 @@ export class ShardTable {
       store,
       ...from,
       trustsOutages,
+      simulatedAge: this.#options.simulatedAge,
       settings: state.settings,
       metrics,
       send: this.#frames.add,
@@ -622,6 +625,7 @@ export class ShardTable {
       logMemory: this.#logMemory,
       trims: this.evictor.trims,
       errors: this.#options.errors,
+      warnings: this.#options.warnings,
       holds: this.#holds,
       longSteps: this.longSteps,
       throttles: this.throttles,

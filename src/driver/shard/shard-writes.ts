@@ -15,13 +15,16 @@ import {
 import type { Sequence } from "../../model/ids.js";
 import { holdLostError } from "../../model/key-hold.js";
 import { isSliceExceeded } from "../../model/long-steps/signals.js";
+import { isUnevictable } from "../../model/namespace-config.js";
 import { PlainItem } from "../../model/plain-item.js";
+import { counterOf, counterThresholds } from "../../model/sequence.js";
 import type { Evaluation, Eviction, MutationRequest, ShardStore } from "../../model/shard-store.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
+import type { NodeWarnings } from "../node-warnings.js";
 import type { KeyHolds } from "./key-holds.js";
 import type { WriteCause } from "./link-records.js";
 import type { LongSteps } from "./long-steps.js";
-import { indeterminate, leaseExpired, overloaded } from "./refusals.js";
+import { epochExhausted, indeterminate, leaseExpired, overloaded } from "./refusals.js";
 import {
   isEmptyStep,
   type ReplicaRequirements,
@@ -54,6 +57,7 @@ type ShardWritesDeps = {
   readonly node: {
     readonly longSteps: LongSteps;
     readonly holds: KeyHolds;
+    readonly warnings: Pick<NodeWarnings, "raise">;
     readonly roomWaits: RoomWaits;
     readonly throttles: WriteThrottles;
     readonly retained: RetainedResults;
@@ -98,13 +102,12 @@ export class ShardWrites {
         this.#blocker(this.#deps.requirements.replicasFor(request));
       if (blocker) return refuse(call, blocker);
     }
-    uses.write(request);
     const now = replica.shardTime(call.now);
     // The store checks for a repetition before anything else, even before the namespace.
     const evaluation = store.evaluate(request, { now, last: replica.last(), retained });
+    uses.recordEvaluated(request, evaluation);
     if (evaluation.kind === "refuse") return this.#reject(request, evaluation, call);
     if (request.kind === "step" && evaluation.kind === "answer") {
-      uses.recordExtraReads(request.namespace, evaluation.keysRead);
       if ((request.waitMs ?? 0) > 0 && evaluation.awaits !== undefined) {
         waits.add(request, call, evaluation.awaits);
         // An idle replica is ticked too rarely for blocked clients.
@@ -130,7 +133,18 @@ export class ShardWrites {
       const retry = (retried: ShardCall): boolean => driver.execute(request, retried);
       if (node.roomWaits.add({ call, bytes: valueBytesOf(request), error, retry })) return true;
     }
+    if (error.code === "OUT_OF_MEMORY") this.#warnIfUnevictable(request.namespace, call.now);
     return refuse(call, error);
+  }
+
+  /** Such a namespace stays full until an operator or the application makes room. */
+  #warnIfUnevictable(name: string, now: Instant): void {
+    const { driver, node } = this.#deps;
+    const config = driver.store.resolve(name)?.config;
+    if (config === undefined || !isUnevictable(config)) return;
+    const remedy = "delete items, raise its limits or add memory";
+    const text = `namespace ${name} is full and rejects writes: ${remedy}`;
+    node.warnings.raise({ kind: "namespace_full", text }, now);
   }
 
   /**
@@ -148,6 +162,7 @@ export class ShardWrites {
   ): Sequence | CacheError | undefined {
     const { driver, node } = this.#deps;
     const { longSteps, holds, throttles } = node;
+    if (counterOf(driver.replica.last()) >= counterThresholds.rejectWrites) return epochExhausted();
     // ⚑ long-step-locks-keys
     const isLocked =
       source === undefined || change instanceof PlainItem

@@ -1,5 +1,7 @@
 // Gauges for cluster-wide state as this node sees it, and for the remote replicas of its shards.
 
+import type { HistoryRow } from "../../core/control/state/control-state.js";
+import { reportedKind } from "../../core/control/state/history.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { healthOf } from "../../model/cluster-health.js";
 import { counterOf, ordinalOf } from "../../model/sequence.js";
@@ -69,12 +71,13 @@ export class ClusterGauges {
     }
   }
 
-  #count(history: readonly { readonly index: number; readonly kind: string }[]): void {
+  #count(history: readonly HistoryRow[]): void {
     for (let at = history.length - 1; at >= 0; at--) {
       const row = history[at];
       if (row === undefined || row.index <= this.#lastEventIndex) break;
-      const count = this.#events.get(row.kind);
-      if (count !== undefined) this.#events.set(row.kind, count + 1);
+      const kind = reportedKind(row);
+      const count = this.#events.get(kind);
+      if (count !== undefined) this.#events.set(kind, count + 1);
     }
   }
 

@@ -115,6 +115,7 @@ export function standaloneDriver(parts: Partial<ShardDriverOptions>): ShardDrive
     store: createCacheEngine().open(shardId(0)),
     settings: defaultSettings,
     metrics: { count: () => undefined, gauge: () => undefined },
+    warnings: { raise: () => false },
     trims: { left: 2000 },
     throttles: new WriteThrottles(),
     retained: new RetainedResults(),

@@ -9,6 +9,7 @@ import {
   type NodeRecord,
   readModeOf,
 } from "../../../core/control/state/control-state.js";
+import { reportedKind } from "../../../core/control/state/history.js";
 import { recoveringNamespaces } from "../../../core/control/state/recovery-source.js";
 import { shardMapOf, shardStateOf } from "../../../core/control/state/shard-map-view.js";
 import { stateHash } from "../../../core/control/state/state-hash.js";
@@ -154,8 +155,8 @@ export function namespaceMessage(record: NamespaceRecord): cache.v1.Namespace.$P
 }
 
 export function historyMessage(row: HistoryRow): cache.v1.HistoryRow.$Properties {
-  const { index, time, kind, shards, from, to, reason, by = "" } = row;
-  return { index, time, kind, shards: [...shards], from, to, reason, by };
+  const { index, time, shards, from, to, reason, by = "" } = row;
+  return { index, time, kind: reportedKind(row), shards: [...shards], from, to, reason, by };
 }
 
 /** All losses, each with the time of its failover if the history still has it. */

@@ -2,6 +2,7 @@
 // primary has not agreed to stop, so the conditions here prevent split brain (invariant I7) and the
 // loss of acknowledged writes (I10).
 
+import { introducedIn } from "../../../model/feature-versions.js";
 import type { Epoch } from "../../../model/ids.js";
 import {
   followersOf,
@@ -14,6 +15,7 @@ import {
   withoutMember,
 } from "../../../model/shard-map.js";
 import type { Draft } from "../state/draft.js";
+import { renewalReason } from "../state/history.js";
 import { currentRecord, isActive, isCurrent, isEligible } from "../state/registry.js";
 import { clampDefaultNamespace } from "./budget.js";
 import type { CommandResult, Failover, FailoverItem } from "./command.js";
@@ -34,7 +36,12 @@ export function applyFailover(draft: Draft, command: Failover): CommandResult {
       const refusal = failoverRefusal(draft, shard, item);
       if (refusal !== undefined) return refusal;
       isFirstInstall ||= shard.ordinal === 0;
-      failOver(draft, shard, { item, reason: command.reason });
+      const isRenewal =
+        draft.clusterVersion >= introducedIn.epochRenewals &&
+        command.reason === renewalReason &&
+        sameMember(shard.primary, item.to);
+      if (isRenewal) renewEpoch(draft, shard, item.to);
+      else failOver(draft, shard, { item, reason: command.reason });
       return undefined;
     });
   }
@@ -86,6 +93,24 @@ function coldRefusal(draft: Draft, shard: Shard, to: Member): Refusal | undefine
     return conflict(`${memberText(fencedReplica)} may return to shard ${shard.id}`);
   }
   return undefined;
+}
+
+/**
+ * The takeover is clean: a primary requests a renewal only after its own takeover wait, so no other
+ * node can serve, and it keeps every record.
+ */
+function renewEpoch(draft: Draft, shard: Shard, primary: Member): void {
+  const { index } = draft;
+  const { node } = primary;
+  draft.endHandOver(shard, "superseded");
+  draft.putShard(withNewEpoch(shard, { index, primary, takeover: "clean", beginning: "kept" }));
+  draft.record({
+    kind: "renewal",
+    shards: [shard.id],
+    from: node,
+    to: node,
+    reason: renewalReason,
+  });
 }
 
 function failOver(

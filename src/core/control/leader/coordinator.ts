@@ -37,7 +37,7 @@ export type CoordinatorReady = {
   readonly proposals: readonly CoordinatorProposal[];
   /** ReadIndex rounds to begin now, each ended by `readIndexDone` with the same token. */
   readonly readIndex: readonly number[];
-  /** Nodes whose state differs (I4): log an alarm; the named node must stop. */
+  /** Nodes whose state differs from the leader's (I4): warn the operator. */
   readonly divergences: readonly Divergence[];
   /** Transfer leadership to this voter, which has better connectivity or is in the home region. */
   readonly successor: NodeId | undefined;

@@ -15,6 +15,7 @@ export type HistoryKind =
   | "leave"
   | "install"
   | "failover"
+  | "renewal"
   | "cold-start"
   | "promotion"
   | "restore"
@@ -49,6 +50,14 @@ export type HistoryKind =
   | "user-revoke"
   | "user-token";
 
+/** The reason that makes a failover to the current primary an epoch renewal. It must not change. */
+export const renewalReason = "the epoch has used half of its sequence numbers";
+
+/** The kind to report. Below cluster version 7, a renewal is stored as a failover. */
+export function reportedKind({ kind, reason }: Pick<HistoryRow, "kind" | "reason">): string {
+  return kind === "failover" && reason === renewalReason ? "renewal" : kind;
+}
+
 /**
  * There may be hundreds of these rows, so they are removed first. A rebalance writes most of them.
  * Every shard of a failed node reports its loss, which the loss table also records.
@@ -57,6 +66,7 @@ const routineKinds: ReadonlySet<string> = new Set<HistoryKind>([
   "hand-over",
   "move",
   "install",
+  "renewal",
   "loss",
   "memory-move",
 ]);
