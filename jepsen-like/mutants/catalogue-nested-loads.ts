@@ -1,6 +1,6 @@
 // Mutation tests for values that are built from other cached values (PROTOCOL §C4).
 
-import { alwaysFalse, alwaysTrue, dropped, replaced, valued } from "./change.js";
+import { alwaysFalse, alwaysTrue, dropped, replaced, valued, without } from "./change.js";
 import type { Mutant } from "./mutant.js";
 
 const sdkTest = "test/sdk/load/nested-loads.test.ts";
@@ -22,9 +22,9 @@ export const nestedLoadMutants: readonly Mutant[] = [
   },
   {
     name: "nested-get-trusts-near-cache",
-    rule: "PROTOCOL §C4 a near cache's value is a stale input",
-    at: "weak-get-is-stale-input",
-    change: dropped,
+    rule: "PROTOCOL §C4 a near cache's value needs the primary's confirmation",
+    at: "weak-get-is-a-copy",
+    change: replaced('"copy"', '"valid"'),
     test: sdkTest,
   },
   {
@@ -59,14 +59,14 @@ export const nestedLoadMutants: readonly Mutant[] = [
     name: "nested-staleness-stays-inside",
     rule: "PROTOCOL §C4 a stale input affects all enclosing loads",
     at: "staleness-spreads-outward",
-    change: dropped,
+    change: alwaysFalse,
     test: sdkTest,
   },
   {
     name: "nested-staleness-misses-joiners",
     rule: "PROTOCOL §C4 a stale input affects all callers that share the load",
     at: "staleness-reaches-joiners",
-    change: alwaysFalse,
+    change: dropped,
     test: sdkTest,
   },
   {
@@ -82,6 +82,92 @@ export const nestedLoadMutants: readonly Mutant[] = [
     at: "derived-needs-lease",
     change: alwaysFalse,
     test: sdkTest,
+  },
+  {
+    name: "nested-stale-counts-as-expired",
+    rule: "PROTOCOL §C4 a stale input is valid only if it has merely expired",
+    at: "only-expiry-is-valid",
+    change: alwaysTrue,
+    test: sdkTest,
+  },
+  {
+    name: "nested-expired-input-rejected",
+    rule: "PROTOCOL §C4 a merely expired input permits storing",
+    at: "only-expiry-is-valid",
+    change: without(2, { of: 2 }),
+    test: sdkTest,
+  },
+  {
+    name: "nested-reads-repeat",
+    rule: "PROTOCOL §C4 the primary is asked once per key",
+    at: "primary-confirms-copies",
+    change: dropped,
+    test: sdkTest,
+  },
+  {
+    name: "nested-copy-unchecked",
+    rule: "PROTOCOL §C4 an unconfirmed copy is checked",
+    at: "copy-is-checked",
+    change: dropped,
+    test: sdkTest,
+  },
+  {
+    name: "nested-checks-not-awaited",
+    rule: "PROTOCOL §C4 a load waits for its checks",
+    at: "load-awaits-checks",
+    change: dropped,
+    test: sdkTest,
+  },
+  {
+    name: "nested-failed-check-ignored",
+    rule: "PROTOCOL §C4 an unconfirmed copy is a stale input",
+    at: "unconfirmed-copy-is-stale",
+    change: dropped,
+    test: sdkTest,
+  },
+  {
+    name: "nested-older-copy-confirmed",
+    rule: "PROTOCOL §C4 a response confirms no lower version",
+    at: "older-copy-is-unconfirmed",
+    change: alwaysTrue,
+    test: sdkTest,
+  },
+  {
+    name: "nested-absence-confirms-all",
+    rule: "PROTOCOL §C4 an absence confirms only the same absence",
+    at: "absence-confirms-itself",
+    change: replaced("copy === valid", "true"),
+    test: sdkTest,
+  },
+  {
+    name: "nested-check-takes-stale",
+    rule: "PROTOCOL §C4 an invalidated item confirms nothing",
+    at: "check-needs-valid-item",
+    change: valued("version"),
+    test: sdkTest,
+  },
+  {
+    name: "soft-invalidation-as-expiry",
+    rule: "PROTOCOL §C4 a primary tells expiry from invalidation",
+    at: "expiry-is-no-invalidation",
+    change: without(1, { of: 2 }),
+    scenarios: ["nested-expired-input"],
+    seedsMax: 3,
+  },
+  {
+    name: "merged-invalidation-as-expiry",
+    rule: "PROTOCOL §C4 the expiry of a merged item may be an invalidation",
+    at: "expiry-is-no-invalidation",
+    change: without(2, { of: 2 }),
+    scenarios: ["nested-expired-input"],
+    seedsMax: 3,
+  },
+  {
+    name: "fetch-loader-reads-replica",
+    rule: "PROTOCOL §C4 the loaders of holdfast/fetch read primaries",
+    at: "fetch-loader-reads-primary",
+    change: without(2, { of: 2 }),
+    test: "test/sdk/fetch/fetch.test.ts",
   },
   {
     name: "derived-fill-unchecked",

@@ -65,6 +65,8 @@ export class ReadResult {
    * after an earlier read with the same id.
    */
   partialId: string | undefined = undefined;
+  /** With a stale value: it has expired, and none of its tags can have been invalidated. */
+  isOnlyExpired = false;
 
   /** A view of the value, valid as long as `bytes` is. */
   get value(): Uint8Array {

@@ -22,13 +22,7 @@ import { bytes, type Codec } from "./codec.js";
 import { type ClientEvents, Events } from "./events.js";
 import { type ClientDeps, namespaceClient } from "./failover/failover-namespace.js";
 import { RegionFailover } from "./failover/region-failover.js";
-import {
-  checkInvalidateOptions,
-  type InvalidateOptions,
-  Invalidator,
-  invalidateEach,
-  sharedRound,
-} from "./invalidator.js";
+import { checkInvalidateOptions, type InvalidateOptions, Invalidator } from "./invalidator.js";
 import { tagList } from "./item-fields.js";
 import { KeyScanner } from "./key-scanner.js";
 import { Fallback } from "./load/fallback.js";
@@ -50,6 +44,7 @@ import {
 import type { Receipt } from "./receipt.js";
 import { Session } from "./session.js";
 import { sharedClient, sharingKeyOf } from "./shared-clients.js";
+import { invalidateEverywhere } from "./tags-everywhere.js";
 import { CallWatch } from "./telemetry/call-watch.js";
 import { Telemetry } from "./telemetry/telemetry.js";
 
@@ -432,9 +427,10 @@ export class CacheClient implements AsyncDisposable {
   }
 
   /**
-   * Invalidates every item that has one of these tags, in all namespaces. For one namespace, use
-   * `namespace(name).invalidateTags`. The receipt lists every shard of every namespace, but its
-   * `id` traces only one namespace.
+   * Invalidates every item that has one of these tags, in all namespaces that the user may write.
+   * For one namespace, use `namespace(name).invalidateTags`. The receipt lists the other namespaces
+   * as `skipped`, and its `id` traces only one namespace.
+   * @throws {CacheError} PERMISSION_DENIED if the user may write no namespace
    * @throws {CacheError} INDETERMINATE if the invalidation may be partial; repeat the call
    */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
@@ -443,24 +439,15 @@ export class CacheClient implements AsyncDisposable {
     const { timeoutMs = this.#settings.timeoutMs, signal } = options;
     const deadline = now() + timeoutMs;
     const guard = { reachability: this.#reachability, now, sleep };
-    const query = () => this.admin.namespaces({ timeoutMs, signal });
-    const invalidate = (name: string, given = options): Promise<Receipt> => {
+    const query = () => this.admin.namespaceNames({ timeoutMs, signal });
+    const invalidate = (name: string, given: InvalidateOptions): Promise<Receipt> => {
       const left = Math.max(1, deadline - now());
       return this.namespace(name).invalidateTags(tags, { ...given, timeoutMs: left });
     };
     const linked = this.#deps.failover?.linkedNamespaces ?? [];
-    const invalidateUnlinked = async (): Promise<Receipt> => {
-      const namespaces = tags.length === 0 ? [] : await runUnlessDown(guard, signal, query);
-      const others = namespaces.map(({ name }) => name).filter((name) => !linked.includes(name));
-      const together = { ...options, [sharedRound]: { namespaces: others } };
-      // ⚑ namespaces-share-round
-      return invalidateEach(others, (name) => invalidate(name, together));
-    };
-    if (linked.length === 0) return invalidateUnlinked();
-    // Linked namespaces must not depend on the client's own cluster.
-    return invalidateEach([invalidateUnlinked, () => invalidateEach(linked, invalidate)], (run) =>
-      run(),
-    );
+    const list = async () =>
+      tags.length === 0 ? { names: [], unwritable: [] } : runUnlessDown(guard, signal, query);
+    return invalidateEverywhere({ linked, list, invalidate }, options);
   }
 
   /**
@@ -489,6 +476,7 @@ export class CacheClient implements AsyncDisposable {
     this.#hot.close();
     this.#watches.close();
     this.#reachability.close();
+    this.#measuredRegion.close();
     this.#topology.close();
     this.#streams.close();
     this.#pool.close();

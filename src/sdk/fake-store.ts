@@ -31,7 +31,7 @@ type Item = {
   readonly writtenAt: number;
   /** Infinity if the item never expires. */
   readonly expiresAt: number;
-  /** The time of the last soft invalidation; Infinity if there was none. */
+  /** The time of the first soft invalidation; Infinity if there was none. */
   readonly softInvalidatedAt: number;
   readonly graceMs: number;
   /** Whether this is a negative entry, which plain reads treat as a miss. */
@@ -104,7 +104,7 @@ export class FakeStore {
       const name = nameOf({ namespace, key });
       this.#stamps.set(name, at);
       this.#leases.delete(name);
-      this.#invalidateItem(name, soft);
+      this.#invalidateItem(name, soft, "expiresAt");
     }
     const isFlush = keys.length + tags.length === 0;
     const scopes = new Set(
@@ -112,7 +112,8 @@ export class FakeStore {
     );
     for (const scope of scopes) this.#stamps.set(scope, at);
     for (const [name, item] of scopes.size === 0 ? [] : this.#items) {
-      if (item.scopes.some((scope) => scopes.has(scope))) this.#invalidateItem(name, soft);
+      if (item.scopes.some((scope) => scopes.has(scope)))
+        this.#invalidateItem(name, soft, "softInvalidatedAt");
     }
     return at;
   }
@@ -128,11 +129,12 @@ export class FakeStore {
       .filter((key) => this.#liveItem({ namespace, key }) !== undefined);
   }
 
-  #invalidateItem(name: string, soft: boolean): void {
+  /** @param field as on a node, the soft invalidation of a key makes its item expire */
+  #invalidateItem(name: string, soft: boolean, field: "expiresAt" | "softInvalidatedAt"): void {
     const item = this.#items.get(name);
     // A row that was missing from the origin may exist by now.
     if (!soft || item === undefined || item.isNegative) this.#items.delete(name);
-    else this.#items.set(name, { ...item, softInvalidatedAt: this.now });
+    else this.#items.set(name, { ...item, [field]: Math.min(item[field], this.now) });
   }
 
   #get(request: cache.v1.GetRequest): cache.v1.GetResponse.$Properties {
@@ -150,7 +152,8 @@ export class FakeStore {
     const wantsLease = request.lease !== LeaseMode.NONE && (stale === undefined || whenStale);
     const lease = wantsLease ? this.#lease(request) : undefined;
     if (stale !== undefined && (lease !== undefined || request.acceptStale)) {
-      return { status: Status.STALE, ...this.#contentsOf(stale), ...lease };
+      const onlyExpired = stale.softInvalidatedAt === never ? { ttlMs: 0 } : {};
+      return { status: Status.STALE, ...this.#contentsOf(stale), ...onlyExpired, ...lease };
     }
     if (wantsLease && lease === undefined) return { status: Status.LOADING, fence };
     return { status: Status.MISS, loadStamp: this.#sequence, fence, ...lease };

@@ -4,6 +4,7 @@
 import type { Codec } from "./codec.js";
 import { FetchCalls, type FetchOptions } from "./fetch/fetch-calls.js";
 import { bytes } from "./fetch/fetch-codecs.js";
+import { FetchInvalidation } from "./fetch/fetch-invalidation.js";
 import { FetchNamespace } from "./fetch/fetch-namespace.js";
 import type { InvalidateOptions } from "./invalidator.js";
 import type { Receipt } from "./receipt.js";
@@ -18,7 +19,7 @@ export { CacheError } from "./fetch/fetch-error.js";
 export type { FetchNamespace } from "./fetch/fetch-namespace.js";
 export type { InvalidateOptions } from "./invalidator.js";
 export type { Key, Ttl } from "./item-fields.js";
-export type { LoadContext, Loader, LoadOptions } from "./load/load-options.js";
+export type { LoadContext, Loader, LoadOptions, LoadStatus } from "./load/load-options.js";
 export type { Receipt, ShardReceipt } from "./receipt.js";
 export type { SetOptions } from "./set-fields.js";
 export { tagHeaders } from "./tag-headers.js";
@@ -45,18 +46,12 @@ export class FetchCache {
   }
 
   /**
-   * Invalidates every item that has one of these tags, in all namespaces visible to the user. The
-   * receipt's `id` traces only one namespace.
+   * Invalidates every item that has one of these tags, in all namespaces that the user may write.
+   * The receipt lists the others as `skipped`, and its `id` traces only one namespace.
+   * @throws {CacheError} PERMISSION_DENIED if the user may write no namespace
    */
   async invalidateTags(tags: readonly string[], options: InvalidateOptions = {}): Promise<Receipt> {
-    let merged: Receipt = { id: "", shards: [], appliedMs: {}, mapVersion: 0 };
-    const listed = await this.#calls.call("AdminService/ListNamespaces", [], options);
-    for (const one of listed.messages(1)) {
-      const receipt = await this.namespace(one.text(1)).invalidateTags(tags, options);
-      const appliedMs = { ...merged.appliedMs, ...receipt.appliedMs };
-      merged = { ...receipt, appliedMs, shards: [...merged.shards, ...receipt.shards] };
-    }
-    return merged;
+    return new FetchInvalidation(this.#calls, tags, options).everywhere();
   }
 }
 

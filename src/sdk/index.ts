@@ -68,7 +68,13 @@ export type { ClientEvents } from "./events.js";
 export type { InvalidateOptions } from "./invalidator.js";
 export type { Key, Ttl } from "./item-fields.js";
 export type { KeysOptions } from "./key-scanner.js";
-export type { LoadContext, Loader, LoadOptions, ManyLoader } from "./load/load-options.js";
+export type {
+  LoadContext,
+  Loader,
+  LoadOptions,
+  LoadStatus,
+  ManyLoader,
+} from "./load/load-options.js";
 export type { Lookup } from "./lookup.js";
 export type {
   ClusterSettingsView,

@@ -293,7 +293,7 @@ export class Invalidator {
  */
 export async function invalidateEach<Namespace>(
   namespaces: readonly Namespace[],
-  invalidate: (namespace: Namespace) => Promise<Receipt>,
+  invalidate: (namespace: Namespace) => Promise<Receipt | undefined>,
 ): Promise<Receipt> {
   const remaining = namespaces.values();
   const receipts: Receipt[] = [];
@@ -301,7 +301,8 @@ export async function invalidateEach<Namespace>(
   const work = async (): Promise<void> => {
     for (const name of remaining) {
       try {
-        receipts.push(await invalidate(name));
+        const receipt = await invalidate(name);
+        if (receipt !== undefined) receipts.push(receipt);
       } catch (error) {
         if (!(error instanceof CacheError)) throw error;
         if (error.code !== "UNKNOWN_NAMESPACE") errors.push(error);

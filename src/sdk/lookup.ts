@@ -39,6 +39,10 @@ export function replyToValue<Value>(
   return value;
 }
 
+export function lookupToValue<Value>(found: Lookup<Value>): Value | undefined {
+  return found.status === "HIT" ? found.value : undefined;
+}
+
 export function replyToLookup<Value>(
   { status, version, ttlMs, ageMs, loadStamp }: ReplyFrame,
   value: Value | undefined,

@@ -55,10 +55,10 @@ import {
   loadOptionNames,
   type ManyLoader,
 } from "./load/load-options.js";
-import { Loads } from "./load/loads.js";
+import { Loads, withStatus } from "./load/loads.js";
 import { readForLoader } from "./load/nested-read.js";
 import { currentLoader, type RunningLoader } from "./load/running-loads.js";
-import { cachedLookup, type Lookup, replyToLookup, replyToValue } from "./lookup.js";
+import { cachedLookup, type Lookup, lookupToValue, replyToLookup, replyToValue } from "./lookup.js";
 import type { NamespaceRules } from "./map/namespace-rules.js";
 import type { ReadPolicy } from "./map/read-policy.js";
 import type { SeenSlots } from "./map/seen-slots.js";
@@ -191,11 +191,7 @@ export class NamespaceClient<Value> {
   /** Private, so that instrumented subclasses do not count internal reads as separate calls. */
   #get(key: Key, options: GetOptions): Promise<Value | undefined> {
     const loader = currentLoader();
-    if (loader !== undefined) return this.#readInLoader(loader, key, options, this.#value);
-    return this.#value(key, options);
-  }
-
-  #value(key: Key, options: GetOptions): Promise<Value | undefined> {
+    if (loader !== undefined) return this.#readInLoader(loader, key, options).then(lookupToValue);
     const cached = this.#nearValue(key, options);
     if (cached !== undefined) return cached.promise as Promise<Value>;
     return new Promise((resolve, reject) => {
@@ -207,7 +203,7 @@ export class NamespaceClient<Value> {
   lookup(key: Key, options: GetOptions = noOptions): Promise<Lookup<Value>> {
     if (options !== noOptions) warnUnknownOptions("get", options, getOptionNames);
     const loader = currentLoader();
-    if (loader !== undefined) return this.#readInLoader(loader, key, options, this.#lookup);
+    if (loader !== undefined) return this.#readInLoader(loader, key, options);
     return this.#lookup(key, options);
   }
 
@@ -219,15 +215,14 @@ export class NamespaceClient<Value> {
     });
   }
 
-  #readInLoader<Result>(
-    loader: RunningLoader,
-    key: Key,
-    options: GetOptions,
-    read: (key: Key, options: GetOptions) => Promise<Result>,
-  ): Promise<Result> {
-    return readForLoader(loader, this.#deps, { key, options, read: read.bind(this) }, () => {
-      const mode = this.#modeOf(options);
-      return mode !== "linearizable" || this.#nearValue(key, options) !== undefined;
+  #readInLoader(loader: RunningLoader, key: Key, options: GetOptions): Promise<Lookup<Value>> {
+    return readForLoader(loader, this.#deps, {
+      key,
+      options,
+      calls: this.#getLoads().calls,
+      lookup: this.#lookup.bind(this),
+      mayLag: () =>
+        this.#modeOf(options) !== "linearizable" || this.#nearValue(key, options) !== undefined,
     });
   }
 
@@ -243,8 +238,8 @@ export class NamespaceClient<Value> {
    *
    * Prevents cache stampedes: of all concurrent callers in all processes, one loads the value and
    * the others receive its result. The value is not stored if the key was written or invalidated
-   * after the load began. If it has tags, the loader's own reads of the cache return fresh values
-   * where possible; otherwise the result is returned but not stored.
+   * after the load began. If it has tags, and the loader has read a cached value that may have been
+   * invalidated, the result is returned but not stored.
    *
    * A loader error rejects the call unless a stale value is available. If the cache is unavailable,
    * this process calls the loader directly, unless `strict` is set.
@@ -256,8 +251,9 @@ export class NamespaceClient<Value> {
   ): Promise<Value | undefined> {
     if (options !== noOptions) warnUnknownOptions("getOrLoad", options, loadOptionNames);
     const cached = currentLoader() ? undefined : this.#nearValue(key, noOptions);
-    if (cached !== undefined) return cached.promise as Promise<Value>;
-    return this.#getLoads().getOrLoad(key, loader, options);
+    if (cached === undefined) return this.#getLoads().getOrLoad(key, loader, options);
+    const hit = cached.promise as Promise<Value>;
+    return options?.onStatus ? withStatus(hit, { key, status: "HIT" }, options.onStatus) : hit;
   }
 
   /**

@@ -35,6 +35,8 @@ export type Receipt = {
   readonly appliedMs: Readonly<Record<string, number>>;
   /** The largest `appliedMs` in each region, and the time until each link confirmed. */
   readonly regionsMs?: Readonly<Record<string, number>>;
+  /** From `cache.invalidateTags`: the namespaces that the user may see but not write, if any. */
+  readonly skipped?: readonly string[];
   /** The version of the shard map at the responding node. */
   readonly mapVersion: number;
 };

@@ -45,7 +45,7 @@ export class ReadYourWrites extends SlotSequences {
     const readMode = request.readMode ?? (namespace && readModeOf(namespace)) ?? "linearizable";
     if (readMode === "linearizable") return request;
     // ⚑ connection-reads-its-writes
-    const atLeast = request.atLeast || this.#minSequence(request, shard);
+    const atLeast = Math.max(request.atLeast ?? 0, this.#minSequence(request, shard)) as Sequence;
     if (request.readMode !== undefined || namespace === undefined) return { ...request, atLeast };
     const { maxStalenessMs } = namespace.config;
     return { ...request, readMode, atLeast, ...(readMode === "bounded" ? { maxStalenessMs } : {}) };

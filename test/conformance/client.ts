@@ -3,7 +3,13 @@
 import { expect, it, vi } from "vitest";
 import { limits } from "../../src/model/limits.js";
 import type * as fetchClient from "../../src/sdk/fetch.js";
-import { CacheError, type Codec, type LoadContext, type SetOptions } from "../../src/sdk/index.js";
+import {
+  CacheError,
+  type Codec,
+  type LoadContext,
+  type LoadStatus,
+  type SetOptions,
+} from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 
 type Items<Value> = Pick<
@@ -226,6 +232,60 @@ export function clientConformance(
     const options = { hardTimeout: "1m", tags: () => ["t".repeat(limits.tagBytesMax + 1)] };
     await errorCode(items().getOrLoad(key, () => "bad", options));
     expect(await items().getOrLoad(key, () => "good")).toBe("good");
+  });
+
+  it("reports whether a result was loaded, a hit or stale", async () => {
+    const [key = ""] = uniqueKeys("status");
+    const statuses: LoadStatus[] = [];
+    const onStatus = (status: LoadStatus, of: unknown) =>
+      void (of === key && statuses.push(status));
+    const options = { tags: [key], grace: "10m", softTimeout: "1m", onStatus };
+    await items().getOrLoad(key, () => "old", options);
+    await items().getOrLoad(key, () => "unused", options);
+    await items().invalidateTags([key], { soft: true });
+    await items().getOrLoad(key, () => "new", options);
+    await items().invalidateTags([key], { soft: true });
+    await items().getOrLoad(key, () => Promise.reject(new Error("no database")), options);
+    expect(statuses).toEqual(["LOADED", "HIT", "LOADED", "STALE"]);
+  });
+
+  it.each([20.5, 0, -3000, "0s"])("computes the TTL %j from the value", async (short) => {
+    const [brief = "", lasting = ""] = uniqueKeys("brief", "lasting");
+    const ttl = (value: string) => (value === brief ? short : "1h");
+    for (const key of [lasting, brief])
+      expect(await items().getOrLoad(key, () => key, { ttl })).toBe(key);
+    advance(20);
+    await eventually(async () => expect(await items().get(brief)).toBeUndefined());
+    expect(await items().get(lasting)).toBe(lasting);
+    const invalid = items().getOrLoad(brief, () => "v", { ttl: () => Number.NaN });
+    expect(await errorCode(invalid)).toBe("INVALID_ARGUMENT");
+  });
+
+  it("returns null, but caches it only for the negative TTL and without grace", async () => {
+    const [key = ""] = uniqueKeys("null");
+    const users = open().namespace("default", { codec: json<{ org: string }>() });
+    const options = {
+      ttl: "1h",
+      grace: "1h",
+      softTimeout: 0,
+      tags: ({ org }: { org: string }) => [org],
+    };
+    const noRow = () => null as never;
+    for (let call = 0; call < 2; call++)
+      expect(await users.getOrLoad(key, noRow, options)).toBeNull();
+    advance(1000);
+    await eventually(async () => expect(await users.get(key)).toBeUndefined());
+    expect(await users.getOrLoad(key, () => ({ org: "7" }), options)).toEqual({ org: "7" });
+    expect(await users.getOrLoad(`${key}?`, noRow, { ttl: ({ org }) => org })).toBeNull();
+  });
+
+  it("returns the same types on a miss as on a hit", async () => {
+    const [key = ""] = uniqueKeys("types");
+    const rows = open().namespace("default", { codec: json<unknown>() });
+    for (let call = 0; call < 2; call++) {
+      const row = await rows.getOrLoad(key, () => ({ at: new Date(0), none: undefined }));
+      expect(row).toStrictEqual({ at: "1970-01-01T00:00:00.000Z" });
+    }
   });
 
   it("replaces a value that its codec cannot decode", async () => {

@@ -4,10 +4,11 @@ import { parseInvalidation } from "../../src/api/grpc/invalidate-translation.js"
 import { instant } from "../../src/base/time.js";
 import { cache } from "../../src/gen/messages.js";
 import { limits } from "../../src/model/limits.js";
+import { connect as connectByFetch } from "../../src/sdk/fetch.js";
 import { connect, text } from "../../src/sdk/index.js";
 import { type LinkInvalidateOptions, linkFields } from "../../src/sdk/invalidator.js";
 import { RoundCoordinator } from "../../src/service/invalidation/round-coordinator.js";
-import { type SecureNode, startSecureNode } from "../security/secure-node.js";
+import { fetchTrusting, type SecureNode, startSecureNode } from "../security/secure-node.js";
 
 let secure: SecureNode;
 const names = Array.from({ length: limits.invalidateConcurrency + 2 }, (_, at) => `pages-${at}`);
@@ -37,8 +38,8 @@ it.each(["in-sync", "all"] as const)("runs one round with wait %s", async (wait)
 
 it("ignores a namespace that was deleted meanwhile", async () => {
   await fill();
-  const listed = ["deleted", ...names].map((name) => ({ name }));
-  vi.spyOn(secure.admin.admin, "namespaces").mockResolvedValue(listed as never);
+  const listed = { names: ["deleted", ...names], unwritable: [] };
+  vi.spyOn(secure.admin.admin, "namespaceNames").mockResolvedValue(listed);
   await secure.admin.invalidateTags(["t"]);
   expect(await remaining()).toEqual([]);
 });
@@ -56,8 +57,32 @@ it.each<[string, LinkInvalidateOptions]>([
   const { token } = await users.newToken(user);
   const tls = { ca: secure.authority.ca };
   await using client = await connect({ endpoints: [secure.node.address], tls, token });
-  await expect(client.invalidateTags(["t"], options)).rejects.toThrow(/pages-1/);
+  // An older node does not say which namespaces are unwritable.
+  const listed = { names: names.slice(0, 2), unwritable: [] };
+  vi.spyOn(client.admin, "namespaceNames").mockResolvedValue(listed);
+  expect((await client.invalidateTags(["t"], options)).skipped).toEqual(["pages-1"]);
   expect(await remaining()).toEqual(names.slice(1));
+});
+
+it.each(["sdk", "fetch"])("covers the writable namespaces in one round (%s)", async (user) => {
+  await fill();
+  const { users } = secure.admin.admin;
+  await users.create(user, [{ role: "reader", namespaces: "pages-2" }]);
+  const { token } = await users.newToken(user);
+  const { ca } = secure.authority;
+  await using sdk = await connect({ endpoints: [secure.node.address], tls: { ca }, token });
+  const endpoints = [`https://${secure.node.httpAddress}`];
+  const client =
+    user === "sdk" ? sdk : connectByFetch({ endpoints, token, fetch: fetchTrusting(ca) });
+  await expect(client.invalidateTags(["t"])).rejects.toMatchObject({ code: "PERMISSION_DENIED" });
+  await users.grant(
+    user,
+    names.slice(0, 2).map((namespaces) => ({ role: "writer", namespaces })),
+  );
+  const run = vi.spyOn(RoundCoordinator.prototype, "run");
+  expect((await client.invalidateTags(["t"])).skipped).toEqual(["pages-2"]);
+  expect(new Set(run.mock.calls.map(([requests]) => requests.length))).toEqual(new Set([2]));
+  expect(await remaining()).toEqual(names.slice(2));
 });
 
 it.each([{}, { keys: [Buffer.from("k")] }])("rejects a list without tags: %o", (targets) => {

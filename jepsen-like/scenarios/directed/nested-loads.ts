@@ -265,6 +265,34 @@ export const nestedLoadScenarios: readonly Directed[] = [
     stage.runFor(400);
     stage.demand(loads() === 1, "I22", `${loads()} waiters load after the round`);
   }),
+  scenario("expired-input", "a primary tells expiry from invalidation", ({ pages }, stage) => {
+    const demandVerdict = (name: string, isOnlyExpired: boolean): void => {
+      const item = { namespace, key: keyOf(name) };
+      const read = call(
+        stage,
+        pages.primary,
+        loadRequest(item, { lease: "none", acceptStale: true }),
+      );
+      stage.assume(statusText(read) === "STALE", `${name} is stale`);
+      const ttlMs = read.kind === "reply" && read.reply.kind === "get" && read.reply.ttlMs;
+      const guarantee = isOnlyExpired ? "I22" : "I56";
+      stage.demand((ttlMs === 0) === isOnlyExpired, guarantee, `${name} has the TTL ${ttlMs}`);
+    };
+    const expiring = { ttl: 1, graceMs: 600_000 };
+    for (const name of ["expired", "invalidated"]) pages.store(name, expiring);
+    pages.store("untagged", { ...expiring, tags: [] });
+    pages.invalidate("invalidated", { soft: true });
+    stage.runFor(50);
+    demandVerdict("expired", true);
+    demandVerdict("invalidated", false);
+    stage.merge(1, 2);
+    stage.eventually("a merge", () => stage.cluster.control.newest.shards.length === 2);
+    pages.store("newer", expiring);
+    stage.runFor(50);
+    demandVerdict("invalidated", false);
+    demandVerdict("untagged", true);
+    demandVerdict("newer", true);
+  }),
   scenario("progress", "derived values are stored once their own rounds end", (shop, stage) => {
     const invalidate = (name: string): void =>
       void shop.pages.invalidate(name, {}, shop.coordinator);

@@ -9,10 +9,12 @@ import type { AccessGuard, Caller } from "./guard.js";
 export function checkDataAccess(
   guard: AccessGuard,
   caller: Caller,
-  { kind, namespace }: Pick<DataRequest, "kind" | "namespace">,
+  request: DataRequest,
 ): CacheError | undefined {
+  const { kind, namespace } = request;
   // A load lease blocks other loaders, and lets its holder write the value.
-  return guard.checkAccess(caller, kind === "get" || kind === "scan" ? "read" : "write", namespace);
+  const onlyReads = kind === "load" ? request.lease === "none" : kind === "get" || kind === "scan";
+  return guard.checkAccess(caller, onlyReads ? "read" : "write", namespace);
 }
 
 /** Repeats the check when the reply arrives: a load may wait for a value that is written later. */

@@ -91,7 +91,10 @@ export class Guard {
   /** Tokens that were accepted here. They work even while their address is blocked. */
   readonly #accepted = new Set<string>();
   /** Cached views, keyed by the roles that they derive from. */
-  readonly #views = new WeakMap<object, Record<"see" | "read", AllowedNamespaces | undefined>>();
+  readonly #views = new WeakMap<
+    object,
+    Record<"see" | "read" | "write", AllowedNamespaces | undefined>
+  >();
   /** An index from token id to user, for one version of `users`. */
   #owners: { readonly users: Users; readonly byToken: ReadonlyMap<string, User> } | undefined;
   readonly #listeners: (() => void)[] = [];
@@ -203,7 +206,7 @@ export class Guard {
    * object until the caller's roles change.
    * @throws {CacheError} UNAUTHENTICATED once its credentials have expired or are revoked
    */
-  view(caller: Caller, action: "see" | "read"): AllowedNamespaces | undefined {
+  view(caller: Caller, action: "see" | "read" | "write"): AllowedNamespaces | undefined {
     if (caller.credential === undefined) return undefined;
     const principal = this.#check(caller);
     if (principal instanceof CacheError) throw principal;
@@ -213,6 +216,7 @@ export class Guard {
       views = {
         see: allowedNamespacesOf(principal, "see"),
         read: allowedNamespacesOf(principal, "read"),
+        write: allowedNamespacesOf(principal, "write"),
       };
       this.#views.set(key, views);
     }

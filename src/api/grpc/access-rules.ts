@@ -27,6 +27,8 @@ export type AccessRule = Permission & {
   readonly filter?: (response: never, visible: AllowedNamespaces) => unknown;
   /** Filters responses that reveal items, which require read permission. */
   readonly filterItems?: (response: never, read: AllowedNamespaces) => unknown;
+  /** Tells the caller which of the listed namespaces it may not write. */
+  readonly markUnwritable?: (response: never, writable: AllowedNamespaces) => unknown;
 };
 
 type Named = { readonly name: string };
@@ -145,7 +147,13 @@ const admin: Readonly<Record<string, AccessRule>> = {
   GetCluster: cluster("see"),
   GetNamespace: settingsRule("see"),
   WaitEffective: settingsRule("see"),
-  ListNamespaces: listRule,
+  ListNamespaces: {
+    ...listRule,
+    markUnwritable: (response: Lists, writable) => {
+      const names = response.namespaces?.map(({ name }) => name);
+      return { ...response, unwritable: names?.filter((name) => !writable.has(name)) };
+    },
+  },
   GetNamespaceStats: { ...listRule, scope: "namespace" },
   DescribeItem: itemRule("read"),
   ExportShard: perMessage("read"),

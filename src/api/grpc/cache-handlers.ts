@@ -57,6 +57,8 @@ export type CacheBackend = {
   /** This node's region, for `served_by`. */
   readonly region: string;
   readonly map: () => ShardMap;
+  /** A namespace's `ttl_negative`. */
+  readonly negativeMsOf: (namespace: string) => number | undefined;
   /** Whether callers leave retries to this node, as generated gRPC stubs do. */
   readonly waitsForFailover?: boolean;
 };
@@ -93,6 +95,7 @@ export function cacheHandlers(
   return {
     get: operation(getRequest, (reply, request) => {
       const response = getResponse(asKind("get", reply), backend.region);
+      if (response.lease) response.lease.ttlNegativeMs = backend.negativeMsOf(request.namespace);
       return request.readMode === ReadMode.SESSION ? withToken(response, reply, request) : response;
     }),
     set: operation(setRequest, (reply, { key }) =>

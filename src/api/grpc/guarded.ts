@@ -93,6 +93,13 @@ function guardHandler(
       const { request } = call as AnyCall;
       const caller = authorizeCall(guard, rule, () => credentialsOf(call as AnyCall), request);
       (call as WithCaller)[callerKey] = caller;
+      // The first wrapper runs last, so it sees only the visible namespaces.
+      const { markUnwritable } = rule;
+      response = filterResponse(
+        response,
+        markUnwritable,
+        markUnwritable && guard.view(caller, "write"),
+      );
       response = filterResponse(response, rule.filter, rule.filter && guard.view(caller, "see"));
       response = filterResponse(
         response,

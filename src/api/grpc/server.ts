@@ -122,7 +122,13 @@ export class GrpcServer {
     this.#server = new Server(serverOptions);
     this.#relay = new NodeRelay(options.relay);
     const server = guardServer(this.#server, context.guard, this.#relay);
-    const unaryBackend = { ...options.cache, cache: services.cacheFor("grpc"), invalidations };
+    const unaryBackend = {
+      ...options.cache,
+      cache: services.cacheFor("grpc"),
+      invalidations,
+      negativeMsOf: (name: string) =>
+        options.admin.state().namespaces.get(name)?.config.ttlNegativeMs,
+    };
     const serveRequests: StreamHandler = (stream, caller) =>
       this.#requestStreams.accept(stream, caller);
     const servePeer: StreamHandler = (stream, caller) =>

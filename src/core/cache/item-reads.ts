@@ -71,6 +71,10 @@ export function readStale(
   }
   state.items.readInto(item, out);
   out.writtenAt = state.writtenAt(item);
+  // A merge turns the soft invalidations of its source shards into expiry.
+  const isMerged = state.items.isTagged(item) && out.version <= state.mergeHistory.tables.through;
+  // ⚑ expiry-is-no-invalidation
+  out.isOnlyExpired = namespace.softenedBy(item) === undefined && !isMerged;
   return freshness;
 }
 

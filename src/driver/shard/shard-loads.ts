@@ -353,7 +353,8 @@ export class ShardLoads {
 
   #replyTo(request: LoadRequest, outcome: LookupResult, now: Instant): GetReply {
     const reply = this.#options.reply(request, outcome === "hit" || outcome === "stale", now);
-    if (outcome === "stale") return { ...reply, status: "STALE", ttlMs: undefined };
+    if (outcome === "stale")
+      return { ...reply, status: "STALE", ttlMs: this.#options.read.isOnlyExpired ? 0 : undefined };
     return outcome === "negative" ? { ...reply, status: "NEGATIVE" } : reply;
   }
 

@@ -249,6 +249,12 @@ export class AdminClient {
     return reply.namespaces.map(namespaceViewOf).sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
+  /** @internal */
+  async namespaceNames(options: AdminOptions): Promise<{ names: string[]; unwritable: string[] }> {
+    const { namespaces, unwritable } = await this.#calls.query(admin.listNamespaces, {}, options);
+    return { names: namespaces.map(({ name }) => name).sort(), unwritable };
+  }
+
   /**
    * Returns a namespace and its settings.
    * @throws {CacheError} UNKNOWN_NAMESPACE if it does not exist

@@ -15,6 +15,7 @@ import { DeclinedLoad } from "../load/declined-load.js";
 import {
   type Loader,
   type LoadOptions,
+  type LoadStatus,
   loadSettings,
   type ManyLoader,
 } from "../load/load-options.js";
@@ -162,13 +163,13 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     }
     const key = copyKey(input);
     let hits = 1;
-    const send = (at: Placement) => {
+    const send = (at: Placement, given: LoadOptions<Value>) => {
       const pinned: Loader<Value> = (context) => {
         pin(at);
         hits = 0;
         return loader(context);
       };
-      return this.#clientForLoad(at, options).getOrLoad(key, pinned, options);
+      return this.#clientForLoad(at, options).getOrLoad(key, pinned, given);
     };
     return this.#load("getOrLoad", options, { keys: [key], send, hits: () => hits });
   }
@@ -183,14 +184,14 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     }
     const keys = checkedArray("keys", input).map(copyKey) as Name[];
     let hits = keys.length;
-    const send = (at: Placement) => {
+    const send = (at: Placement, given: LoadOptions<Value>) => {
       const pinned: ManyLoader<Name, Value> = (missing, context) => {
         pin(at);
         hits -= missing.length;
         return loader(missing, context);
       };
       const originals = keys.map((key, index) => originalIfUnchanged(input[index], key));
-      return this.#clientForLoad(at, options).getOrLoadMany(originals, pinned, options);
+      return this.#clientForLoad(at, options).getOrLoadMany(originals, pinned, given);
     };
     return this.#load("getOrLoadMany", options, { keys, isList: true, send, hits: () => hits });
   }
@@ -390,17 +391,26 @@ class FailoverNamespace<Value> extends WatchedNamespace<Value> {
     return this.#run(operation, options, { isLoad: true, ...call, send });
   }
 
-  #load<Result>(
+  /** Attempts in several clusters may finish, and only the winner's statuses are reported. */
+  async #load<Result>(
     operation: string,
     options: LoadOptions<Value>,
-    call: Call<Result>,
+    call: Pick<Call<unknown>, "keys" | "isList" | "hits"> & {
+      readonly send: (at: Placement, options: LoadOptions<Value>) => Promise<Result>;
+    },
   ): Promise<Result> {
     const timeoutMs = Math.min(loadSettings(options).hardMs, this.#deps.settings.timeoutMs);
-    return this.#run(
-      operation,
-      { timeoutMs, signal: options.signal },
-      { isLoad: true, mayBypass: true, ...call },
-    );
+    const { signal, onStatus } = options;
+    const send = async (at: Placement) => {
+      const statuses: [LoadStatus, Key][] = [];
+      const collect = (status: LoadStatus, key: Key): void => void statuses.push([status, key]);
+      const result = await call.send(at, onStatus ? { ...options, onStatus: collect } : options);
+      return { result, statuses };
+    };
+    const attempts = { isLoad: true, mayBypass: true, ...call, send };
+    const { result, statuses } = await this.#run(operation, { timeoutMs, signal }, attempts);
+    for (const [status, key] of statuses) onStatus?.(status, key);
+    return result;
   }
 
   #run<Result>(operation: string, options: CallOptions, call: Call<Result>): Promise<Result> {

@@ -6,6 +6,7 @@ import { isDuplicateWrite } from "../../model/duplicate-write.js";
 import type { CallOptions } from "../call-options.js";
 import { type HttpTarget, httpTargetOf } from "../http-target.js";
 import { CacheError, invalid } from "./fetch-error.js";
+import { OwnWrites } from "./own-writes.js";
 import { encodeMessage, type ProtoField, ProtoMessage } from "./proto-bytes.js";
 
 /** Options of `connect`. */
@@ -69,8 +70,9 @@ type ErrorBody = {
 
 export class FetchCalls {
   readonly options: FetchOptions;
-  /** Namespaces that this client wrote to. Their reads go to primaries, since replicas may lag. */
-  readonly written = new Set<string>();
+  readonly writes = new OwnWrites();
+  /** The running loaders of this client. */
+  readonly loads = new Set<{ readonly until: number }>();
   readonly #targets: readonly HttpTarget[];
   /** The index of the endpoint to try first. */
   #preferred: number;

@@ -3,7 +3,8 @@
 
 import type { Codec } from "../codec.js";
 import type { Key, Ttl } from "../item-fields.js";
-import type { Loader, LoadOptions } from "../load/load-options.js";
+import { tagsFor, ttlFor } from "../load/computed-options.js";
+import type { Loader, LoadOptions, LoadStatus } from "../load/load-options.js";
 import { type FetchCalls, raceWithTimeout } from "./fetch-calls.js";
 import { decodeValue, encodeValue } from "./fetch-codecs.js";
 import { CacheError, invalid } from "./fetch-error.js";
@@ -35,6 +36,11 @@ const dropCopyFields: ProtoField[] = [
   [4, 2],
   [8, true],
 ];
+const notFound: ProtoField = [5, true];
+const linearizable: ProtoField = [3, 1];
+const boundedIfDefault: ProtoField = [13, true];
+/** The default of `ttl_negative`, for nodes that do not report the setting. */
+const defaultNegativeMs = 1000;
 const defaultHardMs = 10_000;
 const hardMsMax = 60_000;
 /** Milliseconds between checks of another caller's load. */
@@ -48,8 +54,16 @@ type Namespace<Value> = {
   readonly codec: Codec<Value>;
   readonly calls: FetchCalls;
 };
-/** The token of a load lease, if the caller has one. */
-type Lease = Uint8Array | undefined;
+/** The `Lease` message, if the caller has got one. */
+type Lease = ProtoMessage | undefined;
+type Result<Value> = { readonly value: Value | undefined; readonly status: LoadStatus };
+type Loaded<Value> = {
+  readonly value: Value | undefined;
+  /** Undefined without a value, or if the codec cannot encode it. */
+  readonly bytes: Uint8Array | undefined;
+  /** The fields of the `FillRequest`. */
+  readonly fields: readonly ProtoField[];
+};
 
 /** One call of `getOrLoad`. */
 export class FetchLoad<Value> {
@@ -60,7 +74,6 @@ export class FetchLoad<Value> {
   readonly #options: LoadOptions<Value>;
   readonly #hardMs: number;
   readonly #softMs: number | undefined;
-  readonly #ttlFields: readonly ProtoField[];
   readonly #fillFields: readonly ProtoField[];
 
   /** @throws {CacheError} INVALID_ARGUMENT, before a lease is taken */
@@ -70,9 +83,12 @@ export class FetchLoad<Value> {
     loader: Loader<Value>,
     options: LoadOptions<Value>,
   ) {
-    const { tags = [], grace, hardTimeout = defaultHardMs } = options;
+    const { ttl, tags = [], grace, hardTimeout = defaultHardMs, onStatus } = options;
     if (typeof loader !== "function") throw invalid("loader must be a function");
+    if (onStatus !== undefined && typeof onStatus !== "function")
+      throw invalid("onStatus must be a function");
     if (typeof tags !== "function") checkTags(tags);
+    if (typeof ttl !== "function") ttlFields(ttl, 7);
     this.#codec = codec;
     this.#calls = calls;
     this.#item = [name, checkKey(key)];
@@ -82,7 +98,6 @@ export class FetchLoad<Value> {
     // Without `waitUntil`, the runtime may drop a background load, so callers wait by default.
     const soft = options.softTimeout ?? (calls.options.waitUntil && 0);
     this.#softMs = soft === undefined ? soft : Math.min(hardMsMax, parseMs("softTimeout", soft));
-    this.#ttlFields = ttlFields(options.ttl, 7);
     this.#fillFields = [
       [9, checkInteger("ttlJitterPct", options.ttlJitterPct, 100)],
       [11, grace === undefined ? undefined : parseMs("grace", grace)],
@@ -90,9 +105,9 @@ export class FetchLoad<Value> {
     ];
   }
 
-  run(): Promise<Value | undefined> {
-    const { signal } = this.#options;
-    return new Promise((resolve, reject) => {
+  async run(): Promise<Value | undefined> {
+    const { signal, onStatus } = this.#options;
+    const { value, status } = await new Promise<Result<Value>>((resolve, reject) => {
       if (signal?.aborted) throw signal.reason;
       const abort = (): void => reject(signal?.reason);
       signal?.addEventListener("abort", abort);
@@ -100,9 +115,11 @@ export class FetchLoad<Value> {
         .then(resolve, reject)
         .finally(() => signal?.removeEventListener("abort", abort));
     });
+    onStatus?.(status, this.#item[1]);
+    return value;
   }
 
-  async #getOrLoad(group: LoadGroup): Promise<Value | undefined> {
+  async #getOrLoad(group: LoadGroup): Promise<Result<Value>> {
     const until = Date.now() + this.#hardMs;
     const usableOutcome = outcomeFilter(group);
     // The first request does not block, so that an unresponsive node is noticed early.
@@ -110,9 +127,13 @@ export class FetchLoad<Value> {
       const reply = await this.#getOrLease(waitMs);
       const status = reply?.number(1);
       const lease = leaseOf(reply);
-      const cached = reply && (status === hit || status === stale) ? this.#read(reply) : undefined;
+      const cached = status === hit || status === stale ? this.#decode(reply?.bytes(2)) : undefined;
+      const fromCache: Result<Value> = {
+        value: cached,
+        status: status === stale ? "STALE" : "HIT",
+      };
       if (lease === undefined) {
-        if (cached !== undefined || status === negative) return cached;
+        if (cached !== undefined || status === negative) return fromCache;
         // A fresh value gets no lease, so one that cannot be decoded has to be removed first.
         if (status === hit && waitMs === 0 && (await this.#dropCopy())) continue;
       }
@@ -124,13 +145,17 @@ export class FetchLoad<Value> {
       const outcome = usableOutcome(load);
       if (outcome !== undefined) {
         await this.#fill(lease, releaseFields);
-        if ("bytes" in outcome) return outcome.bytes && decodeValue(this.#codec, outcome.bytes);
-        if (cached !== undefined) return cached;
+        if ("bytes" in outcome)
+          return {
+            value: outcome.bytes && decodeValue(this.#codec, outcome.bytes),
+            status: "LOADED",
+          };
+        if (cached !== undefined) return fromCache;
         throw outcome.error;
       }
       if (status !== loading) {
         const fresh = this.#load(group, lease, cached);
-        return cached === undefined ? fresh : this.#freshOrCached(cached, fresh);
+        return cached === undefined ? fresh : this.#freshOrCached(fromCache, fresh);
       }
       if (Date.now() >= until) throw this.#timeout(reply?.number(18) === 1);
     }
@@ -146,24 +171,40 @@ export class FetchLoad<Value> {
     ];
     const timeoutMs = Math.min(this.#calls.timeoutMs, this.#hardMs);
     const onUnused = (reply: ProtoMessage): void => void this.#fill(leaseOf(reply), releaseFields);
+    const get = (all: readonly ProtoField[]) =>
+      this.#send("Get", all, { timeoutMs, waitMs, onUnused });
+    const read = (all: readonly ProtoField[]) => this.#calls.writes.read(this.#item[1], all, get);
+    // Without async context, any call may be the input of a running loader, which must be fresh.
+    // ⚑ fetch-loader-reads-primary
+    const mayUseReplica = waitMs === 0 && !this.#isAnyLoaderRunning();
     try {
-      return await this.#send("Get", fields, { timeoutMs, waitMs, onUnused });
+      return await (mayUseReplica ? read([...fields, boundedIfDefault]) : get(fields));
     } catch (error) {
       const { code } = error as CacheError;
       if (code === "PERMISSION_DENIED") {
         // The reader role gets no lease, but may read cached values.
-        const reply = await this.#send("Get");
-        if (reply.number(1) === hit || reply.number(1) === negative) return reply;
+        const reply = await (mayUseReplica ? read([]) : get([linearizable]));
+        if ([hit, stale, negative].includes(reply.number(1))) return reply;
       }
       if (this.#options.strict || callerErrors.test(code)) throw error;
       return undefined;
     }
   }
 
-  /** Returns undefined if the codec cannot decode the value; it is then loaded from the origin. */
-  #read(reply: ProtoMessage): Value | undefined {
+  #isAnyLoaderRunning(): boolean {
+    const { loads } = this.#calls;
+    for (const load of loads) {
+      if (Date.now() <= load.until) return true;
+      // The runtime has dropped it together with its request.
+      loads.delete(load);
+    }
+    return false;
+  }
+
+  /** Returns undefined if the codec cannot decode the value. */
+  #decode(bytes: Uint8Array | undefined): Value | undefined {
     try {
-      return decodeValue(this.#codec, reply.bytes(2));
+      return bytes && decodeValue(this.#codec, bytes);
     } catch {
       return undefined;
     }
@@ -171,9 +212,9 @@ export class FetchLoad<Value> {
 
   /** The fresh value if it arrives within `softTimeout`, otherwise the cached one. */
   async #freshOrCached(
-    cached: Value,
-    fresh: Promise<Value | undefined>,
-  ): Promise<Value | undefined> {
+    cached: Result<Value>,
+    fresh: Promise<Result<Value>>,
+  ): Promise<Result<Value>> {
     const { waitUntil } = this.#calls.options;
     const settled = fresh.catch(() => cached);
     waitUntil?.(settled);
@@ -184,19 +225,19 @@ export class FetchLoad<Value> {
   }
 
   /** Runs the loader, and passes its outcome to the group and the cache. */
-  async #load(
-    group: LoadGroup,
-    lease: Lease,
-    cached: Value | undefined,
-  ): Promise<Value | undefined> {
+  async #load(group: LoadGroup, lease: Lease, cached: Value | undefined): Promise<Result<Value>> {
     const load: SharedLoad = { until: Date.now() + this.#hardMs };
     group.load = load;
-    const { value, bytes, fields } = await this.#runLoader(cached).catch(async (error: unknown) => {
+    this.#calls.loads.add(load);
+    const running = this.#runLoader(lease, cached).finally(() => this.#calls.loads.delete(load));
+    const { value, bytes, fields } = await running.catch(async (error: unknown) => {
       load.outcome = { error };
       await this.#fill(lease, failed);
       throw error;
     });
-    load.outcome = { bytes };
+    // A value that cannot be encoded cannot be shared either, so the other callers load their own.
+    if (bytes === undefined && value !== undefined) load.until = 0;
+    else load.outcome = { bytes };
     // Other callers would wait for the lease of a rejected value until it expires.
     const filled = this.#fill(lease, fields).then(
       (isDone) => isDone || this.#fill(lease, releaseFields),
@@ -204,20 +245,19 @@ export class FetchLoad<Value> {
     const { waitUntil } = this.#calls.options;
     if (waitUntil === undefined) await filled;
     else waitUntil(filled);
-    return value;
+    // A miss must return the same types as a hit.
+    const decoded = this.#decode(bytes);
+    return { value: decoded === undefined ? value : decoded, status: "LOADED" };
   }
 
-  /** Returns the loaded value, its encoding, and the fields that store it. */
-  async #runLoader(
-    cached: Value | undefined,
-  ): Promise<{ value: Value | undefined; bytes: Uint8Array | undefined; fields: ProtoField[] }> {
+  async #runLoader(lease: Lease, cached: Value | undefined): Promise<Loaded<Value>> {
     const added: string[] = [];
     let negativeTtl: Ttl | undefined;
     const expiry = new AbortController();
     const result = this.#loader({
       signal: expiry.signal,
       stale: cached,
-      setTags: (tags) => void added.push(...checkTags(tags)),
+      setTags: (tags) => void added.push(...checkTags(tags, Number.POSITIVE_INFINITY)),
       notFound: (options) => {
         negativeTtl = options?.ttl;
         return undefined;
@@ -232,22 +272,36 @@ export class FetchLoad<Value> {
       throw error;
     }
     const { value } = loaded;
-    const { tags = [] } = this.#options;
-    const optionTags = typeof tags !== "function" ? tags : value === undefined ? [] : tags(value);
-    const bytes = value === undefined ? undefined : new Uint8Array(encodeValue(this.#codec, value));
-    const fields: ProtoField[] = [
-      bytes ? [4, bytes] : [5, true],
-      [10, checkTags([...new Set([...checkTags(optionTags), ...added])])],
-      ...(bytes ? this.#ttlFields : ttlFields(negativeTtl, 7)),
-      ...this.#fillFields,
-    ];
-    return { value, bytes, fields };
+    const own = checkTags(tagsFor(value, this.#options.tags), Number.POSITIVE_INFINITY);
+    const tags: ProtoField = [10, checkTags([...new Set([...own, ...added])])];
+    const ttl = ttlFields(value === undefined ? negativeTtl : ttlFor(value, this.#options.ttl), 7);
+    const common = [tags, ...this.#fillFields];
+    if (value === undefined)
+      return { value, bytes: undefined, fields: [...common, notFound, ...ttl] };
+    const bytes = this.#encode(value);
+    if (bytes === undefined) return { value, bytes, fields: releaseFields };
+    const stored: ProtoField[] =
+      value === null ? nullFields(bytes, ttl, lease) : [[4, bytes], ...ttl];
+    return { value, bytes, fields: [...common, ...stored] };
+  }
+
+  /** @throws {CacheError} INVALID_ARGUMENT if the codec cannot encode a value other than null */
+  #encode(value: Value): Uint8Array | undefined {
+    try {
+      return new Uint8Array(encodeValue(this.#codec, value));
+    } catch (error) {
+      // This client has no events by which it could report a value that is never cached.
+      if (value !== null) throw error;
+      return undefined;
+    }
   }
 
   /** Ends the lease, if there is one. Returns false if the request failed. */
   async #fill(lease: Lease, fields: readonly ProtoField[]): Promise<boolean> {
     try {
-      if (lease !== undefined) await this.#send("Fill", [[3, lease], ...fields]);
+      if (lease === undefined) return true;
+      const reply = await this.#send("Fill", [[3, lease.bytes(1)], ...fields]);
+      this.#calls.writes.record(this.#item[1], reply, 6);
       return true;
     } catch {
       return false;
@@ -283,5 +337,20 @@ export class FetchLoad<Value> {
 }
 
 function leaseOf(reply: ProtoMessage | undefined): Lease {
-  return reply?.messages(8)[0]?.bytes(1);
+  return reply?.messages(8)[0];
+}
+
+/**
+ * Most loaders mean "not found" by null. Readers get it as a value, but it is cached no longer than
+ * the negative caching TTL, and without a grace period.
+ */
+function nullFields(bytes: Uint8Array, [ttl]: readonly ProtoField[], lease: Lease): ProtoField[] {
+  const negativeMs = lease?.has(4) ? lease.number(4) : defaultNegativeMs;
+  if (negativeMs === 0) return [notFound];
+  const ttlMs = typeof ttl?.[1] === "number" ? Math.min(ttl[1], negativeMs) : negativeMs;
+  return [
+    [4, bytes],
+    [7, ttlMs],
+    [11, 0],
+  ];
 }

@@ -8,7 +8,7 @@ import type { FetchOptions } from "./fetch-calls.js";
 /** One run of a loader. */
 export type SharedLoad = {
   /** The `Date.now()` after which it counts as abandoned. */
-  readonly until: number;
+  until: number;
   outcome?: { readonly bytes: Uint8Array | undefined } | { readonly error: unknown };
 };
 

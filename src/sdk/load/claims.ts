@@ -8,11 +8,12 @@ import { CacheError } from "../../model/cache-error.js";
 import { isAccessError } from "../access-errors.js";
 import { type BackoffOptions, backoffDelay } from "../call/retry-policy.js";
 import type { LoadCalls, LoadHost, LoadQuery } from "./load-calls.js";
-import { type Claim, nearClaim } from "./load-operations.js";
+import { type Claim, type NearValue, nearClaim } from "./load-operations.js";
 import type { LoadSettings } from "./load-options.js";
-import { within } from "./run-loader.js";
+import { provenanceOf } from "./provenance.js";
 import { checkNoDeadlock } from "./running-loads.js";
 import { mapKeyOf, type SharedByKey } from "./shared-by-key.js";
+import { within } from "./within.js";
 
 const { Loader } = cache.v1.GetRequest;
 
@@ -122,6 +123,24 @@ export class Claims<Value> {
     return parts.reachability.isDown ? undefined : readNearby(request.key, timeoutMs, loader);
   }
 
+  /** For nested loads: a local copy that the primary has confirmed during the enclosing load. */
+  async confirmedCopy(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
+    const { key, outer } = request;
+    const name = this.#calls.idOf(key);
+    if (!outer?.inputs.knows(name)) return undefined;
+    const copy = await this.#localCopy(request, this.#host.cached(key));
+    return copy && outer.inputs.isConfirmed(name, provenanceOf(copy).version) ? copy : undefined;
+  }
+
+  async #localCopy(
+    request: LoadQuery<Value>,
+    cached: NearValue | undefined,
+  ): Promise<Claim<Value> | undefined> {
+    if (cached !== undefined) return nearClaim(cached);
+    const read = await this.#readNearby(request)?.catch(() => undefined);
+    return read?.status === "MISS" ? undefined : read;
+  }
+
   /** For nested loads: uses the near cache or a replica only if the primary fails or is slow. */
   async #preferPrimary(request: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
     const { key, settings } = request;
@@ -129,10 +148,8 @@ export class Claims<Value> {
     const primary = this.#requestFromPrimary(request, 0);
     const claim = await within(settings.freshMs, primary).catch(() => undefined);
     if (claim !== undefined) return claim;
-    const local = cached
-      ? nearClaim<Value>(cached)
-      : await this.#readNearby(request)?.catch(() => undefined);
-    if (local === undefined || local.status === "MISS") return primary;
+    const local = await this.#localCopy(request, cached);
+    if (local === undefined) return primary;
     this.#abandon(request, primary);
     return local;
   }

@@ -1,6 +1,8 @@
 // Request coalescing (single flight) within one process. One read or load serves all callers that
 // arrived before it was sent. A later caller may know of a newer change, so it needs its own.
 
+import { freshlyLoaded, type Provenance } from "./provenance.js";
+
 export class Flight<Result> {
   /** Set by the caller that starts the flight, which also calls {@link markValidFor}. */
   declare result: Promise<Result>;
@@ -12,8 +14,8 @@ export class Flight<Result> {
   copy: (() => Result) | undefined;
   /** Whether the result now depends on a running loader. */
   isLoading = false;
-  /** Whether the result is, or was built from, a value that is not known to be fresh. */
-  mayBeStale = false;
+  /** Where the result, or the error, came from. */
+  provenance: Provenance = freshlyLoaded;
   #callers = 0;
   #validThrough = 0;
 

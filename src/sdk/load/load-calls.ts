@@ -16,18 +16,28 @@ import { OperationRun } from "../call/operation-run.js";
 import type { RunParts } from "../call/run-parts.js";
 import { type CallOptions, noOptions } from "../call-options.js";
 import type { Codec } from "../codec.js";
-import { copyKey, type Key, keyBytes, type Ttl, ttlFields, ttlOf } from "../item-fields.js";
+import { copyKey, type Key, keyBytes, type Ttl, ttlFields } from "../item-fields.js";
 import type { HotNamespace } from "../near/hot-keys.js";
 import type { NearStoreCallback } from "../near/near-reader.js";
 import { isUnstorable, withOldValueOutcome } from "../old-value.js";
 import type { Fallback } from "./fallback.js";
-import { type Claim, type ClaimHandlers, LoadOperation } from "./load-operations.js";
-import type { LoadSettings } from "./load-options.js";
-import { type LoaderResult, within } from "./run-loader.js";
+import {
+  type Claim,
+  type ClaimHandlers,
+  LoadOperation,
+  type NearValue,
+} from "./load-operations.js";
+import type { LoadSettings, LoadStatus } from "./load-options.js";
+import type { Inputs } from "./loader-inputs.js";
+import { type InputVersion, type Provenance, provenanceOf } from "./provenance.js";
+import type { LoaderResult } from "./run-loader.js";
 import { loadIdOf, type RunningLoader } from "./running-loads.js";
 import { hashOf, type KeyRequest } from "./shared-by-key.js";
+import { within } from "./within.js";
 
 const lease = cache.v1.GetRequest.LeaseMode.IF_MISS_OR_STALE;
+/** A read of the primary that also returns stale values and negative entries. */
+const withoutLease = { lease: 0, leaseMs: 0, waitMs: 0, acceptStale: true };
 
 /** How long a caller waits for its own fill. It already has the value. */
 const fillTimeoutMs = 1000;
@@ -40,7 +50,7 @@ const backoffMs = 1000;
 /** Keys whose last load failed while a stale value was available; cleared when full. */
 const failingKeys = new Set<string>();
 const failingMax = 10_000;
-/** No-op callbacks for a claim whose response is not needed. */
+/** No-op callbacks for a claim whose value is not needed. */
 const noopHandlers: ClaimHandlers<undefined> = {
   codec: { encode: () => new Uint8Array(), decode: () => undefined },
   onSequence: () => undefined,
@@ -64,7 +74,12 @@ export type LoadQuery<Value> = KeyRequest<LoadSettings<Value>> & {
   readonly item: ItemBytes;
   /** The loader that makes the request, if it is nested. */
   readonly outer: RunningLoader | undefined;
+  /** Set when the caller gets its result. */
+  status: LoadStatus;
 };
+
+type Ttls = { readonly ttlMs: number; readonly graceMs: number | undefined };
+type Loaded<Value> = LoaderResult<Value> & { readonly inputs: Inputs };
 
 /** @throws {CacheError} when the key is invalid */
 export function loadQueryOf<Value>(
@@ -73,7 +88,7 @@ export function loadQueryOf<Value>(
   outer?: RunningLoader,
 ): LoadQuery<Value> {
   const item = itemBytes(key);
-  return { key: copyKey(key), hash: hashOf(key, item.slot), settings, item, outer };
+  return { key: copyKey(key), hash: hashOf(key, item.slot), settings, item, outer, status: "HIT" };
 }
 
 /** The dependencies of a namespace's loads. They store and drop copies, but cannot change data. */
@@ -89,7 +104,7 @@ export type LoadHost<Value> = {
     readonly inFlight?: InFlightWrites;
   };
   /** The near cache's value for a key. */
-  readonly cached: (key: Key) => { readonly value: unknown } | undefined;
+  readonly cached: (key: Key) => NearValue | undefined;
   /**
    * Reads from a nearby replica, if the namespace allows that; undefined means use the primary.
    * @param loader the enum value of GetRequest.Loader
@@ -177,6 +192,28 @@ export class LoadCalls<Value> {
     });
   }
 
+  /** Records a result as an input of the loader that has requested it, if any. */
+  recordInput(loader: RunningLoader | undefined, key: Key, provenance: Provenance): void {
+    loader?.recordInput(this.idOf(key), provenance, (copy) => this.#checkCopy(key, copy));
+  }
+
+  async #checkCopy(key: Key, copy: InputVersion): Promise<InputVersion | undefined> {
+    const { encodedName: namespace, parts } = this.#host;
+    if (parts.reachability.isDown || parts.fallback.isOpen) return undefined;
+    const item = itemBytes(key);
+    const request = { namespace, item, key, readMode: 0, near: false, load: withoutLease };
+    const operation = new LoadOperation(noopHandlers, request, undefined);
+    const claim = await new Promise<Claim<undefined>>((resolve, reject) => {
+      new OperationRun(parts, operation, noOptions, resolve, reject).begin();
+    }).catch(() => undefined);
+    if (claim === undefined) return undefined;
+    // A plain read also misses stale values and negative entries.
+    if (claim.status === "MISS" || (copy === "miss" && claim.status !== "HIT")) return "miss";
+    const { validity, version } = provenanceOf(claim);
+    // ⚑ check-needs-valid-item
+    return validity === "valid" ? version : undefined;
+  }
+
   /**
    * An overloaded node still grants the origin's whole limit to the requests that it serves, so
    * those that were shed must not load as well.
@@ -237,7 +274,7 @@ export class LoadCalls<Value> {
   async fill(
     key: Key,
     claim: Claim<Value>,
-    loaded: LoaderResult<Value>,
+    loaded: Loaded<Value>,
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
     // ⚑ stale-input-is-not-stored
@@ -261,16 +298,17 @@ export class LoadCalls<Value> {
   async #store(
     key: Key,
     { status, token, loadStamp, denial }: Claim<Value>,
-    loaded: LoaderResult<Value>,
+    loaded: Loaded<Value>,
     settings: LoadSettings<Value>,
   ): Promise<boolean> {
     const { parts, set, negativeMs } = this.#host;
-    const { tags, negativeTtl } = loaded;
+    const { tags } = loaded;
     const derived = loaded.inputs !== "none" && tags.length > 0;
     const skipsNull = loaded.value?.original === null && negativeMs() === 0;
     const value = skipsNull ? undefined : loaded.value;
     const { ttlJitterPct, writeConcern } = settings;
-    const { ttlMs, graceMs } = value?.original === null ? this.#ttlsForNull(settings) : settings;
+    const ttls = { ttlMs: skipsNull ? 0 : loaded.ttlMs, graceMs: settings.graceMs };
+    const { ttlMs, graceMs } = value?.original === null ? this.#ttlsForNull(ttls) : ttls;
     const grace = graceMs === undefined ? {} : { graceMs };
     try {
       if (denial !== undefined) throw denial;
@@ -287,7 +325,7 @@ export class LoadCalls<Value> {
         const options = { ttl, tags, ttlJitterPct, graceMs, ...stamped };
         return (await set(key, value.original, options)).stored;
       }
-      const ttl = ttlFields(value === undefined ? ttlOf(negativeTtl) : ttlMs);
+      const ttl = ttlFields(ttlMs);
       const jitter = ttlJitterPct === undefined ? {} : { ttlJitterPct };
       const cached = { tags: [...tags], ...ttl, ...grace, ...jitter, writeConcern };
       const outcome = value === undefined ? { notFound: true } : { value: value.bytes };
@@ -316,10 +354,7 @@ export class LoadCalls<Value> {
    * The TTL and grace period for `null`, by which most loaders mean "not found". Readers get it as
    * a value, but it is cached no longer than the negative caching TTL.
    */
-  #ttlsForNull({
-    ttlMs,
-    graceMs,
-  }: LoadSettings<Value>): Pick<LoadSettings<Value>, "ttlMs" | "graceMs"> {
+  #ttlsForNull({ ttlMs, graceMs }: Ttls): Ttls {
     const negativeMs = this.#host.negativeMs();
     if (negativeMs === undefined) return { ttlMs, graceMs };
     return { ttlMs: ttlMs > 0 ? Math.min(ttlMs, negativeMs) : negativeMs, graceMs: 0 };

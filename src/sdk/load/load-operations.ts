@@ -23,6 +23,12 @@ export type Claim<Value> = {
   readonly status: "HIT" | "STALE" | "MISS" | "NEGATIVE" | "LOADING" | "UNREADABLE";
   /** Only with HIT and STALE. */
   readonly value: Value | undefined;
+  /** The version of the value. */
+  readonly version?: number;
+  /** With STALE from the primary: the value has expired, but none of its tags was invalidated. */
+  readonly isOnlyExpired?: boolean;
+  /** With HIT: a partitioned region has served a value of unknown age. */
+  readonly isCutOff?: boolean;
   /** The lease, if this caller should load the value. */
   readonly token: Uint8Array | undefined;
   readonly loadStamp: number;
@@ -54,16 +60,19 @@ const statuses: Readonly<Record<number, Claim<unknown>["status"]>> = {
 /** The response of a nearby replica as a claim. It never has a lease. */
 export function nearbyClaim<Value>(reply: ReplyFrame, value: Value | undefined): Claim<Value> {
   const status = statuses[reply.status] ?? "MISS";
-  if (status !== "STALE") return { ...laggingHit, status, value };
+  const { version } = reply;
+  if (status !== "STALE") return { ...laggingHit, status, value, version };
   // A nonzero TTL indicates a partitioned region, which cannot refresh the value.
   return reply.ttlMs === 0
-    ? { ...laggingHit, status, value, needsLease: true }
-    : { ...laggingHit, value };
+    ? { ...laggingHit, status, value, version, needsLease: true }
+    : { ...laggingHit, value, version, isCutOff: true };
 }
 
+export type NearValue = { readonly value: unknown; readonly version: number };
+
 /** A value of the near cache as a claim. */
-export function nearClaim<Value>(cached: { readonly value: unknown }): Claim<Value> {
-  return { ...laggingHit, value: cached.value as Value };
+export function nearClaim<Value>({ value, version }: NearValue): Claim<Value> {
+  return { ...laggingHit, value: value as Value, version };
 }
 
 /** Callbacks for claim responses. One object serves all claims of a namespace. */
@@ -162,7 +171,8 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
       };
     }
     if (status === "HIT") this.#cacheLocally?.(near, value, node);
-    return { status, value, token, loadStamp, leaseMs };
+    const isOnlyExpired = status === "STALE" && near.ttlMs === 0;
+    return { status, value, version: near.version, isOnlyExpired, token, loadStamp, leaseMs };
   }
 
   onUndelivered(from: FrameReader, result: ResultFrame): void {
@@ -179,7 +189,7 @@ export class LoadOperation<Value> implements Operation<Claim<Value>> {
 
 /** A hit without a lease. */
 const hit = { status: "HIT", value: undefined, token: undefined, loadStamp: 0 } as const;
-const laggingHit = { mayLag: true, ...hit } as const;
+const laggingHit = { mayLag: true, version: 0, ...hit } as const;
 
 /** The status of a claim with an unreadable value. A stale one is being loaded elsewhere. */
 function unreadableStatus(

@@ -1,5 +1,6 @@
 // The loader types and options of `getOrLoad`, with their validation and defaults.
 
+import { CacheError } from "../../model/cache-error.js";
 import { limits } from "../../model/limits.js";
 import type { WriteConcern } from "../../model/namespace-config.js";
 import { checkCallOptions, noOptions } from "../call-options.js";
@@ -8,6 +9,7 @@ import {
   clampedDuration,
   concernOf,
   durationOf,
+  type Key,
   type Ttl,
   tagList,
   ttlOf,
@@ -43,10 +45,21 @@ export type ManyLoader<Key, Value> = (
   context: Pick<LoadContext<Value>, "signal">,
 ) => Promise<readonly (Value | undefined)[]> | readonly (Value | undefined)[];
 
+/**
+ * How `getOrLoad` obtained its result:
+ * - `HIT`: from the cache, as fresh as the read mode promises
+ * - `STALE`: it has expired or may have been invalidated, so do not cache it elsewhere
+ * - `LOADED`: from a loader in this process
+ */
+export type LoadStatus = "HIT" | "STALE" | "LOADED";
+
 /** Options of `getOrLoad`. Durations are milliseconds, or strings such as "10m". */
 export type LoadOptions<Value> = {
-  /** The time to live, shortened by `ttlJitterPct`. Default: the namespace's `ttl_default`. */
-  readonly ttl?: Ttl | undefined;
+  /**
+   * The time to live, or a function that computes it from the loaded value. A computed TTL below
+   * 1 ms counts as 1 ms. Shortened by `ttlJitterPct`. Default: the namespace's `ttl_default`.
+   */
+  readonly ttl?: Ttl | ((value: NonNullable<Value>) => Ttl | undefined) | undefined;
   /**
    * The value's tags, or a function that derives them from it. An array also applies to a "not
    * found" result, so invalidating those tags clears that result too. Default: none.
@@ -87,6 +100,8 @@ export type LoadOptions<Value> = {
    * signal's reason: by default a DOMException named AbortError or TimeoutError.
    */
   readonly signal?: AbortSignal | undefined;
+  /** Receives the status of each key's result, just before the call resolves. */
+  readonly onStatus?: ((status: LoadStatus, key: Key) => void) | undefined;
 };
 
 export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
@@ -100,15 +115,13 @@ export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
   waitOnce: true,
   strict: true,
   signal: true,
+  onStatus: true,
 };
 
 /** The checked options, with all defaults. */
 export type LoadSettings<Value> = {
-  /** A result of `ttlOf`. */
-  readonly ttlMs: number;
-  /** The tags that do not depend on the value. */
-  readonly tags: readonly string[];
-  readonly tagsOf: (value: Value) => readonly string[];
+  readonly ttl: LoadOptions<Value>["ttl"];
+  readonly tags: NonNullable<LoadOptions<Value>["tags"]>;
   /** Whether the options give tags, or a function for them. */
   readonly hasTags: boolean;
   /** For a nested load: how long it may wait for a fresh value from the primary; otherwise 0. */
@@ -131,15 +144,15 @@ const defaults = settingsOf<unknown>({});
 
 function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
   checkCallOptions(options);
-  const { tags = [], grace, softTimeout, hardTimeout, ttlJitterPct } = options;
-  const fixed = typeof tags === "function" ? [] : tagList(tags);
+  const { ttl, tags = [], grace, softTimeout, hardTimeout, ttlJitterPct, onStatus } = options;
+  if (typeof ttl !== "function") ttlOf(ttl);
+  if (onStatus !== undefined) checkFunction("onStatus", onStatus);
   if (ttlJitterPct !== undefined) checkedInteger("ttlJitterPct", ttlJitterPct, 0, 100);
   const { loadLeaseMs, loadLeaseMsMax: max } = limits;
   return {
-    ttlMs: ttlOf(options.ttl),
-    tags: fixed,
-    tagsOf: typeof tags === "function" ? tags : () => fixed,
-    hasTags: typeof tags === "function" || fixed.length > 0,
+    ttl,
+    tags: typeof tags === "function" ? tags : tagList(tags),
+    hasTags: typeof tags === "function" || tags.length > 0,
     freshMs: 0,
     graceMs: grace === undefined ? undefined : clampedDuration("grace", grace, 0),
     softMs: durationOf("softTimeout", softTimeout ?? 0, 0, max),
@@ -149,4 +162,10 @@ function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
     waitOnce: options.waitOnce ?? false,
     strict: options.strict ?? false,
   };
+}
+
+/** @throws {CacheError} INVALID_ARGUMENT when the argument is not a function */
+export function checkFunction(name: string, given: unknown): void {
+  if (typeof given === "function") return;
+  throw new CacheError("INVALID_ARGUMENT", `${name} must be a function, not ${typeof given}`);
 }

@@ -18,18 +18,31 @@ import { Flight } from "./flight.js";
 import { LoadCalls, type LoadHost, type LoadQuery, loadQueryOf } from "./load-calls.js";
 import { type Claim, nearClaim } from "./load-operations.js";
 import {
+  checkFunction,
   type Loader,
   type LoadOptions,
   type LoadSettings,
+  type LoadStatus,
   loadSettings,
   type ManyLoader,
 } from "./load-options.js";
-import { type LoaderResult, runLoader, tagsOf, toStoredForm, withTimeout } from "./run-loader.js";
+import {
+  freshlyLoaded,
+  outdated,
+  type Provenance,
+  provenanceOf,
+  unverified,
+} from "./provenance.js";
+import { type LoaderResult, loaderResultOf, runLoader, toStoredForm } from "./run-loader.js";
 import { checkNoDeadlock, currentLoader, RunningLoader } from "./running-loads.js";
 import { mapKeyOf, SharedByKey } from "./shared-by-key.js";
+import { withTimeout } from "./within.js";
 
 /** A key that this caller has to load. */
 type KeyToLoad<Value> = { readonly key: Key; readonly at: number; readonly claim: Claim<Value> };
+
+type KeyResult<Value> = { readonly value: Value | undefined; readonly status: LoadStatus };
+type LoadedValue<Value> = { readonly value: Value | undefined; readonly provenance: Provenance };
 
 /** A key whose first response has arrived. */
 type ClaimedKey<Value> = {
@@ -77,6 +90,11 @@ export class Loads<Value> {
     this.#claims = new Claims(host, this.#calls);
   }
 
+  /** The requests that a loader's plain reads need. */
+  get calls(): LoadCalls<Value> {
+    return this.#calls;
+  }
+
   /** See {@link NamespaceClient.getOrLoad}. Creates few promises, to keep hits fast. */
   getOrLoad(
     given: Key,
@@ -86,37 +104,51 @@ export class Loads<Value> {
     try {
       assertValid(this.#host.nameProblem);
       const settings = loadSettings(options);
-      checkLoader(loader);
-      const request = loadQueryOf(given, settings);
-      const { signal } = options;
+      checkFunction("loader", loader);
+      const { signal, onStatus } = options;
+      const query = this.#queryOf(given, settings);
       signal?.throwIfAborted();
-      const outer = currentLoader();
-      const response = outer
-        ? this.#withinLoader(outer, request, loader, signal)
-        : this.#coalesce(request, loader, signal);
-      return abortable(response, signal);
+      const response = abortable(this.#getOne(query, loader, signal), signal);
+      return onStatus === undefined ? response : withStatus(response, query, onStatus);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
-  #withinLoader(
-    outer: RunningLoader,
-    request: LoadQuery<Value>,
+  #queryOf(key: Key, settings: LoadSettings<Value>): LoadQuery<Value> {
+    const outer = currentLoader();
+    if (outer === undefined) return loadQueryOf(key, settings);
+    const nested = this.#nestedSettings(outer, settings);
+    return loadQueryOf(key, outer.isAwaitedBy(this.#calls.idOf(key)) ? settings : nested, outer);
+  }
+
+  #getOne(
+    query: LoadQuery<Value>,
     loader: Loader<Value>,
     signal: AbortSignal | undefined,
   ): Promise<Value | undefined> {
-    const name = this.#calls.idOf(request.key);
-    const nested = this.#nestedSettings(outer, request.settings);
-    const settings = outer.isAwaitedBy(name) ? request.settings : nested;
-    const needsFresh = settings.freshMs > 0;
-    const cached = needsFresh ? undefined : this.#host.cached(request.key);
-    if (cached !== undefined) {
-      outer.recordStaleInput();
-      return Promise.resolve(cached.value as Value);
-    }
-    const query = { ...request, settings, outer };
-    return outer.track({ names: [name], needsFresh }, () => this.#coalesce(query, loader, signal));
+    const { key, settings, outer } = query;
+    if (outer === undefined) return this.#coalesce(query, loader, signal);
+    const wait = { names: [this.#calls.idOf(key)], needsFresh: settings.freshMs > 0 };
+    return outer.track(wait, async () => {
+      const copy = await this.#usableCopy(query);
+      if (copy === undefined) return this.#coalesce(query, loader, signal);
+      this.#deliver(query, provenanceOf(copy));
+      return copy.value;
+    });
+  }
+
+  /** A local copy that makes a request unnecessary. */
+  async #usableCopy(query: LoadQuery<Value>): Promise<Claim<Value> | undefined> {
+    if (query.settings.freshMs > 0) return this.#claims.confirmedCopy(query);
+    const cached = this.#host.cached(query.key);
+    return cached && nearClaim(cached);
+  }
+
+  /** Tells a caller, and the loader that it runs in, where its result came from. */
+  #deliver(query: LoadQuery<Value>, provenance: Provenance): void {
+    query.status = provenance.status;
+    if (query.outer !== undefined) this.#calls.recordInput(query.outer, query.key, provenance);
   }
 
   /** Records that a loader reads the cache, and returns the settings for that read. */
@@ -150,12 +182,12 @@ export class Loads<Value> {
       if (!flight.isValidFor(ticket) && !signal?.aborted)
         return this.#coalesce(request, loader, signal);
       // ⚑ staleness-reaches-joiners
-      if (flight.mayBeStale) outer?.recordStaleInput();
+      this.#deliver(request, flight.isValidFor(ticket) ? flight.provenance : unverified);
       return flight.copy ? flight.copy() : value;
     };
     if (outer === undefined) return flight.result.then(onResult);
     return flight.result.then(onResult, (error: unknown) => {
-      if (flight.mayBeStale || !flight.isValidFor(ticket)) outer.recordStaleInput();
+      this.#deliver(request, flight.isValidFor(ticket) ? flight.provenance : unverified);
       throw error;
     });
   }
@@ -165,12 +197,12 @@ export class Loads<Value> {
     const failed = (error: unknown): never => {
       this.#flights.delete(query, flight);
       // The outer loader may catch an error that a stale value has caused.
-      if (flight.mayBeStale) query.outer?.recordStaleInput();
+      this.#deliver(query, flight.provenance);
       throw error;
     };
     const onClaim = (claim: Claim<Value> | undefined) => {
       if (claim?.status === "HIT" && claim.token === undefined) {
-        flight.mayBeStale = claim.mayLag === true;
+        flight.provenance = provenanceOf(claim);
         return this.#endFlight(query, flight, claim.value);
       }
       const startedAt = flight.sentAt ?? performance.now();
@@ -192,8 +224,10 @@ export class Loads<Value> {
     value: Value | undefined,
   ): Value | undefined {
     this.#flights.delete(request, flight);
-    if (flight.mayBeStale) request.outer?.recordStaleInput();
-    else if (request.settings.freshMs > 0) this.#calls.clearFailure(request.key);
+    const { provenance } = flight;
+    this.#deliver(request, provenance);
+    const isFresh = provenance.validity === "valid" && provenance.status !== "STALE";
+    if (isFresh && request.settings.freshMs > 0) this.#calls.clearFailure(request.key);
     if (flight.callers > 1 && isMutable(value)) {
       const form = toStoredForm(this.#host.codec, value);
       flight.copy = () => form?.copy();
@@ -218,7 +252,7 @@ export class Loads<Value> {
   ): Promise<(Value | undefined)[]> {
     assertValid(this.#host.nameProblem);
     const settings = loadSettings(options);
-    checkLoader(loader);
+    checkFunction("loader", loader);
     checkedArray("keys", keys);
     // An invalid key fails the whole call before any key is claimed.
     for (const key of keys) slotOfKey(key);
@@ -240,7 +274,9 @@ export class Loads<Value> {
     const needsFresh = effective.freshMs > 0;
     const loading = outer?.track({ names: this.#loadIdsOf(distinct), needsFresh }, load) ?? load();
     const results = await abortable(loading, options.signal);
-    const values = new Map([...keysByName.keys()].map((name, at) => [name, results[at]]));
+    const values = new Map([...keysByName.keys()].map((name, at) => [name, results[at]?.value]));
+    for (const [at, { status }] of results.entries())
+      options.onStatus?.(status, distinct[at] as Name);
     const returned = new Set<string>();
     return names.map((name) => {
       const value = values.get(name);
@@ -251,16 +287,20 @@ export class Loads<Value> {
     });
   }
 
-  /** Loads distinct keys. Returns the values in the same order. */
+  /** Loads distinct keys. Returns the results in the same order. */
   async #getOrLoadDistinct<Name extends Key>(
     keys: readonly Name[],
     loader: ManyLoader<Name, Value>,
     options: LoadOptions<Value>,
     settings: LoadSettings<Value>,
-  ): Promise<readonly (Value | undefined)[]> {
+  ): Promise<readonly KeyResult<Value>[]> {
     const outer = currentLoader();
     const claims = await this.#claimAll(keys, settings, options.signal);
-    const results = claims.map(({ value }) => value);
+    const results = new Array<KeyResult<Value>>(keys.length);
+    const use = (at: number, { value, provenance }: LoadedValue<Value>): void => {
+      results[at] = { value, status: provenance.status };
+      this.#calls.recordInput(outer, keys[at] as Name, provenance);
+    };
     const toLoad: KeyToLoad<Value>[] = [];
     const waits: Promise<void>[] = [];
     const held = claims.some(({ token }) => token !== undefined);
@@ -269,42 +309,42 @@ export class Loads<Value> {
     for (const [at, key] of keys.entries()) {
       const claim = claims[at] ?? unavailableClaim;
       const awaitsRefresh = shouldAwaitRefresh(claim, settings);
-      const staysStale = claim.status === "STALE" && claim.token === undefined && !awaitsRefresh;
-      if (staysStale || claim.mayLag || claim === unavailableClaim) outer?.recordStaleInput();
       if (held && claim.originBusy) deferred.push(at);
       else if (claim.status === "LOADING" || awaitsRefresh) {
         const singleLoader: Loader<Value> = async (context) => {
           return checkLoaderResults([key], await loader([key], context))[0];
         };
+        const query = this.#queryOf(key, { ...settings, freshMs: 0 });
         waits.push(
-          this.getOrLoad(key, singleLoader, options).then((value) => {
-            results[at] = value;
+          this.#getOne(query, singleLoader, options.signal).then((value) => {
+            results[at] = { value, status: query.status };
           }),
         );
       } else if (claim.status === "MISS" || claim.token !== undefined)
         toLoad.push({ key, at, claim });
+      else use(at, cachedIn(claim));
     }
     const stale = keys.filter((_, at) => claims[at]?.needsLease);
     if (stale.length > 0) void this.#freshOrStale(0, this.#refreshMany(stale, loader, settings), 0);
-    const load = () => this.#loadMany(toLoad, loader, settings, outer);
+    const isMissing = toLoad.some(({ claim }) => claim.status === "MISS");
+    // The error of a refresh never reaches the outer loader.
+    const load = () => this.#loadMany(toLoad, loader, settings, isMissing ? outer : undefined);
     const isWithoutCache =
       toLoad.length > 0 && toLoad.every(({ claim }) => claim === unavailableClaim);
-    const loading = isWithoutCache ? this.#loadWithoutCache(load, settings) : load();
-    const fresh = loading.then((values) => {
-      for (const [index, { at }] of toLoad.entries()) results[at] = values[index];
-      return true;
-    });
-    const isMissing = toLoad.some(({ claim }) => claim.status === "MISS");
+    for (const { key, claim } of toLoad)
+      if (claim === unavailableClaim) this.#calls.recordInput(outer, key, unverified);
+    const fresh = isWithoutCache ? this.#loadWithoutCache(load, settings) : load();
     const isStale = toLoad.some(({ claim }) => claim.status === "STALE");
     const softMs = isStale ? Math.max(settings.softMs, settings.freshMs) : 0;
     // If one key has to be waited for anyway, the others get their new values too.
-    const loaded = isMissing ? fresh : this.#freshOrStale(false, fresh, softMs);
-    const [isLoaded] = await Promise.all([loaded, ...waits]);
-    if (isStale && !isLoaded) outer?.recordStaleInput();
+    const loading = isMissing ? fresh : this.#freshOrStale([], fresh, softMs);
+    const [loaded] = await Promise.all([loading, ...waits]);
+    for (const [index, { at, claim }] of toLoad.entries())
+      use(at, loaded[index] ?? cachedIn(claim));
     if (deferred.length === 0) return results;
     const rest = deferred.map((at) => keys[at] as Name);
     const next = await this.#getOrLoadDistinct(rest, loader, options, settings);
-    for (const [index, at] of deferred.entries()) results[at] = next[index];
+    for (const [index, at] of deferred.entries()) results[at] = next[index] as KeyResult<Value>;
     return results;
   }
 
@@ -350,9 +390,10 @@ export class Loads<Value> {
   }
 
   async #cachedOrClaimed(key: Key, settings: LoadSettings<Value>): Promise<Claim<Value>> {
-    const cached = settings.freshMs > 0 ? undefined : this.#host.cached(key);
-    if (cached !== undefined) return nearClaim(cached);
-    return (await this.#claims.request(loadQueryOf(key, settings))) ?? unavailableClaim;
+    const query = loadQueryOf(key, settings, currentLoader());
+    return (
+      (await this.#usableCopy(query)) ?? (await this.#claims.request(query)) ?? unavailableClaim
+    );
   }
 
   /** Continues after a first response that was not a plain hit. */
@@ -364,14 +405,17 @@ export class Loads<Value> {
     const { key, settings } = query;
     const claim = await this.#claims.settle(query, first, startedAt);
     // ⚑ fallback-is-stale-input
-    flight.mayBeStale = claim === undefined || claim.mayLag === true;
+    flight.provenance = claim === undefined ? unverified : freshlyLoaded;
     if (claim === undefined) {
       const { codec, parts } = this.#host;
       const { now } = parts;
       const name = mapKeyOf(key);
       const successes = this.#fallback.successes;
       const held = this.#fallbackValues.find(name, now(), successes);
-      if (held !== undefined) return held.value;
+      if (held !== undefined) {
+        flight.provenance = outdated;
+        return held.value;
+      }
       const delayMs = this.#reserveDelayMs(settings.hardMs);
       const hasRecovered = delayMs > 0 && (await this.#fallback.pause(delayMs));
       if (hasRecovered) {
@@ -383,11 +427,13 @@ export class Loads<Value> {
         );
       }
       const until = now() + this.#host.fallbackTtlMs();
-      const load = (): Promise<LoaderResult<Value>> => {
+      const load = async (): Promise<LoaderResult<Value>> => {
         flight.markValidFor(flight.callers);
         flight.isLoading = true;
         const running = this.#newLoader([key], settings, [unavailableClaim]);
-        return running.run(() => runLoader(loader, { codec, settings, running }));
+        const loaded = await running.run(() => runLoader(loader, { codec, settings, running }));
+        if (running.inputs.hasStaleValue) flight.provenance = outdated;
+        return loaded;
       };
       const { value } = await this.#fallback.run(load, settings.hardMs);
       if (until > now()) this.#fallbackValues.store(name, { value, until, successes });
@@ -412,21 +458,19 @@ export class Loads<Value> {
     const { key, settings } = query;
     const { claim, flight } = claimed;
     const { status, value, token } = claim;
-    if (status === "MISS") return this.#loadAndFill(key, loader, settings, claimed);
+    const use = (result: LoadedValue<Value>): Value | undefined => {
+      flight.provenance = result.provenance;
+      return result.value;
+    };
+    if (status === "MISS") return this.#loadAndFill(key, loader, settings, claimed).then(use);
+    flight.provenance = provenanceOf(claim);
     if (token === undefined) {
-      flight.mayBeStale ||= status === "STALE";
       return claim.needsLease ? this.#freshOrStale(value, this.#refresh(query, loader), 0) : value;
     }
     const fresh = this.#loadAndFill(key, loader, settings, claimed);
-    if (status !== "STALE") return this.#freshOrStale(value, fresh, 0);
-    const stale = { value };
-    const refreshed = fresh.then((loaded) => ({ value: loaded }));
     // ⚑ nested-load-awaits-refresh
     const waitMs = Math.max(settings.softMs, freshMs);
-    return this.#freshOrStale(stale, refreshed, waitMs).then((result) => {
-      flight.mayBeStale ||= result === stale;
-      return result.value;
-    });
+    return this.#freshOrStale(cachedIn(claim), fresh, status === "STALE" ? waitMs : 0).then(use);
   }
 
   /** Refreshes a value that a replica has served stale, unless another caller does. */
@@ -434,7 +478,8 @@ export class Loads<Value> {
     const claim = await this.#claims.claimRefresh(request);
     if (claim === undefined) return undefined;
     const flight = new Flight<Value | undefined>();
-    return this.#loadAndFill(request.key, loader, request.settings, { claim, flight });
+    return (await this.#loadAndFill(request.key, loader, request.settings, { claim, flight }))
+      .value;
   }
 
   /** Like {@link #refresh}, with a single loader call for all keys. */
@@ -455,7 +500,7 @@ export class Loads<Value> {
     loader: Loader<Value>,
     settings: LoadSettings<Value>,
     { claim, flight }: ClaimedFlight<Value>,
-  ): Promise<Value | undefined> {
+  ): Promise<LoadedValue<Value>> {
     let loaded: LoaderResult<Value>;
     // Callers that joined while a stale value was in flight may know of a later change.
     if (claim.status === "MISS") {
@@ -471,10 +516,8 @@ export class Loads<Value> {
     } catch (error) {
       if (isDeclined(error)) this.#calls.release(key, claim);
       else this.#calls.onLoadFailed(key, claim);
+      if (claim.status === "MISS") flight.provenance = running.inputs.provenance(false);
       throw error;
-    } finally {
-      // ⚑ staleness-spreads-outward
-      flight.mayBeStale ||= running.inputs === "stale";
     }
     if (running.hasLateTags) {
       const { parts, name } = this.#host;
@@ -482,9 +525,10 @@ export class Loads<Value> {
       lateTagNamespaces.set(parts.router, names.add(name));
     }
     const { callers } = flight;
+    const result = { inputs: running.inputs.state, ...loaded };
     // The value was stored, so no newer change came in between. It is valid for all callers so far.
-    if (await this.#calls.fill(key, claim, loaded, settings)) flight.markValidFor(callers);
-    return loaded.value?.asCacheHit();
+    if (await this.#calls.fill(key, claim, result, settings)) flight.markValidFor(callers);
+    return loadedValueOf(loaded, claim, running);
   }
 
   /** Loads keys in one call and fills each. Returns the values in the same order. */
@@ -493,7 +537,7 @@ export class Loads<Value> {
     loader: ManyLoader<Name, Value>,
     settings: LoadSettings<Value>,
     outer?: RunningLoader,
-  ): Promise<readonly (Value | undefined)[]> {
+  ): Promise<readonly LoadedValue<Value>[]> {
     if (toLoad.length === 0) return [];
     let loaded: LoaderResult<Value>[];
     const keys = toLoad.map(({ key }) => key as Name);
@@ -504,24 +548,21 @@ export class Loads<Value> {
         withTimeout(settings.hardMs, (signal) => loader(keys, { signal })),
       );
       const values = checkLoaderResults(keys, loaderResult);
-      loaded = toLoad.map((_, index) => {
-        const value = values[index];
-        const tags = tagsOf(value, settings);
-        const stored = toStoredForm(this.#host.codec, value);
-        return { value: stored, tags, negativeTtl: undefined, inputs: running.inputs };
-      });
+      loaded = Array.from(values, (value) => loaderResultOf(value, this.#host.codec, settings));
     } catch (error) {
-      for (const { key, claim } of toLoad) this.#calls.onLoadFailed(key, claim);
+      for (const { key, claim } of toLoad) {
+        this.#calls.onLoadFailed(key, claim);
+        this.#calls.recordInput(outer, key, running.inputs.provenance(false));
+      }
       throw error;
-    } finally {
-      if (running.inputs === "stale") outer?.recordStaleInput();
     }
-    const filled = loaded.map((one, index) => {
-      const { key, claim } = toLoad[index] ?? { key: "", claim: unavailableClaim };
-      return claim === unavailableClaim ? undefined : this.#calls.fill(key, claim, one, settings);
+    const filled = loaded.map(async (one, index) => {
+      const { key, claim } = toLoad[index] as KeyToLoad<Value>;
+      const result = { inputs: running.inputs.state, ...one };
+      if (claim !== unavailableClaim) await this.#calls.fill(key, claim, result, settings);
+      return loadedValueOf(one, claim, running);
     });
-    await Promise.all(filled);
-    return loaded.map(({ value }) => value?.asCacheHit());
+    return Promise.all(filled);
   }
 
   #newLoader(
@@ -530,7 +571,8 @@ export class Loads<Value> {
     claims: readonly Claim<Value>[],
   ): RunningLoader {
     const { name, parts } = this.#host;
-    const isTagged = hasTags || freshMs > 0 || lateTagNamespaces.get(parts.router)?.has(name);
+    const isInput = freshMs > 0 || currentLoader()?.verifiesInputs;
+    const isTagged = hasTags || isInput || lateTagNamespaces.get(parts.router)?.has(name);
     return new RunningLoader(this.#loadIdsOf(keys), {
       hardMs,
       // Without the cache, nothing is stored.
@@ -564,6 +606,31 @@ export class Loads<Value> {
   }
 }
 
+function cachedIn<Value>(claim: Claim<Value>): LoadedValue<Value> {
+  return { value: claim.value, provenance: provenanceOf(claim) };
+}
+
+function loadedValueOf<Value>(
+  { value, tags }: LoaderResult<Value>,
+  claim: Claim<Value>,
+  { inputs }: RunningLoader,
+): LoadedValue<Value> {
+  // Without the cache, no input can be confirmed, which does not make the value stale.
+  const provenance = inputs.provenance(tags.length > 0 && claim !== unavailableClaim);
+  return { value: value?.asCacheHit(), provenance };
+}
+
+/** Reports the status that the query has when its result arrives. */
+export async function withStatus<Result>(
+  result: Promise<Result>,
+  query: Pick<LoadQuery<unknown>, "key" | "status">,
+  onStatus: NonNullable<LoadOptions<unknown>["onStatus"]>,
+): Promise<Result> {
+  const value = await result;
+  onStatus(query.status, query.key);
+  return value;
+}
+
 /** Whether a nested load has got a stale value from the primary, which another caller refreshes. */
 function shouldAwaitRefresh(
   { status, token, mayLag }: Claim<unknown>,
@@ -581,12 +648,6 @@ function rethrow(error: unknown): never {
 export function originalIfUnchanged<Name extends Key>(given: Name | undefined, copy: Name): Name {
   if (given === undefined || typeof given === "string" || typeof copy === "string") return copy;
   return Buffer.compare(given, copy) === 0 ? given : copy;
-}
-
-/** @throws {CacheError} INVALID_ARGUMENT when it is not a function */
-function checkLoader(loader: unknown): void {
-  if (typeof loader === "function") return;
-  throw new CacheError("INVALID_ARGUMENT", `loader must be a function, not ${typeof loader}`);
 }
 
 /**

@@ -1,20 +1,20 @@
 // Runs an application's loader under its timeout, and collects the value and tags that it returns.
 
-import { CacheError } from "../../model/cache-error.js";
 import type { Codec } from "../codec.js";
-import { type Ttl, tagList, ttlOf } from "../item-fields.js";
+import { tagList, ttlOf } from "../item-fields.js";
 import { StoredForm } from "../stored-form.js";
+import { tagsFor, ttlFor } from "./computed-options.js";
 import type { Loader, LoadSettings } from "./load-options.js";
-import type { Inputs, RunningLoader } from "./running-loads.js";
+import type { RunningLoader } from "./running-loads.js";
+import { withTimeout } from "./within.js";
 
 /** The result of a loader. */
 export type LoaderResult<Value> = {
   /** Undefined means that the origin has no such value. */
   readonly value: StoredForm<Value> | undefined;
   readonly tags: readonly string[];
-  /** The TTL of a negative entry. */
-  readonly negativeTtl: Ttl | undefined;
-  readonly inputs: Inputs;
+  /** A result of `ttlOf`, for the value or the negative entry. */
+  readonly ttlMs: number;
 };
 
 /** The dependencies of a load, other than its loader. */
@@ -37,25 +37,43 @@ export async function runLoader<Value>(
   // The caller may already have received the stale value, and may modify it.
   const stale = staleValue === undefined ? undefined : new StoredForm(codec, staleValue).copy();
   let added: readonly string[] = [];
-  let negativeTtl: Ttl | undefined;
+  let negativeMs = 0;
   const value = await withTimeout(settings.hardMs, (signal) =>
     loader({
       signal,
       stale,
       setTags: (more) => {
-        added = [...added, ...tagList(more)];
-        tagList([...settings.tags, ...added]);
+        added = unionOf(added, more);
+        if (typeof settings.tags !== "function") unionOf(settings.tags, added);
         if (added.length > 0) running.recordTags();
       },
       notFound: (options) => {
-        ttlOf(options?.ttl);
-        negativeTtl = options?.ttl;
+        negativeMs = ttlOf(options?.ttl);
         return undefined;
       },
     }),
   );
-  const tags = tagList([...tagsOf(value, settings), ...added]);
-  return { value: toStoredForm(codec, value), tags, negativeTtl, inputs: running.inputs };
+  const result = loaderResultOf(value, codec, settings);
+  const ttlMs = value === undefined ? negativeMs : result.ttlMs;
+  return { value: result.value, tags: unionOf(result.tags, added), ttlMs };
+}
+
+/** @throws {CacheError} INVALID_ARGUMENT if the computed tags or TTL are invalid */
+export function loaderResultOf<Value>(
+  value: Value | undefined,
+  codec: Codec<Value>,
+  { tags, ttl }: LoadSettings<Value>,
+): LoaderResult<Value> {
+  return {
+    tags: unionOf([], tagsFor(value, tags)),
+    ttlMs: value === undefined ? 0 : ttlOf(ttlFor(value, ttl)),
+    value: toStoredForm(codec, value),
+  };
+}
+
+/** The rows of a list often share tags, so duplicates do not count towards the limit. */
+function unionOf(tags: readonly string[], more: readonly string[]): readonly string[] {
+  return tagList([...new Set([...tags, ...tagList(more, Number.POSITIVE_INFINITY)])]);
 }
 
 export function toStoredForm<Value>(
@@ -63,63 +81,4 @@ export function toStoredForm<Value>(
   value: Value | undefined,
 ): StoredForm<Value> | undefined {
   return value === undefined ? undefined : new StoredForm(codec, value);
-}
-
-/** The tags of a loaded value. Without a value, only the tags that do not depend on it. */
-export function tagsOf<Value>(
-  value: Value | undefined,
-  settings: LoadSettings<Value>,
-): readonly string[] {
-  if (value === undefined) return settings.tags;
-  if (value !== null) return tagList(settings.tagsOf(value));
-  try {
-    return tagList(settings.tagsOf(value));
-  } catch {
-    // Few tag functions handle the null that a database returns for a missing row.
-    return settings.tags;
-  }
-}
-
-/** The promise's result, or undefined if it takes longer than `ms` milliseconds. */
-export async function within<Result>(
-  ms: number,
-  promise: Promise<Result>,
-): Promise<Result | undefined> {
-  // Aborting a promise-based timer would build two errors for every call.
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<undefined>((resolve) => {
-    timer = setTimeout(resolve, ms, undefined);
-  });
-  try {
-    return await Promise.race([promise, timeout]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
-/**
- * Waits for the promise of `start`, but at most `hardMs` milliseconds.
- * @throws {CacheError} DEADLINE_EXCEEDED on a timeout, or any error from `start`
- */
-export async function withTimeout<Result>(
-  hardMs: number,
-  start: (signal: AbortSignal) => Promise<Result> | Result,
-): Promise<Result> {
-  const controller = new AbortController();
-  let timer: NodeJS.Timeout | undefined;
-  const expired = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => {
-      const text = `the load took longer than its hardTimeout of ${hardMs} ms`;
-      const error = new CacheError("DEADLINE_EXCEEDED", text);
-      controller.abort(error);
-      reject(error);
-    }, hardMs);
-    // A loader that never ends must not keep the process alive.
-    timer.unref();
-  });
-  try {
-    return await Promise.race([start(controller.signal), expired]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

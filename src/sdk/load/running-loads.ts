@@ -1,14 +1,13 @@
-// Tracks the loaders that are running, and what they read from the cache (PROTOCOL §C4). A tagged
-// value that was built from a stale one must not be stored. A loader that requests its own key,
-// directly or through other loaders, would wait for itself, so it gets an error instead.
+// Tracks the loaders that are running, and how long their reads may wait for primaries (PROTOCOL
+// §C4). A loader that requests its own key, directly or through other loaders, would wait for
+// itself, so it gets an error instead.
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { CacheError } from "../../model/cache-error.js";
 import { type Key, keyBytes } from "../item-fields.js";
 import type { Router } from "../map/router.js";
-
-/** What a loader has read from the cache. `stale` includes everything not known to be fresh. */
-export type Inputs = "none" | "fresh" | "stale";
+import { type CopyCheck, LoaderInputs } from "./loader-inputs.js";
+import type { Provenance } from "./provenance.js";
 
 /** A call's keys. If it `needsFresh`, it waits for a refresh only briefly, so cannot deadlock. */
 type Wait = { readonly names: readonly string[]; readonly needsFresh: boolean };
@@ -22,6 +21,8 @@ type LoaderTerms = {
 
 /** The longest wait for a fresh input while callers have no value and queue behind the load. */
 const missWaitMsMax = 1024;
+/** How long a finished load waits for the checks of its inputs. */
+const checkWaitMsMax = 1000;
 
 /** The enclosing loader of the current async context. */
 const context = new AsyncLocalStorage<RunningLoader>();
@@ -44,7 +45,7 @@ export class RunningLoader {
   readonly isRefresh: boolean;
   /** Whether the loader set its first tag only after it had read the cache. */
   hasLateTags = false;
-  inputs: Inputs = "none";
+  readonly inputs = new LoaderInputs();
   isRunning = true;
   #mayHaveTags: boolean;
   readonly #loads: readonly string[];
@@ -67,7 +68,7 @@ export class RunningLoader {
     if (outer !== undefined) this.#deadline = Math.min(this.#deadline, outer.#deadline);
   }
 
-  /** Runs the loader, so that its own calls to the cache can be recognized. */
+  /** Runs the loader, so that its own calls to the cache can be recognized, and settles its inputs. */
   async run<Result>(load: () => Promise<Result>): Promise<Result> {
     for (const name of this.#loads) {
       const others = running.get(name);
@@ -85,7 +86,17 @@ export class RunningLoader {
       }
       // While async context is tracked, every promise of the process is slower.
       if (running.size === 0) context.disable();
+      if (this.inputs.needsSettling) {
+        // The fill, or an enclosing loader, needs some of the remaining time.
+        const remainingMs = Math.max(0, this.#deadline - performance.now());
+        await this.inputs.settle(Math.min(checkWaitMsMax, remainingMs / 2));
+      }
     }
+  }
+
+  /** Whether further inputs can still decide if a tagged value is stored. */
+  get verifiesInputs(): boolean {
+    return this.#mayHaveTags && this.inputs.state !== "stale";
   }
 
   /**
@@ -94,8 +105,8 @@ export class RunningLoader {
    */
   beginRead(): number {
     // ⚑ read-makes-derived
-    if (this.inputs === "none") this.inputs = "fresh";
-    if (!this.#mayHaveTags || this.inputs === "stale") return 0;
+    if (this.inputs.state === "none") this.inputs.state = "valid";
+    if (!this.verifiesInputs) return 0;
     // The loader needs time to finish with a stale value.
     const remainingMs = this.#deadline - this.#charge(0);
     const waitMs = Math.min(this.#waitMsMax, this.#freshBudgetMs, remainingMs / 3);
@@ -104,13 +115,28 @@ export class RunningLoader {
   }
 
   recordTags(): void {
-    this.hasLateTags ||= !this.#mayHaveTags && this.inputs !== "none";
+    this.hasLateTags ||= !this.#mayHaveTags && this.inputs.state !== "none";
     this.#mayHaveTags = true;
   }
 
-  /** Records that a read's result may be older than an acknowledged invalidation. */
-  recordStaleInput(): void {
-    if (this.isRunning) this.inputs = "stale";
+  /** Records the result of a read. An unconfirmed copy is checked in the background. */
+  recordInput(name: string, { status, validity, version }: Provenance, ask: CopyCheck): void {
+    if (!this.isRunning) return;
+    const { inputs } = this;
+    if (validity === "valid") {
+      // ⚑ primary-confirms-copies
+      if (this.verifiesInputs) inputs.confirm(name, version);
+      return;
+    }
+    inputs.hasStaleValue ||= status === "STALE";
+    if (validity === "suspect" || version === undefined || !this.verifiesInputs) {
+      inputs.state = "stale";
+    } else if (!inputs.isConfirmed(name, version)) {
+      // Either the budget is spent, or the primary was too slow and would be so again.
+      this.#freshBudgetMs = 0;
+      // ⚑ copy-is-checked
+      inputs.check(name, version, ask);
+    }
   }
 
   /** Records that this loader waits for some keys until `start`'s promise settles. */

@@ -28,6 +28,10 @@ const callMsMax = 2000;
 const nodesPerRegion = 2;
 /** The interval between measurements, since the client may move or a region may be added. */
 const intervalMs = 10 * 60_000;
+/** The interval between pings of a region that did not respond, since it may be the nearest. */
+const retryMs = 5000;
+
+type Latency = { readonly region: string; readonly ms: number };
 
 /** Measures a node's round-trip time in milliseconds; undefined if it does not respond. */
 export async function pingMs(
@@ -50,6 +54,11 @@ export class MeasuredRegion {
   #compared = "";
   #comparedAt = Number.NEGATIVE_INFINITY;
   #region: string;
+  /** The addresses to ping, by region. */
+  #addresses: ReadonlyMap<string, readonly string[]> = new Map();
+  /** Identifies the current comparison, so that an older one ends. */
+  #round = 0;
+  #retry: NodeJS.Timeout | undefined;
 
   constructor(deps: MeasuredRegionDeps) {
     this.#deps = deps;
@@ -66,23 +75,37 @@ export class MeasuredRegion {
       if (addresses === undefined) regions.set(region, [address]);
       else if (addresses.length < nodesPerRegion) addresses.push(address);
     }
+    this.#addresses = regions;
     if (regions.size < 2 || regions.has(configured)) return;
     const names = [...regions.keys()].sort().join(" ");
     if (names === this.#compared && now() - this.#comparedAt < intervalMs) return;
     this.#compared = names;
     this.#comparedAt = now();
-    void this.#compare(regions);
+    void this.#compare([]);
   }
 
-  async #compare(regions: ReadonlyMap<string, readonly string[]>): Promise<void> {
+  /** Ends the current comparison. */
+  close(): void {
+    this.#round++;
+    clearTimeout(this.#retry);
+  }
+
+  /** @param known the regions that have already responded */
+  async #compare(known: readonly Latency[]): Promise<void> {
+    this.close();
+    const round = this.#round;
     const times = await Promise.all(
-      [...regions].map(async ([region, addresses]) => {
-        const latencies = await Promise.all(
-          addresses.map((address) => this.#minLatencyMs(address)),
+      [...this.#addresses].map(async ([region, addresses]): Promise<Latency> => {
+        const ping = () => Promise.all(addresses.map((address) => this.#minLatencyMs(address)));
+        return (
+          known.find((one) => one.region === region) ?? { region, ms: Math.min(...(await ping())) }
         );
-        return { region, ms: Math.min(...latencies) };
       }),
     );
+    if (round !== this.#round || times.length === 0) return;
+    const reached = times.filter(({ ms }) => Number.isFinite(ms));
+    if (reached.length < times.length)
+      this.#retry = setTimeout(() => void this.#compare(reached), retryMs).unref();
     const nearest = times.reduce((best, one) => (one.ms < best.ms ? one : best));
     if (nearest.ms === Number.POSITIVE_INFINITY || nearest.region === this.#region) return;
     this.#region = nearest.region;

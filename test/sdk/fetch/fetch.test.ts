@@ -1,6 +1,7 @@
 // The client for `fetch` against a real node: the same results as from the SDK, and what it does
 // when nodes or loaders fail.
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { cache } from "../../../src/gen/messages.js";
 import { CacheError, connect, type FetchOptions, json, text } from "../../../src/sdk/fetch.js";
 import { connect as connectFully } from "../../../src/sdk/index.js";
 import { clientConformance } from "../../conformance/client.js";
@@ -176,4 +177,53 @@ it("describes an invalid argument", async () => {
     outcome: "refused",
   });
   expect(() => connect({ endpoints: ["127.0.0.1:7501"] })).toThrow("endpoints must be HTTP URLs");
+});
+
+/** A client that records its reads, and lets `respond` replace the node's response to them. */
+function recordingClient(respond?: (read: cache.v1.GetRequest) => Response) {
+  const reads: cache.v1.GetRequest[] = [];
+  const send: typeof fetch = async (url, request) => {
+    if (!`${url}`.endsWith("/Get")) return fetch(url, request);
+    const read = cache.v1.GetRequest.decode(request?.body as Uint8Array);
+    reads.push(read);
+    return respond?.(read) ?? fetch(url, request);
+  };
+  return { reads, items: localClient({ fetch: send }).namespace("default", { codec: text }) };
+}
+
+it("lets replicas serve its loads, except while a loader runs", async () => {
+  const { reads, items } = recordingClient();
+  const page = () => items.getOrLoad("outer", () => items.getOrLoad("inner", () => "v"));
+  await page().then(page);
+  expect(reads.map(({ boundedIfDefault }) => boundedIfDefault)).toEqual([true, false, true]);
+});
+
+it("requires replicas to have each of its writes, and keeps the namespace's read mode", async () => {
+  const { reads, items } = recordingClient();
+  const required = (key: string) => items.get(key).then(() => reads.at(-1)?.atLeast ?? 0);
+  let { version: last } = await items.set("own", "v");
+  expect([await required("own"), await required("other")]).toEqual([last, 0]);
+  for (const write of [
+    () => items.delete("own"),
+    () => items.getOrLoad("own", () => "v", { tags: ["own"] }),
+    () => items.invalidateTags(["own"]),
+  ]) {
+    await write();
+    expect(await required("own")).toBeGreaterThan(last);
+    last = await required("own");
+  }
+  expect(reads.filter(({ readMode }) => readMode !== 0)).toEqual([]);
+});
+
+it("takes no stale value from a partitioned replica that lacks its write", async () => {
+  const stale = { status: 2, value: Buffer.from("old"), servedBy: { role: 2 } };
+  const body = new Uint8Array(cache.v1.GetResponse.encode(stale).finish());
+  const { items } = recordingClient(({ readMode }) =>
+    readMode === cache.v1.ReadMode.ANY
+      ? Response.json({ error: { code: "NO_PRIMARY", outcome: "refused" } }, { status: 503 })
+      : new Response(body, { headers: { "content-type": "application/proto" } }),
+  );
+  expect(await items.get("cut off")).toBe("old");
+  await items.set("cut off", "new");
+  await expect(items.get("cut off")).rejects.toMatchObject({ code: "NO_PRIMARY" });
 });

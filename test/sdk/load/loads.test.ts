@@ -11,7 +11,7 @@ import {
   text,
 } from "../../../src/sdk/index.js";
 import { Fallback } from "../../../src/sdk/load/fallback.js";
-import { withTimeout } from "../../../src/sdk/load/run-loader.js";
+import { withTimeout } from "../../../src/sdk/load/within.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { eventually, until } from "../../eventually.js";
 import { onVirtualTime } from "../../virtual-time.js";

@@ -2,14 +2,18 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { cache as messages } from "../../../src/gen/messages.js";
+import { OperationRun } from "../../../src/sdk/call/operation-run.js";
 import { FakeStore } from "../../../src/sdk/fake-store.js";
 import {
   type CacheClient,
   connect,
   type LoadOptions,
+  type LoadStatus,
   type NamespaceClient,
   text,
 } from "../../../src/sdk/index.js";
+import { LoaderInputs } from "../../../src/sdk/load/loader-inputs.js";
+import { RunningLoader } from "../../../src/sdk/load/running-loads.js";
 import { NearReader } from "../../../src/sdk/near/near-reader.js";
 import { FakeCache } from "../../../src/sdk/testing.js";
 import { type OneNode, startOneNode } from "../../server/one-node.js";
@@ -49,8 +53,8 @@ async function withStale(...keys: string[]): Promise<{ cache: FakeCache; items: 
 }
 
 /** Makes every near cache respond with "old", as if it lacked an invalidation. */
-function makeNearCachesLag(): void {
-  const item = { promise: Promise.resolve("old"), fields: { value: "old" } };
+function makeNearCachesLag(version = 1): void {
+  const item = { promise: Promise.resolve("old"), fields: { value: "old", version } };
   vi.spyOn(NearReader.prototype, "find").mockImplementation((key, freshness) =>
     key === "product" && freshness?.readMode !== "linearizable" ? (item as never) : undefined,
   );
@@ -107,6 +111,24 @@ describe("with a stale input", () => {
         expect(troubles).toContain("not-stored");
       },
     );
+
+    it.each([down, hung])("stores every level if it has only expired: %o", async (origin) => {
+      const { cache, items } = await withStale();
+      await one(items, "product", () => "old");
+      cache.advance("61m");
+      const list = () => inner(items, "list", () => inner(items, "product", origin));
+      expect(await outer(items, "page", list)).toBe("old");
+      expect(await items.getMany(["page", "list"])).toEqual(["old", "old"]);
+    });
+
+    it("reports a value that was built from it as stale", async () => {
+      const { items } = await withStale("product");
+      const statuses: LoadStatus[] = [];
+      const given = { ...options, onStatus: (status: LoadStatus) => void statuses.push(status) };
+      await outer(items, "page", () => inner(items, "product", down, given), given);
+      for (let call = 0; call < 2; call++) await outer(items, "page", () => "new", given);
+      expect(statuses).toEqual(["STALE", "STALE", "LOADED", "HIT"]);
+    });
 
     it("does not change a load without tags", async () => {
       const { items } = await withStale("product");
@@ -250,6 +272,48 @@ describe("with a near cache that lags", () => {
     expect(await items.get(name)).toBe("new");
   });
 
+  it.each(reads)("%s asks the primary once if its copy is current", async (name, read) => {
+    const items = client.namespace("default", { codec: text });
+    makeNearCachesLag((await items.set("product", "old")).version);
+    const requests = await one(items, `repeated ${name}`, async () => {
+      await read(items);
+      const begin = vi.spyOn(OperationRun.prototype, "begin");
+      for (let count = 0; count < 20; count++) await read(items);
+      return `${begin.mock.calls.length}`;
+    });
+    expect([requests, await items.get(`repeated ${name}`)]).toEqual(["0", "0"]);
+  });
+
+  const changes = Object.entries<(items: Items) => Promise<unknown>>({
+    unchanged: async () => undefined,
+    expired: (items) => items.touch("product", { ttl: "1ms" }).then(() => delay(5)),
+    overwritten: (items) => items.set("product", "new"),
+    invalidated: (items) => items.invalidateTags(["price"]),
+    "invalidated softly": (items) => items.invalidateTags(["price"], { soft: true }),
+  });
+
+  describe.each(reads)("%s beyond the time budget", (name, read) => {
+    it.each(changes)("uses a copy that is %s, and checks it", async (state, change) => {
+      const items = client.namespace("default", { codec: text });
+      const { version } = await items.set("product", "old", { tags: ["price"], graceMs: 600_000 });
+      await change(items);
+      makeNearCachesLag(version);
+      const { beginRead } = RunningLoader.prototype;
+      vi.spyOn(RunningLoader.prototype, "beginRead").mockImplementation(function (
+        this: RunningLoader,
+      ) {
+        return Math.min(0, beginRead.call(this));
+      });
+      const key = `${name} ${state}`;
+      const render = vi.fn(() => one(items, `part of ${key}`, () => read(items), untagged));
+      expect(await one(items, key, render)).toBe("old");
+      expect(render).toHaveBeenCalledTimes(1);
+      expect(await items.get(key)).toBe(
+        ["unchanged", "expired"].includes(state) ? "old" : undefined,
+      );
+    });
+  });
+
   it.each([{ readMode: "any" }, { maxStalenessMs: 500 }] as const)("%o opts out", async (mode) => {
     const items = client.namespace("default", { codec: text });
     makeNearCachesLag();
@@ -289,4 +353,14 @@ describe("with a slow primary", () => {
     };
     expect(await one(pages, "page", render, { ...options, hardTimeout: 300 })).toBe("page");
   });
+});
+
+it("confirms only later versions, and the same kind of absence", () => {
+  const versions = [4, 5, 6, "miss", "negative"] as const;
+  const confirmedBy = (valid: (typeof versions)[number]) => {
+    const inputs = new LoaderInputs();
+    inputs.confirm("key", valid);
+    return versions.filter((copy) => inputs.isConfirmed("key", copy));
+  };
+  expect(versions.map(confirmedBy)).toEqual([[4, 5, 6], [5, 6], [6], ["miss"], ["negative"]]);
 });

@@ -1,0 +1,77 @@
+// What one run of a loader has read from the cache (PROTOCOL §C4). Its tagged value may be stored
+// only if a primary has confirmed every input since the load began.
+
+import type { InputVersion, Provenance } from "./provenance.js";
+import { within } from "./within.js";
+
+/** `stale` includes everything that is not known to be valid. */
+export type Inputs = "none" | "valid" | "stale";
+
+/** Asks the primary about a copy. Returns the version that is valid there, if any. Never rejects. */
+export type CopyCheck = (copy: InputVersion) => Promise<InputVersion | undefined>;
+
+type CheckedCopy = {
+  readonly name: string;
+  readonly version: InputVersion;
+  readonly checked: Promise<void>;
+};
+
+export class LoaderInputs {
+  state: Inputs = "none";
+  /** Whether an input was served as stale, for a reason that may be an invalidation. */
+  hasStaleValue = false;
+  /** The versions that primaries have confirmed, by load id. */
+  readonly #confirmed = new Map<string, InputVersion[]>();
+  readonly #copies = new Map<string, CheckedCopy>();
+
+  /** Whether the primary has confirmed any version of the key. */
+  knows(name: string): boolean {
+    return this.#confirmed.has(name);
+  }
+
+  isConfirmed(name: string, copy: InputVersion | undefined): boolean {
+    return this.#confirmed.get(name)?.some((valid) => confirms(valid, copy)) === true;
+  }
+
+  confirm(name: string, version: InputVersion | undefined): void {
+    if (version === undefined || this.isConfirmed(name, version)) return;
+    this.#confirmed.set(name, [...(this.#confirmed.get(name) ?? []), version]);
+  }
+
+  /** Starts a background check of a copy, unless it has one. */
+  check(name: string, version: InputVersion, ask: CopyCheck): void {
+    const id = `${version} ${name}`;
+    if (this.#copies.has(id)) return;
+    const checked = ask(version).then((valid) => this.confirm(name, valid));
+    this.#copies.set(id, { name, version, checked });
+  }
+
+  get needsSettling(): boolean {
+    return this.#copies.size > 0 && this.state !== "stale";
+  }
+
+  /** Waits for the checks. A copy that is still unconfirmed afterwards is a stale input. */
+  async settle(timeoutMs: number): Promise<void> {
+    const copies = [...this.#copies.values()];
+    // ⚑ load-awaits-checks
+    await within(timeoutMs, Promise.all(copies.map(({ checked }) => checked)));
+    // ⚑ unconfirmed-copy-is-stale
+    if (!copies.every(({ name, version }) => this.isConfirmed(name, version))) this.state = "stale";
+  }
+
+  /** The provenance of a value that was built from these inputs. */
+  provenance(isTagged: boolean): Provenance {
+    // ⚑ staleness-spreads-outward
+    const isSuspect = this.state === "stale";
+    const status = isSuspect && (isTagged || this.hasStaleValue) ? "STALE" : "LOADED";
+    return { status, validity: isSuspect ? "suspect" : "valid", version: undefined };
+  }
+}
+
+/** A higher version was written after the primary's response, and thus after the load began. */
+function confirms(valid: InputVersion, copy: InputVersion | undefined): boolean {
+  // ⚑ absence-confirms-itself
+  if (typeof valid !== "number" || typeof copy !== "number") return copy === valid;
+  // ⚑ older-copy-is-unconfirmed
+  return copy >= valid;
+}

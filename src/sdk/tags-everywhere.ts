@@ -1,0 +1,56 @@
+// `cache.invalidateTags`: invalidates tags in all namespaces that the user may write.
+
+import { CacheError } from "../model/cache-error.js";
+import { type InvalidateOptions, invalidateEach, sharedRound } from "./invalidator.js";
+import type { Receipt } from "./receipt.js";
+
+export type NamespaceNames = {
+  readonly names: readonly string[];
+  /** Nodes before release 0.7.0 report none. */
+  readonly unwritable: readonly string[];
+};
+
+type Namespaces = {
+  /** Those that fail over to other clusters, and so must not depend on the client's own. */
+  readonly linked: readonly string[];
+  readonly list: () => Promise<NamespaceNames>;
+  readonly invalidate: (name: string, options: InvalidateOptions) => Promise<Receipt>;
+};
+
+/** @throws {CacheError} PERMISSION_DENIED if no namespace is writable */
+export async function invalidateEverywhere(
+  { linked, list, invalidate }: Namespaces,
+  options: InvalidateOptions,
+): Promise<Receipt> {
+  const skipped: string[] = [];
+  let denial: CacheError | undefined;
+  let isAnyWritable = false;
+  const invalidateOrSkip = async (name: string, given = options): Promise<Receipt | undefined> => {
+    try {
+      const receipt = await invalidate(name, given);
+      isAnyWritable = true;
+      return receipt;
+    } catch (error) {
+      if (!(error instanceof CacheError) || error.code !== "PERMISSION_DENIED") throw error;
+      denial ??= error;
+      skipped.push(name);
+      return undefined;
+    }
+  };
+  const invalidateUnlinked = async (): Promise<Receipt> => {
+    const { names, unwritable } = await list();
+    const unlinked = names.filter((name) => !linked.includes(name));
+    // If none is writable, the node's denial says which role is missing.
+    const known = unwritable.length < names.length ? unwritable : [];
+    skipped.push(...unlinked.filter((name) => known.includes(name)));
+    const namespaces = unlinked.filter((name) => !known.includes(name));
+    const together = { ...options, [sharedRound]: { namespaces } };
+    // ⚑ namespaces-share-round
+    return invalidateEach(namespaces, (name) => invalidateOrSkip(name, together));
+  };
+  const parts = [invalidateUnlinked];
+  if (linked.length > 0) parts.push(() => invalidateEach(linked, invalidateOrSkip));
+  const receipt = await invalidateEach(parts, (run) => run());
+  if (denial !== undefined && !isAnyWritable) throw denial;
+  return skipped.length > 0 ? { ...receipt, skipped: skipped.sort() } : receipt;
+}
