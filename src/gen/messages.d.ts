@@ -320,6 +320,9 @@ export namespace cache {
             /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
             shardWaits: string[];
 
+            /** Why the responding node's cluster may not be the intended one; empty if nothing suggests that. */
+            identityProblem: string;
+
             /**
              * Creates a new GetStatusResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -426,6 +429,9 @@ export namespace cache {
 
                 /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
                 shardWaits?: (string[]|null)|undefined;
+
+                /** Why the responding node's cluster may not be the intended one; empty if nothing suggests that. */
+                identityProblem?: (string|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -5708,6 +5714,9 @@ export namespace cache {
             /** RaftStatusResponse members. */
             members: cache.v1.RaftMember[];
 
+            /** As in GetStatusResponse. */
+            lostVotes: string[];
+
             /**
              * Creates a new RaftStatusResponse instance using the specified properties.
              * @param [properties] Properties to set
@@ -5784,6 +5793,9 @@ export namespace cache {
 
                 /** RaftStatusResponse members */
                 members?: (cache.v1.RaftMember.$Properties[]|null)|undefined;
+
+                /** As in GetStatusResponse. */
+                lostVotes?: (string[]|null)|undefined;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

@@ -356,6 +356,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.disks = $util.emptyArray;
             GetStatusResponse.prototype.linkProblems = $util.emptyArray;
             GetStatusResponse.prototype.shardWaits = $util.emptyArray;
+            GetStatusResponse.prototype.identityProblem = "";
 
             let $oneOfFields;
 
@@ -455,6 +456,8 @@ export const cache = $root.cache = (() => {
                 if (message.linkProblems != null && message.linkProblems.length)
                     for (let i = 0; i < message.linkProblems.length; ++i)
                         writer.uint32(562).string(message.linkProblems[i]);
+                if (message.identityProblem != null && $Object.hasOwnProperty.call(message, "identityProblem") && message.identityProblem !== "")
+                    writer.uint32(722).string(message.identityProblem);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -683,6 +686,15 @@ export const cache = $root.cache = (() => {
                             if (!(message.shardWaits && message.shardWaits.length))
                                 message.shardWaits = [];
                             message.shardWaits.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 90: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.identityProblem = value;
+                            else
+                                delete message.identityProblem;
                             continue;
                         }
                     }
@@ -8619,6 +8631,7 @@ export const cache = $root.cache = (() => {
                 this.learners = [];
                 this.peers = [];
                 this.members = [];
+                this.lostVotes = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -8640,6 +8653,7 @@ export const cache = $root.cache = (() => {
             RaftStatusResponse.prototype.peers = $util.emptyArray;
             RaftStatusResponse.prototype.stateHash = "";
             RaftStatusResponse.prototype.members = $util.emptyArray;
+            RaftStatusResponse.prototype.lostVotes = $util.emptyArray;
 
             let $oneOfFields;
 
@@ -8700,6 +8714,9 @@ export const cache = $root.cache = (() => {
                 if (message.members != null && message.members.length)
                     for (let i = 0; i < message.members.length; ++i)
                         $root.cache.v1.RaftMember.encode(message.members[i], writer.uint32(122).fork(), _depth + 1).ldelim();
+                if (message.lostVotes != null && message.lostVotes.length)
+                    for (let i = 0; i < message.lostVotes.length; ++i)
+                        writer.uint32(130).string(message.lostVotes[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -8858,6 +8875,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.members && message.members.length))
                                 message.members = [];
                             message.members.push($root.cache.v1.RaftMember.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
+                    case 16: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.lostVotes && message.lostVotes.length))
+                                message.lostVotes = [];
+                            message.lostVotes.push(reader.stringVerify());
                             continue;
                         }
                     }
