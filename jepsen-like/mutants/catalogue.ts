@@ -19,6 +19,7 @@ import { nearMutants } from "./catalogue-near.js";
 import { nearFleetMutants } from "./catalogue-near-fleets.js";
 import { nestedLoadMutants } from "./catalogue-nested-loads.js";
 import { originMutants } from "./catalogue-origins.js";
+import { outageMutants } from "./catalogue-outages.js";
 import { overloadMutants } from "./catalogue-overload.js";
 import { raftMutants } from "./catalogue-raft.js";
 import { redisMutants } from "./catalogue-redis.js";
@@ -66,6 +67,7 @@ export const catalogue: readonly Mutant[] = [
   ...controlPlaneMutants,
   ...upgradeMutants,
   ...restartMutants,
+  ...outageMutants,
   ...durableMutants,
   ...stepMutants,
   ...redisMutants,

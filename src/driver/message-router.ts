@@ -125,6 +125,7 @@ export class MessageRouter {
     const isRenewalOnly = serveAfter.length + origins.length === 0;
     const isRoutine = this.#deps.ticker.pace !== "busy" && isRenewalOnly && process.leases.isHeld();
     const isRenewed = process.leases.confirm(confirmation, now);
+    process.interruptions.update(now);
     if (isRoutine) return;
     if (isRenewed) process.shards.onLeaseRenewed();
     this.#deps.wake();

@@ -559,6 +559,7 @@ export class NodeDriver {
     this.#updateRegistration(state, before, now);
     this.#process?.leases.reconfigure(state, before, now);
     this.#process?.shards.reconfigure(state, before, now);
+    this.#process?.interruptions.update(now);
     this.#process?.requests.processPending(now);
     this.#leaderDriver.onApplied(state, before, now);
     this.#wake();

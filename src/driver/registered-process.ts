@@ -16,6 +16,7 @@ import type { DiskWatch } from "./disk-watch.js";
 import type { HotKeys } from "./hot-keys/hot-keys.js";
 import { IndirectProbeDriver } from "./indirect-probe-driver.js";
 import type { ErrorReporter } from "./internal-errors.js";
+import { Interruptions } from "./interruptions.js";
 import { LeaseDriver } from "./lease-driver.js";
 import type { NodeOptions } from "./node-options.js";
 import type { NodeWarnings } from "./node-warnings.js";
@@ -33,6 +34,7 @@ export type RegisteredProcess = {
   readonly member: Member;
   readonly shards: ShardTable;
   readonly leases: LeaseDriver;
+  readonly interruptions: Interruptions;
   readonly requests: LeaderRequests;
   /** The periodic work that keeps the counters and tables of primaries within bounds. */
   readonly upkeep: readonly { tick(now: Instant): void }[];
@@ -63,11 +65,13 @@ export type ProcessEnvironment = {
 
 /** Creates the parts of a newly registered process. */
 // tidy: wiring, it only connects the parts of a process
+// tidy: wiring, it only constructs the parts
 export function openProcess(member: Member, node: ProcessEnvironment): RegisteredProcess {
   const { options, calls, hotKeys, state, leader, raftTerm, voters, submit, send, wake } = node;
   const { clock, timers, transport, logger, metrics } = options.ports;
   const origins = new Origins(new Random(options.seed));
   const loadEnds = new LoadEnds({ self: member.node, calls, clock, origins, wake });
+  const trustsOutages = options.trustsOutages === true;
   const shards: ShardTable = new ShardTable({
     errors: node.errors,
     warnings: node.warnings,
@@ -85,7 +89,7 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
     engine: options.engine,
     stepRunner: options.ports.stepRunner,
     memoryBytes: options.memoryBytes,
-    trustsOutages: options.trustsOutages === true,
+    trustsOutages,
     simulatedAge: options.simulatedAge,
     hotKeys,
     openRounds: node.openRounds,
@@ -129,7 +133,20 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const ages = new AgeDriver({ self: member, clock, calls, state, shards, regions, wake });
   const probe = new IndirectProbeDriver({ self: member, calls, send });
   const upkeep = [new EpochRenewals(shards, (command) => submit(command, false))];
-  return { member, shards, leases, requests, upkeep, ages, regions, origins, loadEnds, probe };
+  const interruptions = new Interruptions({ ...own, clock, state, shards, trustsOutages });
+  return {
+    member,
+    shards,
+    leases,
+    interruptions,
+    requests,
+    upkeep,
+    ages,
+    regions,
+    origins,
+    loadEnds,
+    probe,
+  };
 }
 
 /** Reports the replication positions that the leader requested. */

@@ -242,6 +242,8 @@ export const dataRequest = union({
     soft: omittable(flag, false),
     local,
     round: omittable(since(6, optional(invalidationRound), undefined), undefined),
+    /** Rejects the request if the namespace may have unevictable or unflushed items. */
+    copyOnly: omittable(since(7, optional(flag), undefined), undefined),
   }),
   /**
    * A read whose caller can load the value, or accepts a stale one. Only the primary serves it,

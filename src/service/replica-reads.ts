@@ -3,6 +3,7 @@
 // Otherwise the read goes to the primary.
 
 import type { Instant } from "../base/time.js";
+import { isEligible } from "../core/control/state/registry.js";
 import type { ShardDriver } from "../driver/shard/shard-driver.js";
 import type { ReplicaRead, ReplicaReply } from "../model/data-request.js";
 import { noSequence } from "../model/sequence.js";
@@ -73,13 +74,14 @@ export class ReplicaReads {
     return reply?.kind === "scan" || reply?.isWhole === true ? reply : undefined;
   }
 
-  /** A failover names its successor at once, so a shard without a primary has lost all of them. */
+  /** A failover names its successor at once, so a primary stays fenced only if there is none. */
   #isHomeLost(shard: Shard): boolean {
     const { self, state, availability } = this.#node;
     const { home } = state.settings;
     if (home === "" || state.nodes.get(self)?.region === home) return false;
+    const isFenced = !shard.primary || !isEligible(state.nodes, shard.primary);
     // ⚑ lost-home-is-a-partition
-    return shard.primary === undefined || availability.isUnavailable(shard);
+    return isFenced || availability.isUnavailable(shard);
   }
 
   #readBounded(

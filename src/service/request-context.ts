@@ -3,6 +3,7 @@
 import { after, earlier, type Instant, later } from "../base/time.js";
 import type { Respond } from "../driver/shard/shard-call.js";
 import type { CacheError } from "../model/cache-error.js";
+import { isLockCall } from "../model/coordination/coordinate.js";
 import { type DataRequest, waitMsOf } from "../model/data-request.js";
 import type { NodeId, ShardId } from "../model/ids.js";
 import { limits } from "../model/limits.js";
@@ -192,11 +193,9 @@ export function waitsOutOutages(
   // The forwarding node has decided already.
   if (!options.mayForward) return true;
   const waitMs = waitMsOf(request);
-  if (request.kind === "step" && waitMs > 0) return true;
-  // Job queues and locks live in unevictable namespaces. Redis commands may take long, and lock
-  // calls are steps.
-  const mayBeQueueOrLock = options.mayTakeLong === true || request.kind === "step";
-  if (mayBeQueueOrLock && config !== undefined && isUnevictable(config)) return true;
+  if (request.kind === "step" && (waitMs > 0 || isLockCall(request.call))) return true;
+  // Job queues use Redis commands, the only requests that may take long, in unevictable namespaces.
+  if (options.mayTakeLong === true && config !== undefined && isUnevictable(config)) return true;
   // Only a unary caller chooses its whole deadline. Others add the wait for a load to theirs.
   const timeoutMs = limits.defaultDeadlineMs + (options.waitsForFailover ? 0 : waitMs);
   return options.deadline > after(startedAt, timeoutMs);

@@ -61,6 +61,11 @@ export function shardRecordOf(
   return shard === undefined ? undefined : shardRecordView(map, shard);
 }
 
+/** Whether the request failed because its shard is unavailable. */
+export function reportsOutage(error: CacheError | undefined): boolean {
+  return (error?.details as { isUnavailable?: boolean } | undefined)?.isUnavailable === true;
+}
+
 /** Creating errors is slow, so consecutive equal refusals for one shard share an error. */
 export class RefusalCache {
   readonly #node: DataNode;
@@ -75,12 +80,16 @@ export class RefusalCache {
     const map = this.#node.map();
     const shard = shardOf(map, request);
     const last = this.#error;
-    if (this.#shard === shard && last?.code === code && last.message === message) return last;
-    const record = shardRecordOf(map, request);
     const isCutOff = code === "NO_PRIMARY" && this.#node.isCutOff();
-    const details = record && { details: isCutOff ? { ...record, isCutOff } : record };
+    const isUnavailable =
+      code === "NO_PRIMARY" && !isCutOff && this.#node.availability.isUnavailable(shard);
+    const isSame = this.#shard === shard && last?.code === code && last.message === message;
+    if (isSame && reportsOutage(last) === isUnavailable) return last;
+    const record = shardRecordOf(map, request);
+    const flags = isCutOff ? { isCutOff } : isUnavailable ? { isUnavailable } : undefined;
+    const details = flags === undefined ? record : { ...record, ...flags };
     this.#shard = shard;
-    this.#error = new CacheError(code, message, details);
+    this.#error = new CacheError(code, message, { details });
     return this.#error;
   }
 }

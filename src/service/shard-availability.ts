@@ -1,12 +1,13 @@
 // Distinguishes the outage of a shard from a failover, for all protocols (PROTOCOL §5). Requests
 // wait for a failover, but fail at once during an outage.
 //
-//   available → suspect: it has no primary, a request waits for it, or this node has no lease
+//   available → suspect: its primary is fenced, a request waits for it, or this node has no lease
 //   suspect → unavailable: one lease and five seconds pass without a sign of a serving primary
 //   any → available: the primary serves, a new one is installed, or this node regains its lease
 
 import { counter, message, optional } from "../base/shape.js";
 import { after, type Duration, distantPast, type Instant } from "../base/time.js";
+import { isEligible } from "../core/control/state/registry.js";
 import type { NodeDriver } from "../driver/node.js";
 import { position } from "../model/data-request.js";
 import type { Epoch, NodeId, ShardId } from "../model/ids.js";
@@ -80,7 +81,8 @@ export class ShardAvailability {
     if (hasLease && map === this.#checkedMap) return;
     this.#checkedMap = map;
     for (const { id, primary } of map.shards) {
-      if (!hasLease || primary === undefined) this.recordFailure(id);
+      if (!hasLease || !primary || !isEligible(this.#node.state.nodes, primary))
+        this.recordFailure(id);
     }
   }
 

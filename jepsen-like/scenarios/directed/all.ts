@@ -35,6 +35,7 @@ import { nestedLoadScenarios } from "./nested-loads.js";
 import { newcomerScenarios } from "./newcomers.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
 import { originScenarios } from "./origins.js";
+import { outageScenarios } from "./outages.js";
 import { partialCheckpointScenarios } from "./partial-checkpoints.js";
 import { primaryBalanceScenarios } from "./primary-balance.js";
 import { queueFailureScenarios } from "./queue-failures.js";
@@ -83,6 +84,7 @@ export const directedScenarios: readonly Directed[] = [
   ...mergeScenarios,
   ...serviceScenarios,
   ...unaryCallScenarios,
+  ...outageScenarios,
   ...replicaReadScenarios,
   ...fanOutScenarios,
   ...nearScenarios,

@@ -6,6 +6,7 @@ import { cache } from "../../gen/messages.js";
 import { CacheError, errorTable, type Outcome } from "../../model/cache-error.js";
 import type { CloseStatus } from "../../protocol/stream/frame-stream.js";
 import { statusOf } from "../../protocol/stream/grpc-stream.js";
+import { reportsOutage } from "../../service/request-errors.js";
 import type { ShardRecordView } from "../../service/shard-record.js";
 import type { RetryAfter } from "../admission/rate-limiter.js";
 
@@ -22,7 +23,9 @@ export function errorMessage(error: CacheError): cache.v1.Error.$Properties {
     : {};
   const unreached = isUnreached(details) ? { unreached: [...details.unreached] } : {};
   const retry = isRetryAfter(details) ? { retryAfterMs: details.retryAfterMs } : {};
-  return { code, outcome: outcomes[outcome], retryable, message, ...shard, ...unreached, ...retry };
+  const outage = reportsOutage(error) ? { unavailable: true } : {};
+  const optional = { ...shard, ...unreached, ...retry, ...outage };
+  return { code, outcome: outcomes[outcome], retryable, message, ...optional };
 }
 
 /** The closing status of a stream that fails with this error. */

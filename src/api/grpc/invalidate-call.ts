@@ -8,6 +8,7 @@ import type {
   InvalidationReceipt,
   InvalidationService,
 } from "../../service/invalidation/invalidation.js";
+import { reportsOutage } from "../../service/request-errors.js";
 import { invalidateResponse, parseInvalidation, unreachedParts } from "./invalidate-translation.js";
 
 export type Invalidations = Pick<InvalidationService, "invalidate">;
@@ -96,5 +97,7 @@ function incompleteError(receipt: InvalidationReceipt): CacheError {
   const reasons = [failed ?? [], missing.length > 0 ? `${names} did not confirm` : []].flat();
   const count = `${parts.length} of ${receipt.parts.length}`;
   const text = `invalidation was not confirmed on ${count} shards: ${reasons.join("; ")}`;
-  return new CacheError("INDETERMINATE", text, { details: { unreached: unreachedParts(receipt) } });
+  const isUnavailable = parts.every(({ error }) => reportsOutage(error));
+  const details = { unreached: unreachedParts(receipt), isUnavailable };
+  return new CacheError("INDETERMINATE", text, { details });
 }

@@ -3,18 +3,18 @@
 
 import { cache } from "../../gen/messages.js";
 import { assertValid, countProblem } from "../../model/argument-check.js";
+import { slot } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import type { SlotRange } from "../../model/shard-map.js";
+import { slotCount } from "../../model/slot.js";
 import type { Invalidation, InvalidationReceipt } from "../../service/invalidation/invalidation.js";
 import type { ReceiptPart } from "../../service/invalidation/receipt-part.js";
 import type { Receipts, Trace } from "../../service/invalidation/receipts.js";
-import { keyField, namespaceName, requestError, tagsField } from "./request-fields.js";
+import { checkRange, keyField, namespaceName, requestError, tagsField } from "./request-fields.js";
 import { type CallContext, unary } from "./unary.js";
 
 const { Mode, Scope, Wait } = cache.v1.InvalidateRequest;
 const { Outcome } = cache.v1.InvalidatedShard;
-
-/** The maximum number of shards that an error lists. More might not fit into a trailer. */
-const unreachedMax = 64;
 
 /** @throws {CacheError} when a field is out of range or not supported */
 export function parseInvalidation(
@@ -22,11 +22,15 @@ export function parseInvalidation(
   call: Pick<Invalidation, "deadline" | "trace" | "waitsForFailover" | "isAwaited">,
 ): Invalidation {
   const { keys, tags } = message;
-  const soft = message.mode === Mode.SOFT;
-  const copyOnly = message.mode === Mode.DROP_COPY || undefined;
+  const soft = message.mode === Mode.SOFT || message.mode === Mode.SOFTEN_COPY;
+  const copyOnly =
+    message.mode === Mode.DROP_COPY || message.mode === Mode.SOFTEN_COPY || undefined;
   if (!soft && !copyOnly && message.mode !== Mode.HARD)
-    throw requestError(`unknown mode ${message.mode}; use HARD, SOFT or DROP_COPY`);
-  if (copyOnly && keys.length !== 1) throw requestError("mode DROP_COPY requires exactly one key");
+    throw requestError(`unknown mode ${message.mode}; use HARD, SOFT, DROP_COPY or SOFTEN_COPY`);
+  if (copyOnly && (isWholeNamespace(message) || message.namespaces.length > 0))
+    throw requestError(`mode ${Mode[message.mode]} requires keys or tags of one namespace`);
+  if (message.slots.length > 0 && !(copyOnly && tags.length > 0))
+    throw requestError("slots require tags, and mode DROP_COPY or SOFTEN_COPY");
   assertValid(countProblem("keys", keys.length, limits.invalidateTargetsMax));
   if (message.gap && !(message.local && isWholeNamespace(message))) {
     throw requestError("gap requires local and scope NAMESPACE");
@@ -39,6 +43,7 @@ export function parseInvalidation(
     wholeNamespace: isWholeNamespace(message),
     soft,
     copyOnly,
+    slots: message.slots.length === 0 ? undefined : slotsOf(message),
     wait: parseWait(message.wait),
     region: message.region,
     local: message.gap ? "gap" : message.local,
@@ -47,6 +52,14 @@ export function parseInvalidation(
     waitsForFailover: call.waitsForFailover,
     isAwaited: call.isAwaited,
   };
+}
+
+function slotsOf({ slots }: cache.v1.InvalidateRequest): SlotRange[] {
+  assertValid(countProblem("slots", slots.length, limits.invalidateTargetsMax));
+  return slots.map((range) => {
+    const lo = checkRange("slots.lo", range.lo ?? 0, 0, slotCount - 1);
+    return { lo: slot(lo), hi: slot(checkRange("slots.hi", range.hi ?? 0, lo, slotCount - 1)) };
+  });
 }
 
 function namespacesOf(message: cache.v1.InvalidateRequest): string[] {
@@ -93,17 +106,18 @@ export function invalidateResponse(
     id,
     namespaces: [...namespaces],
     shards: parts.map(partMessage),
+    kept: [...(receipt.kept ?? [])],
     appliedMs: Object.fromEntries(appliedMs),
     mapVersion,
   };
 }
 
-/** The shards that did not confirm, at most {@link unreachedMax}. */
+/** The shards that did not confirm, in slot order. */
 export function unreachedParts(
   receipt: InvalidationReceipt,
 ): cache.v1.InvalidatedShard.$Properties[] {
   const failed = receipt.parts.filter((part) => part.error !== undefined);
-  return failed.slice(0, unreachedMax).map(partMessage);
+  return failed.slice(0, limits.unreachedShardsMax).map(partMessage);
 }
 
 function partMessage(part: ReceiptPart): cache.v1.InvalidatedShard.$Properties {

@@ -12,6 +12,11 @@ export function isOnlyCopy(state: ShardState, namespace: Namespace, item: Handle
   return namespace.isVolatile && state.items.expiresAt(item) === 0;
 }
 
+/** Whether {@link isOnlyCopy} may hold for any item of the namespace. */
+export function mayHaveOnlyCopies({ dirty }: ShardState, namespace: Namespace): boolean {
+  return !namespace.evicts || namespace.isVolatile || dirty.sizeOf(namespace.id).items > 0;
+}
+
 /** Only write-behind fences a namespace, and the fence invalidates all earlier items. */
 export function marksClientCopies({ dirty, rules }: ShardState, { id }: Namespace): boolean {
   return rules.clusterVersion >= introducedIn.copyRules && dirty.isFenced(id);

@@ -6,7 +6,11 @@ import type { ControlState, NamespaceRecord } from "../../core/control/state/con
 import type { DataRecord } from "../../model/data-record.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId } from "../../model/ids.js";
-import type { NamespaceConfig } from "../../model/namespace-config.js";
+import {
+  initialNamespaceConfig,
+  isUnevictable,
+  type NamespaceConfig,
+} from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
 import type { ShardStore } from "../../model/shard-store.js";
 
@@ -26,6 +30,24 @@ export function outageRecords({ namespaces }: ControlState, outage: Outage): Sta
   const records: StaleRecord[] = [{ kind: "distrust", namespaces: stale.all }];
   if (stale.loaded.length > 0) records.push({ kind: "distrust-loaded", namespaces: stale.loaded });
   return records;
+}
+
+/**
+ * The records after a hang or lost quorum. Each namespace has its own, so that subscribers drop the
+ * values of no other.
+ */
+export function interruptionRecords(state: ControlState, durationMs: number): StaleRecord[] {
+  if (state.clusterVersion < introducedIn.interruptions) return [];
+  return [...state.namespaces.values()]
+    .filter(({ config }) => countsInterruptions(config) && durationMs > config.trustedOutageMs)
+    .map(({ id }) => ({ kind: "distrust-loaded", namespaces: [id] }));
+}
+
+/** Older namespaces, which may hold sessions, inherited the initial value without choosing it. */
+function countsInterruptions(config: NamespaceConfig): boolean {
+  const { trustedOutageMs, trustedOutageAuto } = config;
+  const isDefault = trustedOutageAuto || trustedOutageMs === initialNamespaceConfig.trustedOutageMs;
+  return trustedOutageMs > 0 && !isDefault && !isUnevictable(config);
 }
 
 /**

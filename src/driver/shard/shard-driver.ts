@@ -355,6 +355,11 @@ export class ShardDriver {
     this.#append([recordOfCut(cut)], now);
   }
 
+  /** Primary only. Logs which items a hang or lost quorum has made stale. */
+  logInterruption(records: readonly DataRecord[], now: Instant): void {
+    this.#append(records, now);
+  }
+
   /** Cancels a blocked step whose caller has disconnected. */
   endWait(identity: Pick<RequestIdentity, "clientId" | "requestSeq">): void {
     this.#waits.end(identity);

@@ -158,6 +158,13 @@ export function isRateLimit(source: Uint8Array, start: number, length: number): 
   return value?.kind === "limit" && value.windows.length > 0;
 }
 
+/** Whether a call takes, renews or releases a lock. */
+export function isLockCall(call: StepPayload): boolean {
+  return (
+    call instanceof Uint8Array && isCoordination(call) && requests.decode(call).kind === "lock"
+  );
+}
+
 /**
  * The lock that a call may take or renew; undefined if it is not such a call, or will be rejected.
  */

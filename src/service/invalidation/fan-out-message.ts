@@ -49,8 +49,8 @@ export function inRound(
   request: SharedRequest,
   round: NonNullable<SharedRequest["round"]>,
 ): SharedRequest {
-  const { kind, namespace, tags, wait, soft = false, local } = request;
-  return local ? { round, ...request } : { kind, namespace, tags, wait, soft, round };
+  const { kind, namespace, tags, wait, soft = false, local, copyOnly } = request;
+  return local || copyOnly ? { round, ...request } : { kind, namespace, tags, wait, soft, round };
 }
 
 const roundIds = list(counter());
@@ -59,7 +59,10 @@ export const closedRounds = message(roundIds);
 const wireRequest = struct({
   namespace: text(),
   tags: list(text()),
-  /** Bit 0 = soft. From cluster version 4, 1 = local. From 5, 2 = gap, 3 = skip, 4 = barrier. */
+  /**
+   * Bit 0 = soft. From cluster version 4, 1 = local. From 5, 2 = gap, 3 = skip, 4 = barrier. From
+   * 7, 5 = copies only.
+   */
   flags: bits8,
   wait: enumOf(["PRIMARY", "IN_SYNC"]),
   parts: list(struct({ epoch: counter<Epoch>(), slots: slotRange })),
@@ -69,20 +72,22 @@ const wireRequest = struct({
 
 const fanOutRequest = encodedAs<FanOutRequest, ValueOf<typeof wireRequest>>(wireRequest, {
   to({
-    request: { namespace, tags, soft, wait, local, round },
+    request: { namespace, tags, soft, wait, local, round, copyOnly },
     maySkip,
     isBarrier,
     parts,
     closed = [],
   }) {
     const skips = maySkip ? 8 | (isBarrier ? 16 : 0) : 0;
-    const flags = (soft ? 1 : 0) | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | skips;
+    const mode = (soft ? 1 : 0) | (copyOnly ? 32 : 0);
+    const flags = mode | (local ? 2 : 0) | (local === "gap" ? 4 : 0) | skips;
     return { namespace, tags, flags, wait, parts, round, closed };
   },
   from({ parts, flags, namespace, tags, wait, round, closed }) {
     const plain = { kind: "invalidate", namespace, tags, wait, soft: (flags & 1) !== 0 } as const;
     const local = flags & 4 ? "gap" : true;
-    const request: SharedRequest = flags & 2 ? { local, ...plain } : plain;
+    const scoped: SharedRequest = flags & 2 ? { local, ...plain } : plain;
+    const request = flags & 32 ? { copyOnly: true, ...scoped } : scoped;
     const maySkip = (flags & 8) !== 0;
     const isBarrier = (flags & 16) !== 0;
     if (round === undefined) return { request, maySkip, isBarrier, parts };

@@ -37,8 +37,10 @@ export type Invalidation = WaitOptions & {
   readonly wholeNamespace: boolean;
   /** Whether the items may still be served as stale, within their grace period. */
   readonly soft: boolean;
-  /** For one key: rejects the request unless the item can be loaded again. */
+  /** For keys and tags: affects only items that can be loaded again. */
   readonly copyOnly?: true | undefined;
+  /** For tags: only the shards that own these slots. */
+  readonly slots?: readonly SlotRange[] | undefined;
   /**
    * The replicas that the call waits for: the primaries, all in-sync replicas, all replicas in the
    * caller's region, or all replicas and near caches.
@@ -62,6 +64,8 @@ export type InvalidationReceipt = {
   readonly appliedMs: ReadonlyMap<string, number>;
   /** Those of the requested `namespaces` that exist. */
   readonly namespaces?: readonly string[];
+  /** With `copyOnly`: the keys of a list whose items were kept. */
+  readonly kept?: readonly Uint8Array[];
 };
 
 /** An incomplete invalidation returns a receipt. An invalid request returns an error. */
@@ -153,33 +157,53 @@ export class InvalidationService {
     }
   }
 
-  /** Earlier primaries do not check the item, so the namespace's settings have to decide. */
-  #cleanupProblem({ namespace, copyOnly }: Invalidation): Problem | undefined {
+  /** The namespace's settings decide for tags, and for primaries that do not check the item. */
+  #cleanupProblem({
+    namespace,
+    copyOnly,
+    tags,
+  }: Invalidation): Pick<CacheError, "code" | "message"> | undefined {
+    if (!copyOnly) return undefined;
     const { clusterVersion, namespaces } = this.#node.state;
-    if (!copyOnly || clusterVersion >= introducedIn.copyRules) return undefined;
+    if (tags.length === 0 && clusterVersion >= introducedIn.copyRules) return undefined;
     const config = namespaces.get(namespace)?.config;
-    if (config !== undefined && !isIrreplaceable(config)) return undefined;
-    const message = "the item was kept, since it may be unevictable or unflushed";
-    return { code: "INVALID_ARGUMENT", message };
+    const isKnown =
+      tags.length > 0 ? clusterVersion >= introducedIn.tagReplays : config !== undefined;
+    if (isKnown && (config === undefined || !isIrreplaceable(config))) return undefined;
+    // A refusal is final, so a node that has just started must not base one on its old state.
+    if (this.#node.leasedShards(this.#node.clock.now(), 0) === undefined) {
+      return { code: "NO_PRIMARY", message: "this node has no lease from the cluster" };
+    }
+    const code = "INVALID_ARGUMENT";
+    if (tags.length === 0) {
+      return { code, message: "the item was kept, since it may be unevictable or unflushed" };
+    }
+    const reason = isKnown
+      ? "they may be unevictable or unflushed"
+      : `dropping copies by tag needs cluster version ${introducedIn.tagReplays}`;
+    return { code, message: `the items were kept, since ${reason}` };
   }
 
   #run(invalidation: Invalidation, respond: (result: InvalidationResult) => void): void {
-    const { namespace, namespaces, keys, tags, soft } = invalidation;
+    const { namespace, namespaces, keys, tags, soft, copyOnly, slots } = invalidation;
     const { shards } = this.#node.map();
     const start = { startedAt: this.#node.clock.now(), shards };
     if (keys.length > 0) {
-      this.#deleteKeys(invalidation, (parts) => this.#finish(invalidation, start, parts, respond));
+      this.#deleteKeys(invalidation, (parts, kept) => {
+        this.#finish(invalidation, start, parts, (result) => respond(withKept(result, kept)));
+      });
     } else if (shards.length === 0) {
       respond({ ok: false, error: new CacheError("NO_PRIMARY", "the cluster has no shards yet") });
     } else {
       const wait = invalidation.wait === "PRIMARY" ? "PRIMARY" : "IN_SYNC";
-      const scope = this.#scope(invalidation);
+      const links = this.#scope(invalidation);
+      const scope = copyOnly ? { copyOnly, ...links } : links;
       const requests = (namespaces ?? [namespace]).map(
         (name) => ({ kind: "invalidate", namespace: name, tags, wait, soft, ...scope }) as const,
       );
       const waiting = waitOptionsOf(invalidation);
       const isBarrier = waitsBeyondInSync(invalidation);
-      this.#coordinator.run(requests, { waiting, isBarrier }, (results) => {
+      this.#coordinator.run(requests, { waiting, isBarrier, slots }, (results) => {
         const existing = namespaces
           ?.map((name, at) => ({ name, parts: results[at] ?? [] }))
           .filter(({ parts }) => hasFailed(parts) || parts.every(({ error }) => !error));
@@ -204,17 +228,23 @@ export class InvalidationService {
     );
   }
 
-  #deleteKeys(invalidation: Invalidation, done: (parts: readonly ReceiptPart[]) => void): void {
+  #deleteKeys(
+    invalidation: Invalidation,
+    done: (parts: readonly ReceiptPart[], kept: readonly Uint8Array[]) => void,
+  ): void {
     const { namespace, keys, soft, copyOnly } = invalidation;
     const options = { mayForward: true, epoch: 0, ...waitOptionsOf(invalidation) };
     const scope = this.#scope(invalidation);
     const parts: ReceiptPart[] = [];
+    const kept: Uint8Array[] = [];
     for (const clientKey of keys) {
       const key = this.#slots.storedKey(namespace, clientKey);
       const request = { kind: "delete", namespace, key, soft, copyOnly, ...scope } as const;
       this.#cache.execute(request, options, (executed) => {
-        parts.push(partOf(this.#node.map(), slotsOfKey(key), executed));
-        if (parts.length === keys.length) done(parts);
+        const isKept = copyOnly && !executed.ok && executed.error.code === "INVALID_ARGUMENT";
+        if (isKept && keys.length > 1) kept.push(clientKey);
+        else parts.push(partOf(this.#node.map(), slotsOfKey(key), executed));
+        if (parts.length + kept.length === keys.length) done(parts, kept);
       });
     }
   }
@@ -296,6 +326,8 @@ function groupOf(invalidation: Invalidation): string {
     local,
     region,
     waitsForFailover,
+    invalidation.copyOnly,
+    invalidation.slots,
   ]);
 }
 
@@ -322,14 +354,18 @@ function receiptOf(
   return { id, complete, parts: sorted, appliedMs };
 }
 
+function withKept(result: InvalidationResult, kept: readonly Uint8Array[]): InvalidationResult {
+  return result.ok && kept.length > 0 ? { ok: true, receipt: { kept, ...result.receipt } } : result;
+}
+
 /** The result for several namespaces. Its receipt has the id of the last one's. */
 function combinedResult(
   namespaces: readonly string[],
   results: readonly InvalidationResult[],
 ): InvalidationResult {
-  const failed = results.find((result) => !result.ok || !result.receipt.complete);
+  const failed = results.find((result) => !result.ok);
   const hadEffect = results.some((result) => result.ok || result.error.outcome !== "refused");
-  if (failed?.ok === false && hadEffect) {
+  if (failed !== undefined && hadEffect) {
     const text = `the invalidation may have reached only some namespaces: ${failed.error.message}`;
     return { ok: false, error: new CacheError("INDETERMINATE", text) };
   }

@@ -35,11 +35,11 @@ export function hasFailed(parts: readonly ReceiptPart[]): boolean {
   return parts.some(({ error }) => error !== undefined && error.code !== "UNKNOWN_NAMESPACE");
 }
 
-/** The last confirmed part of each shard and epoch, which covers the earlier ones. */
+/** The last part of each shard and epoch, which covers the earlier ones, and one that failed. */
 export function latestParts(parts: readonly ReceiptPart[]): ReceiptPart[] {
   const latest = new Map<string, ReceiptPart>();
   for (const part of parts) {
-    const name = `${part.shard} ${part.epoch}`;
+    const name = `${part.slots.lo} ${part.slots.hi} ${part.epoch} ${part.error === undefined}`;
     if (part.sequence >= (latest.get(name)?.sequence ?? 0)) latest.set(name, part);
   }
   return [...latest.values()];

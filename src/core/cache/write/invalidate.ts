@@ -5,7 +5,7 @@ import type { DeleteRequest, InvalidateShardRequest } from "../../../model/data-
 import { deleteOutcome } from "../../../model/delete-outcome.js";
 import { introducedIn } from "../../../model/feature-versions.js";
 import type { Evaluation } from "../../../model/shard-store.js";
-import { isOnlyCopy } from "../copies.js";
+import { isOnlyCopy, mayHaveOnlyCopies } from "../copies.js";
 import { none } from "../eviction/item-access.js";
 import type { Namespace } from "../namespace.js";
 import type { ShardState } from "../shard-state.js";
@@ -82,6 +82,13 @@ export function decideInvalidation(
     return refuse(
       "INVALID_ARGUMENT",
       `a link cannot flush ${request.namespace}: it has eviction=none`,
+    );
+  }
+  // ⚑ late-tag-spares-only-copies
+  if (request.copyOnly && mayHaveOnlyCopies(decision.state, decision.namespace)) {
+    return refuse(
+      "INVALID_ARGUMENT",
+      "the items were kept, since some are unevictable or unflushed",
     );
   }
   const tags = [...new Set(request.tags)];
