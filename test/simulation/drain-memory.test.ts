@@ -1,9 +1,12 @@
-// A drain is rejected if the other nodes could not hold what cannot be evicted.
+// A drain is rejected if the other nodes could not hold what cannot be evicted. Its dry run
+// predicts that, or else the moves.
 import { expect, it, vi } from "vitest";
 import { directedKnobs } from "../../jepsen-like/scenarios/directed/directed.js";
 import { Stage } from "../../jepsen-like/scenarios/directed/stage.js";
 import { instant } from "../../src/base/time.js";
+import { CacheError } from "../../src/model/cache-error.js";
 import type { ChangeResult } from "../../src/service/admin/admin-service.js";
+import type { RebalancePlan } from "../../src/service/admin/resharding.js";
 
 const mib = 1024 ** 2;
 const nothing = { bytes: 0, hot: 0 };
@@ -27,8 +30,16 @@ function drain(pinnedMib: number, evictableMib: number): ChangeResult | undefine
       vi.spyOn(store, "usage").mockReturnValue(usage);
     }
   }
+  let plan = undefined as RebalancePlan | CacheError | undefined;
   let changed: ChangeResult | undefined;
-  const { process, clock, resharding } = stage.running(stage.leader());
+  const { process, clock, resharding, driver } = stage.running(stage.leader());
+  process.run("client", () => {
+    resharding.planDrain({ node: "n3" }, instant(clock.now() + 5000), (response) => {
+      plan = response;
+    });
+  });
+  stage.until("a plan", () => plan !== undefined);
+  expect([...driver.state.nodes.values()].filter(({ drained }) => drained)).toEqual([]);
   process.run("client", () => {
     const options = { requestId: "", basisIndex: 0, deadline: instant(clock.now() + 5000) };
     resharding.drainNode({ node: "n3", reason: "test" }, options, (response) => {
@@ -36,6 +47,13 @@ function drain(pinnedMib: number, evictableMib: number): ChangeResult | undefine
     });
   });
   stage.until("a response", () => changed !== undefined);
+  if (plan instanceof CacheError) expect(changed).toEqual({ ok: false, error: plan });
+  else {
+    stage.until("the drain's end", () => driver.state.inProgress.size === 0);
+    const moves = [...driver.state.operations.values()].filter(({ kind }) => kind === "move");
+    expect(moves).not.toEqual([]);
+    expect(moves).toMatchObject(plan?.moves ?? []);
+  }
   return changed;
 }
 

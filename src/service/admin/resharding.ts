@@ -8,6 +8,7 @@ import {
   type MoveItem,
 } from "../../core/control/commands/command.js";
 import { mergeBlocker } from "../../core/control/commands/merges.js";
+import { previewDrain } from "../../core/control/leader/placement/drain-plan.js";
 import { type PlannedMove, planRebalance } from "../../core/control/leader/placement/rebalance.js";
 import type { ControlState, NodeRecord } from "../../core/control/state/control-state.js";
 import { type OperationRecord, splitSlotOf } from "../../core/control/state/operation.js";
@@ -130,13 +131,25 @@ export class Resharding {
     options: AdminChangeOptions,
     respond: Respond,
   ): void {
-    const begin = (refusal: CacheError | undefined): void =>
-      this.#propose(options, respond, (state) => {
-        const node: Member = memberOf(nodeOf(state, request.node));
-        if (refusal !== undefined) throw refusal;
-        return { kind: "begin-drain", node, reason: request.reason };
-      });
-    this.#drains.query(this.#node.state, request.node as NodeId, begin);
+    this.#drains.query(this.#node.state, request.node as NodeId, (refusal) =>
+      this.#propose(options, respond, (state) => drainCommand(state, request, refusal)),
+    );
+  }
+
+  /** The moves that {@link drainNode} would cause now, or its refusal. */
+  planDrain(
+    request: { readonly node: string },
+    deadline: Instant,
+    respond: (plan: RebalancePlan | CacheError) => void,
+  ): void {
+    const node = request.node as NodeId;
+    this.#drains.query(this.#node.state, node, (refusal) =>
+      this.#plan(deadline, respond, (state) => {
+        const after = dryRunResult(state, drainCommand(state, { node, reason: "" }, refusal));
+        if (after instanceof CacheError) throw after;
+        return previewDrain(after.state, node);
+      }),
+    );
   }
 
   /** Balances the load. With `onto`, only this node is given shards. */
@@ -285,6 +298,17 @@ function moveCommand(state: ControlState, request: MoveRequest): Command {
   }
   const items = [{ shard: shard.id, from, to: memberOf(nodeOf(state, request.to)) }];
   return { kind: "begin-moves", items, together: false, parent: 0, reason };
+}
+
+/** @param refusal the result of the memory check, which an unknown node takes precedence over */
+function drainCommand(
+  state: ControlState,
+  request: { readonly node: string; readonly reason: string },
+  refusal: CacheError | undefined,
+): Command {
+  const node: Member = memberOf(nodeOf(state, request.node));
+  if (refusal !== undefined) throw refusal;
+  return { kind: "begin-drain", node, reason: request.reason };
 }
 
 function shardOf(state: ControlState, number: number): Shard {

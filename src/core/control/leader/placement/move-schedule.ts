@@ -12,14 +12,14 @@ import {
   replicasOf,
   type Shard,
 } from "../../../../model/shard-map.js";
-import type { ChangeCopies, MoveItem } from "../../commands/command.js";
+import type { ChangeCopies } from "../../commands/command.js";
 import { type DrainRecord, type MoveRecord, movesByShard } from "../../state/operation.js";
 import { isActive } from "../../state/registry.js";
 import type { ProposalTracker } from "../proposals.js";
 import type { LeaderView } from "../roster.js";
-import { isBlockedByDisk, needsJournal } from "./bad-disks.js";
+import { isBlockedByDisk } from "./bad-disks.js";
+import { drainMoves } from "./drain-plan.js";
 import { isTransferDone, MoveThrottle } from "./move-pace.js";
-import { planReplicas, type ReplicaPlan } from "./replica-plans.js";
 
 /** At most one proposal that adds move targets is in flight. */
 const topic = "joins of moves";
@@ -199,21 +199,7 @@ function planDrainMoves(
       ),
   );
   if (held.length === 0) return;
-  const leaving = [...state.nodes.values()].filter((one) => one.state !== "ACTIVE");
-  const plan = (shards: readonly Shard[], avoided: readonly NodeId[]): readonly ReplicaPlan[] =>
-    shards.length === 0
-      ? []
-      : planReplicas(state, shards, new Set([...leaving.map(({ id }) => id), ...avoided]));
-  const badDisks = roster.badDisks();
-  const isRestricted = (shard: Shard): boolean => badDisks.length > 0 && needsJournal(shard, state);
-  const unrestricted = held.filter((shard) => !isRestricted(shard));
-  const plans = [...plan(unrestricted, []), ...plan(held.filter(isRestricted), badDisks)];
-  const items: MoveItem[] = [];
-  for (const { shard, join } of plans) {
-    const from = replicasOf(shard).find((member) => member.node === node);
-    const to = join.find((member) => roster.isLive(member));
-    if (from !== undefined && to !== undefined) items.push({ shard: shard.id, from, to });
-  }
+  const items = drainMoves(state, node, held, roster);
   if (items.length === 0) return;
   const shards = items.map(({ shard }) => shard);
   const reason = `${node} is draining`;
