@@ -22,8 +22,16 @@ export type Series = {
   readonly stepMs: number;
 };
 
+/** Rows are sent as tuples, which are smaller. */
+function namedFields(row: TrafficRow) {
+  const [namespace, requests, failures, p50, p99, hits, misses, items, bytes, failureCode] = row;
+  return { namespace, requests, failures, p50, p99, hits, misses, items, bytes, failureCode };
+}
+
+type Row = ReturnType<typeof namedFields>;
+
 export class TrafficLog {
-  readonly #slots = new Map<number, ReadonlyMap<string, TrafficRow>>();
+  readonly #slots = new Map<number, ReadonlyMap<string, Row>>();
   #last: Pick<TrafficView, "present" | "passedMs" | "slotMs"> = {
     present: 0,
     passedMs: 0,
@@ -33,7 +41,7 @@ export class TrafficLog {
   take({ slots, ...last }: TrafficView): void {
     this.#last = last;
     for (const { at, rows } of slots)
-      this.#slots.set(at, new Map(rows.map((row) => [row[0], row])));
+      this.#slots.set(at, new Map(rows.map(namedFields).map((row) => [row.namespace, row])));
     for (const at of this.#slots.keys()) if (at <= last.present - slotsMax) this.#slots.delete(at);
   }
 
@@ -46,43 +54,44 @@ export class TrafficLog {
       return this.#slots.get(from + at)?.get(namespace);
     });
     const isKnown = (at: number): boolean => from + at >= first;
-    const seriesOf = (read: (row: TrafficRow) => number | null, idle: number | null) =>
+    const seriesOf = (read: (row: Row) => number | null, idle: number | null) =>
       rows.map((row, at) => (row === undefined ? (isKnown(at) ? idle : null) : read(row)));
-    const rate = seriesOf((row) => (1000 * row[1]) / slotMs, 0);
+    const rate = seriesOf((row) => (1000 * row.requests) / slotMs, 0);
     rate[rate.length - 1] = currentRate(rows, { isFirst: first === present, passedMs, slotMs });
-    const bytes = seriesOf((row) => row[8], 0);
+    const bytes = seriesOf((row) => row.bytes, 0);
     // Nodes report an interval shortly after it starts, so carry the previous size forward.
     if (!this.#slots.has(present)) bytes[bytes.length - 1] = bytes.at(-2) ?? null;
     const last = rows.at(-1) ?? rows.at(-2);
     return {
       rate,
-      p50: seriesOf((row) => row[3], null),
-      p99: seriesOf((row) => row[4], null),
+      p50: seriesOf((row) => row.p50, null),
+      p99: seriesOf((row) => row.p99, null),
       hitRatio: seriesOf(
-        (row) => (row[5] + row[6] === 0 ? null : row[5] / (row[5] + row[6])),
+        ({ hits, misses }) => (hits + misses === 0 ? null : hits / (hits + misses)),
         null,
       ),
       bytes,
-      items: last?.[7] ?? 0,
-      failures: rows.reduce((sum, row) => sum + (row?.[2] ?? 0), 0),
+      items: last?.items ?? 0,
+      failures: rows.reduce((sum, row) => sum + (row?.failures ?? 0), 0),
       failedWhen: lastFailure(rows, slotMs),
       stepMs: slotMs,
     };
   }
 }
 
-function lastFailure(rows: readonly (TrafficRow | undefined)[], slotMs: number): string {
-  const at = rows.findLastIndex((row) => (row?.[2] ?? 0) > 0);
-  const code = rows[at]?.[9];
+function lastFailure(rows: readonly (Row | undefined)[], slotMs: number): string {
+  const at = rows.findLastIndex((row) => (row?.failures ?? 0) > 0);
+  const code = rows[at]?.failureCode;
   return at < 0 ? "" : ageText(rows, at, slotMs) + (code ? ` (${code})` : "");
 }
 
 /** The last interval is incomplete, so the remainder is taken from the previous interval. */
 function currentRate(
-  rows: readonly (TrafficRow | undefined)[],
+  rows: readonly (Row | undefined)[],
   { isFirst, passedMs, slotMs }: { isFirst: boolean; passedMs: number; slotMs: number },
 ): number {
-  const [before = 0, now = 0] = [rows.at(-2)?.[1], rows.at(-1)?.[1]];
+  const before = rows.at(-2)?.requests ?? 0;
+  const now = rows.at(-1)?.requests ?? 0;
   if (isFirst) return (1000 * now) / Math.max(1000, passedMs);
   return (1000 * (now + before * (1 - passedMs / slotMs))) / slotMs;
 }
