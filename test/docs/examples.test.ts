@@ -6,6 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
+import { slotOfText } from "../../src/model/slot.js";
+import { connect } from "../../src/sdk/index.js";
 import { build, type CapturedProcess, exitStatusOf, launch, programs } from "../built-programs.js";
 import { eventually, until } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
@@ -143,15 +145,29 @@ if (!hasPython) {
   process.stderr.write(`skipped: the example in Python needs apt-get install ${packages}\n`);
 }
 
-it.skipIf(!hasPython)("Python writes, reads and invalidates with the proto alone", async () => {
+async function runPython(path: string, ...values: string[]): Promise<string> {
   const flags = ["-I", join(repoRoot, "proto"), `--python_out=${folder}`];
   execFileSync("protoc", [...flags, "cache/v1/cache.proto"]);
   const env = { ...process.env, PYTHONPATH: folder, PYTHONDONTWRITEBYTECODE: "1" };
-  const args = [example("python/client.py"), "greeting", "hello"];
+  const args = [example(path), ...values];
   // The node runs in this process, so the call must not block.
   const { stdout, stderr } = await promisify(execFile)(python ?? "", args, { env });
-  expect(stdout).toMatch(/^hello, version \d+\ngreeting: HIT\nabsent: MISS\n$/);
   expect(stderr).toBe("");
+  return stdout;
+}
+
+it.skipIf(!hasPython)("Python writes, reads and invalidates with the proto alone", async () => {
+  expect(await runPython("python/client.py", "greeting", "hello")).toMatch(
+    /^hello, version \d+\ngreeting: HIT\nabsent: MISS\n$/,
+  );
+});
+
+it.skipIf(!hasPython)("Python computes slots and reads on a Session stream", async () => {
+  await using client = await connect({ endpoints: [node.address] });
+  const keys = ["123456789", "user:{123456789}:name", "{}{a}", "{{a}}", "}{a", "é"];
+  for (const key of keys) await client.namespace("default").set(key, "v");
+  const lines = keys.map((key) => `${key} in slot ${slotOfText(key)}: HIT\n`);
+  expect(await runPython("python/routing.py", ...keys)).toBe(lines.join(""));
 });
 
 /** Debian's Go libraries, which need no module proxy. */
