@@ -47,6 +47,24 @@ const resourceCommands: readonly (readonly [RegExp, string])[] = [
   [/^delete users? ([\w.-]+)$/, "user delete $1"],
 ];
 
+const resourceWords = [
+  "cluster",
+  "import",
+  "link",
+  "member",
+  "namespace",
+  "node",
+  "ns",
+  "operation",
+  "origin",
+  "profile",
+  "region",
+  "shard",
+  "tag",
+  "token",
+  "user",
+];
+
 const checkHealth = "check `cachectl status`";
 const nextSteps: Readonly<Record<string, string>> = {
   UNKNOWN_NAMESPACE: "see `cachectl namespace list`",
@@ -98,6 +116,11 @@ export function resourceHint(verb: string, args: readonly string[]): string | un
   const line = [verb, ...(hasSettings ? ["namespace"] : []), ...args].join(" ");
   const match = resourceCommands.find(([pattern]) => pattern.test(line));
   return match && `\`${verb}\` acts on keys; did you mean \`cachectl ${line.replace(...match)}\`?`;
+}
+
+/** Whether a word names something that `cachectl` manages, other than a key. */
+export function isResourceWord(word: string): boolean {
+  return resourceWords.some((one) => word === one || word === `${one}s`);
 }
 
 /** Only `keys` matches patterns. An inner question mark is ignored, since keys may be URLs. */

@@ -7,9 +7,9 @@ import { parseDuration } from "../../src/model/quantity.js";
 import type { SetOptions } from "../../src/sdk/index.js";
 import type { Context, DurationArgument } from "../context.js";
 import { type ExitCode, exitCodes, UsageError } from "../exit-code.js";
-import { hasPattern, resourceHint } from "../hints.js";
+import { hasPattern, isResourceWord, resourceHint } from "../hints.js";
 import { type KeyFileFlag, keyFileHelp, readKeys } from "../key-file.js";
-import { namesText } from "../output/key-text.js";
+import { keyText, namesText } from "../output/key-text.js";
 import { countText, durationText } from "../output/table.js";
 import {
   argument,
@@ -148,6 +148,7 @@ function addDelete(program: Command, register: RegisterVerb): void {
     remove,
     async (context, call) => {
       const requested = await readKeys(context, call.args, call.options);
+      if (!call.options.keyFile) await confirmIfResource(context, requested);
       const items = await context.items();
       // The settings only affect the output, so a delete does not fail for lack of them.
       const view = context.client.admin.namespace(context.namespace).catch(() => undefined);
@@ -164,6 +165,14 @@ function addDelete(program: Command, register: RegisterVerb): void {
     },
     inNamespace,
   );
+}
+
+/** `delete namespace users`, in the word order of kubectl, would delete two keys and their rows. */
+async function confirmIfResource(context: Context, keys: readonly string[]): Promise<void> {
+  if (keys.length < 2 || !isResourceWord(keys[0] ?? "")) return;
+  const hint = resourceHint("delete", keys) ?? "`delete` acts on keys.";
+  const names = keys.map((key) => `"${keyText(Buffer.from(key))}"`).join(", ");
+  await context.confirm(`${hint}\nDelete the keys ${names} in namespace ${context.namespace}?`);
 }
 
 /** An origin does not report whether it had the row. */

@@ -291,6 +291,28 @@ describe("items", () => {
     expect([remove.code, remove.err]).toEqual([2, expect.stringMatching(/^n3 is healthy/)]);
   });
 
+  it.each([
+    ["namespace users", false, "kept"],
+    ["shards 1 2", false, "kept"],
+    ["namespace users", true, "deleted"],
+    ["namespace users", undefined, "deleted"],
+    ["namespace", false, "deleted"],
+    ["a namespace", false, "deleted"],
+  ])("in `delete %s`, with the answer %s, are %s", async (line, confirms, outcome) => {
+    const keys = line.split(" ");
+    for (const key of keys) await cachectl([...at, "set", key, "kept"]);
+    const run = await cachectl(
+      [...at, "delete", ...keys],
+      confirms === undefined ? {} : { confirms },
+    );
+    expect(run.code).toBe(outcome === "kept" ? 2 : 0);
+    if (confirms)
+      expect(run.err).toMatch(/namespace delete users`\?\nDelete .*"namespace", "users"/);
+    for (const key of keys) {
+      expect((await cachectl([...at, "get", key])).out.trim() || "deleted").toBe(outcome);
+    }
+  });
+
   it("are invalidated by tag in one namespace, which is named, or in all", async () => {
     await cachectl([...at, "namespace", "create", "users"]);
     const args = [...at, "set", "42", "Ada", "--tag", "org:7", "--namespace", "users"];
