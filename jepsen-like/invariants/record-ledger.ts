@@ -293,5 +293,7 @@ function nameOf(record: DataRecord): string {
 
 function identityOf(record: DataRecord): string {
   if (!("dedupe" in record) || record.dedupe === undefined) return "";
+  // A primary discards outcomes with this record. It belongs to no request.
+  if (record.kind === "outcome" && record.dedupe.requestSeq === 0) return "";
   return `${record.dedupe.clientId}/${record.dedupe.requestSeq}`;
 }

@@ -29,12 +29,19 @@ export class NumberQueue {
   drop(count: number): void {
     this.#start = Math.min(this.#start + count, this.#end);
     if (this.#start === this.#end) this.clear();
+    else if (this.#numbers.length > retainedMax + 4 * this.length) this.#shrink();
   }
 
   clear(): void {
     this.#start = 0;
     this.#end = 0;
     if (this.#numbers.length > retainedMax) this.#numbers = [];
+  }
+
+  #shrink(): void {
+    this.#numbers = this.#numbers.slice(this.#start, this.#end);
+    this.#start = 0;
+    this.#end = this.#numbers.length;
   }
 
   #moveToFront(): void {

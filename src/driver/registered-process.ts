@@ -27,6 +27,7 @@ import { LeaderRequests } from "./shard/leader-requests.js";
 import { LoadEnds } from "./shard/load-ends.js";
 import { LockGuard } from "./shard/lock-guard.js";
 import type { OpenRounds } from "./shard/open-rounds.js";
+import { OutcomeExpiry } from "./shard/outcome-expiry.js";
 import { ResultTransfer } from "./shard/result-transfer.js";
 import { ShardTable } from "./shard/shard-table.js";
 
@@ -132,7 +133,10 @@ export function openProcess(member: Member, node: ProcessEnvironment): Registere
   const regions = new RegionWatch({ self: member.node, state, voters, logger });
   const ages = new AgeDriver({ self: member, clock, calls, state, shards, regions, wake });
   const probe = new IndirectProbeDriver({ self: member, calls, send });
-  const upkeep = [new EpochRenewals(shards, (command) => submit(command, false))];
+  const upkeep = [
+    new EpochRenewals(shards, (command) => submit(command, false)),
+    new OutcomeExpiry(shards, options.dedupeBytesMax),
+  ];
   const interruptions = new Interruptions({ ...own, clock, state, shards, trustsOutages });
   return {
     member,

@@ -38,6 +38,7 @@ import type { SampledItem, SampleQuota, Steps } from "./statistics/item-sample.j
 import type { CurveCounts } from "./statistics/miss-curve.js";
 import type { NamespaceStats } from "./statistics/namespace-stats.js";
 import type { StepPages, StepWait } from "./step.js";
+import type { StoredOutcomes } from "./stored-outcomes.js";
 import type { TagSkipping } from "./tag-skips.js";
 
 /** The result of a read. The caller reuses one object for all reads. */
@@ -307,6 +308,9 @@ export type ShardStore = {
   pagesOfPlain(item: PlainItem): StepPages | undefined;
   /** Whether no write with this identity has been applied. */
   isNew(identity: RequestIdentity): boolean;
+  readonly outcomes: StoredOutcomes;
+  /** Whether all replicas in the cluster acknowledge each part of the tables that they receive. */
+  readonly acknowledgesTableParts: boolean;
   /** How far the clock of a slot's atomic operations is behind the shard's, after a merge. */
   behindMs(slot: Slot): number;
   /** Returns the write time of the item that was read. */

@@ -7,18 +7,20 @@
 // applied here and starts a new session.
 // A retry is mistaken for a new request only after its own session and limits.dedupeClientsMax
 // later ones have expired. The SDK and forwarding nodes stop retrying within 60 s, while a session
-// lasts 10 min.
+// lasts 10 min. The primary also discards the outcomes of active clients, by age and memory.
 
 import { DecodeError, type Reader, type Writer } from "../../base/binary.js";
 import { type Dedupe, mutationOutcome } from "../../model/data-record.js";
 import type { RequestIdentity } from "../../model/data-request.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import {
+  type ClientId,
   type Sequence,
   type ShardTime,
   shardTime,
   sequence as toSequence,
 } from "../../model/ids.js";
+import type { OutcomeCut, StoredOutcomes } from "../../model/stored-outcomes.js";
 import { type DedupeRow, OutcomeRows } from "./outcome-rows.js";
 
 /** The result of looking up a request: unknown, its outcome, or possibly already discarded. */
@@ -50,11 +52,14 @@ type Session = {
   newer: Session | undefined;
 };
 
+/** An idle session up to this size is left to expire as a whole, since a cut would prolong it. */
+const smallSessionBytes = 1024;
+
 const newRequest: DedupeLookup = { kind: "new" };
 const expired: DedupeLookup = { kind: "expired" };
 
 /** The deduplication state of one shard. */
-export class DedupeTable {
+export class DedupeTable implements StoredOutcomes {
   readonly #limits: DedupeLimits;
   readonly #sessions = new Map<string, Session>();
   /** Both ends of the list of sessions, in the order of their last mutations. */
@@ -64,6 +69,7 @@ export class DedupeTable {
   readonly #expiredClients = new Map<string, number>();
   /** When this replica first saw sessions without a TIME record. Not replicated. */
   #untimedSince: ShardTime | undefined;
+  #bytes = 0;
 
   constructor(limits: DedupeLimits) {
     this.#limits = limits;
@@ -99,12 +105,40 @@ export class DedupeTable {
     }
     session.idleSince = undefined;
     session.highest = Math.max(session.highest, requestSeq);
+    const bytesBefore = session.rows.bytes;
     if (ackedUpTo > session.floor) {
       // ⚑ acked-leaves-floor
       session.floor = ackedUpTo;
       session.rows.dropUpTo(ackedUpTo);
     }
     this.#addRow(session, requestSeq, { outcome, version, insync, result });
+    this.#bytes += session.rows.bytes - bytesBefore;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  cutsThrough(sequence: Sequence): OutcomeCut[] {
+    return this.#cuts((rows) => {
+      const count = rows.countThrough(sequence);
+      return count === rows.size && rows.bytes <= smallSessionBytes ? 0 : count;
+    });
+  }
+
+  halvingCuts(): OutcomeCut[] {
+    return this.#cuts((rows) => Math.ceil(rows.size / 2));
+  }
+
+  /** @param countOf how many of a session's oldest rows to discard */
+  #cuts(countOf: (rows: OutcomeRows) => number): OutcomeCut[] {
+    const cuts: OutcomeCut[] = [];
+    for (const { client, floor, rows } of this.#sessions.values()) {
+      const clientBytes = rows.bytes;
+      const upTo = clientBytes === 0 ? 0 : rows.highestOfFirst(countOf(rows));
+      if (upTo > floor) cuts.push({ clientId: client as ClientId, upTo, clientBytes });
+    }
+    return cuts;
   }
 
   #addRow(session: Session, requestSeq: number, row: DedupeRow): void {
@@ -139,6 +173,7 @@ export class DedupeTable {
   }
 
   clear(): void {
+    this.#bytes = 0;
     this.#sessions.clear();
     this.#expiredClients.clear();
     this.#oldest = undefined;
@@ -181,10 +216,12 @@ export class DedupeTable {
         const session = union.#sessions.get(client) ?? union.#openSession(client);
         session.floor = Math.max(session.floor, highestFloor(client));
         session.highest = Math.max(session.highest, session.floor, highest);
+        const bytesBefore = session.rows.bytes;
         for (const [requestSeq, { outcome, ...row }] of rows.entries()) {
           const expiresAt = shardTime(outcome.expiresAt && outcome.expiresAt + behindMs);
           union.#addRow(session, requestSeq, { ...row, outcome: { ...outcome, expiresAt } });
         }
+        union.#bytes += session.rows.bytes - bytesBefore;
       }
     }
     return union;
@@ -236,6 +273,7 @@ export class DedupeTable {
 
   #add(session: Session): void {
     this.#sessions.set(session.client, session);
+    this.#bytes += session.rows.bytes;
     this.#append(session);
   }
 
@@ -262,6 +300,7 @@ export class DedupeTable {
   #expire(session: Session): void {
     const { client } = session;
     this.#sessions.delete(client);
+    this.#bytes -= session.rows.bytes;
     this.#unlink(session);
     // ⚑ expired-leaves-floor
     this.#recordExpired(client, Math.max(session.highest, session.floor));

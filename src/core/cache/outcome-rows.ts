@@ -22,12 +22,16 @@ export type DedupeRow = {
  */
 const rowLength = 6;
 
+/** Heap bytes of a row, including the queue's spare capacity, and the overhead of a result. */
+const rowBytes = 128;
+const resultOverheadBytes = 192;
+
 /** Rows by request number, in the order in which they were applied. */
 export class OutcomeRows {
   readonly #numbers = new NumberQueue();
   /** The results of steps, by request number. */
   readonly #results = new Map<number, Uint8Array>();
-  #hasResults = false;
+  #resultBytes = 0;
   /** An upper bound of the request numbers, and whether some are out of order. */
   #highest = 0;
   #isUnordered = false;
@@ -41,14 +45,37 @@ export class OutcomeRows {
   add(requestSeq: number, { outcome, version, insync, result }: DedupeRow): void {
     if (requestSeq <= this.#highest && this.find(requestSeq) !== undefined) return;
     this.#record(requestSeq);
-    if (result !== undefined) this.#results.set(requestSeq, result);
-    this.#hasResults ||= result !== undefined;
+    if (result !== undefined) {
+      this.#results.set(requestSeq, result);
+      this.#resultBytes += result.length + resultOverheadBytes;
+    }
     this.#push(requestSeq, version, (insync ? 1 : 0) + 2 * (outcome.fingerprint ?? 0));
     this.#push(
       outcome.status === "STORED" ? 0 : statuses.indexOf(outcome.status),
       outcome.value,
       outcome.expiresAt,
     );
+  }
+
+  /** The estimated heap memory. One row is not counted, since every session keeps one. */
+  get bytes(): number {
+    return Math.max(0, this.size - 1) * rowBytes + this.#resultBytes;
+  }
+
+  /** The number of leading rows that were logged up to a sequence. */
+  countThrough(sequence: Sequence): number {
+    let count = 0;
+    while (count < this.size && this.#numbers.at(count * rowLength + 1) <= sequence) count++;
+    return count;
+  }
+
+  /** The highest request number among the first rows; 0 if there are none. */
+  highestOfFirst(count: number): number {
+    let highest = 0;
+    for (let row = 0; row < count; row++) {
+      highest = Math.max(highest, this.#numbers.at(row * rowLength));
+    }
+    return highest;
   }
 
   /** The row of a request. */
@@ -62,7 +89,7 @@ export class OutcomeRows {
   /** Drops the rows of all requests up to this one. */
   dropUpTo(requestSeq: number): void {
     const numbers = this.#numbers;
-    if (this.#hasResults) this.#dropResultsUpTo(requestSeq);
+    if (this.#resultBytes > 0) this.#dropResultsUpTo(requestSeq);
     while (numbers.length > 0 && numbers.at(0) <= requestSeq) numbers.drop(rowLength);
     if (!this.#isUnordered) return;
     // Rows may be out of numeric order, so move every surviving row to the end.
@@ -80,15 +107,21 @@ export class OutcomeRows {
 
   #dropResultsUpTo(requestSeq: number): void {
     for (const seq of this.#results.keys()) {
-      if (seq <= requestSeq) this.#results.delete(seq);
+      if (seq <= requestSeq) this.#dropResult(seq);
     }
-    this.#hasResults = this.#results.size > 0;
+  }
+
+  #dropResult(seq: number): void {
+    const result = this.#results.get(seq);
+    if (result === undefined) return;
+    this.#results.delete(seq);
+    this.#resultBytes -= result.length + resultOverheadBytes;
   }
 
   /** Drops the row that was applied first, and returns its request number. */
   dropOldest(): number {
     const requestSeq = this.#numbers.at(0);
-    this.#results.delete(requestSeq);
+    this.#dropResult(requestSeq);
     this.#numbers.drop(rowLength);
     return requestSeq;
   }

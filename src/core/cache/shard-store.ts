@@ -12,6 +12,7 @@ import type {
   SetRecord,
 } from "../../model/data-record.js";
 import type { RequestIdentity } from "../../model/data-request.js";
+import { introducedIn } from "../../model/feature-versions.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime, Slot } from "../../model/ids.js";
 import { ItemCursor, type ItemRun } from "../../model/item-run.js";
 import type { MemoryAccount, ShardUsage } from "../../model/memory/room.js";
@@ -45,6 +46,7 @@ import {
 import type { SampledItem, Steps } from "../../model/statistics/item-sample.js";
 import type { NamespaceStats } from "../../model/statistics/namespace-stats.js";
 import type { StepPages, StepProgram } from "../../model/step.js";
+import type { StoredOutcomes } from "../../model/stored-outcomes.js";
 import type { NamespaceUsage } from "../compat/allowances.js";
 import { applyRecord } from "./apply.js";
 import { excessEvictions } from "./budget/budget.js";
@@ -155,6 +157,14 @@ export class CacheShardStore implements ShardStore {
 
   isNew(identity: RequestIdentity): boolean {
     return this.#state.dedupe.isNew(identity);
+  }
+
+  get outcomes(): StoredOutcomes {
+    return this.#state.dedupe;
+  }
+
+  get acknowledgesTableParts(): boolean {
+    return this.#state.rules.clusterVersion >= introducedIn.tablePartAcks;
   }
 
   behindMs(slot: Slot): number {

@@ -38,7 +38,7 @@ export class OutgoingTables {
     this.parts = new OutgoingRecord({ sequence: data.last, encoded: data.store.exportTables() });
     this.#to = to;
     this.#isFull = isFull;
-    this.#isAcknowledged = false;
+    this.#isAcknowledged = data.store.acknowledgesTableParts;
   }
 
   /** Sends as many parts as the pacer and the window allow. */
