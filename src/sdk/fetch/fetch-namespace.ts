@@ -32,7 +32,7 @@ const staleValue = 2;
  * Numbers this process's writes so that retries are deduplicated. The id is generated on the first
  * write, because some runtimes provide no randomness outside a request.
  */
-const identity = { clientId: "", last: 0, running: 0 };
+const identity = { clientId: "", last: 0, running: new Set<number>() };
 
 /** Reads and writes the items of one namespace over HTTP. */
 export class FetchNamespace<Value> {
@@ -129,17 +129,18 @@ export class FetchNamespace<Value> {
     options: CallOptions,
   ): Promise<ProtoMessage> {
     identity.clientId ||= `fetch.${crypto.randomUUID()}`;
-    // All earlier results are known to have arrived only if no other write is in flight.
-    const acked = identity.running++ === 0 ? identity.last : undefined;
+    const number = ++identity.last;
+    // A set iterates in insertion order, so this is the oldest write in flight.
+    const [oldest = number] = identity.running.add(number);
     const dedupFields: ProtoField[] = [
       [12, identity.clientId],
-      [13, ++identity.last],
-      [14, acked],
+      [13, number],
+      [14, oldest - 1],
     ];
     try {
       return await this.#calls.call(method, [...fields, ...dedupFields], options);
     } finally {
-      identity.running--;
+      identity.running.delete(number);
     }
   }
 }
