@@ -46,7 +46,7 @@ export type TreeState = {
 
 /** A tree's interface to its collection. */
 export type TreeHost = {
-  /** Allocates a page number that the item has never used. */
+  /** Allocates a page number that is not in use. */
   newPage(): number;
   /** Called with the size of each entry before it is returned. */
   onRead(bytes: number): void;

@@ -16,9 +16,8 @@ import type {
 } from "../collection-access.js";
 import type { LeafPosition, PageTree } from "./page-tree.js";
 import { decodeScore, encodeScore, scoreBytes, scoreKey } from "./score-bytes.js";
-import type { Trees } from "./trees.js";
+import { pageNumbers, type Trees } from "./trees.js";
 
-const pageNumbers = 2 ** 32;
 const scanRestartsMax = 7;
 const scanLimits = { elementsMax: 100_000, pagesMax: 2048 };
 

@@ -5,8 +5,12 @@ import type { StepPages } from "../../../model/step.js";
 import type { WorkMeter } from "../work.js";
 import { PageTree, type TreeHost, type TreeState } from "./page-tree.js";
 
+/** Rows and keys store a page number in 32 bits. */
+export const pageNumbers = 2 ** 32;
+
 /** The page metadata stored in the collection's item. */
 export type PagedState = {
+  /** It keeps counting when the page numbers wrap around. */
   readonly nextPage: number;
   readonly trees: TreeState[];
   /**
@@ -35,11 +39,22 @@ export class Trees implements TreeHost {
     this.pages = pages;
     this.#work = work;
     this.state = { nextPage, trees };
+    // Earlier releases stored the root without wrapping it.
+    for (const tree of trees) tree.root %= pageNumbers;
     this.#trees = trees.map((state) => new PageTree(pages, state, this));
   }
 
+  /**
+   * Numbers wrap around, as late as possible because the cursors of scans are page numbers. Pages
+   * of an earlier cycle may still exist.
+   */
   newPage(): number {
-    return this.state.nextPage++;
+    const { state } = this;
+    if (state.nextPage < pageNumbers) return state.nextPage++;
+    for (;;) {
+      const page = state.nextPage++ % pageNumbers;
+      if (this.pages.get(page) === undefined) return page;
+    }
   }
 
   onRead(bytes: number): void {

@@ -9,6 +9,8 @@ import type { PageEdit } from "../../../../src/model/data-record.js";
 import type { StepPages } from "../../../../src/model/step.js";
 import { textOf } from "../../../../src/redis/types/args.js";
 import { PageTree } from "../../../../src/redis/types/paged/page-tree.js";
+import { pageNumbers, Trees } from "../../../../src/redis/types/paged/trees.js";
+import type { WorkMeter } from "../../../../src/redis/types/work.js";
 
 class PagesInMemory implements StepPages {
   readonly pages = new Map<number, Uint8Array>();
@@ -180,4 +182,19 @@ describe("a paged tree", () => {
     expect(tree.indexOf(tree.state.root)).toBeUndefined();
     expect(tree.indexOf(123_456)).toBeUndefined();
   });
+});
+
+it.each([1, 2])("wraps page numbers in cycle %i, and skips the pages that exist", (cycle) => {
+  const pages = new PagesInMemory();
+  const work = { spendBytes: () => undefined } as unknown as WorkMeter;
+  const trees = new Trees(pages, work, { nextPage: 0, trees: [] });
+  const tree = trees.at(0);
+  const values = Array.from({ length: 40 }, (_, at) => `${at}`.padEnd(3000));
+  for (const [at, value] of values.entries()) {
+    if (at === 20) trees.state.nextPage = cycle * pageNumbers - 5;
+    tree.insert(tree.end(), utf8(""), utf8(value));
+  }
+  expect(pairsIn(tree).map(([, value]) => value)).toEqual(values);
+  expect(Math.max(...pages.pages.keys())).toBe(pageNumbers - 1);
+  checkPages(tree, pages);
 });
