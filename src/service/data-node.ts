@@ -3,6 +3,7 @@
 import type { Instant } from "../base/time.js";
 import type { Origin } from "../core/control/origin/origin.js";
 import type { ControlState } from "../core/control/state/control-state.js";
+import { memberCount } from "../core/control/state/registry.js";
 import type { AgeDriver } from "../driver/age-driver.js";
 import type { Background } from "../driver/background.js";
 import type { NodeDriver } from "../driver/node.js";
@@ -96,7 +97,7 @@ export function dataNodeOf(node: NodeDriver): DataNode {
       const rate = node.state.namespaces.get(namespace)?.config.originRate ?? 0;
       if (origin?.perSecond || rate === 0 || node.servingShards().length > 0) return origin;
       // A node without primaries has no permits, but its clients need a limit for an outage too.
-      return { perSecond: rate / Math.max(1, node.state.nodes.size) };
+      return { perSecond: rate / Math.max(1, memberCount(node.state.nodes)) };
     },
     get copyReads() {
       return node.copyReads;

@@ -1,6 +1,7 @@
 // Presents the shard map as a Redis Cluster topology, for CLUSTER SLOTS, SHARDS, NODES and INFO.
 
 import { createHash } from "node:crypto";
+import { memberCount } from "../../core/control/state/registry.js";
 import type { NodeId, ShardId, Slot } from "../../model/ids.js";
 import type { Member, Shard, ShardMap } from "../../model/shard-map.js";
 import { slotCount } from "../../model/slot.js";
@@ -184,7 +185,7 @@ export class ClusterView {
       cluster_slots_ok: slots,
       cluster_slots_pfail: 0,
       cluster_slots_fail: slotCount - slots,
-      cluster_known_nodes: this.#options.map().nodes.size,
+      cluster_known_nodes: memberCount(this.#options.map().nodes),
       cluster_size: owners.size,
       cluster_current_epoch: mapVersion,
       cluster_my_epoch: mapVersion,

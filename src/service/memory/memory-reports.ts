@@ -6,6 +6,7 @@ import { toHex } from "../../base/bytes.js";
 import { after, earlier, type Instant } from "../../base/time.js";
 import { retainedBytesOf, sizeRefusal } from "../../core/control/commands/move-memory.js";
 import type { ControlState, NamespaceRecord } from "../../core/control/state/control-state.js";
+import { memberCount } from "../../core/control/state/registry.js";
 import type { NodeDriver } from "../../driver/node.js";
 import { CacheError } from "../../model/cache-error.js";
 import { versionRequiredError } from "../../model/cluster-version.js";
@@ -95,7 +96,7 @@ export class MemoryReports {
       const { namespace, prefix } = request;
       const name = `${namespace} ${toHex(prefix)}`;
       const recent = this.#work.cachedResult(name);
-      const size = recent === undefined ? Math.ceil(sampleSize / state.nodes.size) : 0;
+      const size = recent === undefined ? Math.ceil(sampleSize / memberCount(state.nodes)) : 0;
       this.#queryAll(state, { namespace, sampleSize: size }, deadline, (surveys) => {
         const measured = measure(state, surveys);
         const finish = (contents: Contents | CacheError): void => {

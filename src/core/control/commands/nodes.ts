@@ -1,6 +1,7 @@
 // The commands that register, unfence, drain and remove nodes (PROTOCOL §2). A registration
 // supersedes the node's previous incarnation.
 
+import { introducedIn } from "../../../model/feature-versions.js";
 import { type Incarnation, isNodeId, type NodeId, type ShardId } from "../../../model/ids.js";
 import { limits } from "../../../model/limits.js";
 import { firstSequence } from "../../../model/sequence.js";
@@ -13,7 +14,7 @@ import {
 } from "../../../model/shard-map.js";
 import type { NodeRecord } from "../state/control-state.js";
 import type { Draft } from "../state/draft.js";
-import { currentRecord } from "../state/registry.js";
+import { currentRecord, memberCount } from "../state/registry.js";
 import { budgetRefusal } from "./budget.js";
 import type { CommandResult, Register, SealedReplicas, SetNodeState, Unfence } from "./command.js";
 import { registersAsNewcomer } from "./newcomers.js";
@@ -82,10 +83,21 @@ function registerRefusal(draft: Draft, command: Register): Refusal | undefined {
   if (before?.state === "GONE" && before.storeId === command.storeId) {
     return invalid(`${command.node} was removed; it may come back with an empty data directory`);
   }
-  if (before === undefined && draft.nodes.size >= limits.nodesMax) {
+  if (exceedsNodeLimit(draft, before)) {
     return invalid(`the limit of ${limits.nodesMax} nodes is reached; remove one first`);
   }
   return undefined;
+}
+
+function exceedsNodeLimit(
+  { clusterVersion, nodes }: Draft,
+  before: NodeRecord | undefined,
+): boolean {
+  if (clusterVersion < introducedIn.uncountedRemovals) {
+    return before === undefined && nodes.size >= limits.nodesMax;
+  }
+  const isNew = before === undefined || before.state === "GONE";
+  return isNew && memberCount(nodes) >= limits.nodesMax;
 }
 
 /**

@@ -17,7 +17,7 @@ import {
 import { slotCount } from "../../../model/slot.js";
 import type { ControlState } from "./control-state.js";
 import { handOverOf, isInProgress } from "./operation.js";
-import { isCurrent } from "./registry.js";
+import { isCurrent, memberCount } from "./registry.js";
 
 /** Describes the first violated invariant; undefined if all hold. */
 type Violation = string | undefined;
@@ -266,5 +266,5 @@ function boundsViolation(state: ControlState): Violation {
   const openMax = 3 * shards.length + nodes.size + 2;
   if (operations.size > limits.operationRowsMax + openMax) return "too many operations";
   if (namespaces.size > limits.namespacesMax) return "too many namespaces";
-  return nodes.size > limits.nodesMax ? "too many nodes" : undefined;
+  return memberCount(nodes) > limits.nodesMax ? "too many nodes" : undefined;
 }

@@ -35,6 +35,13 @@ export function isActive(nodes: Registry, member: Member): boolean {
   return currentRecord(nodes, member)?.state === "ACTIVE";
 }
 
+/** The number of nodes, without the removed ones, whose records stay forever. */
+export function memberCount(nodes: Registry): number {
+  let count = 0;
+  for (const { state } of nodes.values()) if (state !== "GONE") count++;
+  return count;
+}
+
 export function memberOf(record: { id: NodeId; incarnation: Incarnation }): Member {
   return { node: record.id, incarnation: record.incarnation };
 }

@@ -168,6 +168,17 @@ describe("Register", () => {
     machine.register("n1");
   });
 
+  it.each([6, 7])("counts removed nodes only below version 7, at version %i", (version) => {
+    const machine = new Machine().bootstrap(1);
+    machine.state = { ...machine.state, clusterVersion: version };
+    for (let n = 1; n <= limits.nodesMax; n++) machine.must(registerOf(`n${n}`));
+    machine.must(machine.setState("n3", "GONE"));
+    expect(machine.apply(registerOf("more")).ok).toBe(version === 7);
+    // By now, the new node has taken the place that the removed one would need.
+    const returning = registerOf("n3", { bootId: "again", storeId: "empty" as never });
+    expect(machine.apply(returning).ok).toBe(version === 6);
+  });
+
   it.each([
     ["a malformed id", { node: "N 1" }],
     ["an empty boot id", { bootId: "" }],
