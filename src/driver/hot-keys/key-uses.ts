@@ -10,6 +10,8 @@ import type {
 } from "../../model/shard-store.js";
 import type { HotKeys } from "./hot-keys.js";
 
+/** A smaller reply costs less than its request, and is not worth the time to count it. */
+const pagedReplyBytesMin = 4096;
 const noKeys: readonly Uint8Array[] = [];
 
 export class KeyUses {
@@ -59,6 +61,7 @@ export class KeyUses {
 
   /** Counts the reply to a fast path read of a large collection, whose item has no elements. */
   recordPagedReply(item: PlainItem, bytes: number): void {
+    if (bytes < pagedReplyBytesMin) return;
     const namespace = this.#store.configOf(item.namespace);
     if (namespace !== undefined) this.#hotKeys.sampler.addBytes(namespace, item.key, bytes);
   }

@@ -43,6 +43,8 @@ export class BatchView implements StepItems, StepItem {
   readonly hasLargeRecords = true;
   readonly hasPages = true;
   readonly hasWaited = false;
+  /** Set when a command reads pages. Its caller clears it. */
+  hasReadPages = false;
   key: Uint8Array = emptyBytes;
   value: Uint8Array = emptyBytes;
   version = 0 as Sequence;
@@ -154,6 +156,7 @@ export class BatchView implements StepItems, StepItem {
 
   pages(key: Uint8Array): StepPages | undefined {
     if (!this.#isRead) decline();
+    this.hasReadPages = true;
     return this.get(key) && this.shard.store.pagesOfPlain(this.#batch.item);
   }
 

@@ -175,6 +175,7 @@ export class BatchExecutor implements FrameExecutor {
       writeQueuedReplies(replies, calls.length);
       replies.arrayHeader(calls.length);
     }
+    view.hasReadPages = false;
     let reply: Reply | undefined;
     for (const call of calls) {
       reply = this.#evaluate(call.candidate.command, call.args, client);
@@ -183,6 +184,8 @@ export class BatchExecutor implements FrameExecutor {
     }
     const code = reply === undefined ? undefined : from === undefined ? 0 : codeOfReply(reply);
     if (code !== undefined && view.commit(from, code)) {
+      if (view.hasReadPages)
+        view.primary?.uses.recordPagedReply(this.batch.item, replies.length - before);
       return view.change === undefined && from === undefined
         ? noSequence
         : this.batch.item.sequence;
