@@ -368,6 +368,7 @@ export class CacheClient implements AsyncDisposable {
       this.#preconnected.delete(address);
     }
     this.#memberAddresses = present;
+    this.#streams.prune((one) => present.has(one) || this.#router.endpoints.includes(one));
     if (present.size > preconnectMax || !this.#streams.hasStreams) return;
     for (const address of present) {
       if (this.#preconnected.has(address)) continue;

@@ -95,6 +95,13 @@ export class NodeHealth {
     return this.#excluded.delete(address);
   }
 
+  /** Drops the breakers of addresses that are no longer needed, unless they are still open. */
+  prune(isNeeded: (address: string) => boolean, now: number): void {
+    for (const address of this.#breakers.keys()) {
+      if (!isNeeded(address) && !this.isSuspect(address, now)) this.#breakers.delete(address);
+    }
+  }
+
   /** Whether any node may be suspect: a quick check before looking at each. */
   anySuspect(now: number): boolean {
     return this.#excluded.size > 0 || now < this.#suspectUntil;

@@ -44,6 +44,17 @@ export class NodeStreams {
     this.#streams.get(streamName(attempt))?.cancel(attempt);
   }
 
+  /** Drops the idle streams and the breakers of addresses that are no longer needed. */
+  prune(isNeeded: (address: string) => boolean): void {
+    for (const [name, stream] of this.#streams) {
+      const [address = name] = name.split(" ");
+      if (isNeeded(address) || !stream.isIdle) continue;
+      this.#streams.delete(name);
+      stream.close();
+    }
+    this.#deps.health.prune(isNeeded, this.#deps.turn.now());
+  }
+
   /** Ends all streams. Open attempts fail. */
   close(): void {
     this.#closed = true;

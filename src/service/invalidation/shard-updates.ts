@@ -7,6 +7,7 @@ import type { AllowedNamespaces } from "../../model/access.js";
 import type { DataRecord } from "../../model/data-record.js";
 import { flattenRecord } from "../../model/data-record.js";
 import type { Epoch, NamespaceId, Sequence, ShardId } from "../../model/ids.js";
+import { limits } from "../../model/limits.js";
 import type { SlotRange } from "../../model/shard-map.js";
 
 /** One invalidation. It affects values that were read before its sequence. */
@@ -86,6 +87,7 @@ const cachedPartsMax = 32;
 /** The memory of one generation of segments, and the estimate for a record besides its keys. */
 const generationBytesMax = 2 * 1024 * 1024;
 const recordBytes = 256;
+const namesMax = 2 * limits.namespacesMax;
 
 type NamespaceInfo = { readonly name: string; readonly isCached: boolean; readonly asOf: Sequence };
 
@@ -161,6 +163,11 @@ export class ShardReader {
     for (const { id, name, config } of driver.store.namespaces()) {
       const isCached = this.#reportsAll || config.nearAllowed;
       this.#namespaces.set(id, { name, isCached, asOf: driver.replica.last() });
+    }
+    // Delayed subscribers need the names of recently deleted namespaces. Without one, they get a gap.
+    for (const id of this.#namespaces.keys()) {
+      if (this.#namespaces.size <= namesMax) break;
+      if (driver.store.configOf(id) === undefined) this.#namespaces.delete(id);
     }
   }
 

@@ -95,6 +95,8 @@ export class Flushes {
     for (const [namespace, queue] of this.#queues) {
       const isDue = !queue.isBusy && queue.waiting.length > 0 && now >= queue.nextAt;
       if (isDue) this.#send(namespace, queue, now);
+      const isEmpty = !queue.isBusy && queue.waiting.length === 0;
+      if (isEmpty && !this.#deps.namespaces().has(namespace)) this.#queues.delete(namespace);
     }
   }
 
