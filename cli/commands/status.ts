@@ -94,6 +94,7 @@ function statusRecord(status: ClusterStatus) {
     ...(disks.length > 0 && { disks }),
     ...(linkProblems.length > 0 && { linkProblems }),
     ...(shardWaits && { shardWaits }),
+    ...(status.warnings && { warnings: status.warnings }),
   };
   const head = { clusterId, leader, term, mapVersion, nodes, shards, ...recovery, ...problems };
   const { redisRejections = {} } = status;

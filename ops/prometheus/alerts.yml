@@ -39,6 +39,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} hangs, fails or is nearly full"
           runbook: Free or replace the disk; `cachectl status` has the cause. A power cut would lose the writes that are not synced.
+      - alert: HoldfastStateDiverged
+        expr: holdfast_health_warnings{kind="state_diverged"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The control state of a node differs from that of the leader, {{ $labels.instance }}"
+          runbook: Compare the state hashes in `cachectl raft status`, and replace the node that differs from the majority, even if it is the leader.
       - alert: HoldfastNoLeader
         # Nodes without a leader may serve no metrics. The alternatives stand for a cluster whose
         # targets are all down, one whose targets have left service discovery, and no target at all.
@@ -136,6 +143,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} keeps a journal that may have writes which the cluster lacks"
           runbook: Export or discard it with the commands that `cachectl status` shows.
+      - alert: HoldfastNamespaceRejectsWrites
+        expr: holdfast_health_warnings{kind="namespace_full"} > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "An unevictable namespace is full on {{ $labels.instance }}"
+          runbook: Find its name with `cachectl health`. Delete items, raise its limits or add memory.
+      - alert: HoldfastTokenExpiring
+        expr: max by (holdfast_cluster) (holdfast_health_warnings{kind="token_expiring"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A token that is in use expires soon
+          runbook: Find the token with `cachectl health` and its owner with `cachectl user list`. Give its clients a new token, then revoke the old one.
       - alert: HoldfastOverloaded
         expr: nodejs_eventloop_lag_p99_seconds{job="holdfast"} > 0.1
         for: 5m

@@ -32,3 +32,9 @@ export function assert(condition: unknown, message: string | (() => string)): as
 export function unreachable(value: never): never {
   throw new AssertionError(`Unreachable case: ${JSON.stringify(value)}`);
 }
+
+/**
+ * The exhaustiveness check for a core's output. Pass the rest of a destructuring: it does not
+ * compile once the core has a field that the driver does not take.
+ */
+export function allHandled(_rest: Record<string, never>): void {}

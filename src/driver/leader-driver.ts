@@ -2,6 +2,7 @@
 // ReadIndex rounds, proposals and messages. Also adds newly registered nodes to the Raft group as
 // learners.
 
+import { allHandled } from "../base/assert.js";
 import type { Instant } from "../base/time.js";
 import { encodeLoggedCommand } from "../core/control/codec.js";
 import type { Bootstrap, Command, CommandResult } from "../core/control/commands/command.js";
@@ -149,23 +150,25 @@ export class LeaderDriver {
     if (!this.#isLeader) return false;
     const ready = this.#coordinator.ready();
     if (ready === undefined) return false;
-    for (const token of ready.readIndex) {
+    const { readIndex, proposals, messages, successor, divergences, ...rest } = ready;
+    allHandled(rest);
+    for (const token of readIndex) {
       this.#options.driver.readIndex((index) => {
         const outcome: LogIndex | "aborted" = index ?? "aborted";
         this.#coordinator.readIndexDone(token, outcome, this.#options.clock.now());
       });
     }
-    for (const { token, command } of ready.proposals) {
+    for (const { token, command } of proposals) {
       this.#propose(command, now, (result) => {
         this.#coordinator.proposalDone(token, result, this.#options.clock.now());
       });
     }
-    for (const { to, message } of ready.messages) {
+    for (const { to, message } of messages) {
       const mayWait = message.kind === "confirmation" && this.#options.isQuiet();
       if (!mayWait || !this.#held.hold(to, message)) this.#options.send(to, message);
     }
-    if (ready.successor !== undefined) this.#transferLeadership(ready.successor, now);
-    for (const divergence of ready.divergences) this.#reportDivergence(divergence, now);
+    if (successor !== undefined) this.#transferLeadership(successor, now);
+    for (const divergence of divergences) this.#reportDivergence(divergence, now);
     return true;
   }
 
@@ -173,7 +176,7 @@ export class LeaderDriver {
   #reportDivergence({ node, appliedIndex }: Divergence, now: Instant): void {
     const { self, warnings, logger } = this.#options;
     const remedy =
-      "compare the state hashes in `cachectl raft status` on each node, " +
+      "compare the state hashes in `cachectl raft status`, " +
       "and replace the node that differs from the majority";
     const text = `the control state of ${node} differs from that of the leader, ${self}: ${remedy}`;
     if (!warnings.raise({ kind: "state_diverged", text }, now)) return;

@@ -320,6 +320,12 @@ export namespace cache {
             /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
             shardWaits: string[];
 
+            /**
+             * Conditions that need attention, but leave the cluster healthy. Empty for a caller that may see
+             * only some namespaces.
+             */
+            warnings: string[];
+
             /** Why the responding node's cluster may not be the intended one; empty if nothing suggests that. */
             identityProblem: string;
 
@@ -429,6 +435,12 @@ export namespace cache {
 
                 /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
                 shardWaits?: (string[]|null)|undefined;
+
+                /**
+                 * Conditions that need attention, but leave the cluster healthy. Empty for a caller that may see
+                 * only some namespaces.
+                 */
+                warnings?: (string[]|null)|undefined;
 
                 /** Why the responding node's cluster may not be the intended one; empty if nothing suggests that. */
                 identityProblem?: (string|null)|undefined;

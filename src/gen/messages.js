@@ -325,6 +325,7 @@ export const cache = $root.cache = (() => {
                 this.disks = [];
                 this.linkProblems = [];
                 this.shardWaits = [];
+                this.warnings = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -356,6 +357,7 @@ export const cache = $root.cache = (() => {
             GetStatusResponse.prototype.disks = $util.emptyArray;
             GetStatusResponse.prototype.linkProblems = $util.emptyArray;
             GetStatusResponse.prototype.shardWaits = $util.emptyArray;
+            GetStatusResponse.prototype.warnings = $util.emptyArray;
             GetStatusResponse.prototype.identityProblem = "";
 
             let $oneOfFields;
@@ -456,6 +458,9 @@ export const cache = $root.cache = (() => {
                 if (message.linkProblems != null && message.linkProblems.length)
                     for (let i = 0; i < message.linkProblems.length; ++i)
                         writer.uint32(562).string(message.linkProblems[i]);
+                if (message.warnings != null && message.warnings.length)
+                    for (let i = 0; i < message.warnings.length; ++i)
+                        writer.uint32(642).string(message.warnings[i]);
                 if (message.identityProblem != null && $Object.hasOwnProperty.call(message, "identityProblem") && message.identityProblem !== "")
                     writer.uint32(722).string(message.identityProblem);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
@@ -686,6 +691,14 @@ export const cache = $root.cache = (() => {
                             if (!(message.shardWaits && message.shardWaits.length))
                                 message.shardWaits = [];
                             message.shardWaits.push(reader.stringVerify());
+                            continue;
+                        }
+                    case 80: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.warnings && message.warnings.length))
+                                message.warnings = [];
+                            message.warnings.push(reader.stringVerify());
                             continue;
                         }
                     case 90: {

@@ -32,6 +32,8 @@ export type HealthInput = {
   readonly shardWaits?: readonly string[];
   readonly disks?: readonly DiskStatus[];
   readonly linkProblems?: readonly string[];
+  /** Conditions that need attention, but leave the cluster healthy. */
+  readonly warnings?: readonly string[];
   /** The cluster's members, and the subset that is unresponsive. */
   readonly members: readonly string[];
   readonly silent: readonly string[];
@@ -89,6 +91,7 @@ export function healthOf(input: HealthInput): ClusterHealth {
     ...voteProblems(input),
     // Another region's failure must not block a rollout in this one.
     ...(input.linkProblems ?? []).map(notice),
+    ...warningNotices(input),
   ];
   const texts = problems.map(({ text }) => text);
   const isServing = serving === total;
@@ -151,6 +154,12 @@ function replicaProblems({ shards, members, copies }: HealthInput): Problem[] {
 }
 
 const listedMax = 5;
+
+function warningNotices({ warnings = [] }: HealthInput): Problem[] {
+  const omitted = warnings.length - listedMax;
+  const rest = omitted > 0 ? [`${omitted} more in \`cachectl status --output json\``] : [];
+  return [...warnings.slice(0, listedMax), ...rest].map(notice);
+}
 
 function unresponsiveProblems({ silent }: HealthInput): Problem[] {
   if (silent.length === 0) return [];

@@ -136,4 +136,6 @@ export const introducedIn = {
   uncountedRemovals: 7,
   /** Replicas acknowledge each part of a shard's tables. */
   tablePartAcks: 7,
+  /** Status reports list the warnings of their node. */
+  warningReports: 7,
 } as const;

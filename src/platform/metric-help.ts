@@ -97,6 +97,7 @@ export const metricHelp: Readonly<Record<string, string>> = {
   holdfast_unflushed_refused_items:
     "Write-behind items rejected by the origin; see cachectl origin failed.",
   holdfast_namespaces_closed: "Durable namespaces that wait for recovery in some shard.",
+  holdfast_health_warnings: "Warnings of this node in `cachectl health`, by kind.",
   holdfast_disk_healthy: "0 while the disk hangs, fails or is too full for durable data to grow.",
   holdfast_disk_unsynced_seconds: "Age of the oldest journal or Raft write that is not synced.",
   holdfast_journal_set_aside_bytes: "Size of the journals that await an operator's decision.",

@@ -74,6 +74,13 @@ export class PrometheusMetrics implements Metrics {
     this.#families.set(name, () => ({ name, kind, help, rows }));
   }
 
+  /** Removes the series of {@link count} and {@link gauge} whose subject no longer exists. */
+  removeSeries(isObsolete: (labels: MetricLabels) => boolean): void {
+    for (const { series } of this.#stored.values()) {
+      for (const [key, { labels }] of series) if (isObsolete(labels)) series.delete(key);
+    }
+  }
+
   /** Adds a histogram in seconds of durations that are counted elsewhere. */
   addDurations(name: string, rows: () => Iterable<DurationRow>): void {
     const help = metricHelp[name] ?? name;

@@ -68,3 +68,9 @@ it("is unhealthy while a node is unresponsive", () => {
     problems: ["n3 does not answer"],
   });
 });
+
+it("lists the first warnings, and stays healthy", () => {
+  const { isHealthy, problems } = health({ warnings: [..."abcdefg"] });
+  expect(isHealthy).toBe(true);
+  expect(problems).toEqual([..."abcde", "2 more in `cachectl status --output json`"]);
+});

@@ -2,6 +2,7 @@
 // current control state, so a revocation takes effect at once, even on open connections.
 
 import { createHash, timingSafeEqual } from "node:crypto";
+import type { NodeWarnings } from "../../driver/node-warnings.js";
 import {
   type Action,
   type AllowedNamespaces,
@@ -40,7 +41,11 @@ export type GuardOptions = {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
+  readonly warnings: Pick<NodeWarnings, "raise">;
 };
+
+/** A token in use is reported for the last fifth of its lifetime, and for at most two weeks. */
+const expiryNotice = { share: 0.2, msMax: 14 * 24 * 3_600_000, repeatMs: 60_000 };
 
 type Credential =
   | { readonly kind: "token"; readonly token: string; readonly user: string | undefined }
@@ -54,7 +59,7 @@ export class Caller {
   readonly credential: Credential | undefined;
   /** The inputs and result of the last check, cached. */
   users: Users | undefined;
-  expiresAt = Number.POSITIVE_INFINITY;
+  recheckAt = Number.POSITIVE_INFINITY;
   principal: Principal | CacheError | undefined;
   /** The namespaces of the last permitted read and write, cached. */
   lastReadable: string | undefined;
@@ -226,7 +231,7 @@ export class Guard {
   /** The caller's identity now. It is looked up again when the users have changed. */
   #check(caller: Caller): Principal | CacheError {
     const users = this.#options.users();
-    const isFresh = caller.users === users && this.#options.clock.wall() < caller.expiresAt;
+    const isFresh = caller.users === users && this.#options.clock.wall() < caller.recheckAt;
     if (isFresh && caller.principal !== undefined) return caller.principal;
     caller.users = users;
     caller.lastReadable = undefined;
@@ -271,13 +276,30 @@ export class Guard {
     if (credential.user !== undefined && credential.user !== user.name) {
       return unauthenticated("the token is invalid or revoked");
     }
-    caller.expiresAt = record.expiresAt ?? Number.POSITIVE_INFINITY;
-    if (this.#options.clock.wall() >= caller.expiresAt) {
+    const { expiresAt = Number.POSITIVE_INFINITY } = record;
+    caller.recheckAt = expiresAt;
+    if (this.#options.clock.wall() >= expiresAt) {
       return unauthenticated(
         `token ${record.id} of user ${user.name} has expired; create a new token`,
       );
     }
+    if (record.expiresAt !== undefined) caller.recheckAt = this.#warnOfExpiry(record, expiresAt);
     return principalOf(user);
+  }
+
+  /** Warns if a token that was just used expires soon. Returns when to check its caller again. */
+  #warnOfExpiry({ id, createdAt }: AccessToken, expiresAt: number): number {
+    const { clock, users, warnings } = this.#options;
+    const { share, msMax, repeatMs } = expiryNotice;
+    const warnAt = expiresAt - Math.min(msMax, Math.max(0, expiresAt - createdAt) * share);
+    if (clock.wall() < warnAt) return warnAt;
+    // Only administrators may list users, so the text does not name the owner.
+    const remedy = "give its clients a new one; `cachectl user list` shows the owner";
+    const time = timeText(Math.floor(expiresAt / 1000));
+    const text = `token ${id} is in use and expires at ${time}: ${remedy}`;
+    const isResolved = (): boolean => !this.#byToken(users()).has(id);
+    warnings.raise({ kind: "token_expiring", text, isResolved }, clock.now());
+    return Math.min(expiresAt, clock.wall() + repeatMs);
   }
 
   #nameOf(credential: Credential): string | undefined {
@@ -290,7 +312,9 @@ export class Guard {
       const rows = [...users.values()].flatMap((user) =>
         user.tokens.map(({ id }) => [id, user] as const),
       );
-      this.#owners = { users, byToken: new Map(rows) };
+      const byToken = new Map(rows);
+      this.#owners = { users, byToken };
+      for (const id of this.#accepted) if (!byToken.has(id)) this.#accepted.delete(id);
     }
     return this.#owners.byToken;
   }

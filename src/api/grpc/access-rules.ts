@@ -135,7 +135,8 @@ const policy: AccessRule = {
 };
 
 const admin: Readonly<Record<string, AccessRule>> = {
-  GetStatus: cluster("see"),
+  // Warnings name namespaces and tokens.
+  GetStatus: { ...cluster("see"), filter: (status: object) => ({ ...status, warnings: [] }) },
   ListNodes: cluster("see"),
   ListShards: cluster("see"),
   ListRegions: cluster("see"),

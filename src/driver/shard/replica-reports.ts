@@ -1,7 +1,7 @@
 // Dispatches the reports of local replicas: in-sync set changes and lost writes go to the Raft log,
 // and replication events go to the logger and the metrics.
 
-import { unreachable } from "../../base/assert.js";
+import { allHandled, unreachable } from "../../base/assert.js";
 import type { Instant } from "../../base/time.js";
 import type { Command } from "../../core/control/commands/command.js";
 import type { ControlState } from "../../core/control/state/control-state.js";
@@ -46,7 +46,10 @@ export class ReplicaReports {
   /** Handles the output of one replica. */
   handle({ shard, record }: ShardDriver, ready: ReplicaReady): void {
     const { self, submit, clock, metrics } = this.#options;
-    for (const { expect, inSync } of ready.proposals) {
+    // The caller handles the release.
+    const { proposals, lossReports, events, dropped, released: _, ...rest } = ready;
+    allHandled(rest);
+    for (const { expect, inSync } of proposals) {
       // An isolated primary is about to be replaced by the replicas that it considers dead. The
       // proposal is repeated later.
       const shrinks = record?.inSync.some((member) => !hasMember(inSync, member));
@@ -54,7 +57,7 @@ export class ReplicaReports {
       if (shrinks && !this.#options.confirmedRecently()) continue;
       submit({ kind: "change-in-sync", expect, by: self, inSync }, false);
     }
-    for (const loss of ready.lossReports) {
+    for (const loss of lossReports) {
       if (this.#isReportDue(shard, loss.fromEpoch)) {
         submit({ kind: "report-loss", shard, by: self, ...loss }, true);
       }
@@ -64,9 +67,9 @@ export class ReplicaReports {
       const event = { level: "warn", message, fields, counts: { lostCount } } as const;
       this.events.record(shard, event, clock.now());
     }
-    for (const event of ready.events) this.#record(shard, event);
-    for (const dropped of ready.dropped) {
-      metrics.count("holdfast_replication_dropped_total", 1, { reason: dropped.reason });
+    for (const event of events) this.#record(shard, event);
+    for (const { reason } of dropped) {
+      metrics.count("holdfast_replication_dropped_total", 1, { reason });
     }
   }
 

@@ -102,6 +102,8 @@ export type ClusterStatus = VersionView & {
   readonly linkProblems?: readonly string[];
   /** Why shards that have lost all replicas wait instead of starting empty, and for how long. */
   readonly shardWaits?: readonly string[];
+  /** Conditions that need attention, but leave the cluster healthy, such as an expiring token. */
+  readonly warnings?: readonly string[];
   /** Requests rejected in the last hour that Redis might have accepted, by reason. */
   readonly redisRejections?: Readonly<Record<string, number>>;
   /** The responding node's URL for standalone Redis clients, if it reports one. */
@@ -298,6 +300,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     })),
     linkProblems: reply.linkProblems,
     ...(reply.shardWaits.length > 0 && { shardWaits: reply.shardWaits }),
+    ...(reply.warnings.length > 0 && { warnings: reply.warnings }),
     disks: reply.disks.map(({ node, problem, setAside }) => ({
       node: node ?? "",
       problem: problem ?? "",

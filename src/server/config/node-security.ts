@@ -73,11 +73,17 @@ export async function openTls(
  */
 export function createGuard(
   tls: NodeTls | undefined,
-  node: Pick<NodeDriver, "state" | "machine" | "onTick">,
+  node: Pick<NodeDriver, "state" | "machine" | "onTick" | "warnings">,
   deps: SecurityDeps,
 ): Guard {
   const authMode = tls === undefined ? "nobody" : tls.allowPlaintext ? "willing" : "all";
-  const guard = new Guard({ ...deps, authMode, users: () => node.state.users, clock: systemClock });
+  const guard = new Guard({
+    ...deps,
+    authMode,
+    warnings: node.warnings,
+    users: () => node.state.users,
+    clock: systemClock,
+  });
   node.machine.listen(() => guard.refresh());
   node.onTick(() => guard.refresh());
   return guard;

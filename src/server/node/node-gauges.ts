@@ -1,7 +1,9 @@
 // The gauges of a node on /metrics. They are read at scrape time, unlike the counters.
 
 import type { NodeDriver } from "../../driver/node.js";
+import { warningKinds } from "../../driver/node-warnings.js";
 import type { FlushStats } from "../../driver/shard/shard-flushes.js";
+import type { NodeId } from "../../model/ids.js";
 import type { LinkHealth } from "../../model/links.js";
 import {
   type NamespaceCounts,
@@ -86,6 +88,13 @@ export async function measureNode(
     "holdfast_hot_keys_weight",
     hot.reduce((sum, { weight }) => sum + weight, 0),
   );
+  const warnings = node.warnings.list();
+  for (const kind of warningKinds) {
+    const count = warnings.filter((warning) => warning.kind === kind).length;
+    metrics.gauge("holdfast_health_warnings", count, { kind });
+  }
+  const { nodes } = node.state;
+  metrics.removeSeries(({ peer, from }) => nodes.get((peer ?? from) as NodeId)?.state === "GONE");
   exportRegion(node, metrics);
   const slices = new TimeSlicer();
   const namespaces = [...(await countsByName(node, byNamespace, slices))];

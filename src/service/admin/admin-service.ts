@@ -141,6 +141,7 @@ export class AdminService {
       bytesUsed,
       delays: this.delays.report(),
       links: this.#links?.(),
+      warnings: this.#node.warnings.list().map(({ text }) => text),
       serving: this.#node.servingShards(),
       coldStarts: Array.from(this.#node.coldStartDeadlines, ([shard, at]) => ({
         shard,

@@ -52,6 +52,10 @@ const report = struct({
     since(introducedIn.coldStartReports, optional(list(coldStart)), undefined),
     undefined,
   ),
+  warnings: omittable(
+    since(introducedIn.warningReports, optional(list(text())), undefined),
+    undefined,
+  ),
 });
 export type NodeReport = ValueOf<typeof report>;
 

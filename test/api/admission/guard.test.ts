@@ -1,8 +1,10 @@
 // Authentication on a node's listeners: credentials, expiry and throttling of failed logins.
+
 import { createHash } from "node:crypto";
 import { beforeEach, describe, expect, it } from "vitest";
 import { type AuthMode, type Credentials, Guard } from "../../../src/api/admission/guard.js";
 import { instant } from "../../../src/base/time.js";
+import { NodeWarnings } from "../../../src/driver/node-warnings.js";
 import { newUser, type User } from "../../../src/model/user.js";
 
 const tokenOf = (digit: string) => `hf_${digit.repeat(12)}_${digit.repeat(43)}`;
@@ -22,6 +24,7 @@ let now = 0;
 let users = new Map<string, User>();
 let counts: string[] = [];
 let logged: string[] = [];
+let warnings: NodeWarnings;
 
 beforeEach(() => {
   now = 1000;
@@ -31,10 +34,13 @@ beforeEach(() => {
 
 function createGuard(authMode: AuthMode = "all"): Guard {
   const log = (message: string, fields: unknown) => logged.push(message + JSON.stringify(fields));
+  const clock = { now: () => instant(now), wall: () => now };
+  warnings = new NodeWarnings({ clock, logger: { warn: () => undefined } });
   return new Guard({
+    warnings,
     authMode,
     users: () => users,
-    clock: { now: () => instant(now), wall: () => now },
+    clock,
     logger: { debug: log, info: log, warn: log, error: log } as never,
     metrics: {
       count: (_: string, __: number, labels: { reason: string }) => counts.push(labels.reason),
@@ -149,4 +155,21 @@ it("ignores credentials when security is off", () => {
   const guard = createGuard("nobody");
   const caller = guard.authenticate(credentials({ token: "wrong" }));
   expect(guard.checkAccess(caller, "administer")).toBeUndefined();
+});
+
+it("warns while a token that expires soon is in use, until it is revoked", () => {
+  const guard = createGuard();
+  const caller = guard.authenticate(credentials({ token: tokenOf("b") }));
+  now = 4500;
+  guard.authenticate(credentials({ token: tokenOf("a") }));
+  expect(warnings.list()).toEqual([]);
+  expect(guard.allows(caller, "read", "orders")).toBe(true);
+  const text = expect.stringContaining(
+    "bbbbbbbbbbbb is in use and expires at 1970-01-01T00:00:05Z",
+  );
+  expect(warnings.list()).toMatchObject([{ kind: "token_expiring", text }]);
+  now = 5000;
+  expect(guard.allows(caller, "read", "orders")).toBe(false);
+  users = new Map([["ana", { ...ana, tokens: [record("a")] }]]);
+  expect(warnings.list()).toEqual([]);
 });

@@ -81,6 +81,7 @@ export function statusMessage(
     disks: disks.map((disk) => ({ ...disk, setAside: [...disk.setAside] })),
     linkProblems: [...linkProblems],
     shardWaits: [...shardWaits],
+    warnings: [...new Set([...status.reports.values()].flatMap(({ warnings }) => warnings ?? []))],
     recovering: recoveringNamespaces(state),
     copies: copies ?? null,
   };
