@@ -1,10 +1,12 @@
 // The dashboard and alerts against a real Prometheus that scrapes a real node.
+
 import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
+import type { WarningKind } from "../../src/driver/node-warnings.js";
 import { connect } from "../../src/sdk/index.js";
 import { eventually } from "../eventually.js";
 import { repoRoot } from "../house/scratch.js";
@@ -61,6 +63,28 @@ it.skipIf(isPrometheusMissing)(
     testRules([{ input_series: series, promql_expr_test: [firing] }]);
   },
 );
+
+it.skipIf(isPrometheusMissing)("has an alert for each kind of health warning", () => {
+  const alerts: Record<WarningKind, string> = {
+    state_diverged: "HoldfastStateDiverged",
+    namespace_full: "HoldfastNamespaceRejectsWrites",
+    token_expiring: "HoldfastTokenExpiring",
+  };
+  const series = Object.keys(alerts).map((kind) => ({
+    series: `holdfast_health_warnings{holdfast_cluster="${kind}",kind="${kind}"}`,
+    values: "1+0x10",
+  }));
+  const labelled = 'ALERTS{alertstate="firing",holdfast_cluster!=""}';
+  const firing = {
+    expr: `count by (alertname, holdfast_cluster) (${labelled})`,
+    eval_time: "10m",
+    exp_samples: Object.entries(alerts).map(([kind, alert]) => ({
+      labels: `{alertname="${alert}",holdfast_cluster="${kind}"}`,
+      value: 1,
+    })),
+  };
+  testRules([{ input_series: series, promql_expr_test: [firing] }]);
+});
 
 /** Twenty minutes of one node's series. */
 const states = {

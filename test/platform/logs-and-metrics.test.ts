@@ -78,3 +78,10 @@ function sourcesOfMetrics(): string {
     .map((name) => readFileSync(join("src", name), "utf8"))
     .join("");
 }
+
+it("removes the series of a peer, and keeps the others", async () => {
+  const metrics = new PrometheusMetrics();
+  for (const peer of ["n1", "n2"]) metrics.count("holdfast_peer_sent_frames_total", 1, { peer });
+  metrics.removeSeries(({ peer }) => peer === "n1");
+  expect((await metrics.text()).match(/peer="\w+"/g)).toEqual(['peer="n2"']);
+});

@@ -40,7 +40,9 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["The same for unary gRPC calls, within their deadline", time(limits.failoverWaitMs)],
     ["Requests waiting for a primary, per node", count(limits.parkedRequestsMax)],
     ["Total size of their values", size(limits.parkedBytesMax)],
-    ["Retry deduplication after a client's last request", time(limits.clientSessionMs)],
+    ["Retry deduplication after a write", time(limits.clientSessionMs)],
+    ["Unacknowledged results, per client and shard", count(limits.dedupeRowsPerClientMax)],
+    ["Memory for them, in all primaries of a node", size(limits.dedupeBytesMax)],
     ["Clients with retry deduplication, per shard", count(limits.dedupeClientsMax)],
   ],
   "Redis protocol": [
@@ -71,7 +73,7 @@ const sections: Readonly<Record<string, readonly (readonly [string, string])[]>>
     ["Events per period of a rate limit", count(limits.limitMax)],
   ],
   Cluster: [
-    ["Nodes", count(limits.nodesMax)],
+    ["Nodes, not counting removed ones", count(limits.nodesMax)],
     ["Shards", count(limits.shardsMax)],
     ["Namespaces", count(limits.namespacesMax)],
     ["Characters of a namespace name", count(limits.namespaceNameMax)],
