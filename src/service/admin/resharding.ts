@@ -342,6 +342,7 @@ function planOf(state: ControlState, onto: string): readonly PlannedMove[] {
 function nodeOf(state: ControlState, name: string): NodeRecord {
   const record = isNodeId(name) ? state.nodes.get(name) : undefined;
   if (record !== undefined) return record;
-  const ids = [...state.nodes.keys()].join(", ") || "none";
+  const members = [...state.nodes.values()].filter((node) => node.state !== "GONE");
+  const ids = members.map(({ id }) => id).join(", ") || "none";
   throw new CacheError("NOT_FOUND", `node "${name}" does not exist; known nodes: ${ids}`);
 }
