@@ -11,7 +11,14 @@ import type { NamespaceConfig, StoredConfig } from "./namespace-config.js";
  * The call of a step: bytes, or an object from a listener of this process, which is encoded only
  * if the request is sent to another node. Its `length` estimates the encoded size.
  */
-export type StepPayload = Uint8Array | { readonly length: number; encode(): Uint8Array };
+export type StepPayload =
+  | Uint8Array
+  | {
+      readonly length: number;
+      encode(): Uint8Array;
+      /** The size of a result that the object keeps, in place of the step's encoded one. */
+      readonly resultBytes?: number;
+    };
 
 export function payloadBytes(payload: StepPayload): Uint8Array {
   return payload instanceof Uint8Array ? payload : payload.encode();

@@ -166,6 +166,10 @@ export class LocalCall extends PreparedCall {
     return emptyBytes;
   }
 
+  get resultBytes(): number {
+    return this.#result?.replies.reduce((sum, { length }) => sum + length, 0) ?? 0;
+  }
+
   resultOf(payload: Uint8Array): StepResult {
     return (payload.length === 0 && this.#result) || decodeResult(payload, this.step.version);
   }

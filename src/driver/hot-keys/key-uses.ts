@@ -52,7 +52,7 @@ export class KeyUses {
       if (!sampler.shouldSample() || request.kind === "invalidate") continue;
       const namespace = this.#store.resolve(request.namespace);
       if (namespace === undefined) return;
-      const bytes = (valueBytesOf(request) + resultBytesOf(evaluation)) / count;
+      const bytes = (valueBytesOf(request) + resultBytesOf(request, evaluation)) / count;
       const isRead = at > 0 || (request.kind === "step" && request.isRead);
       const key = at === 0 ? request.key : (keys[at] as Uint8Array);
       sampler[isRead ? "read" : "write"](namespace, key, bytes);
@@ -73,7 +73,9 @@ export class KeyUses {
   }
 }
 
-function resultBytesOf(evaluation: Evaluation): number {
-  if (evaluation.kind === "refuse") return 0;
-  return (evaluation.kind === "answer" ? evaluation.result : evaluation.step?.result)?.length ?? 0;
+function resultBytesOf(request: MutationRequest, evaluation: Evaluation): number {
+  if (request.kind !== "step" || evaluation.kind === "refuse") return 0;
+  const encoded = evaluation.kind === "answer" ? evaluation.result : evaluation.step?.result;
+  const kept = request.call instanceof Uint8Array ? 0 : request.call.resultBytes;
+  return encoded?.length || kept || 0;
 }

@@ -29,7 +29,7 @@ const metricsByLabels: Readonly<Record<string, readonly string[]>> = {
     "link_incoming_lag_seconds",
     "link_lag_seconds",
   ],
-  kind: ["cluster_events_total", "delay_seconds", "replication_events_total"],
+  kind: ["cluster_events_total", "delay_seconds", "health_warnings", "replication_events_total"],
   reason: ["logins_refused_total", "redis_rejections_total", "replication_dropped_total"],
   result: ["flushes_total"],
   outcome: ["lease_confirmations_total"],

@@ -1,4 +1,5 @@
 // A request stream over a scripted connection, which can block like one to a paused process.
+
 import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { cache } from "../../../src/gen/messages.js";
@@ -7,6 +8,7 @@ import { openCall } from "../../../src/protocol/stream/grpc-stream.js";
 import { Attempt } from "../../../src/sdk/call/attempt.js";
 import { NodeHealth } from "../../../src/sdk/call/node-health.js";
 import { NodeStream } from "../../../src/sdk/call/node-stream.js";
+import { NodeStreams } from "../../../src/sdk/call/node-streams.js";
 import { Turn } from "../../../src/sdk/call/turn.js";
 import { eventually } from "../../eventually.js";
 
@@ -178,4 +180,25 @@ it("counts load waiters against the window until the node has accepted them", as
   connection.push(Buffer.from(cache.v1.SessionResponse.encode({ results }).finish()));
   await expect.poll(() => tags.length).toBeGreaterThan(1.9 * initialCount);
   expect(tags.length).toBeLessThan(2000);
+});
+
+it("forgets the stream and the breaker of a node that has left", () => {
+  const [health, turn] = [new NodeHealth(), new ManualTurn()];
+  const connection = Object.assign(unblockedStream().connection, { cancel: () => undefined });
+  const channel = { makeBidiStreamRequest: () => connection };
+  const streams = new NodeStreams({
+    pool: { requestStream: () => openCall(channel as never, "") },
+    health,
+    turn,
+    tryTimeoutMs: 600,
+    ackedUpTo: () => 0,
+    onMapVersion: () => undefined,
+  });
+  streams.prepare("a:1");
+  health.recordTimeout("a:1", 0, 0);
+  turn.time = 60_000;
+  streams.prune(() => true);
+  expect([streams.hasStreams, health.suspectUntil("a:1")]).toEqual([true, 1000]);
+  streams.prune(() => false);
+  expect([streams.hasStreams, health.suspectUntil("a:1")]).toEqual([false, -Infinity]);
 });
