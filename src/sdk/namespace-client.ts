@@ -14,6 +14,7 @@ import { type Encoded, noFields } from "../protocol/wire/request-frames.js";
 import type { InFlightWrites } from "./call/in-flight-writes.js";
 import { commonFields, itemBytes } from "./call/item-bytes.js";
 import {
+  DeleteOperation,
   GetOperation,
   type Operation,
   RareOperation,
@@ -369,11 +370,12 @@ export class NamespaceClient<Value> {
    */
   delete(key: Key, options: CallOptions = noOptions): Promise<boolean> {
     return this.#run(options, () => {
-      const bytes = keyBytes(key);
-      const slot = slotOf(bytes);
-      return new RareOperation("delete", slot, { namespace: this.#name, key: bytes }, (reply) => {
-        this.#recordWrite(key, slot, reply.fence?.sequence);
-        return reply.existed;
+      const item = itemBytes(key);
+      const { identities } = this.#deps;
+      this.#commonFields ??= commonFields(this.#name, identities.clientId);
+      const fields = { common: this.#commonFields, item, requestSeq: identities.nextSeq() };
+      return new DeleteOperation(fields, (sequence) => {
+        this.#recordWrite(key, item.slot, sequence);
       });
     });
   }
@@ -420,7 +422,7 @@ export class NamespaceClient<Value> {
 
   /** Applies a sliding-window rate limit: allows at most `max` events for the key in any `per`. */
   limit(key: Key, options: LimitOptions): Promise<LimitResult> {
-    return consumeRateLimit(this.#sender(), key, options);
+    return consumeRateLimit(this.#sender(), this.#deps.identities, key, options);
   }
 
   /**

@@ -1,5 +1,6 @@
 // Region failover on a fake clock and fake clusters: rebuilt clusters and degraded namespaces.
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { CacheError } from "../../src/model/cache-error.js";
 import { type ClusterAccess, LinkedCluster } from "../../src/sdk/failover/linked-cluster.js";
 import { type Placement, RegionFailover } from "../../src/sdk/failover/region-failover.js";
 import { RenewedKeys } from "../../src/sdk/failover/renewed-keys.js";
@@ -113,6 +114,25 @@ describe.each(["eu", ""])("a client that knew its home as %j", (homeId) => {
       homeId === "eu" ? 0 : 1,
     );
   });
+});
+
+it.each([
+  ["NO_PRIMARY", [0, 1]],
+  ["INDETERMINATE", [0]],
+] as const)("sends an origin write that ends with %s to clusters %j", async (code, expected) => {
+  const { read, setHome } = await start();
+  const clusters: number[] = [];
+  let fail = (_error: CacheError): void => undefined;
+  const first = new Promise((_resolve, reject) => {
+    fail = reject;
+  });
+  const send = async ({ cluster }: Placement) => (clusters.push(cluster) === 1 ? first : "written");
+  const writing = read([], { send, writesOrigin: true, timeoutMs: 60_000 });
+  expect(await setHome({ isUp: false })).toBe(1);
+  expect(clusters).toEqual([0]);
+  fail(new CacheError(code, "the region is down"));
+  await Promise.allSettled([writing]);
+  expect(clusters).toEqual(expected);
 });
 
 describe("a degraded namespace", () => {

@@ -10,8 +10,10 @@ import type { FrameWriter } from "../../protocol/wire/frame-writer.js";
 import { ReplyFrame, type ResultFrame, resultField } from "../../protocol/wire/reply-frames.js";
 import {
   type AttemptFields,
+  type DeleteFields,
   type GetFields,
   type SetFields,
+  writeDelete,
   writeGet,
   writeSet,
 } from "../../protocol/wire/request-frames.js";
@@ -21,13 +23,13 @@ import type { HotNamespace } from "../near/hot-keys.js";
 import { type NearStoreCallback, nearReplyOf } from "../near/near-reader.js";
 import type { ItemBytes } from "./item-bytes.js";
 
-export type OperationKind = "get" | "set" | keyof RareRequests;
+export type OperationKind = "get" | "set" | "delete" | keyof RareRequests;
 
 /** An operation whose response decodes to `Result`. */
 export type Operation<Result = unknown> = {
   readonly kind: OperationKind;
   readonly slot: Slot;
-  /** Identifies a mutation that must take effect at most once. 0 for reads and deletes. */
+  /** Identifies a mutation that must take effect at most once. 0 if it may be repeated. */
   readonly requestSeq: number;
   /** Whether a backup may serve the read. */
   readonly anyReplica: boolean;
@@ -58,7 +60,7 @@ export function isMutation(kind: OperationKind): boolean {
 const largeBytes = 64 * 1024;
 
 const reply = new ReplyFrame();
-const { GetResponse, SetResponse } = cache.v1;
+const { DeleteResponse, GetResponse, SetResponse } = cache.v1;
 
 /**
  * Builds the result of a read from its reply. The reply object is reused for the next read.
@@ -237,9 +239,39 @@ export class SetOperation implements Operation<SetResult> {
   }
 }
 
+/** A delete, whose result is whether the item existed. */
+export class DeleteOperation implements Operation<boolean> {
+  readonly kind = "delete";
+  readonly anyReplica = false;
+  readonly slot: Slot;
+  readonly requestSeq: number;
+  readonly #fields: DeleteFields;
+  readonly #onDeleted: (sequence: number | undefined) => void;
+
+  constructor(
+    fields: DeleteFields & { readonly item: ItemBytes },
+    onDeleted: (sequence: number | undefined) => void,
+  ) {
+    this.slot = fields.item.slot;
+    this.requestSeq = fields.requestSeq;
+    this.#fields = fields;
+    this.#onDeleted = onDeleted;
+  }
+
+  write(to: FrameWriter, attempt: AttemptFields): void {
+    writeDelete(to, attempt, this.#fields);
+  }
+
+  read(from: FrameReader, result: ResultFrame): boolean {
+    expectField(result, resultField.delete, this.kind);
+    const { existed, fence } = DeleteResponse.decode(from.buffer.subarray(result.at, result.end));
+    this.#onDeleted(fence?.sequence);
+    return existed;
+  }
+}
+
 /** Infrequent requests, which use the slower generated codec. */
 type RareRequests = {
-  readonly delete: cache.v1.DeleteRequest.$Properties;
   readonly touch: cache.v1.TouchRequest.$Properties;
   readonly increment: cache.v1.IncrementRequest.$Properties;
   readonly fill: cache.v1.FillRequest.$Properties;
@@ -248,7 +280,6 @@ type RareRequests = {
 };
 
 type RareReplies = {
-  readonly delete: cache.v1.DeleteResponse;
   readonly touch: cache.v1.TouchResponse;
   readonly increment: cache.v1.IncrementResponse;
   readonly fill: cache.v1.FillResponse;
@@ -292,7 +323,6 @@ export class RareOperation<Kind extends keyof RareRequests, Result> implements O
     expectField(result, resultField[this.kind], this.kind);
     const bytes = from.buffer.subarray(result.at, result.end);
     const classes = {
-      delete: cache.v1.DeleteResponse,
       touch: cache.v1.TouchResponse,
       increment: cache.v1.IncrementResponse,
       fill: cache.v1.FillResponse,

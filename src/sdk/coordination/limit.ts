@@ -2,6 +2,7 @@
 // event or returns how long to wait.
 
 import { CacheError } from "../../model/cache-error.js";
+import type { IdentitySource } from "../../model/identity-source.js";
 import { limits } from "../../model/limits.js";
 import { RareOperation } from "../call/operation.js";
 import { type CallOptions, callOptionNames } from "../call-options.js";
@@ -40,6 +41,7 @@ const limitNames: OptionNames<LimitOptions> = {
 
 export function consumeRateLimit(
   sender: RequestSender,
+  identities: IdentitySource,
   key: Key,
   options: LimitOptions,
 ): Promise<LimitResult> {
@@ -57,6 +59,9 @@ export function consumeRateLimit(
       max,
       periodMs: durationOf("per", options.per, 1, limits.ttlMsMax),
       cost: checkedInteger("cost", options.cost ?? 1, 0, max),
+      clientId: identities.clientId,
+      // Last, since a number that an invalid call had taken would never be completed.
+      requestSeq: identities.nextSeq(),
     };
     return new RareOperation("limit", slotOfKey(key), request, (reply) => {
       const { allowed, remaining, retryAfterMs, resetMs } = reply;

@@ -186,6 +186,8 @@ export class FetchLoad<Value> {
         const reply = await (mayUseReplica ? read([]) : get([linearizable]));
         if ([hit, stale, negative].includes(reply.number(1))) return reply;
       }
+      // The loader would miss unflushed changes, or add to the load of a busy origin.
+      if (code === "ORIGIN_BUSY") throw error;
       if (this.#options.strict || callerErrors.test(code)) throw error;
       return undefined;
     }

@@ -113,7 +113,7 @@ export class FetchNamespace<Value> {
       [1, this.name],
       [2, item],
     ];
-    const reply = await this.#calls.call("CacheService/Delete", fields, options);
+    const reply = await this.#write("CacheService/Delete", fields, options);
     this.#calls.writes.record(item, reply, 5);
     return reply.number(1) === 1;
   }

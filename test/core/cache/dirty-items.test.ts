@@ -3,6 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import type { WriteBehindRequest } from "../../../src/model/data-request.js";
+import { foundItem } from "../../../src/model/delete-outcome.js";
 import { namespaceId, sequence, shardId, shardTime, slot } from "../../../src/model/ids.js";
 import { flushRowOf } from "../../../src/model/pending-changes.js";
 import type { Evaluation } from "../../../src/model/shard-store.js";
@@ -326,5 +327,54 @@ describe("a partial row", () => {
     const shard = shardWithRow("{}", 5);
     for (const request of [remove("a"), patch('{"x":1}'), patch('{"y":2}')]) shard.send(request);
     expect([...shard.store.dirtyItems(id)]).toMatchObject([{ pending: undefined }]);
+  });
+});
+
+describe("a delete with an identity", () => {
+  const identity = identityOf("client", 1);
+  const plain = { ...deleteRequest("a"), identity };
+  const claim = { ...plain, ifFlushed: true, claim: { token: 5, ifVersion: undefined } };
+  const shardAt = (version: number, eviction: "lru" | "volatile-lru" | "none") => {
+    const shard = new WriteBehindShard({ config: { config: { eviction } } });
+    shard.engine.setClusterVersion(version);
+    shard.send(setRequest("a", "old"));
+    return shard;
+  };
+
+  it.each([
+    ["none", plain],
+    ["volatile-lru", plain],
+    ["lru", claim],
+    ["lru", { ...remove("a"), identity }],
+  ] as const)(
+    "is applied once with eviction=%s, and remembers its result (%#)",
+    (eviction, request) => {
+      const shard = shardAt(7, eviction);
+      shard.send(request);
+      const repeated = shard.send(request);
+      expect(repeated.kind === "answer" && foundItem(repeated.outcome)).toBe(true);
+    },
+  );
+
+  it("logs a plain record for a copy, and before cluster version 7", () => {
+    for (const shard of [shardAt(7, "lru"), shardAt(6, "none")]) {
+      expect(shard.send(plain)).toMatchObject({ records: [{ kind: "delete" }] });
+    }
+  });
+
+  it("keeps its identity unused while its claim waits for a flush", () => {
+    const shard = shardAt(7, "lru");
+    shard.send(set("a", "unflushed"));
+    expect(outcomeOf(shard.send(claim))).toBe("ORIGIN_BUSY");
+    shard.clean();
+    expect(shard.send(claim).kind).toBe("apply");
+  });
+
+  it("is not acknowledged under another write policy once it is claimed", () => {
+    const shard = shardAt(7, "lru");
+    shard.send(claim);
+    for (const request of [plain, { ...remove("a"), identity }]) {
+      expect(outcomeOf(shard.send(request))).toBe("INDETERMINATE");
+    }
   });
 });

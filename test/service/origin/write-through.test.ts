@@ -7,6 +7,7 @@ import type { ClientCache } from "../../../src/service/client-cache.js";
 import { ImportGate } from "../../../src/service/import/import-gate.js";
 import { ImportedCache } from "../../../src/service/import/imported-cache.js";
 import { OriginWorkers } from "../../../src/service/origin/origin-workers.js";
+import { claimWithMark } from "../../../src/service/origin/write-marks.js";
 import { WriteThrough } from "../../../src/service/origin/write-through.js";
 import { isCancelled } from "../../../src/service/request-context.js";
 
@@ -145,3 +146,23 @@ it.each([
   worker.updateView({ ...view, relaysFor: { users: 1 } });
   expect(sent).toBe(Number(staysAwaited));
 });
+
+it.each([
+  [9, undefined, "taken"],
+  [9, 0, "taken"],
+  [11, undefined, "granted"],
+  [11, 0, "mismatch"],
+])(
+  "reads a mark at %i, for version %s, as %s before cluster version 7",
+  (marked, ifVersion, expected) => {
+    const execute: ClientCache["execute"] = (request, _options, respond) => {
+      expect(request).not.toHaveProperty("claim");
+      const fence = { sequence: request.kind === "delete" ? 10 : marked };
+      respond({ ok: true, reply: { kind: request.kind, fence } as never });
+    };
+    const results: unknown[] = [];
+    const request = { kind: "delete", identity: {}, claim: { token: 1, ifVersion } };
+    claimWithMark({ execute }, request as never, {} as never, (result) => results.push(result));
+    expect(results).toMatchObject([{ reply: { claim: { kind: expected } } }]);
+  },
+);
