@@ -2,7 +2,7 @@
 // and other libraries built on Keyv.
 
 import { EventEmitter } from "node:events";
-import type { NamespaceClient } from "../sdk/index.js";
+import { CacheError, type NamespaceClient } from "../sdk/index.js";
 import { accessWarner } from "./access-errors.js";
 import { anyValue } from "./any-value.js";
 import { type CacheSource, ItemSource } from "./item-source.js";
@@ -19,6 +19,12 @@ export type KeyvHoldfastOptions = {
    * false.
    */
   readonly throwOnErrors?: boolean | undefined;
+  /**
+   * The counterpart of Keyv's custom serializer, which returns `{ value, expires }` or a promise of
+   * it. The store needs it to hide expired entries, whose rows Keyv would delete from a
+   * write-through or write-behind table. Default: only Keyv's own format is recognized.
+   */
+  readonly deserialize?: ((stored: string) => unknown) | undefined;
 };
 
 /** One entry of `setMany`. */
@@ -43,14 +49,19 @@ export class KeyvHoldfast extends EventEmitter {
   declare namespace?: string | undefined;
   readonly #source: ItemSource<unknown>;
   readonly #throwOnErrors: boolean;
+  readonly #deserialize: KeyvHoldfastOptions["deserialize"];
   /** Keyv hides the errors of its store unless the application listens for them. */
   readonly #warnIfDenied: (error: unknown) => void;
   #isUsedByKeyv6 = false;
 
-  /** @throws {CacheError} INVALID_ARGUMENT when `cache` is neither a client nor a function */
+  /** @throws {CacheError} INVALID_ARGUMENT when `cache` or an option has the wrong type */
   constructor(cache: CacheSource, options: KeyvHoldfastOptions = {}) {
     super();
-    const { namespace = "default" } = options;
+    const { namespace = "default", deserialize } = options;
+    if (deserialize !== undefined && typeof deserialize !== "function") {
+      throw new CacheError("INVALID_ARGUMENT", "deserialize must be a function");
+    }
+    this.#deserialize = deserialize;
     this.#source = new ItemSource(cache, { namespace, codec: anyValue });
     this.#warnIfDenied = accessWarner(namespace);
     this.#throwOnErrors = options.throwOnErrors ?? false;
@@ -75,7 +86,7 @@ export class KeyvHoldfast extends EventEmitter {
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
     try {
       const names = keys.map((key) => this.#prefixKey(key));
-      return (await this.#run((items) => items.getMany(names))).map(unlessExpired<Value>);
+      return await this.#withoutExpired(await this.#run((items) => items.getMany(names)));
     } catch (error) {
       this.#report(error);
       return keys.map(() => undefined);
@@ -158,10 +169,19 @@ export class KeyvHoldfast extends EventEmitter {
       const names = keys.filter((key) => typeof key === "string");
       const values = await items.getMany(names);
       for (const [index, name] of names.entries()) {
-        const value = unlessExpired<Value>(values[index]);
+        const [value] = await this.#withoutExpired<Value>([values[index]]);
         if (value !== undefined) yield [name, value];
       }
     }
+  }
+
+  async #withoutExpired<Value>(entries: readonly unknown[]): Promise<(Value | undefined)[]> {
+    const deserialize = this.#deserialize;
+    const expiries =
+      deserialize === undefined
+        ? entries.map(expiryOf)
+        : await Promise.all(entries.map((stored) => customExpiryOf(stored, deserialize)));
+    return entries.map((stored, index) => unlessExpired<Value>(stored, expiries[index]));
   }
 
   /** Keyv adds the prefix itself, unless configured not to. */
@@ -207,8 +227,7 @@ const expiryMarginMs = 5;
  * would respond by calling `delete`, which cannot be told from the application's and deletes the
  * row.
  */
-function unlessExpired<Value>(stored: unknown): Value | undefined {
-  const expires = expiryOf(stored);
+function unlessExpired<Value>(stored: unknown, expires: unknown): Value | undefined {
   const isExpired = typeof expires === "number" && expires < Date.now() + expiryMarginMs;
   // ⚑ keyv-sees-no-expired
   return isExpired ? undefined : (stored as Value | undefined);
@@ -223,6 +242,19 @@ function expiryOf(stored: unknown): unknown {
   }
   if (typeof stored !== "object" || stored === null || !("expires" in stored)) return undefined;
   return "value" in stored && Object.keys(stored).length === 2 ? stored.expires : undefined;
+}
+
+async function customExpiryOf(
+  stored: unknown,
+  deserialize: (stored: string) => unknown,
+): Promise<unknown> {
+  if (stored === undefined) return undefined;
+  try {
+    return ((await deserialize(stored as string)) as { expires?: unknown } | undefined)?.expires;
+  } catch {
+    // Keyv reports an unreadable entry itself.
+    return expiryOf(stored);
+  }
 }
 
 function prefixOf(namespace: string | undefined): string {

@@ -50,6 +50,29 @@ it("deletes the old value when the new one cannot be stored", async () => {
   expect(errors.map(String)).toEqual([expect.stringMatching(/the old value was removed$/)]);
 });
 
+it("hides the expired entries of a custom serializer, so that Keyv deletes no row", async () => {
+  const serialize = (entry: object): string => btoa(JSON.stringify(entry));
+  const deserialize = async (stored: string) => JSON.parse(atob(stored));
+  const cache = new FakeCache();
+  const items = cache.namespace("default", { codec: text });
+  const keyv = new Keyv({
+    store: new KeyvHoldfast(cache, { deserialize }),
+    serialize,
+    deserialize,
+  });
+  const expired = serialize({ value: 1, expires: 1 });
+  await items.set("keyv:old", expired);
+  await keyv.set("new", 2, 3_600_000);
+  expect(await keyv.get("old")).toBeUndefined();
+  expect(await keyv.getMany(["old", "new", "absent"])).toEqual([undefined, 2, undefined]);
+  const listed: unknown[] = [];
+  for await (const entry of keyv.iterator?.("keyv") ?? []) listed.push(entry);
+  expect(listed).toEqual([["new", 2]]);
+  expect(await items.get("keyv:old")).toBe(expired);
+  expect(await keyv.delete("old")).toBe(true);
+  expect(() => new KeyvHoldfast(cache, { deserialize: 1 as never })).toThrow("must be a function");
+});
+
 it("accepts an infinite TTL", async () => {
   const cache = new FakeCache();
   const keyv = new Keyv({ store: new KeyvHoldfast(cache) });
