@@ -128,8 +128,8 @@ export const introducedIn = {
   tagReplays: 7,
   /** Primaries deduplicate deletes, and grant each write-through to one attempt. */
   writeClaims: 7,
-  /** Write-behind tells readers which partial rows are new, and which cannot be completed. */
-  completeRows: 7,
+  /** Write-behind tells readers which partial rows are new. */
+  newRows: 7,
   /** A primary's new epoch is a clean takeover, with a history event of its own. */
   epochRenewals: 7,
   /** Removed nodes do not count towards the node limit. */

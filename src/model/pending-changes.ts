@@ -38,10 +38,27 @@ export const noPendingChanges: PendingChanges = {
   needsReload: false,
 };
 
+/** The `partialId` of a row that the origin is known to lack. It is no write's sequence. */
+export const newRowId = 1;
+
+/** A set that named every column. The origin may still compute other values for some. */
+export const wholeRow: PendingChanges = { ...noPendingChanges, needsReload: true };
+
+export function isWholeRow({ columns, partialId }: PendingChanges): boolean {
+  return columns.length === 0 && partialId === 0;
+}
+
+/** How the item holds its unflushed columns; undefined if they are not listed. */
+export function columnStateOf({ columns }: PendingChanges): "merged" | "set-aside" | undefined {
+  if (columns.length === 0) return undefined;
+  return columns.every(({ json }) => json === undefined) ? "merged" : "set-aside";
+}
+
 /** What remains once the origin has all changes up to an earlier version of the item. */
 export function pendingAfter(pending: PendingChanges, flushed: Sequence): PendingChanges {
   return {
     ...pending,
+    partialId: pending.partialId === newRowId ? flushed : pending.partialId,
     deletedAt: pending.deletedAt > flushed ? pending.deletedAt : (0 as Sequence),
     columns: pending.columns.filter(({ version }) => version === 0 || version > flushed),
   };
@@ -56,7 +73,7 @@ export function pendingBytes({ columns }: PendingChanges = noPendingChanges): nu
 export function isCompletable(pending: PendingChanges): boolean {
   // ⚑ deleted-row-is-no-base
   if (pending.deletedAt !== 0) return false;
-  return pending.columns.every(({ json }) => json === undefined);
+  return columnStateOf(pending) !== "set-aside";
 }
 
 /** The JSON of these columns, given the item's value. */

@@ -72,12 +72,14 @@ export function readThrough(read: OriginRead): MaybeAsync<Reply> {
     );
     return { kind: "encoded", bytes };
   };
-  if (keys.length === 1 && onUntracked === undefined) return fromLoads(0);
+  // A partial row can answer these even if it cannot be completed.
+  const acceptsPartial = read.hasPartialRows && (command === "exists" || command === "type");
+  if (keys.length === 1 && onUntracked === undefined && !acceptsPartial) return fromLoads(0);
   // Cached keys of one slot are still read atomically, and tracked.
   return andThen(read.step([[exists, ...keys], args]), ([found = null, reply]) => {
     if (reply === undefined) return found;
     const cached = Number(textOf(encodedBytes(found)).slice(1));
-    const mayBePartial = read.hasPartialRows && command !== "exists";
+    const mayBePartial = read.hasPartialRows && !acceptsPartial;
     return cached === keys.length && !mayBePartial ? reply : fromLoads(cached);
   });
 }

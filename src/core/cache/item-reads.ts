@@ -2,7 +2,7 @@
 
 import { viewOf } from "../../base/byte-ranges.js";
 import type { NamespaceId, ShardTime } from "../../model/ids.js";
-import { isCompletable, valuesOf } from "../../model/pending-changes.js";
+import { isCompletable, isWholeRow, newRowId, valuesOf } from "../../model/pending-changes.js";
 import { mergeRows, parseRow } from "../../model/row-value.js";
 import type { ReadResult } from "../../model/shard-store.js";
 import { type Handle, none } from "./eviction/item-access.js";
@@ -107,7 +107,7 @@ export function unflushedRow(
   item: Handle,
 ): UnflushedRow | undefined {
   const dirty = state.dirty.get(namespace.id, state.items.key(item));
-  if (!dirty?.pending?.needsReload) return undefined;
+  if (!dirty?.pending?.needsReload || isWholeRow(dirty.pending)) return undefined;
   const { key, version, pending, isKilled } = dirty;
   const invalidatedAt = Math.max(
     isKilled ? Math.max(version, state.deletedAt(hashOf(namespace.id, key))) : 0,
@@ -116,7 +116,7 @@ export function unflushedRow(
   );
   const mayComplete = isCompletable(pending);
   if (invalidatedAt === 0) {
-    const isPartial = mayComplete && pending.partialId !== 0;
+    const isPartial = mayComplete && pending.partialId !== 0 && pending.partialId !== newRowId;
     return { value: undefined, partialId: isPartial ? `${pending.partialId}` : undefined };
   }
   const own = pending.columns.filter(({ json }) => json === undefined);

@@ -163,7 +163,7 @@ export class OriginWorkers<View extends WorkerView = WorkerView> {
     if (this.#mappings.size > limits.namespacesMax) this.#mappings.clear();
     for (const namespace of view.flushesFor) {
       const mapping = declaredMapping(view, namespace);
-      // A worker learns the columns with its first write, so another may know more.
+      // A worker may not have read the columns yet, so another may know more.
       const isLessExact = mapping?.isRow && mapping.columns.length === 0;
       if (mapping === undefined || (isLessExact && this.#mappings.get(namespace)?.isRow)) continue;
       this.#mappings.set(namespace, mapping);

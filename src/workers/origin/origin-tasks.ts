@@ -31,6 +31,14 @@ export class OriginTasks {
     this.#sources = sources;
   }
 
+  /** Reads the tables' columns, by which nodes recognize a whole row. Never rejects. */
+  async prepare(signal: AbortSignal): Promise<void> {
+    for (const source of this.#sources.values()) {
+      // After a failure, the first write reads them and reports the error.
+      if (!signal.aborted) await source.prepare?.().catch(() => undefined);
+    }
+  }
+
   get loadsFor(): readonly string[] {
     return [...this.#sources.keys()];
   }

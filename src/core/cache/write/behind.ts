@@ -112,8 +112,14 @@ function planCombined(
   const dirty = state.dirty.get(namespace.id, record.key);
   const isNeeded = mapping === "row" || (mapping !== "value" && dirty !== undefined);
   const cached = isNeeded && live !== none ? state.items.value(live).slice() : undefined;
+  // A worker has cached that the row is absent.
+  const isNew =
+    live === none &&
+    dirty === undefined &&
+    state.rules.clusterVersion >= introducedIn.newRows &&
+    hasBaseValue(decision, target);
   const plan = (isBase: boolean): Plan => {
-    const change = { value: record.value, mapping, dirty, cached, isBase, id: last + 1 };
+    const change = { value: record.value, mapping, dirty, cached, isBase, isNew, id: last + 1 };
     const combined = combineChange(change);
     if (combined === "too-wide") {
       return refuse("ITEM_TOO_LARGE", `the row exceeds ${columnsMax} columns`);

@@ -3,10 +3,12 @@
 import type { WriteBehindRequest } from "../../../model/data-request.js";
 import type { Sequence } from "../../../model/ids.js";
 import {
+  newRowId,
   noPendingChanges,
   type PendingChanges,
   type PendingColumn,
   valuesOf,
+  wholeRow,
 } from "../../../model/pending-changes.js";
 import { columnsMax, mergeRows, parseRow, type Row } from "../../../model/row-value.js";
 import type { DirtyItem } from "../../../model/shard-store.js";
@@ -20,6 +22,8 @@ type RowChange = {
   readonly cached: Uint8Array | undefined;
   /** Whether the cached value's other columns are known to be the origin's. */
   readonly isBase: boolean;
+  /** Whether the origin is known to have no such row. */
+  readonly isNew: boolean;
   /** A number that no earlier write of the key had. */
   readonly id: number;
 };
@@ -47,7 +51,8 @@ function combineColumns(change: RowChange, partialId: number): Combined | "too-w
   const cached = change.cached && parseRow(change.cached);
   // ⚑ set-keeps-earlier-columns
   const earlier = unflushedColumns(dirty, cached).filter(({ name }) => !given?.has(name));
-  if (earlier.length === 0 && (given === undefined || mapping === "whole-row")) return undefined;
+  if (earlier.length === 0 && given === undefined) return undefined;
+  if (earlier.length === 0 && mapping === "whole-row") return { value, pending: wholeRow };
   const carried = valuesOf(earlier, cached);
   const latest = columnsOf(given);
   const partial = { ...noPendingChanges, partialId: id, needsReload: true };
@@ -63,9 +68,10 @@ function combineColumns(change: RowChange, partialId: number): Combined | "too-w
   const base = change.isBase && latest.length > 0 ? cached : undefined;
   const merged = new Map([...(base ?? []), ...carried, ...given]);
   if (merged.size > columnsMax) return "too-wide";
+  const firstId = change.isNew ? newRowId : id;
   return {
     value: mergeRows(merged),
-    pending: { ...partial, columns, partialId: base === undefined ? id : partialId },
+    pending: { ...partial, columns, partialId: base === undefined ? firstId : partialId },
   };
 }
 

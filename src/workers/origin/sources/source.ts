@@ -12,6 +12,8 @@ export type SourceItem = {
 
 export type Source = {
   readonly mapping?: TableMapping;
+  /** Reads the columns of `mapping`. Writes do this themselves. */
+  readonly prepare?: () => Promise<void>;
   /** The current item; undefined means that there is none. */
   readonly load: (key: string, signal: AbortSignal) => Promise<SourceItem | undefined>;
   /**

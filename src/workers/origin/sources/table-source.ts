@@ -45,6 +45,10 @@ export class TableSource implements Source {
     return this.#rows.mapping;
   }
 
+  prepare(): Promise<void> {
+    return this.#rows.prepare();
+  }
+
   async load(key: string, signal: AbortSignal): Promise<SourceItem | undefined> {
     let isCertain = true;
     for (const values of this.#key.readings(key)) {
