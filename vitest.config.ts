@@ -42,7 +42,7 @@ const longFiles = {
     "test/compat/stores.test.ts",
     "test/console/{keys,page}.test.ts",
     "test/docs/{examples,guides}.test.ts",
-    "test/workers/origin/{write-behind,check,follow,regions,restart,edge-cases,tables}.test.ts",
+    "test/workers/origin/{write-behind,check,connections,follow,regions,restart,edge-cases,tables}.test.ts",
     "test/workers/purge/purge.test.ts",
     "test/adapters/next/invalidation.test.ts",
     "test/adapters/query/{query-cache,query-differential,query-writes}.test.ts",

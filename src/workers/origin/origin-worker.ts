@@ -6,13 +6,14 @@ import { once, setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ChangeFeed } from "../../core/changes/change-feed.js";
-import type { Targets } from "../../core/changes/targets.js";
+import { Targets } from "../../core/changes/targets.js";
 import type { Logger } from "../../ports/logger.js";
 import { type CacheClient, connect } from "../../sdk/cache-client.js";
 import { NodeLinks, type NodeLinksParts } from "../../sdk/node-links.js";
 import { clusterOf, Importer, type ImportStatus } from "../importer/index.js";
 import { checkHint, Database, describeDbError } from "../postgres/database.js";
 import { loadPg } from "../postgres/packages.js";
+import { ServerRole } from "../postgres/server-role.js";
 import { Invalidations } from "./cdc/invalidations.js";
 import { followLog } from "./cdc/log-stream.js";
 import { SlotInUse } from "./cdc/slot.js";
@@ -77,7 +78,11 @@ export type OriginReports = {
   readonly logger?: Logger | undefined;
 };
 
-type Databases = { readonly primary: Database; readonly replicas: readonly Database[] };
+type Databases = {
+  readonly role: ServerRole;
+  readonly primary: Database;
+  readonly replicas: readonly Database[];
+};
 
 /** Connections for replication queries, so that loads never delay an invalidation. */
 const followerConnections = 3;
@@ -150,8 +155,11 @@ export class OriginWorker implements AsyncDisposable {
     });
     // Every pending operation of the worker listens to this signal.
     setMaxListeners(0, this.#abort.signal);
+    const { signal } = this.#abort;
+    parts.databases?.role.onPrimary(() => void this.#invalidateLoaded(), signal);
+    const preparing = this.#tasks.prepare(signal);
     const importing = this.#import(parts.dial);
-    this.#running = Promise.all([this.#run(), this.#inspectPeriodically(), importing]);
+    this.#running = Promise.all([this.#run(), this.#inspectPeriodically(), importing, preparing]);
   }
 
   /**
@@ -167,9 +175,10 @@ export class OriginWorker implements AsyncDisposable {
     const pg = postgres === undefined ? undefined : await loadPg();
     const cache = await connect(settings.client);
     const open: Database[] = [];
+    const role = new ServerRole();
     const openDatabase = (url: string, max: number): Database => {
       if (pg === undefined) throw new Error("unreachable: only databases are opened");
-      const database = new Database(pg, url, max);
+      const database = new Database(pg, url, max, url === postgres ? role : undefined);
       open.push(database);
       return database;
     };
@@ -177,6 +186,7 @@ export class OriginWorker implements AsyncDisposable {
       postgres === undefined
         ? undefined
         : {
+            role,
             primary: openDatabase(postgres, followerConnections),
             replicas: replicas.map((url) => openDatabase(url, 1)),
           };
@@ -298,12 +308,13 @@ export class OriginWorker implements AsyncDisposable {
     await this.#importer.close();
   }
 
-  async #follow({ primary, replicas }: Databases, onFollowing: () => void): Promise<void> {
+  async #follow({ primary, replicas, role }: Databases, onFollowing: () => void): Promise<void> {
     try {
       await followLog({
         settings: { ...this.#settings, tables: followedTables(this.#settings) },
         url: this.#settings.postgres ?? "",
         database: primary,
+        role,
         replicas,
         cacheId: this.#cache.map.clusterId,
         client: this.#cache,
@@ -369,6 +380,15 @@ export class OriginWorker implements AsyncDisposable {
     const names = [...suspect.entries()].map(([namespace]) => namespace).join(" ");
     this.#reports.logger?.info("invalidating namespaces", { reason, names });
     await this.#invalidate(suspect, signal);
+  }
+
+  /** The standby that this worker has left may have returned old rows. */
+  async #invalidateLoaded(): Promise<void> {
+    if (this.#tasks.counts.loads === 0) return;
+    const loaded = new Targets();
+    for (const namespace of this.#tasks.writesFor) loaded.addNamespace(namespace);
+    // The invalidation is retried until the worker closes.
+    await this.#invalidateMissed(loaded, this.#abort.signal).catch(() => undefined);
   }
 
   /** The worker that follows the WAL also checks for stale items. */

@@ -1,7 +1,7 @@
 // The workers' PostgreSQL connection pool, with cancellable queries, transactions and
 // replication slot helpers. All data is passed as query parameters.
 
-import type { Pool, PoolClient, PoolConfig } from "pg";
+import type { ClientBase, Pool, PoolClient, PoolConfig } from "pg";
 import {
   type LogPosition,
   parseLsn,
@@ -10,16 +10,14 @@ import {
 } from "../../core/changes/log-position.js";
 import type { SlotState } from "../../core/changes/slot-start.js";
 import type { Pg } from "./packages.js";
-import { isUsableAfter } from "./server-errors.js";
-
-/** Settings that format values identically in the WAL and in queries, on any server. */
-export const sessionSettingsSql =
-  "SET TimeZone = 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'postgres'; " +
-  "SET extra_float_digits = 1; SET bytea_output = 'hex'; " +
-  // For short queries, compilation takes a hundred times as long as execution.
-  "SET jit = off; " +
-  // Otherwise a write that waits for another write to its row would fail.
-  "SET default_transaction_isolation = 'read committed'";
+import { isReadOnlyError, isUsableAfter } from "./server-errors.js";
+import type { ServerRole } from "./server-role.js";
+import {
+  beginWithSettingsSql,
+  inspectSession,
+  type SessionFacts,
+  sessionSettingsSql,
+} from "./session-settings.js";
 
 const applicationName = "holdfast-origin";
 /** The advice for a WAL stream that omits changes. */
@@ -30,8 +28,10 @@ const connectMsMax = 5000;
  * Statement timeouts: on the server, which cancels it, and on the client, which drops the
  * connection.
  */
-const statementMsMax = 25_000;
+const statementTimeout = "statement_timeout = 25000";
 const queryMsMax = 30_000;
+/** How long a connection is reused. Only a new one shows that the host name leads elsewhere. */
+const lifetimeMs = { primary: 300_000, standby: 5000 };
 
 /** Options of every connection. */
 export function connectionConfig(url: string): PoolConfig {
@@ -60,8 +60,11 @@ export type ListedSlot = SlotState & {
   readonly from: LogPosition;
 };
 
+type Session = SessionFacts & { readonly expiresAt: number };
+
 /** A connection checked out of the pool. */
 type Checkout = {
+  readonly isPooled: boolean;
   /** Resolves once no cancellation is pending. */
   readonly cancelSettled: () => Promise<void>;
   /** Whether the connection can be reused; if undefined, its error decides. */
@@ -72,19 +75,20 @@ export class Database implements AsyncDisposable {
   readonly #pool: Pool;
   /** Cancels queries on the other connections. It connects on demand. */
   readonly #cancelPool: Pool;
+  readonly #sessions = new WeakMap<ClientBase, Session>();
+  readonly #role: ServerRole | undefined;
 
-  /** @param connections the pool size */
-  constructor(pg: Pg, url: string, connections: number) {
+  /**
+   * @param connections the pool size
+   * @param role keeps the pool away from a demoted primary
+   */
+  constructor(pg: Pg, url: string, connections: number, role?: ServerRole) {
+    this.#role = role;
     this.#pool = new pg.Pool({
       ...connectionConfig(url),
       query_timeout: queryMsMax,
       max: connections,
-      onConnect: (client) => {
-        // The pool does not listen while the connection is checked out, and its query fails anyway.
-        client.on("error", () => undefined);
-        const setupSql = `${sessionSettingsSql}; SET statement_timeout = ${statementMsMax}`;
-        void client.query(setupSql).catch(() => undefined);
-      },
+      onConnect: (client) => this.#setUp(client),
     });
     this.#cancelPool = new pg.Pool({
       ...connectionConfig(url),
@@ -101,8 +105,9 @@ export class Database implements AsyncDisposable {
     values: readonly unknown[] = [],
     signal?: AbortSignal,
   ): Promise<Row[]> {
-    const { rows } = await this.#withConnection(signal, (client) =>
-      client.query<Row>(text, [...values]),
+    const query = (client: PoolClient) => client.query<Row>(text, [...values]);
+    const { rows } = await this.#withConnection(signal, (client, checkout) =>
+      checkout.isPooled ? transact(client, checkout, { work: query, signal }) : query(client),
     );
     return rows;
   }
@@ -205,13 +210,9 @@ export class Database implements AsyncDisposable {
     return row?.limited ?? false;
   }
 
-  /** Detects a connection pooler, which reports different process ids than the server. */
-  async isPooled(): Promise<boolean> {
-    return this.#withConnection(undefined, async (client) => {
-      const { rows } = await client.query<{ pid: number }>("SELECT pg_backend_pid() AS pid");
-      const { processID } = client as { readonly processID?: number | null };
-      return rows[0]?.pid !== processID;
-    });
+  /** Whether the connections go through a pooler. */
+  isPooled(): Promise<boolean> {
+    return this.#withConnection(undefined, async (_client, { isPooled }) => isPooled);
   }
 
   /** Copies a temporary slot to a persistent one with the given name. */
@@ -264,30 +265,30 @@ export class Database implements AsyncDisposable {
     commitError: (error: unknown) => unknown,
     signal?: AbortSignal,
   ): Promise<Result> {
-    return this.#withConnection(signal, async (client, checkout) => {
-      await client.query("BEGIN");
-      let result: Result;
-      try {
-        result = await work(client);
-        await checkout.cancelSettled();
-        signal?.throwIfAborted();
-      } catch (error) {
-        await checkout.cancelSettled();
-        checkout.isReusable = await client.query("ROLLBACK").then(
-          () => true,
-          () => false,
-        );
-        throw error;
-      }
-      try {
-        // A timeout would end the wait for a synchronous standby as if the standby had the change.
-        await client.query("SET LOCAL statement_timeout = 0; COMMIT");
-        return result;
-      } catch (error) {
-        checkout.isReusable = isUsableAfter(error);
-        throw commitError(error);
-      }
-    });
+    return this.#withConnection(signal, (client, checkout) =>
+      transact(client, checkout, { work, commitError, signal }),
+    );
+  }
+
+  async #setUp(client: ClientBase): Promise<void> {
+    // The pool does not listen while the connection is checked out, and its query fails anyway.
+    client.on("error", () => undefined);
+    const facts = await inspectSession(client);
+    this.#role?.admit(facts.isStandby);
+    if (!facts.isPooled) await client.query(sessionSettingsSql(statementTimeout));
+    const expiresAt = performance.now() + lifetimeMs[facts.isStandby ? "standby" : "primary"];
+    this.#sessions.set(client, { expiresAt, ...facts });
+  }
+
+  /** Takes a connection from the pool, and closes those that are too old or on a former server. */
+  async #connect(): Promise<{ readonly client: PoolClient; readonly isPooled: boolean }> {
+    for (;;) {
+      const client = await this.#pool.connect();
+      const { isPooled, isStandby, expiresAt } = this.#sessions.get(client) as Session;
+      const isSuperseded = isStandby && this.#role?.isPrimary === true;
+      if (!isSuperseded && performance.now() < expiresAt) return { client, isPooled };
+      client.release(true);
+    }
   }
 
   /**
@@ -298,7 +299,8 @@ export class Database implements AsyncDisposable {
     signal: AbortSignal | undefined,
     work: (client: PoolClient, checkout: Checkout) => Promise<Result>,
   ): Promise<Result> {
-    const client = await this.#pool.connect();
+    const { client, isPooled } = await this.#connect();
+    let isReadOnly = false;
     let cancelling: Promise<unknown> | undefined;
     const cancel = (): void => {
       cancelling = this.#signalBackend(client, "pg_cancel_backend");
@@ -307,7 +309,7 @@ export class Database implements AsyncDisposable {
       signal?.removeEventListener("abort", cancel);
       await cancelling;
     };
-    const checkout: Checkout = { cancelSettled, isReusable: undefined };
+    const checkout: Checkout = { isPooled, cancelSettled, isReusable: undefined };
     try {
       signal?.throwIfAborted();
       signal?.addEventListener("abort", cancel, { once: true });
@@ -316,13 +318,14 @@ export class Database implements AsyncDisposable {
       return result;
     } catch (error) {
       checkout.isReusable ??= isUsableAfter(error);
+      isReadOnly = isReadOnlyError(error);
       throw error;
     } finally {
       await cancelSettled();
       // Closing only the client side would leave the statement running on the server.
       const isOpen = !client.connection.stream.destroyed;
       if (!checkout.isReusable && isOpen) void this.#signalBackend(client, "pg_terminate_backend");
-      client.release(!checkout.isReusable);
+      client.release(!checkout.isReusable || isReadOnly);
     }
   }
 
@@ -340,5 +343,41 @@ export class Database implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([this.#pool.end(), this.#cancelPool.end()]);
+  }
+}
+
+type Transaction<Result> = {
+  readonly work: (client: PoolClient) => Promise<Result>;
+  readonly commitError?: (error: unknown) => unknown;
+  readonly signal: AbortSignal | undefined;
+};
+
+/** See {@link Database.transaction}. */
+async function transact<Result>(
+  client: PoolClient,
+  checkout: Checkout,
+  { work, commitError = (error) => error, signal }: Transaction<Result>,
+): Promise<Result> {
+  let result: Result;
+  try {
+    await client.query(checkout.isPooled ? beginWithSettingsSql(statementTimeout) : "BEGIN");
+    result = await work(client);
+    await checkout.cancelSettled();
+    signal?.throwIfAborted();
+  } catch (error) {
+    await checkout.cancelSettled();
+    checkout.isReusable = await client.query("ROLLBACK").then(
+      () => true,
+      () => false,
+    );
+    throw error;
+  }
+  try {
+    // A timeout would end the wait for a synchronous standby as if the standby had the change.
+    await client.query("SET LOCAL statement_timeout = 0; COMMIT");
+    return result;
+  } catch (error) {
+    checkout.isReusable = isUsableAfter(error);
+    throw commitError(error);
   }
 }

@@ -43,6 +43,11 @@ export function isRefusedCommit(error: unknown): boolean {
   return code !== undefined && !indeterminateErrors.test(code);
 }
 
+/** Whether the server rejects writes, as a demoted primary does. */
+export function isReadOnlyError(error: unknown): boolean {
+  return sqlStateOf(error) === "25006";
+}
+
 /** Whether the connection is still usable after this error. */
 export function isUsableAfter(error: unknown): boolean {
   const code = sqlStateOf(error);

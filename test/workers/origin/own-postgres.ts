@@ -39,7 +39,7 @@ export function crashTolerantPool(config: pg.PoolConfig): pg.Pool {
 }
 
 /** The user that runs the server. */
-function serverUser(): { readonly uid: number; readonly gid: number } | undefined {
+export function serverUser(): { readonly uid: number; readonly gid: number } | undefined {
   if (process.getuid?.() !== 0) return undefined;
   for (const name of ["postgres", "nobody"]) {
     try {
@@ -52,7 +52,7 @@ function serverUser(): { readonly uid: number; readonly gid: number } | undefine
   throw new Error("PostgreSQL does not run as root, and there is no user postgres or nobody");
 }
 
-function freePort(): Promise<number> {
+export function freePort(): Promise<number> {
   return new Promise((resolve, reject) => {
     const server = createServer();
     server.once("error", reject);
@@ -114,6 +114,14 @@ export class TestPostgres implements AsyncDisposable {
     const server = new TestPostgres(this.#binDir, folder, await freePort(), all);
     await server.launch();
     return server;
+  }
+
+  /** Restarts the server as a standby that receives no changes. */
+  async demote(): Promise<void> {
+    await this.sql("CHECKPOINT");
+    await this.crash();
+    writeFileSync(join(this.#folder, "data", "standby.signal"), "");
+    await this.launch();
   }
 
   /** The URL of the database. */

@@ -9,8 +9,10 @@ import { type LogPosition, parseLsn } from "../../../core/changes/log-position.j
 import type { Catalogue } from "../../../core/changes/schema-snapshot.js";
 import type { Targets } from "../../../core/changes/targets.js";
 import type { CacheClient } from "../../../sdk/cache-client.js";
-import { connectionConfig, type Database, sessionSettingsSql } from "../../postgres/database.js";
+import { connectionConfig, type Database } from "../../postgres/database.js";
 import { loadPg, loadReplication, type Replication } from "../../postgres/packages.js";
+import type { ServerRole } from "../../postgres/server-role.js";
+import { inspectSession, sessionSettingsSql } from "../../postgres/session-settings.js";
 import { readCatalogue } from "../catalogue.js";
 import type { OriginSettings } from "../origin-options.js";
 import { preserveBom } from "./exact-text.js";
@@ -28,6 +30,7 @@ export type LogStreamDeps = {
   /** The URL of the primary database. */
   readonly url: string;
   readonly database: Database;
+  readonly role: ServerRole;
   readonly replicas: readonly Database[];
   /** The cache cluster's id. */
   readonly cacheId: string;
@@ -107,6 +110,7 @@ class LogStream {
   #driver: FeedDriver | undefined;
   #client: Client | undefined;
   #socket: Duplex | undefined;
+  #isOnStandby = false;
   /** The end of the log, as the database last reported. */
   #received: LogPosition = 0n;
   #sweepTimer: NodeJS.Timeout | undefined;
@@ -174,6 +178,9 @@ class LogStream {
         this.#onStarted = (working) => void working.then(resolve, reject);
         const stop = (): void => (this.#driver === undefined ? resolve() : this.#driver.stop());
         signal.addEventListener("abort", stop, { signal: finished.signal });
+        this.#deps.role.onPrimary(() => {
+          if (this.#isOnStandby) reject(new Error("the database's address now leads to a primary"));
+        }, finished.signal);
         const onClosed = (): void =>
           reject(new Error("the database closed the replication stream"));
         this.#service.subscribe(follower, "").then(onClosed, reject);
@@ -192,7 +199,11 @@ class LogStream {
     const { stream } = client.connection;
     this.#socket = stream;
     this.#client = client;
-    await client.query(`${sessionSettingsSql}; SET wal_sender_timeout = ${senderTimeoutMs}`);
+    // This fails if a pooler has put a shared session in place of the replication connection.
+    await client.query("IDENTIFY_SYSTEM");
+    this.#isOnStandby = (await inspectSession(client)).isStandby;
+    this.#deps.role.admit(this.#isOnStandby);
+    await client.query(sessionSettingsSql(`wal_sender_timeout = ${senderTimeoutMs}`));
     const resumePosition = this.#previous?.lastPosition ?? this.#deps.resumePosition;
     const onWaiting = (reason: string) => this.#deps.onWaiting("transactions", reason);
     const renamed = this.#previous?.nextSlot;

@@ -7,6 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Client } from "pg";
 import { connectionConfig } from "../../postgres/database.js";
 import type { Pg } from "../../postgres/packages.js";
+import { inspectSession } from "../../postgres/session-settings.js";
 
 const holdSeconds = 120;
 /** The handover timeout. It is short because it delays the worker's shutdown. */
@@ -38,6 +39,8 @@ async function copy(
   { name, as }: { readonly name: string; readonly as: string },
 ): Promise<void> {
   await client.connect();
+  // A pooler would pass the settings and the slot on to its other clients.
+  if ((await inspectSession(client)).isPooled) return;
   await client.query("SET statement_timeout = 0; SET client_min_messages = notice");
   await client.query("SELECT pg_copy_logical_replication_slot($1, $2, true)", [name, as]);
   const isHeld = once(client, "notice");

@@ -1,0 +1,40 @@
+// The settings of a worker's PostgreSQL sessions. A pooler such as PgBouncer lends one session to
+// many clients, so behind it they may only be set for a transaction.
+
+import type { ClientBase } from "pg";
+
+const settings = [
+  // These format values identically in the WAL and in queries, on any server.
+  "TimeZone = 'UTC'",
+  "DateStyle = 'ISO'",
+  "IntervalStyle = 'postgres'",
+  "extra_float_digits = 1",
+  "bytea_output = 'hex'",
+  // For short queries, compilation takes a hundred times as long as execution.
+  "jit = off",
+];
+/** At a higher level, a write that waits for another write to its row would fail. */
+const isolation = "read committed";
+
+/** Configures a session that no other client uses. @param timeout a further setting */
+export function sessionSettingsSql(timeout: string): string {
+  const all = [...settings, `default_transaction_isolation = '${isolation}'`, timeout];
+  return all.map((setting) => `SET ${setting}`).join("; ");
+}
+
+/** Begins a transaction with the same settings, which end with it. */
+export function beginWithSettingsSql(timeout: string): string {
+  const local = [...settings, timeout].map((setting) => `SET LOCAL ${setting}`);
+  return [`BEGIN ISOLATION LEVEL ${isolation}`, ...local].join("; ");
+}
+
+export type SessionFacts = { readonly isPooled: boolean; readonly isStandby: boolean };
+
+/** Changes nothing. A pooler is detected because it reports other process ids than the server. */
+export async function inspectSession(client: ClientBase): Promise<SessionFacts> {
+  const { rows } = await client.query<{ pid: number; standby: boolean }>(
+    "SELECT pg_backend_pid() AS pid, pg_is_in_recovery() AS standby",
+  );
+  const { processID } = client as { readonly processID?: number | null };
+  return { isPooled: rows[0]?.pid !== processID, isStandby: rows[0]?.standby === true };
+}

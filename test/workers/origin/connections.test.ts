@@ -1,0 +1,131 @@
+// A worker whose database URL leads through a pooler, or to different servers over time.
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { type CacheClient, connect, json } from "../../../src/sdk/index.js";
+import { OriginWorker } from "../../../src/workers/origin/index.js";
+import { checkOrigin } from "../../../src/workers/origin/origin-check.js";
+import { Database } from "../../../src/workers/postgres/database.js";
+import { loadPg } from "../../../src/workers/postgres/packages.js";
+import { ServerRole } from "../../../src/workers/postgres/server-role.js";
+import { eventually } from "../../eventually.js";
+import { Forwarder } from "../../sdk/forwarder.js";
+import { type OneNode, startOneNode } from "../../server/one-node.js";
+import { pgbouncerPath, startPgbouncer } from "./own-pgbouncer.js";
+import { noPostgresMessage, postgresBinDir, TestPostgres } from "./own-postgres.js";
+
+const isPostgresMissing = postgresBinDir() === undefined;
+if (isPostgresMissing)
+  process.stderr.write(`skipped: database connections; ${noPostgresMessage}\n`);
+
+it("accepts a standby in place of the primary once the change has lasted", () => {
+  const role = new ServerRole();
+  role.admit(false, 0);
+  for (const now of [100_000, 129_000]) expect(() => role.admit(true, now)).toThrow("standby");
+  role.admit(true, 130_000);
+  expect(role.isPrimary).toBe(false);
+});
+
+describe.skipIf(isPostgresMissing)("a worker's connections", () => {
+  let postgres: TestPostgres;
+  let node: OneNode;
+  let cache: CacheClient;
+
+  beforeAll(async () => {
+    const settings = { default_transaction_isolation: "repeatable read", timezone: "Asia/Tokyo" };
+    [postgres, node] = await Promise.all([TestPostgres.start(settings), startOneNode()]);
+    cache = await connect({ endpoints: [node.address] });
+    await postgres.sql("CREATE PUBLICATION holdfast FOR ALL TABLES");
+  });
+  afterAll(async () => {
+    await cache?.close();
+    await node?.[Symbol.asyncDispose]();
+    await postgres?.[Symbol.asyncDispose]();
+  });
+
+  /** Creates a write-through table with one row. */
+  async function createTable(name: string, url: string) {
+    await cache.admin.createNamespace(name, {
+      origin: "read_through",
+      write_policy: "write_through",
+    });
+    await postgres.sql(`CREATE TABLE ${name} (id int PRIMARY KEY, n int, at timestamptz);
+      INSERT INTO ${name} VALUES (1, 0, '2030-01-01 00:00Z')`);
+    const tables = { [name]: { namespace: name, key: "{id}" } };
+    const rows = cache.namespace(name, { codec: json<{ n: number }>() });
+    return { name, rows, options: { cache: node.address, postgres: url, tables } };
+  }
+
+  const untilFollowing = (worker: OriginWorker) =>
+    eventually(() => expect(worker.status()).toMatchObject({ state: "following" }));
+
+  async function expectToUse(
+    server: TestPostgres,
+    { name, rows }: Awaited<ReturnType<typeof createTable>>,
+  ) {
+    await eventually(() => rows.set("2", { n: 2 }));
+    expect(await server.sql(`SELECT n FROM ${name} WHERE id = 2`)).toEqual([{ n: 2 }]);
+    // The second update finds its row cached.
+    for (const n of [3, 4]) {
+      await server.sql(`UPDATE ${name} SET n = ${n} WHERE id = 1`);
+      await eventually(async () => expect(await rows.get("1")).toMatchObject({ n }));
+    }
+  }
+
+  it.skipIf(!pgbouncerPath)("keep their settings from the other clients of a pooler", async () => {
+    await using pooler = await startPgbouncer(postgres);
+    const show = `SELECT name, setting FROM pg_settings
+      WHERE name NOT IN ('application_name', 'default_transaction_isolation') ORDER BY name`;
+    const before = await pooler.sql(show);
+    const { rows, options } = await createTable("pooled", pooler.url);
+    await checkOrigin(options, { isReadOnly: true });
+    await using worker = await OriginWorker.start(options);
+    await eventually(() => expect(worker.status().state).not.toBe("starting"));
+    const at = "2030-01-01T00:00:00+00:00";
+    await eventually(async () => expect(await rows.get("1")).toMatchObject({ at }));
+    await using direct = new Database(await loadPg(), postgres.url, 1);
+    await using pooled = new Database(await loadPg(), pooler.url, 1);
+    const expected = await direct.rows(show);
+    expect(expected).not.toEqual(before);
+    expect(await pooled.rows(show)).toEqual(expected);
+    const inTransaction = await pooled.transaction((client) => client.query(show), String);
+    expect(inTransaction.rows).toEqual(expected);
+    await expect(pooled.rows("SELECT 1 / 0")).rejects.toThrow("division by zero");
+    expect(await pooler.sql(show)).toEqual(before);
+  });
+
+  it("are closed when the server rejects writes", async () => {
+    await using database = new Database(await loadPg(), postgres.url, 1);
+    await database.rows("SET default_transaction_read_only = on");
+    const write = () => database.transaction((client) => client.query("CREATE TABLE t ()"), String);
+    await expect(write()).rejects.toThrow("read-only");
+    await expect(write()).resolves.toMatchObject({ command: "CREATE" });
+  });
+
+  it("leave a standby on which they started once the address leads to a primary", async () => {
+    using address = await Forwarder.start();
+    const table = await createTable("late", `postgres://holdfast@${address.address}/postgres`);
+    await using standby = await postgres.standby();
+    await address.set(`127.0.0.1:${standby.port}`);
+    await using worker = await OriginWorker.start(table.options);
+    await eventually(async () => expect(await table.rows.get("1")).toMatchObject({ n: 0 }));
+    await standby.sql("SELECT pg_wal_replay_pause()");
+    address.repoint(`127.0.0.1:${postgres.port}`);
+    await expectToUse(postgres, table);
+    await untilFollowing(worker);
+  });
+
+  it("find the new primary although the address first leads to the demoted one", async () => {
+    using address = await Forwarder.start(`127.0.0.1:${postgres.port}`);
+    const table = await createTable("moved", `postgres://holdfast@${address.address}/postgres`);
+    await using next = await postgres.standby();
+    await using worker = await OriginWorker.start(table.options);
+    await untilFollowing(worker);
+    await postgres.demote();
+    await next.sql("SELECT pg_promote()");
+    const refusing = { state: "failing", trouble: expect.stringContaining("now a standby") };
+    await eventually(() => expect(worker.status()).toMatchObject(refusing));
+    await expect(table.rows.get("1")).rejects.toThrow("now a standby");
+    address.repoint(`127.0.0.1:${next.port}`);
+    await untilFollowing(worker);
+    await expectToUse(next, table);
+  });
+});
