@@ -64,6 +64,8 @@ export type Operation = {
   readonly insync: boolean;
   /** For reads: true if served by the primary, false if any replica could serve it. */
   readonly linearizable: boolean;
+  /** For a delete: whether it has an identity, and its namespace holds more than copies. */
+  readonly deduplicated?: boolean | undefined;
   readonly invokedAt: number;
   /** Infinite if it is unknown whether it took or will take effect. */
   endedAt: number;
@@ -90,7 +92,14 @@ export class History {
   begin(
     started: Pick<
       Operation,
-      "client" | "namespace" | "key" | "action" | "insync" | "linearizable" | "invokedAt"
+      | "client"
+      | "namespace"
+      | "key"
+      | "action"
+      | "insync"
+      | "linearizable"
+      | "deduplicated"
+      | "invokedAt"
     >,
   ): Operation {
     const operation: Operation = {

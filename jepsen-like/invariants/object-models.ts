@@ -112,10 +112,9 @@ export function lastAttemptAt({ invokedAt, endedAt, attempts }: Operation, pause
 export type Implied = { readonly action: Action; readonly since: number };
 
 /**
- * Effects that the operations on a key and cold starts of its shard leave possible. A delete that
- * was or may have been sent twice may take effect after its response, since deletes are exempt from
- * at-most-once (PROTOCOL §5). After a cold start, a later attempt may repeat what an earlier one
- * did.
+ * Effects that the operations on a key and cold starts of its shard leave possible. A delete may
+ * take effect again; see {@link mayRepeat}. After a cold start, a later attempt may repeat what an
+ * earlier one did.
  *
  * @param coldStarts when the key's shard started empty
  * @param pausedMs how long an attempt may have waited at a process that paused
@@ -160,7 +159,12 @@ export function timedEvents(
   return events;
 }
 
-/** Whether a delete was or may have been sent twice, and so may take effect after its response. */
-export function mayRepeat({ action, attempts, invokedAt, endedAt }: Operation): boolean {
-  return action.f === "delete" && (attempts > 1 || endedAt - invokedAt > repeatedAfterMs);
+/**
+ * Whether a delete may take effect again after its response: it may have been sent twice, and is
+ * exempt from at-most-once because it only removes a copy (PROTOCOL §5).
+ */
+export function mayRepeat(operation: Operation): boolean {
+  const { action, deduplicated, attempts, invokedAt, endedAt } = operation;
+  if (action.f !== "delete" || deduplicated) return false;
+  return attempts > 1 || endedAt - invokedAt > repeatedAfterMs;
 }

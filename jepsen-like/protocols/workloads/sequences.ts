@@ -19,7 +19,7 @@ const mixed: Style = {
 };
 /** Invalidates and refills its key, like most applications. */
 const cacheAside: Style = { names: ["DEL"], forms: ["one-by-one", "one-by-one", "pipeline"] };
-/** Native deletes may apply twice by design. */
+/** These clients use an evictable namespace, where a native delete may apply twice. */
 const native: Style = { names: ["GET"], forms: ["one-by-one"] };
 const styles: Readonly<Record<Protocol, Style>> = {
   proxy: mixed,

@@ -34,6 +34,7 @@ import { nearFleetScenarios } from "./near-fleets.js";
 import { nestedLoadScenarios } from "./nested-loads.js";
 import { newcomerScenarios } from "./newcomers.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
+import { writeOnceScenarios } from "./write-once.js";
 import { originScenarios } from "./origins.js";
 import { outageScenarios } from "./outages.js";
 import { partialCheckpointScenarios } from "./partial-checkpoints.js";
@@ -128,6 +129,7 @@ export const directedScenarios: readonly Directed[] = [
   ...redisScenarios,
   ...coordinationScenarios,
   ...originScenarios,
+  ...writeOnceScenarios,
   ...writeBehindScenarios,
   ...writeBehindRowScenarios,
 ];

@@ -23,6 +23,8 @@ export type Intent = {
   readonly tags: readonly string[];
   /** Whether the client gives the mutation an identity, and so may repeat it. */
   readonly identified: boolean;
+  /** See {@link Operation}. Other deletes are sent without an identity. */
+  readonly deduplicated?: boolean;
   /** For `cas`: the version that was read. */
   readonly fromVersion: number;
   /** The write concern of the request, if it differs from the namespace's. */
@@ -109,7 +111,7 @@ export class SimClient {
     const { namespace, key, action, insync, linearizable } = intent;
     const invokedAt = scheduler.now;
     const started = { client: id, namespace, key, action, insync, linearizable, invokedAt };
-    const operation = history.begin(started);
+    const operation = history.begin({ deduplicated: intent.deduplicated, ...started });
     const run: Run = {
       operation,
       intent,
@@ -139,7 +141,7 @@ export class SimClient {
 
   #identityFor(intent: Intent): RequestIdentity | undefined {
     const { f } = intent.action;
-    if (!intent.identified || !hasIdentity(f)) return undefined;
+    if (!intent.identified || !(hasIdentity(f) || intent.deduplicated)) return undefined;
     this.#requestSeq++;
     const { id, random } = this.#options;
     // A client may report its acknowledged requests late, but never too many.
@@ -300,7 +302,7 @@ function requestOf(
     case "delete":
     case "invalidate":
     case "flush":
-      return { kind: "delete", namespace, key };
+      return { kind: "delete", namespace, key, ...(identity && { identity }) };
     case "increment":
       return {
         kind: "increment",
