@@ -7,7 +7,7 @@ import type { Context } from "../context.js";
 import { NotFoundError } from "../exit-code.js";
 import { argument, type RegisterVerb, withDefaultWait } from "../verb.js";
 import { awaitCompletion, follow, type StartOptions, withStartOptions } from "./operation.js";
-import { runRebalance } from "./rebalance.js";
+import { runRebalance, showPlan } from "./rebalance.js";
 
 /** Milliseconds that a newly started node may take to register. */
 const registrationMs = 15_000;
@@ -32,14 +32,7 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
     };
     return runRebalance(context, call, { onto: name, ...result });
   });
-  const drain = node.command("drain").description("move all replicas off a node");
-  register<StartOptions>(withName(withStartOptions(drain)), async (context, call) => {
-    const { reason, requestId } = call.options;
-    const name = argument(call, 0);
-    const change = { node: name, state: "DRAINING", reason } as const;
-    const work = context.client.admin.setNodeState(change, { requestId });
-    return follow(context, await context.change(`starting to drain ${name}`, work), call);
-  });
+  addDrain(node, register);
   addReload(node, register);
   const remove = node.command("remove").description("drain a node and remove it permanently");
   withDefaultWait(remove).option("--reason <text>", "reason to record in the history");
@@ -65,6 +58,25 @@ export function addNodeChanges(node: Command, register: RegisterVerb): void {
     return context.emit({ node: name, removed: true, index }, () => {
       return `${name} was removed from the cluster; its process can be stopped`;
     });
+  });
+}
+
+function addDrain(node: Command, register: RegisterVerb): void {
+  const drain = node.command("drain").description("move all replicas off a node");
+  withStartOptions(drain).option("--dry-run", "show the moves without starting them");
+  register<StartOptions & { readonly dryRun?: boolean }>(withName(drain), async (context, call) => {
+    const { reason, requestId, dryRun } = call.options;
+    const name = argument(call, 0);
+    if (dryRun) {
+      const plan = await context.query("the drain plan", (admin, options) =>
+        admin.planDrain({ node: name }, options),
+      );
+      context.note("dry run; nothing was changed");
+      return showPlan(context, plan);
+    }
+    const change = { node: name, state: "DRAINING", reason } as const;
+    const work = context.client.admin.setNodeState(change, { requestId });
+    return follow(context, await context.change(`starting to drain ${name}`, work), call);
   });
 }
 

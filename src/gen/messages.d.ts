@@ -1914,6 +1914,71 @@ export namespace cache {
         }
 
         /**
+         * Properties of a PlanDrainRequest.
+         * @deprecated Use cache.v1.PlanDrainRequest.$Properties instead.
+         */
+        interface IPlanDrainRequest extends cache.v1.PlanDrainRequest.$Properties {
+        }
+
+        /** Represents a PlanDrainRequest. */
+        class PlanDrainRequest {
+
+            /**
+             * Constructs a new PlanDrainRequest.
+             * @param [properties] Properties to set
+             */
+            constructor(properties?: cache.v1.PlanDrainRequest.$Properties);
+
+            /** Unknown fields preserved while decoding when enabled */
+            $unknowns?: Uint8Array[];
+
+            /** PlanDrainRequest node. */
+            node: string;
+
+            /**
+             * Creates a new PlanDrainRequest instance using the specified properties.
+             * @param [properties] Properties to set
+             * @returns PlanDrainRequest instance
+             */
+            static create(properties: cache.v1.PlanDrainRequest.$Shape): cache.v1.PlanDrainRequest & cache.v1.PlanDrainRequest.$Shape;
+            static create(properties?: cache.v1.PlanDrainRequest.$Properties): cache.v1.PlanDrainRequest;
+
+            /**
+             * Encodes the specified PlanDrainRequest message. Does not implicitly {@link cache.v1.PlanDrainRequest.verify|verify} messages.
+             * @param message PlanDrainRequest message or plain object to encode
+             * @param [writer] Writer to encode to
+             * @returns Writer
+             */
+            static encode(message: cache.v1.PlanDrainRequest.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+            /**
+             * Decodes a PlanDrainRequest message from the specified reader or buffer.
+             * @param reader Reader or buffer to decode from
+             * @param [length] Message length if known beforehand
+             * @returns {cache.v1.PlanDrainRequest & cache.v1.PlanDrainRequest.$Shape} PlanDrainRequest
+             * @throws {Error} If the payload is not a reader or valid buffer
+             * @throws {$protobuf.util.ProtocolError} If required fields are missing
+             */
+            static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): cache.v1.PlanDrainRequest & cache.v1.PlanDrainRequest.$Shape;
+        }
+
+        namespace PlanDrainRequest {
+
+            /** Properties of a PlanDrainRequest. */
+            interface $Properties {
+
+                /** PlanDrainRequest node */
+                node?: (string|null)|undefined;
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+            }
+
+            /** Shape of a PlanDrainRequest. */
+            type $Shape = cache.v1.PlanDrainRequest.$Properties;
+        }
+
+        /**
          * Properties of a PlanRebalanceRequest.
          * @deprecated Use cache.v1.PlanRebalanceRequest.$Properties instead.
          */

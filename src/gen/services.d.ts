@@ -38,6 +38,7 @@ export declare const adminServiceDefinition: {
   readonly failoverShard: MethodDefinition<typeof cache.v1.FailoverShardRequest, typeof cache.v1.AdminChange, false, false>;
   readonly moveShard: MethodDefinition<typeof cache.v1.MoveShardRequest, typeof cache.v1.AdminChange, false, false>;
   readonly planMove: MethodDefinition<typeof cache.v1.MoveShardRequest, typeof cache.v1.PlanRebalanceResponse, false, false>;
+  readonly planDrain: MethodDefinition<typeof cache.v1.PlanDrainRequest, typeof cache.v1.PlanRebalanceResponse, false, false>;
   readonly splitShard: MethodDefinition<typeof cache.v1.SplitShardRequest, typeof cache.v1.AdminChange, false, false>;
   readonly mergeShards: MethodDefinition<typeof cache.v1.MergeShardsRequest, typeof cache.v1.AdminChange, false, false>;
   readonly planRebalance: MethodDefinition<typeof cache.v1.PlanRebalanceRequest, typeof cache.v1.PlanRebalanceResponse, false, false>;

@@ -65,6 +65,15 @@ export const adminServiceDefinition = {
     responseSerialize: (message) => cache.v1.PlanRebalanceResponse.encode(message).finish(),
     responseDeserialize: (bytes) => cache.v1.PlanRebalanceResponse.decode(bytes),
   },
+  planDrain: {
+    path: "/cache.v1.AdminService/PlanDrain",
+    requestStream: false,
+    responseStream: false,
+    requestSerialize: (message) => cache.v1.PlanDrainRequest.encode(message).finish(),
+    requestDeserialize: (bytes) => cache.v1.PlanDrainRequest.decode(bytes),
+    responseSerialize: (message) => cache.v1.PlanRebalanceResponse.encode(message).finish(),
+    responseDeserialize: (bytes) => cache.v1.PlanRebalanceResponse.decode(bytes),
+  },
   splitShard: {
     path: "/cache.v1.AdminService/SplitShard",
     requestStream: false,

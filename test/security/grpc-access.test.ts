@@ -53,6 +53,7 @@ const methodsByAccess: Readonly<Record<string, readonly string[]>> = {
       "InvalidationService/Trace",
     ],
     "PlanMove",
+    "PlanDrain",
     ...["GetStatus", "ListNodes", "ListShards", "PlanRebalance", "ListOperations", "ListLosses"],
     ...["RaftStatus", "GetCluster", "ListNamespaces", "ListHotKeys", "ListRegions"],
     "OriginService/ListWorkers",

@@ -140,6 +140,7 @@ const admin: Readonly<Record<string, AccessRule>> = {
   ListNodes: cluster("see"),
   ListShards: cluster("see"),
   ListRegions: cluster("see"),
+  PlanDrain: cluster("see"),
   PlanMove: cluster("see"),
   PlanRebalance: cluster("see"),
   ListOperations: cluster("see"),

@@ -199,6 +199,17 @@ export class AdminClient {
     return this.#calls.change(admin.setNodeState, { node, state, reason }, options);
   }
 
+  /**
+   * Previews the moves of draining a node with {@link setNodeState}, or rejects as that would.
+   * @throws {CacheError} UNIMPLEMENTED from a node of release 0.6.0 or earlier
+   */
+  async planDrain(
+    drain: { readonly node: string },
+    options: AdminOptions = {},
+  ): Promise<RebalanceView> {
+    return rebalanceViewOf(await this.#calls.query(admin.planDrain, { node: drain.node }, options));
+  }
+
   /** Previews the moves of {@link rebalance}. With `onto`, only that node receives shards. */
   async planRebalance(
     plan: { readonly onto?: string | undefined } = {},

@@ -52,6 +52,9 @@ export function reshardingHandlers(
     planMove: unary<cache.v1.MoveShardRequest, Plan>(context, (request, deadline, reply) => {
       resharding.planMove(request, deadline, (plan) => respondPlan(reply, plan, self));
     }),
+    planDrain: unary<cache.v1.PlanDrainRequest, Plan>(context, (request, deadline, reply) => {
+      resharding.planDrain(request, deadline, (plan) => respondPlan(reply, plan, self));
+    }),
     listOperations: unary<
       cache.v1.ListOperationsRequest,
       cache.v1.ListOperationsResponse.$Properties
