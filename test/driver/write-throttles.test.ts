@@ -17,7 +17,7 @@ function throttledPrimary() {
   const primary = {
     replica: { backups, last: () => applied.length, requestAcks: () => undefined } as never,
     execute: (request: MutationRequest, call: ShardCall): boolean => {
-      if (!throttles.holds(primary, request, call, false)) applied.push(request);
+      if (!throttles.delays(primary, request, call, false)) applied.push(request);
       return true;
     },
   };

@@ -14,7 +14,7 @@ it("executes only part of a pipeline while writes are throttled", async () => {
   const throttles = WriteThrottles.prototype;
   vi.spyOn(throttles, "isBusy", "get").mockReturnValue(true);
   vi.spyOn(throttles, "has").mockReturnValue(true);
-  vi.spyOn(throttles, "holds").mockImplementation((primary, request, call) => {
+  vi.spyOn(throttles, "delays").mockImplementation((primary, request, call) => {
     const { clock } = node.running.node.options.ports;
     held.push(() => primary.execute(request, { ...call, now: clock.now() }));
     return true;

@@ -40,19 +40,19 @@ import type { ShardResponses } from "./shard-responses.js";
 import type { ShardWaits } from "./shard-waits.js";
 import type { WriteThrottles } from "./write-throttles.js";
 
-type Driver = Parameters<LongSteps["add"]>[0] &
-  Parameters<WriteThrottles["holds"]>[0] & {
-    readonly store: ShardStore;
-    readonly replica: Replica;
-    readonly uses: KeyUses;
-    readonly isListed: boolean;
-    readonly fastPath: { readonly mayHaveWaiters: boolean };
-    mayServe(): boolean;
-    execute(request: DataRequest, call: ShardCall): boolean;
-  };
+/** What writes need of their shard's driver. */
+type PrimaryShard = {
+  readonly store: ShardStore;
+  readonly replica: Replica;
+  readonly uses: KeyUses;
+  readonly isListed: boolean;
+  readonly fastPath: { readonly mayHaveWaiters: boolean };
+  mayServe(): boolean;
+  execute(request: DataRequest, call: ShardCall): boolean;
+};
 
 type ShardWritesDeps = {
-  readonly driver: Driver;
+  readonly driver: PrimaryShard;
   /** What the shards of the node share. */
   readonly node: {
     readonly longSteps: LongSteps;
@@ -178,7 +178,7 @@ export class ShardWrites {
     const blocker = source !== undefined || minInSync > 0 ? this.#blocker(minInSync) : undefined;
     if (blocker !== undefined) return blocker;
     if (throttles.has(driver)) {
-      if (!source || throttles.holds(driver, source.request, source.call, source.insync))
+      if (!source || throttles.delays(driver, source.request, source.call, source.insync))
         return undefined;
     }
     if (evictions !== undefined && evictions.length > 0) this.#deps.evict(evictions, now);

@@ -133,7 +133,7 @@ export class WriteThrottles {
    * Queues a write that is about to be logged. Returns false if it may proceed.
    * @param insync whether its caller waits for the backups anyway
    */
-  holds(primary: Primary, request: MutationRequest, call: ShardCall, insync: boolean): boolean {
+  delays(primary: Primary, request: MutationRequest, call: ShardCall, insync: boolean): boolean {
     const throttle = this.#throttles.size === 0 ? undefined : this.#throttles.get(primary);
     if (throttle === undefined || !("key" in request)) return false;
     // A blocking step would lose its place in its key's queue.
