@@ -7,6 +7,7 @@ import type { Redis } from "ioredis";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { TurnBudget } from "../../../src/api/admission/turn-budget.js";
 import { BatchExecutor } from "../../../src/api/resp/batch/batch-executor.js";
+import { ScriptPipeline } from "../../../src/api/resp/script-pipeline.js";
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { Random } from "../../../src/base/random.js";
 import { CacheError, type ErrorCode } from "../../../src/model/cache-error.js";
@@ -140,10 +141,18 @@ describe("on a forwarding node", () => {
     const [slow, observer] = [other.client(), owner.client()];
     await slow.ping();
     slow.stream.pause();
+    const pipelines = vi.spyOn(ScriptPipeline.prototype, "mustDelay").mock;
     const script = "redis.call('INCR', KEYS[1]) return ('x'):rep(1000):rep(1000)";
     const replies = Promise.all(times(60, () => slow.eval(script, 1, "paused")));
-    await delay(1500);
-    expect(Number(await observer.get("paused"))).toBeLessThan(50);
+    await eventually(() =>
+      expect((pipelines.contexts[0] as ScriptPipeline).queue.isCongested()).toBe(true),
+    );
+    // Without backpressure, they would finish before as many scripts that run one at a time.
+    const reading = other.client();
+    for (let count = 0; count < 60; count++) await reading.eval(script, 1, "{paused}:other");
+    const started = Number(await observer.get("paused"));
+    expect(started).toBeGreaterThan(0);
+    expect(started).toBeLessThan(50);
     slow.stream.resume();
     await replies;
     expect(await observer.getdel("paused")).toBe("60");

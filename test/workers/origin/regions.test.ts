@@ -2,13 +2,13 @@
 // the standby of their region.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { Kysely, PostgresDialect } from "kysely";
 import pg from "pg";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { holdfastCache } from "../../../src/adapters/kysely.js";
 import { parseLsn } from "../../../src/core/changes/log-position.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
+import { heartbeatKey, queriesNamespace } from "../../../src/sdk/query-board.js";
 import { openDatabasePositions } from "../../../src/workers/link/database-positions.js";
 import { type OriginOptions, OriginWorker } from "../../../src/workers/origin/index.js";
 import { checkOrigin } from "../../../src/workers/origin/origin-check.js";
@@ -177,7 +177,16 @@ describe.skipIf(programs === undefined)("a cluster and a worker per region", () 
     await untilHit("own");
     await setSource("");
     await rename(4);
-    await delay(2500);
+    // The first may be older than the partition, and the second may have been in flight.
+    const heartbeats = new Set<number>();
+    const queries = us.cache.namespace(queriesNamespace);
+    await eventually(async () => {
+      for await (const key of queries.keys({ prefix: heartbeatKey("") })) {
+        const found = await queries.lookup(key);
+        if (found.status === "HIT") heartbeats.add(found.version);
+      }
+      expect(heartbeats.size).toBeGreaterThan(3);
+    }, 100);
     await untilHit("own");
     await setSource(primary.url);
     await untilHit("new");
