@@ -3,7 +3,7 @@
 
 import { DefaultConnectionProvider, SingleConnectionProvider } from "kysely";
 import type { CacheSource } from "./item-source.js";
-import { type Runnable, cached as withOwnOptions } from "./query/cached.js";
+import { type Runnable, runQuery, startsWithQuery } from "./query/cached.js";
 import {
   CachedConnection,
   type Compiler,
@@ -49,23 +49,37 @@ type Savepoints = Partial<
 
 /** Any Kysely dialect for PostgreSQL. */
 export type KyselyDialect = {
+  /** Creates the driver, whose connections the cache intercepts. */
   createDriver(): unknown;
+  /** Creates the compiler, whose statements the cache observes. */
   createQueryCompiler(): unknown;
+  /** Passed through unchanged. */
   createAdapter(): unknown;
+  /** Passed through unchanged. */
   createIntrospector(db: never): unknown;
 };
 
 /**
- * Serves one query from the cache whenever that is safe: `await cached(cache,
- * db.selectFrom("users").selectAll(), { ttl: "1h" })`.
+ * Runs a query with its own cache options: `await cached(query, { ttl: "1h" })`. Its dialect must
+ * be wrapped with {@link holdfastCache}.
+ * @throws {CacheError} INVALID_ARGUMENT if `query` is not a query
+ */
+export function cached<Result>(
+  query: Runnable<Result>,
+  options?: QueryOptions,
+): Promise<Awaited<Result>>;
+/**
+ * Serves one query from this cache whenever that is safe, even if its dialect is not wrapped.
  * @throws {CacheError} INVALID_ARGUMENT if `query` is not a query, or `cache` is not a client
  */
 export function cached<Result>(
   cache: CacheSource,
   query: Runnable<Result>,
-  options: QueryOptions = {},
-): Promise<Awaited<Result>> {
-  return withCache(cache, () => withOwnOptions(cache, query, options));
+  options?: QueryOptions,
+): Promise<Awaited<Result>>;
+export function cached(...args: unknown[]): Promise<unknown> {
+  if (startsWithQuery(args)) return runQuery(args);
+  return withCache(args[0] as CacheSource, () => runQuery(args.slice(1)));
 }
 
 /**

@@ -221,7 +221,6 @@ class Sessions {
  *
  * While the cluster is unreachable, the store reports itself disconnected. express-session then
  * serves requests without `req.session`, and users are still logged in when the cluster returns.
- * `close()` closes the client if the store created it through a connect function.
  * @param session the `express-session` module
  * @throws {CacheError} INVALID_ARGUMENT if `cache` is neither a client nor a function
  */
@@ -229,7 +228,10 @@ export function sessionStore<Store>(
   session: { readonly Store: abstract new () => Store },
   cache: CacheSource,
   options: SessionStoreOptions = {},
-): Store & { close(): Promise<void> } {
+): Store & {
+  /** Closes the client if the store created it through a connect function. */
+  close(): Promise<void>;
+} {
   const sessions = new Sessions(cache, options);
   // The base class must come from the application's own copy of express-session.
   const Base = session.Store as unknown as new () => EventEmitter & SessionFactory;

@@ -265,6 +265,7 @@ const brand: unique symbol = Symbol.for("holdfast.CacheError") as never;
  * package is loaded twice, for example through both `import` and `require`, or in two bundles.
  */
 export class CacheError extends Error {
+  /** Also recognizes the errors of other copies of this package. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     // An application's subclasses keep the default `instanceof` behavior.
     // biome-ignore lint/complexity/noThisInStatic: it is the class that stands behind `instanceof`

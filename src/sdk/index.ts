@@ -1,8 +1,8 @@
 // The public API of the TypeScript client. Anything not exported here may change at any time.
 
 export { CacheError, type ErrorCode, type Outcome } from "../model/cache-error.js";
-export type { ReadMode, WriteConcern } from "../model/namespace-config.js";
-export type { Policy, PolicyChange } from "../model/policy.js";
+export type { NamespaceConfig, ReadMode, WriteConcern } from "../model/namespace-config.js";
+export type { Policy, PolicyChange, PolicyNamespace, PolicyUser } from "../model/policy.js";
 export type {
   AgeGroup,
   CurvePoint,

@@ -74,6 +74,8 @@ export type ConnectOptions = SecurityOptions & {
    * The maximum number of attempts per operation, including the first. Default: 100, so the timeout
    * usually applies first.
    */
+  readonly maxAttempts?: number | undefined;
+  /** Another spelling of `maxAttempts`. It applies if both are given. */
   readonly attemptsMax?: number | undefined;
   /**
    * The client's name in logs and invalidation traces, 1 to 39 characters. A random suffix is
@@ -116,6 +118,7 @@ const connectOptionNames: OptionNames<ConnectOptions> = {
   zone: true,
   timeoutMs: true,
   tryTimeoutMs: true,
+  maxAttempts: true,
   attemptsMax: true,
   clientId: true,
   near: true,
@@ -195,8 +198,8 @@ export function resolveOptions(options: ConnectOptions): ClientSettings {
       timerMsMax,
     ),
     attemptsMax: checkedPositive(
-      "attemptsMax",
-      options.attemptsMax ?? defaultAttemptsMax,
+      options.attemptsMax === undefined ? "maxAttempts" : "attemptsMax",
+      options.attemptsMax ?? options.maxAttempts ?? defaultAttemptsMax,
       1_000_000,
     ),
     clientId: clientId(id === "" ? unique : `${id}.${unique}`),

@@ -6,7 +6,7 @@ import { noNumericOptions, numericOptionsOf } from "../model/data-request.js";
 import type { WriteConcern } from "../model/namespace-config.js";
 import { type Encoded, encodedOf, noFields } from "../protocol/wire/request-frames.js";
 import { type CallOptions, callOptionNames } from "./call-options.js";
-import { checkedInteger, type Ttl, tagList } from "./item-fields.js";
+import { checkedInteger, clampedDuration, type Ttl, tagList } from "./item-fields.js";
 import type { OptionNames } from "./unknown-options.js";
 
 /** Options of every write. */
@@ -17,7 +17,7 @@ export type WriteOptions = CallOptions & {
   readonly ttl?: Ttl | undefined;
 };
 
-/** Options of {@link NamespaceClient.set}, with at most one condition. */
+/** Options of `set`, with at most one condition. */
 export type SetOptions = WriteOptions & {
   /** Tags for `invalidateTags`: at most 16, each 1 to 256 bytes. Default: none. */
   readonly tags?: readonly string[] | undefined;
@@ -29,7 +29,12 @@ export type SetOptions = WriteOptions & {
   readonly ifVersion?: number | undefined;
   /** The value's version in its source. Writes only if the existing item's is not higher. */
   readonly sourceVersion?: number | undefined;
-  /** Milliseconds for which the value may be served stale after expiry. Default: `ttl_grace`. */
+  /**
+   * How long after expiry the stale value may be served: milliseconds, or a string such as "10m".
+   * Default: the namespace's `ttl_grace`.
+   */
+  readonly grace?: number | string | undefined;
+  /** Another spelling of `grace`, in milliseconds. It applies if both are given. */
   readonly graceMs?: number | undefined;
   /** Shortens the TTL by a random amount up to this percentage. Default: `ttl_jitter_pct`. */
   readonly ttlJitterPct?: number | undefined;
@@ -66,6 +71,7 @@ export const setOptionNames: OptionNames<SetOptions> = {
   ifPresent: true,
   ifVersion: true,
   sourceVersion: true,
+  grace: true,
   graceMs: true,
   ttlJitterPct: true,
   loadStamp: true,
@@ -82,12 +88,18 @@ const noTags: readonly string[] = [];
 export function encodeExtraFields(options: SetOptions): Encoded {
   const tags = options.tags ?? noTags;
   const condition = conditionOf(options);
-  const numbers = numericOptionsOf(options);
+  const numbers = numericOptionsOf(withGraceMs(options));
   const ignoreDeletes = options.ignoreDeletes ? true : undefined;
   const isPlain = tags.length === 0 && numbers === noNumericOptions && !ignoreDeletes;
   if (isPlain && condition === undefined) return noFields;
   const fields = { ...numbers, tags: tagList(tags), condition, ignoreDeletes };
   return encodedOf(cache.v1.SetRequest.encode(fields).finish());
+}
+
+function withGraceMs(options: SetOptions): SetOptions {
+  const grace = options.grace ?? undefined;
+  if (grace === undefined || options.graceMs !== undefined) return options;
+  return { graceMs: clampedDuration("grace", grace, 0), ttlJitterPct: options.ttlJitterPct };
 }
 
 /** @throws {CacheError} INVALID_ARGUMENT when it cannot be a load stamp */

@@ -11,13 +11,21 @@ const warningsMax = 100;
 /** The warnings emitted so far. Tests clear it. */
 export const warned: Set<string> = new Set();
 
+/** Advice for options that callers expect because other methods have them. */
+const alternatives: Readonly<Record<string, string>> = {
+  "getOrLoad timeoutMs":
+    "use hardTimeout to limit the load, or softTimeout to limit the wait " +
+    "before a stale value is returned",
+};
+
 /** Warns about options passed to a method that are not among the known ones. */
 export function warnUnknownOptions(method: string, options: object | null, names: object): void {
   if (typeof options !== "object" || options === null) return;
   for (const name in options) {
     if (name in names) continue;
-    const valid = Object.keys(names).join(", ");
-    warnOnce(`${method} ${name}`, `${method} ignores the option ${name}; valid options: ${valid}`);
+    const key = `${method} ${name}`;
+    const advice = alternatives[key] ?? `valid options: ${Object.keys(names).join(", ")}`;
+    warnOnce(key, `${method} ignores the option ${name}; ${advice}`);
   }
   const { ttl } = options as { readonly ttl?: unknown };
   if (typeof ttl !== "number" || ttl <= 0 || ttl >= secondMs) return;

@@ -111,8 +111,7 @@ describe.skipIf(isMissing)("cached Kysely queries", () => {
 
   it("accepts per-query options: tables, tags, TTL and fresh results", async () => {
     const raw = db.selectFrom("names").selectAll();
-    const withTables = () =>
-      cached(fixture.cache, raw, { tables: ["person"], tags: ["mine"], ttl: "1h" });
+    const withTables = () => cached(raw, { tables: ["person"], tags: ["mine"], ttl: "1h" });
     await withTables();
     expect(await fixture.outcomes(withTables)).toEqual(["hit"]);
     expect(fixture.explanations[0]?.tags).toContain("mine");

@@ -370,8 +370,8 @@ describe("a refusal", () => {
     expect(pending).toBe(1);
   });
 
-  it("is retried at most attemptsMax times", async () => {
-    await using limited = await connect({ endpoints: cluster.endpoints, attemptsMax: 4 });
+  it.each(["maxAttempts", "attemptsMax"])("is retried at most %s times", async (option) => {
+    await using limited = await connect({ endpoints: cluster.endpoints, [option]: 4 });
     let pending = 0;
     for (const node of cluster.nodes) {
       node.intercept = () => {

@@ -55,8 +55,13 @@ it("warns once of options that it ignores, and of seconds given as milliseconds"
   for (let calls = 0; calls < 3; calls++) {
     await items.set("k", "v", { EX: 60 } as object);
     await items.set("k", "v", { ttl: 60 });
-    await items.set("k", "v", { ttl: "60ms" });
-    await items.getOrLoad("k", () => "v", { ttl: 5000, staleTtl: 1 } as object);
+    await items.set("k", "v", { ttl: "60ms", grace: 1 });
+    await items.getOrLoad("k", () => "v", {
+      ttl: 5000,
+      staleTtl: 1,
+      timeoutMs: 1,
+      graceMs: 1,
+    } as object);
   }
   const closed = await connect({ endpoint: "h:1", endpoints: [] } as object).catch(String);
   const texts = warn.mock.calls.map(([message]) => String(message));
@@ -66,6 +71,7 @@ it("warns once of options that it ignores, and of seconds given as milliseconds"
     expect.stringMatching(/^set ignores the option EX; valid options: .*ttl/),
     'ttl: 60 means 60 milliseconds; write "60s" for seconds',
     expect.stringMatching(/^getOrLoad ignores the option staleTtl;/),
+    expect.stringMatching(/^getOrLoad ignores the option timeoutMs; use hardTimeout.*softTimeout/),
     expect.stringMatching(/^connect ignores the option endpoint;/),
   ]);
 });

@@ -44,9 +44,13 @@ export type RouteEntry = {
 
 /** The interface that Next.js expects of a `cacheHandler`. */
 export type RouteCacheHandler = {
+  /** Returns a cached route or fetch result, or null on a miss. */
   get(key: string, context?: ReadContext): Promise<RouteEntry | null>;
+  /** Stores a result, unless it was invalidated while it was rendered. */
   set(key: string, content: unknown, context?: WriteContext): Promise<void>;
+  /** Invalidates the entries with these tags, for all instances. */
   revalidateTag(tags: string | string[], durations?: Durations): Promise<void>;
+  /** Called by Next.js between requests. */
   resetRequestCache(): void;
 };
 

@@ -19,10 +19,15 @@ export type UseCacheEntry = {
 
 /** The interface that Next.js expects of each of its `cacheHandlers`. */
 export type UseCacheHandler = {
+  /** Returns a cached entry, or undefined on a miss. */
   get(key: string, softTags: string[]): Promise<UseCacheEntry | undefined>;
+  /** Stores an entry once it has been rendered. */
   set(key: string, pending: Promise<UseCacheEntry>): Promise<void>;
+  /** Renews the stamp by which later renders are checked for invalidations. */
   refreshTags(): Promise<void>;
+  /** Tells Next.js to leave the check of tags to `get`. */
   getExpiration(): Promise<number>;
+  /** Invalidates the entries with these tags, for all instances. */
   updateTags(tags: string[], durations?: Durations): Promise<void>;
   /** Next.js 15 calls this instead of `updateTags`. */
   expireTags(...tags: string[]): Promise<void>;

@@ -1,4 +1,4 @@
-// `cached(cache, query, options)`: runs one ORM query with its own cache options.
+// `cached(query, options)`: runs one ORM query with its own cache options.
 
 import { type Cache, CacheError } from "../../sdk/index.js";
 import { withOptions } from "./query-cache.js";
@@ -6,7 +6,10 @@ import type { QueryOptions } from "./query-types.js";
 
 /** A query from an ORM's query builder, or a function that runs one. */
 export type Runnable<Result> =
-  | { execute(): Promise<Result> }
+  | {
+      /** Sends the query. */
+      execute(): Promise<Result>;
+    }
   | PromiseLike<Result>
   | (() => PromiseLike<Result>);
 
@@ -15,16 +18,39 @@ export type Runnable<Result> =
  * `holdfastCache`, which tracks transactions and writes; see docs/guides/query-caching.md.
  * @throws {CacheError} INVALID_ARGUMENT if `query` is not a query
  */
-export async function cached<Result>(
-  _cache: Cache | (() => Promise<Cache>),
+export function cached<Result>(
   query: Runnable<Result>,
-  options: QueryOptions = {},
-): Promise<Awaited<Result>> {
-  if (typeof query === "function") return await withOptions(options, async () => await query());
-  const run = (query as { execute?: () => Promise<Result> } | undefined)?.execute;
-  if (typeof run === "function") return await withOptions(options, () => run.call(query));
-  if (typeof (query as PromiseLike<Result> | undefined)?.then !== "function") {
+  options?: QueryOptions,
+): Promise<Awaited<Result>>;
+/** The same, with a client that is ignored. */
+export function cached<Result>(
+  cache: Cache | (() => Promise<Cache>),
+  query: Runnable<Result>,
+  options?: QueryOptions,
+): Promise<Awaited<Result>>;
+export function cached(...args: unknown[]): Promise<unknown> {
+  return runQuery(startsWithQuery(args) ? args : args.slice(1));
+}
+
+/** Both a client and a query can be given as a function, so the second argument decides. */
+export function startsWithQuery([first, second = {}]: readonly unknown[]): boolean {
+  return (
+    runnerOf(first) !== undefined && typeof second === "object" && runnerOf(second) === undefined
+  );
+}
+
+export async function runQuery([query, options = {}]: readonly unknown[]): Promise<unknown> {
+  const run = runnerOf(query);
+  if (run === undefined) {
     throw new CacheError("INVALID_ARGUMENT", "query must be an ORM query or a function");
   }
-  return await withOptions(options, async () => await (query as PromiseLike<Result>));
+  return await withOptions(options as QueryOptions, run);
+}
+
+/** A lazy query starts when it is awaited, which must happen while its options apply. */
+function runnerOf(query: unknown): (() => Promise<unknown>) | undefined {
+  if (typeof query === "function") return async () => await query();
+  const { execute, then } = (query ?? {}) as { execute?: unknown; then?: unknown };
+  if (typeof execute === "function") return () => execute.call(query);
+  return typeof then === "function" ? async () => await query : undefined;
 }

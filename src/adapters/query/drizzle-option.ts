@@ -11,9 +11,13 @@ export type Invalidation = {
 
 /** The interface that Drizzle expects of its `cache` option. */
 export type DrizzleOption = {
+  /** Keeps Drizzle from caching every query itself. */
   strategy(): "explicit";
+  /** Always misses: results are cached below Drizzle's own cache. */
   get(): Promise<undefined>;
+  /** Stores nothing, for the same reason. */
   put(): Promise<void>;
+  /** Invalidates the cached queries of these tables or tags. */
   onMutate(targets: Invalidation): Promise<void>;
 };
 

@@ -51,7 +51,7 @@ export type Write = {
   readonly redefines?: readonly string[] | "any" | undefined;
 };
 
-/** Options of a single query: `cached(cache, query, { ttl: "1h" })`. */
+/** Options of a single query: `cached(query, { ttl: "1h" })`. */
 export type QueryOptions = {
   /** The result's time to live if no row changes. Default: the namespace's `ttl_default`. */
   readonly ttl?: Ttl | undefined;

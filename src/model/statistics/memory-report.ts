@@ -20,6 +20,7 @@ export type PatternGroup = ItemGroup & { readonly pattern: Uint8Array };
  */
 export type AgeGroup = ItemGroup & { readonly belowMs: number };
 
+/** One of a namespace's largest items. */
 export type LargeItem = {
   /** The key, truncated if it is shorter than `keyLength`. */
   readonly key: Uint8Array;
@@ -59,6 +60,7 @@ export type CurvePoint = {
   readonly missesPerSecond: number;
 };
 
+/** A namespace's size, contents and estimated misses at other sizes. */
 export type NamespaceMemory = {
   readonly namespace: string;
   /** Exact figures, not counting replication. */
@@ -87,6 +89,7 @@ export type MemoryAdvice = {
   readonly missesPerSecondAfter: number;
 };
 
+/** A node's item memory, in bytes. */
 export type NodeMemoryUse = {
   readonly node: string;
   /** The node's memory limit for items. */
@@ -98,6 +101,7 @@ export type NodeMemoryUse = {
   readonly heldBytes: number;
 };
 
+/** The cluster's memory usage, with advice on dividing it between namespaces. */
 export type MemoryReport = {
   /** Fullest first. */
   readonly namespaces: readonly NamespaceMemory[];

@@ -14,6 +14,7 @@ type Facts = {
 
 /** The error of a failed cache operation. Match on `code`; messages may change. */
 export class CacheError extends Error {
+  /** Also recognizes the errors of other copies of this package. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return typeof value === "object" && value !== null && brand in value;
   }

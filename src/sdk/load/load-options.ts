@@ -70,6 +70,8 @@ export type LoadOptions<Value> = {
    * or after a failed one (stale-if-error). Default: the namespace's `ttl_grace`.
    */
   readonly grace?: number | string | undefined;
+  /** Another spelling of `grace`, in milliseconds. It is ignored if both are given. */
+  readonly graceMs?: number | undefined;
   /**
    * How long the loading caller waits for the new value when a stale one is available; other
    * callers get the stale value. Default: 0, which returns it at once and reloads in the
@@ -108,6 +110,7 @@ export const loadOptionNames: OptionNames<LoadOptions<unknown>> = {
   ttl: true,
   tags: true,
   grace: true,
+  graceMs: true,
   softTimeout: true,
   hardTimeout: true,
   ttlJitterPct: true,
@@ -144,7 +147,8 @@ const defaults = settingsOf<unknown>({});
 
 function settingsOf<Value>(options: LoadOptions<Value>): LoadSettings<Value> {
   checkCallOptions(options);
-  const { ttl, tags = [], grace, softTimeout, hardTimeout, ttlJitterPct, onStatus } = options;
+  const { ttl, tags = [], softTimeout, hardTimeout, ttlJitterPct, onStatus } = options;
+  const { grace = options.graceMs ?? undefined } = options;
   if (typeof ttl !== "function") ttlOf(ttl);
   if (onStatus !== undefined) checkFunction("onStatus", onStatus);
   if (ttlJitterPct !== undefined) checkedInteger("ttlJitterPct", ttlJitterPct, 0, 100);
