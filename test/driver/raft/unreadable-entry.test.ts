@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { encodeControlState, encodeLoggedCommand } from "../../../src/core/control/codec.js";
 import type { Command } from "../../../src/core/control/commands/command.js";
 import { ControlMachine } from "../../../src/driver/raft/control-machine.js";
+import { supportedVersions } from "../../../src/model/cluster-version.js";
 import { logIndex, term } from "../../../src/model/ids.js";
 import { defaultSettings } from "../../../src/model/settings.js";
 
@@ -30,10 +31,16 @@ function machine() {
 it("halts the state machine at the entry and reports the required version", () => {
   const { reasons, machine: stopped } = machine();
   const flush: Command = { kind: "flush-namespace", name: "default" };
-  stopped.apply([entry(1, bootstrap), entry(2, flush, 7), entry(3, flush)]);
+  stopped.apply([
+    entry(1, bootstrap),
+    entry(2, flush, supportedVersions.newest + 1),
+    entry(3, flush),
+  ]);
   stopped.apply([entry(4, flush)]);
   expect(reasons).toHaveLength(1);
-  expect(reasons[0]).toContain("2: a command needs cluster version 7");
+  expect(reasons[0]).toContain(
+    `2: a command needs cluster version ${supportedVersions.newest + 1}`,
+  );
   expect(stopped.state.appliedIndex).toBe(1);
   expect(stopped.state.namespaces.get("default" as never)?.generation).toBe(1);
 });
@@ -42,8 +49,10 @@ it("reports an unreadable snapshot too, and leaves the state unchanged", () => {
   const { reasons, machine: stopped } = machine();
   stopped.apply([entry(1, bootstrap)]);
   const state = encodeControlState(stopped.state).slice();
-  state[0] = 7;
+  state[0] = supportedVersions.newest + 1;
   stopped.restore(state, logIndex(9));
-  expect(reasons[0]).toContain("9: a control state needs cluster version 7");
+  expect(reasons[0]).toContain(
+    `9: a control state needs cluster version ${supportedVersions.newest + 1}`,
+  );
   expect(stopped.state.appliedIndex).toBe(1);
 });
