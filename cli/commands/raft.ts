@@ -2,8 +2,10 @@
 // membership and recovery commands.
 
 import type { Command } from "commander";
+import { recoveryAdvice } from "../../src/model/cluster-health.js";
 import { CacheError, type RaftView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
+import { mixedEndpoints } from "../endpoint-clusters.js";
 import { stateColour } from "../output/colour.js";
 import { table } from "../output/table.js";
 import type { RegisterVerb } from "../verb.js";
@@ -23,7 +25,9 @@ export function addRaft(program: Command, register: RegisterVerb): void {
   register(
     raft.command("status").description("show the Raft state of each node"),
     async (context) => {
-      const views = await context.withProgress("querying every node", queryAllNodes(context));
+      const queries = Promise.all([queryAllNodes(context), mixedEndpoints(context)]);
+      const [views, mixed] = await context.withProgress("querying every node", queries);
+      if (mixed !== undefined) context.note(`cachectl: ${mixed}`);
       if (!views.some(isView)) {
         throw new CacheError("NO_LEADER", `no node responded: ${views.map(errorText).join("; ")}`);
       }
@@ -55,7 +59,7 @@ async function queryAllNodes(context: Context): Promise<readonly (RaftView | Unr
   );
   const status = await context.client.admin.status().catch(() => undefined);
   const first = await pending;
-  if (status === undefined) return first;
+  if (status === undefined || status.nodes.length === 0) return first;
   // With the map, the client checks that each address leads to its node.
   await context.connected().catch(() => undefined);
   const members = status.nodes.filter(({ state }) => state !== "GONE");
@@ -74,11 +78,17 @@ async function queryAllNodes(context: Context): Promise<readonly (RaftView | Unr
 function quorumProblem(views: readonly (RaftView | Unresponsive)[]): string | undefined {
   const responses = views.filter(isView);
   const newest = responses.reduce((a, b) => (b.appliedIndex > a.appliedIndex ? b : a));
-  const { voters } = newest;
-  const responding = voters.filter((id) => responses.some(({ node }) => node === id));
+  const { voters, lostVotes = [] } = newest;
+  const hasLeader = responses.some(({ role }) => role === "leader");
+  const advice = recoveryAdvice({ voters, lostVotes, hasLeader });
+  if (advice !== undefined) return `No leader, and ${advice}.`;
+  const responding = voters.filter(
+    (id) => !lostVotes.includes(id) && responses.some(({ node }) => node === id),
+  );
   const needed = Math.floor(voters.length / 2) + 1;
-  const tally = `${responding.length} of ${voters.length} voters respond`;
-  if (responses.some(({ role }) => role === "leader")) {
+  const replaced = lostVotes.length === 0 ? "" : " with their original data directory";
+  const tally = `${responding.length} of ${voters.length} voters respond${replaced}`;
+  if (hasLeader) {
     return responding.length === voters.length
       ? undefined
       : `${tally}; a quorum requires ${needed}.`;

@@ -46,7 +46,9 @@ export function addRecover(raft: Command, register: RegisterVerb): void {
       ]);
       const result = `recovered the cluster into ${data}`;
       const start = `holdfast --id ${id} --data ${data}`;
-      const join = "Start the other nodes with empty data directories, and its address as --join.";
+      const join =
+        "Start the other nodes with new data directories, and its address as --join.\n" +
+        "Keep their old ones, which may have data that this node lacks.";
       return `${result}\n${text}\n\nStart it with its usual flags: ${start} …\n${join}`;
     });
   });

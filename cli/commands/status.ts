@@ -7,6 +7,7 @@ import { remedyFor } from "../../src/model/redis-rejections.js";
 import { slowNodeProblems } from "../../src/model/slow-nodes.js";
 import { CacheError, type ClusterStatus, type NamespaceView } from "../../src/sdk/index.js";
 import type { Context } from "../context.js";
+import { mixedEndpoints } from "../endpoint-clusters.js";
 import { type ExitCode, exitCodes } from "../exit-code.js";
 import { clusterHealth, stalenessWarning } from "../output/health.js";
 import { bytesText, propertyTable, sizeText, timeText } from "../output/table.js";
@@ -22,7 +23,7 @@ export function addStatus(program: Command, register: RegisterVerb): void {
     .option("-w, --watch", "print the status again whenever it changes");
   register<{ watch?: boolean }>(status, async (context, call) => {
     if (call.options.watch) return watchStatus(context);
-    const report = await context.withProgress("fetching status", context.client.admin.status());
+    const report = await context.withProgress("fetching status", fetchStatus(context));
     const namespaces = await namespacesForAdvice(context, report);
     return context.emit(statusRecord(report), () => statusText(context, report, namespaces));
   });
@@ -30,6 +31,15 @@ export function addStatus(program: Command, register: RegisterVerb): void {
     .command("health")
     .description("check health; exit code 1 if shards, replicas, nodes or voters are missing");
   register(health, showHealth);
+}
+
+async function fetchStatus(context: Context): Promise<ClusterStatus> {
+  const [status, mixed] = await Promise.all([
+    context.client.admin.status(),
+    mixedEndpoints(context),
+  ]);
+  if (mixed === undefined) return status;
+  return { ...status, identityProblem: [mixed, status.identityProblem].filter(Boolean).join("; ") };
 }
 
 /** The advice for cross-slot requests names an unused database. */
@@ -62,7 +72,7 @@ function watchStatus(context: Context): Promise<ExitCode> {
 }
 
 async function showHealth(context: Context): Promise<ExitCode> {
-  const pending = context.client.admin.status();
+  const pending = fetchStatus(context);
   // If no node responds, scripts still get the same fields.
   const report = await context.withProgress("fetching status", pending).catch((error: unknown) => {
     if (error instanceof CacheError) return error;
@@ -91,6 +101,7 @@ function statusRecord(status: ClusterStatus) {
   const { recovering, disks = [], linkProblems = [], shardWaits } = status;
   const recovery = recovering.length === 0 ? {} : { recovering };
   const problems = {
+    ...(status.identityProblem && { identityProblem: status.identityProblem }),
     ...(disks.length > 0 && { disks }),
     ...(linkProblems.length > 0 && { linkProblems }),
     ...(shardWaits && { shardWaits }),
@@ -154,6 +165,7 @@ function setAsideTexts({ disks = [] }: ClusterStatus): string[] {
         `Journal set aside on ${node} (${sizeText(bytes)}). On that machine:`,
         `  export   cachectl export rdb saved.rdb --from-data ${quoted}`,
         `  discard  rm -r ${quoted}`,
+        "It may be the only copy of its data, so export it before you discard it.",
       ].join("\n");
     }),
   );

@@ -8,6 +8,7 @@ import { durableMutants } from "./catalogue-durable.js";
 import { failoverMutants } from "./catalogue-failover.js";
 import { plainMutants } from "./catalogue-fast-path.js";
 import { hotKeyMutants } from "./catalogue-hot-keys.js";
+import { identityMutants } from "./catalogue-identity.js";
 import { leaseMutants } from "./catalogue-lease.js";
 import { leaseChangeMutants } from "./catalogue-lease-changes.js";
 import { linkMutants } from "./catalogue-links.js";
@@ -65,6 +66,7 @@ export const catalogue: readonly Mutant[] = [
   ...regionFailoverMutants,
   ...writeBehindMutants,
   ...controlPlaneMutants,
+  ...identityMutants,
   ...upgradeMutants,
   ...restartMutants,
   ...outageMutants,

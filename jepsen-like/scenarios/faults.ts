@@ -27,6 +27,13 @@ import {
   swizzleClog,
 } from "./faults/network-faults.js";
 import {
+  emptyMinority,
+  startWithJoin,
+  startWithOtherId,
+  startWithOtherVoters,
+  swapDirectories,
+} from "./faults/operator-faults.js";
+import {
   changeRelease,
   jumpWall,
   kill,
@@ -99,6 +106,11 @@ export const faults = {
   replace: (context) => replace(context, anyNode(context)),
   "copy-machine": (context) => startTwin(context, anyNode(context)),
   "restart-empty": (context) => restartEmpty(context, anyNode(context)),
+  "mistake-voters": (context) => startWithOtherVoters(context),
+  "mistake-join": (context) => startWithJoin(context),
+  "mistake-id": (context) => startWithOtherId(context),
+  "mistake-swapped-directories": (context) => swapDirectories(context),
+  "mistake-emptied-minority": (context) => emptyMinority(context),
   "change-release": (context) => changeRelease(context, anyNode(context)),
   "hang-disk": (context) => hangDisk(context, anyNode(context)),
   "hang-leader-disk": (context) => hangDisk(context, context.cluster.leader()),
@@ -173,6 +185,9 @@ export const regionFaultNames = allNames.filter((name) => name.includes("region"
 
 /** Faults that need a durable namespace. */
 export const journalFaultNames = allNames.filter((name) => /power-off|journal/.test(name));
+
+/** Operators' mistakes at a restart. */
+export const mistakeNames = allNames.filter((name) => name.startsWith("mistake-"));
 
 /** The faults of every cluster. */
 export const faultNames = allNames.filter(

@@ -7,7 +7,7 @@ import { settingsForLease } from "../../src/model/settings.js";
 import type { ClusterKnobs } from "../world/sim/sim-cluster.js";
 import { firstRelease } from "../world/sim/sim-network.js";
 import type { DurablePlan } from "./durable-workload.js";
-import { type FaultName, faultNames, journalFaultNames } from "./faults.js";
+import { type FaultName, faultNames, journalFaultNames, mistakeNames } from "./faults.js";
 import { fullNodeBytes } from "./memory-workload.js";
 import { type WorkloadKnobs, workloadNamespaces } from "./workload.js";
 
@@ -101,7 +101,7 @@ export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
     nestedWriters: overrides.only ? 0 : new Random(seed ^ 0x2e57).pick([0, 0, 0, 1]),
     redisClients: new Random(seed ^ 0x7ed15).pick([0, 0, 2, 3]),
   };
-  let plan = overrides.only === undefined ? withMerges(drawn) : drawn;
+  let plan = overrides.only === undefined ? withMistakes(withMerges(drawn)) : drawn;
   // Some clusters begin with the older release, and are upgraded if the seed says so.
   if (random.chance(0.2)) return { ...plan, knobs: { ...plan.knobs, release: firstRelease } };
   if (overrides.only === undefined && new Random(seed ^ 0xf010).chance(0.2))
@@ -154,6 +154,26 @@ function withMerges(plan: Plan): Plan {
   return { ...plan, faults: [...plan.faults, ...merges].sort((a, b) => a.at - b.at) };
 }
 
+/**
+ * Adds operators' mistakes to a third of the seeds. The first comes at once, since a wrong list of
+ * voters matters most before the Raft log is compacted.
+ */
+function withMistakes(plan: Plan): Plan {
+  const random = new Random(plan.seed ^ 0x0b5e);
+  if (!random.chance(1 / 3)) return plan;
+  const { faultsMs, knobs } = plan;
+  const { leaseMs } = knobs.settings;
+  const first = {
+    name: "mistake-voters",
+    at: 0,
+    duration: 3 * leaseMs,
+    seed: random.u32(),
+  } as const;
+  const drawn = drawFaults(random, { faultsMs, leaseMs, names: mistakeNames });
+  const mistakes = [first, ...drawn.filter(() => random.chance(0.25))];
+  return { ...plan, faults: [...plan.faults, ...mistakes].sort((a, b) => a.at - b.at) };
+}
+
 function drawNetwork(random: Random): ClusterKnobs["network"] {
   const delayMsMin = random.pick([0.05, 0.2, 1]);
   return {
@@ -182,7 +202,7 @@ const hardFaults: readonly FaultName[] = ["tear-last-write", "hand-over-and-cut"
 /** Some seeds use every fault, some only a few, repeatedly. */
 function drawNames(random: Random): readonly FaultName[] {
   const share = random.chance(0.3) ? 1 : 0.15 + random.float() * 0.5;
-  const names = faultNames.filter((name) => !mergeFaults.includes(name));
+  const names = faultNames.filter((name) => ![...mergeFaults, ...mistakeNames].includes(name));
   const drawn = [...names, ...hardFaults].filter(() => random.chance(share));
   return drawn.length === 0 ? ["kill", "pause", "isolate"] : drawn;
 }

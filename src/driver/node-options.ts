@@ -10,7 +10,7 @@ import type { Checkpoints } from "../ports/checkpoints.js";
 import type { Clock } from "../ports/clock.js";
 import type { Identity } from "../ports/identity.js";
 import type { JournalFiles } from "../ports/journal-files.js";
-import type { LogStore, StoredLog } from "../ports/log-store.js";
+import type { LogStore } from "../ports/log-store.js";
 import type { Logger } from "../ports/logger.js";
 import type { Metrics } from "../ports/metrics.js";
 import type { PeerTransport } from "../ports/peer-transport.js";
@@ -18,6 +18,7 @@ import type { StepRunner } from "../ports/step-runner.js";
 import type { Timers } from "../ports/timers.js";
 import type { JournalTuning } from "./journal/shard-journal.js";
 import type { CompactionPolicy } from "./raft/raft-driver.js";
+import type { NodeStart } from "./raft/start-decision.js";
 
 export type NodePorts = {
   readonly clock: Clock;
@@ -54,17 +55,8 @@ export type NodeOptions = {
   readonly requestsPerSecondMin?: number;
   /** Whether items stay fresh after an outage of any length, regardless of namespace settings. */
   readonly trustsOutages?: boolean;
-  /**
-   * The initial voters of the cluster, the same on every node. Empty if only their names are known.
-   */
-  readonly voters: readonly { readonly id: NodeId; readonly storeId: StoreId }[];
-  /** Whether `voters` are the current voters, as reported by the cluster that this node joined. */
+  /** Whether the node is configured to join a cluster, and so may not know its initial voters. */
   readonly joined: boolean;
-  /**
-   * The names of all initial voters of the cluster, this node included. Empty if the cluster
-   * already exists.
-   */
-  readonly founders: readonly NodeId[];
   /** Addresses for reaching peers, which override the registry. */
   readonly peers: ReadonlyMap<NodeId, string>;
   /** The voters' configured addresses. Registered and self-reported addresses take precedence. */
@@ -86,8 +78,7 @@ export type NodeOptions = {
   /** The seed for election timeouts. */
   readonly seed: number;
   readonly engine: CacheEngine;
-  /** The contents of the log store when it was opened. */
-  readonly stored: StoredLog;
+  readonly start: NodeStart;
   readonly ports: NodePorts;
   /** Called when the node has stopped because of an error. Its process should end. */
   readonly onFatal: (reason: string) => void;

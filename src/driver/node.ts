@@ -9,7 +9,6 @@ import type { ControlState } from "../core/control/state/control-state.js";
 import { isCurrent } from "../core/control/state/registry.js";
 import { shardMapOf } from "../core/control/state/shard-map-view.js";
 import type { LogEntry } from "../core/raft/log-entry.js";
-import { isValidVoter } from "../core/raft/membership.js";
 import { Raft } from "../core/raft/raft.js";
 import type { RoleState } from "../core/raft/ready.js";
 import type { Snapshot } from "../core/raft/snapshot.js";
@@ -22,6 +21,7 @@ import { Background } from "./background.js";
 import { type DepartureDeadlines, depart } from "./departure.js";
 import { DiskWatch } from "./disk-watch.js";
 import { DuplicateNodeIds } from "./duplicate-node-id.js";
+import { ForeignClusters } from "./foreign-clusters.js";
 import { HotKeys } from "./hot-keys/hot-keys.js";
 import { InternalErrors } from "./internal-errors.js";
 import { LeaderDriver } from "./leader-driver.js";
@@ -36,7 +36,6 @@ import { ClusterUpgrade } from "./raft/cluster-upgrade.js";
 import { applyFailure, ControlMachine } from "./raft/control-machine.js";
 import { LostVotes } from "./raft/lost-votes.js";
 import { RaftDriver } from "./raft/raft-driver.js";
-import { recoverLog } from "./raft/recover-log.js";
 import { type SubmitResult, Submitter } from "./raft/submitter.js";
 import { VoterChanges } from "./raft/voter-changes.js";
 import { openProcess, type RegisteredProcess } from "./registered-process.js";
@@ -75,6 +74,7 @@ export class NodeDriver {
   readonly #bootstrap: BootstrapDriver;
   readonly #lostVotes: LostVotes;
   readonly #duplicates: DuplicateNodeIds;
+  readonly #foreign: ForeignClusters;
   readonly #router: MessageRouter;
   readonly #ticker: Ticker;
   readonly #progressListeners: (() => void)[] = [];
@@ -88,7 +88,6 @@ export class NodeDriver {
   #stopped = false;
   #leaving = false;
 
-  /** @throws {CacheError} CORRUPT when the stored log must not be used (core/raft/recovery.ts) */
   constructor(options: NodeOptions) {
     this.options = options;
     this.background = new Background(options.ports);
@@ -98,9 +97,10 @@ export class NodeDriver {
     this.#directory = new PeerDirectory(options);
     this.self = options.self.id;
     this.#ticker = this.#newTicker();
-    const { clock, timers, transport, logger, metrics } = options.ports;
+    const { clock, timers, transport, logger } = options.ports;
     this.#restart = new WarmRestart(options.ports, () => this.#registration.restart());
-    const { stored, bootstrap: recovered } = recoverLog(options);
+    const { stored } = options.start;
+    this.#writeStart();
     const [random, now] = [new Random(options.seed), clock.now()];
     this.#raft = new Raft({ self: options.self, config: options.raftConfig, stored, random, now });
     this.#pacing = new Pacing(this, this.#raft, options.settings);
@@ -109,40 +109,32 @@ export class NodeDriver {
     const onFatal = (reason: string) => this.#fail(reason);
     this.errors = new InternalErrors(options.ports, onFatal);
     this.calls = new PeerCalls(options.ports);
-    this.#raftDriver = new RaftDriver({
-      raft: this.#raft,
-      stored,
-      store: this.disk.logStore,
-      transport,
-      machine: this.machine,
-      clock,
-      logger,
-      metrics,
-      compaction: options.compaction,
-      isMuted: () => this.#duplicates.isSuspected,
-      onRole: (role) => this.#changeRole(role),
-      wake: () => this.#schedule(),
-      onFatal,
-    });
+    this.#raftDriver = this.#newRaftDriver();
     if (stored.snapshot !== undefined) this.#restore(stored.snapshot);
     const { self, calls, machine } = this;
     const [raft, state, wake] = [this.#raft, () => this.state, () => this.#wake()];
     const common = { self, calls, clock, state, leader: () => this.leader };
     const propose = (command: Command) => this.#submitInternal(command, true);
     this.voters = new VoterChanges({ ...common, node: options, raft, propose, wake });
-    this.#bootstrap = new BootstrapDriver({ ...common, node: options, raft, recovered, onFatal });
+    this.#bootstrap = new BootstrapDriver({ ...common, node: options, raft, onFatal });
     this.#duplicates = new DuplicateNodeIds({
       ...common,
       node: options,
-      isBootstrapping: (peer) => this.#isBootstrappingWith(peer),
+      isBootstrapping: (peer) => this.#bootstrap.isBootstrappingWith(peer),
       holdsLease: () => this.holdsLease(),
       isLeaving: () => this.#leaving,
       mayLive: (member) => this.#leaderDriver.mayLive(member),
-      onArrival: (node, address) => this.#directory.learnAddress(node, address),
+      onArrival: (node, address) => this.learnAddress(node, address),
       onFatal,
     });
     const voters = () => raft.membership().voters;
-    this.#lostVotes = new LostVotes({ self: options.self, voters, logger });
+    this.#lostVotes = new LostVotes({ self: options.self, voters, logger, transport });
+    this.#foreign = new ForeignClusters({
+      node: options,
+      state,
+      membership: () => raft.membership(),
+      onSuperseded: () => this.#withdraw(),
+    });
     this.upgrade = new ClusterUpgrade({ ...options, self, raft, machine, transport });
     this.#leaderDriver = this.#newLeaderDriver();
     this.#submitter = new Submitter({
@@ -164,6 +156,33 @@ export class NodeDriver {
     this.#pacing.retime(state);
     this.#leaderDriver.onApplied(state, state, now);
     this.#listen();
+  }
+
+  #writeStart(): void {
+    const { start, ports, onFatal } = this.options;
+    for (const batch of start.writes) {
+      ports.logStore.write(batch, (error) => {
+        if (error !== undefined) onFatal(error.message);
+      });
+    }
+  }
+
+  #newRaftDriver(): RaftDriver {
+    const { ports, start, compaction } = this.options;
+    return new RaftDriver({
+      ...ports,
+      self: this.self,
+      raft: this.#raft,
+      stored: start.stored,
+      store: this.disk.logStore,
+      machine: this.machine,
+      compaction,
+      isMuted: () => this.#duplicates.isSuspected,
+      mayCampaign: () => this.#bootstrap.mayCampaign,
+      onRole: (role) => this.#changeRole(role),
+      wake: () => this.#schedule(),
+      onFatal: (reason) => this.#fail(reason),
+    });
   }
 
   #newTicker(): Ticker {
@@ -226,20 +245,18 @@ export class NodeDriver {
     this.machine.listen((state, before) => this.#onApplied(state, before));
     this.options.ports.transport.onMessage((from, message, process) => {
       // Before bootstrap, a node accepts messages only from peers that it has dialed (R10).
-      const isKnown = !this.#isBootstrappingWith(from) || this.#duplicates.hasDialed(from, process);
+      const isKnown =
+        !this.#bootstrap.isBootstrappingWith(from) || this.#duplicates.hasDialed(from, process);
       if (isKnown) this.#router.receive(from, message);
     });
   }
 
-  /** Whether the peer may belong to another cluster with the same node ids. */
-  #isBootstrappingWith(peer: NodeId): boolean {
-    if (this.#bootstrap.isPending) return true;
-    // Configured store ids fix the membership, but do not verify who connects with those ids ⚑.
-    // ⚑ listed-voter-probes-too
-    if (this.state.clusterId !== undefined) return false;
-    const { self, voters } = this.options;
-    const isListed = isValidVoter({ voters, learners: [] }, self);
-    return isListed && voters.some(({ id }) => id === peer) && this.raftStatus().lastIndex === 0;
+  /** Stops serving until the next start. The replicas stay, for a shutdown checkpoint. */
+  #withdraw(): void {
+    this.#raft.withdraw();
+    this.#role = { ...this.#role, leader: undefined };
+    this.#process?.leases.relinquish();
+    this.#wake();
   }
 
   #restore({ state, meta }: Snapshot): void {
@@ -303,6 +320,16 @@ export class NodeDriver {
     return this.#bootstrap.waitsFor;
   }
 
+  /** Why this node's cluster may not be the intended one, if anything suggests that. */
+  get identityProblem(): string | undefined {
+    return this.#foreign.problem;
+  }
+
+  /** Adds an address at which a member is tried while its registered one is unreachable. */
+  learnAddress(node: NodeId, address: string): void {
+    this.#directory.learnAddress(node, address);
+  }
+
   /** Voters whose data directory differs from the registered one, so that they cannot vote. */
   get lostVotes(): readonly NodeId[] {
     return this.#lostVotes.list(this.machine.state);
@@ -353,7 +380,8 @@ export class NodeDriver {
 
   /** This node's replica of a shard, if any. */
   shard(id: ShardId): ShardDriver | undefined {
-    return this.#process?.shards.get(id);
+    // Weak reads need no lease, so a node of a replaced cluster hides its replicas.
+    return this.#foreign.isSuperseded ? undefined : this.#process?.shards.get(id);
   }
 
   /** The last record of a replica, which may still be loading from disk. For checkers. */
@@ -499,7 +527,8 @@ export class NodeDriver {
     this.#restart.tick(now);
     this.#lostVotes.report(this.machine.state);
     this.#directory.updateRemoved(this.#raft.membership(), this.#raft.committedMembership());
-    if (!this.#bootstrap.isPending) this.#registration.tick(now);
+    this.#foreign.tick(now);
+    if (!this.#bootstrap.isPending && !this.#foreign.isSuperseded) this.#registration.tick(now);
   }
 
   /** Schedules a turn that performs all pending effects. */

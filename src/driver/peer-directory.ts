@@ -22,8 +22,10 @@ export class PeerDirectory {
 
   /** Sets the known addresses before any message arrives. */
   start(state: ControlState): void {
-    const { peers, firstAddresses, ports } = this.#options;
+    const { peers, firstAddresses, ports, start } = this.#options;
     const { transport } = ports;
+    // The log is not applied yet, and the flags may point at another cluster.
+    if (start.clusterId !== undefined) transport.setCluster(start.clusterId);
     transport.setVersion(state.clusterVersion);
     this.update(state);
     for (const node of new Set([...peers.keys(), ...firstAddresses.keys()]))

@@ -34,8 +34,6 @@ export class Registration {
   readonly #knowsLeader: () => boolean;
   /** When a leader was last known, or last searched for. */
   #leaderSeenAt: Instant = distantPast;
-  /** When this process lost track of the leader; undefined while a leader is known. */
-  #leaderlessSince: Instant | undefined;
   /** The random id of this process, and the number of times that it has re-registered. */
   readonly #process: string;
   #bootId: string;
@@ -104,24 +102,13 @@ export class Registration {
   tick(now: Instant): void {
     const state = this.#machine.state;
     const { self: own, onFatal } = this.#options;
-    const hasLeader = this.#knowsLeader();
-    if (hasLeader) this.#leaderSeenAt = now;
-    this.#leaderlessSince = hasLeader ? undefined : (this.#leaderlessSince ?? now);
+    if (this.#knowsLeader()) this.#leaderSeenAt = now;
     const isRecheckDue = now >= after(this.#leaderSeenAt, leaderTimeoutMs);
     const record = state.nodes.get(own.id);
     if (record?.state === "GONE" && record.bootId === this.#bootId && !isRecheckDue) {
       // The leader first replaces this node's vote. Until then, a quorum may need it.
       if (this.#isVoter()) return;
-      onFatal("it was removed from the cluster; it can rejoin with an empty data directory");
-      return;
-    }
-    const successor = this.#options.ports.transport.successor();
-    // A known leader of its own cluster proves that the cluster is not lost, so wait for one.
-    const isLeaderless =
-      this.#leaderlessSince !== undefined && now >= after(this.#leaderlessSince, leaderTimeoutMs);
-    if (isLeaderless && successor !== undefined) {
-      const reason = `it was removed: its cluster was replaced by cluster ${successor}`;
-      onFatal(`${reason}; it can rejoin with an empty data directory`);
+      onFatal("it was removed from the cluster; it can rejoin with a new data directory");
       return;
     }
     // An initial voter has the log from bootstrap on. Other nodes receive the log only after

@@ -14,6 +14,8 @@ import { type NodeDelays, slowNodeProblems } from "./slow-nodes.js";
 
 /** A snapshot of a cluster's observable state. */
 export type HealthInput = {
+  /** Why this cluster may not be the intended one. */
+  readonly identityProblem?: string | undefined;
   readonly shards: {
     readonly total: number;
     readonly serving: number;
@@ -78,6 +80,7 @@ export function healthOf(input: HealthInput): ClusterHealth {
   const unavailable = serving === 0 ? [] : unserved;
   const servingText = `${serving} of ${total} shards serve${shardList(", not ", unavailable)}`;
   const problems = [
+    ...(input.identityProblem ? [severe(input.identityProblem)] : []),
     ...(total === 0 ? [severe("the cluster is not set up yet")] : []),
     ...(input.shardWaits ?? []).map(severe),
     ...(input.recovering ?? []).map(recoveryProblem),
@@ -168,7 +171,26 @@ function unresponsiveProblems({ silent }: HealthInput): Problem[] {
   return [severe(`${silent.slice(0, listedMax).join(", ")}${more} ${verb} not answer`)];
 }
 
+/**
+ * The advice for a cluster whose replaced data directories rule out any election. Voters that only
+ * do not respond may return, so they are no reason for a recovery.
+ */
+export function recoveryAdvice(
+  input: Pick<HealthInput, "voters" | "lostVotes" | "hasLeader">,
+): string | undefined {
+  const { voters, lostVotes, hasLeader } = input;
+  if (hasLeader || lostVotes.length === 0 || 2 * lostVotes.length < voters.length) return undefined;
+  const intact = voters.filter((id) => !lostVotes.includes(id));
+  const source = intact.length === 0 ? "a backup" : `the data directory of ${intact.join(" or ")}`;
+  return (
+    `no quorum is possible with the new data directories of ${lostVotes.join(", ")}: ` +
+    `put the original ones back, or run \`cachectl raft recover\` on ${source}`
+  );
+}
+
 function voteProblems(input: HealthInput): Problem[] {
+  const advice = recoveryAdvice(input);
+  if (advice !== undefined) return [severe(advice)];
   const { voters, silentVoters, lostVotes, members } = input;
   const problems: Problem[] = [];
   const majority = Math.floor(voters.length / 2) + 1;

@@ -70,6 +70,8 @@ export const clusterId = (text: string): ClusterId => text as ClusterId;
 /** The id of a cluster recovered from a lost one's data. It encodes that relationship. */
 export const successorId = (lost: ClusterId, unique: string): ClusterId =>
   clusterId(`${lost}.${unique}`);
+/** Whether a cluster was recovered from another one. */
+export const isRecovered = (cluster: string): boolean => cluster.includes(".");
 /** Whether a cluster replaced another one, directly or through others. */
 export const isSuccessor = (one: string, of: string): boolean =>
   of !== "" && one.startsWith(`${of}.`);

@@ -10,7 +10,7 @@ import { fromUtf8, utf8 } from "../base/bytes.js";
 import { RingBuffer } from "../base/ring-buffer.js";
 import { CacheError } from "../model/cache-error.js";
 import type { ClusterVersion } from "../model/cluster-version.js";
-import { type StoreId, storeId } from "../model/ids.js";
+import { type NodeId, type StoreId, storeId } from "../model/ids.js";
 import type {
   LogStore,
   StoreBatch,
@@ -31,6 +31,7 @@ const waitingBatchesMax = 64;
 
 const keys = {
   storeId: "meta/store-id",
+  nodeId: "meta/node-id",
   batch: "meta/batch",
   hardState: "state/hard",
   snapshot: "state/snapshot",
@@ -143,6 +144,7 @@ class LevelLogStore implements LogStore {
   #firstIndex: number;
   #lastIndex: number;
   #batchNumber: number;
+  #nodeId: NodeId | undefined;
   #running: Promise<void> | undefined;
   #closed = false;
 
@@ -159,7 +161,8 @@ class LevelLogStore implements LogStore {
     this.#database = options.database;
     this.#mark = options.mark;
     this.#batchNumber = options.batch;
-    const { entries } = options.stored;
+    const { entries, nodeId } = options.stored;
+    this.#nodeId = nodeId;
     this.#firstIndex = entries[0]?.index ?? 1;
     this.#lastIndex = entries[entries.length - 1]?.index ?? 0;
   }
@@ -236,6 +239,10 @@ class LevelLogStore implements LogStore {
     }
     if (batch.hardState !== undefined) {
       operations.push({ type: "put", key: keys.hardState, value: batch.hardState });
+    }
+    if (batch.nodeId !== undefined && batch.nodeId !== this.#nodeId) {
+      operations.push({ type: "put", key: keys.nodeId, value: utf8(batch.nodeId) });
+      this.#nodeId = batch.nodeId;
     }
     return operations;
   }
@@ -365,7 +372,9 @@ async function readLog(database: Database): Promise<StoredLog> {
   }
   const hardState = await database.get(keys.hardState);
   const snapshot = await database.get(keys.snapshot);
+  const nodeId = await database.get(keys.nodeId);
   return {
+    ...(nodeId && { nodeId: fromUtf8(nodeId) as NodeId }),
     hardState: hardState && toUint8Array(hardState),
     snapshot: snapshot && toUint8Array(snapshot),
     entries,

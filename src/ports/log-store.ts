@@ -2,6 +2,7 @@
 // uses callbacks, so that the simulator needs no promises.
 
 import type { ClusterVersion } from "../model/cluster-version.js";
+import type { NodeId } from "../model/ids.js";
 
 /** Why a store operation failed. The node must stop, since Raft's safety depends on the disk. */
 export type StoreError = { readonly message: string };
@@ -16,6 +17,8 @@ export type StoreBatch = {
    * unchanged. The store prevents older releases from opening it.
    */
   readonly version?: ClusterVersion;
+  /** The node that the store belongs to; absent means unchanged. */
+  readonly nodeId?: NodeId;
   readonly hardState?: Uint8Array;
   /** Entries to write. They replace entries with the same index. */
   readonly entries: readonly StoredEntry[];
@@ -28,6 +31,8 @@ export type StoreBatch = {
 
 /** The contents of the store when it was opened. */
 export type StoredLog = {
+  /** Releases up to 0.6.0 neither write nor read it. */
+  readonly nodeId?: NodeId | undefined;
   readonly hardState: Uint8Array | undefined;
   readonly snapshot: Uint8Array | undefined;
   /** In order of index. */

@@ -23,7 +23,20 @@ export type PeerInfo = {
   readonly holdsVersion: boolean;
   /** The random id of the process; absent means an earlier release. */
   readonly process?: string;
+  /** The id of its data directory; empty or absent means an earlier release. */
+  readonly storeId?: string;
+  /** Its cluster when it connected; empty or absent if it had none. */
+  readonly cluster?: string;
   /** The address at which this node reached the peer; absent if only the peer has connected. */
+  readonly address?: string;
+};
+
+/** A node of another cluster, whose connection was therefore rejected. */
+export type ForeignPeer = {
+  /** The node that was dialed, or the one that dialed this node by its name. */
+  readonly node: NodeId;
+  readonly cluster: string;
+  /** Where this node dialed it, checking its certificate if TLS is on. Absent for a caller. */
   readonly address?: string;
 };
 
@@ -100,6 +113,6 @@ export type PeerTransport = {
    * They may have the same names, or use former addresses of this cluster's nodes.
    */
   setCluster(id: ClusterId): void;
-  /** The cluster that replaced this node's own, if one of its nodes has connected. */
-  successor(): ClusterId | undefined;
+  /** Sets the listener for each handshake with another cluster. Call this once. */
+  onForeignPeer(listener: (peer: ForeignPeer) => void): void;
 };

@@ -21,7 +21,6 @@ import {
 } from "./config/node-config.js";
 import { securityWarning } from "./config/node-security.js";
 import type { LauncherNotice, NodeNotice } from "./local/notices.js";
-import { withClusterVoters } from "./node/join-cluster.js";
 import { recoverStore } from "./node/recover-store.js";
 import { discardIfRemoved, markRemoved } from "./node/rejoin.js";
 import { type RunningNode, startNode } from "./node/start-node.js";
@@ -92,19 +91,17 @@ async function run(args: readonly string[]): Promise<void> {
   if (configured.rejoins && (await discardIfRemoved(configured.data))) {
     print(`${configured.id} was removed from its cluster, and joins as a new node`);
   }
-  const config = await withClusterVoters(configured, print);
+  const config = { ...configured, preallocates: true, print };
   const onFatal = (reason: string): void => {
-    // Like a node with a damaged store, a removed node must start again with an empty one.
+    // Like a node with a damaged store, a removed node must start again with a new one.
     const isRemoved = reason.includes("was removed");
     if (isRemoved && config.rejoins) markRemoved(config.data);
     fail(`${config.id}: ${reason}`, 1, isRemoved);
   };
   requireAddressable(config.memoryBytes);
   guardAgainstGarbage(config.memoryBytes);
-  const running = await startNode({ ...config, preallocates: true }, onFatal, () =>
-    readNodeFields(flags, process.cwd()),
-  );
-  printStartup(config);
+  const running = await startNode(config, onFatal, () => readNodeFields(flags, process.cwd()));
+  printStartup({ ...config, id: running.node.self });
   if (running.node.lostVotes.includes(config.id)) {
     const why = "its store ID in --voters is wrong, or the data directory was replaced";
     print(`${config.id} has no vote: ${why}; see \`cachectl status\` for the fix`);

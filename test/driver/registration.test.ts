@@ -7,8 +7,6 @@ import type { Submitter } from "../../src/driver/raft/submitter.js";
 import { Registration } from "../../src/driver/registration.js";
 import { threeNodes } from "../core/control/machine.js";
 
-const transport = { successor: () => undefined };
-
 it("exits only after it stops being a voter, since a quorum may need it", () => {
   const cluster = threeNodes();
   cluster.must(cluster.setState("n1", "GONE"));
@@ -17,7 +15,7 @@ it("exits only after it stops being a voter, since a quorum may need it", () => 
   const options = {
     self: { id: record?.id },
     voters: [],
-    ports: { transport, identity: { unique: () => record?.bootId } },
+    ports: { identity: { unique: () => record?.bootId } },
     onFatal: (reason: string) => reasons.push(reason),
   } as unknown as NodeOptions;
   let isVoter = true;
@@ -41,7 +39,7 @@ it("does not exit when a registration from before its removal is refused", () =>
   const options = {
     self: { id: record?.id },
     voters: [],
-    ports: { transport, identity: { unique: () => record?.bootId } },
+    ports: { identity: { unique: () => record?.bootId } },
     onFatal: (reason: string) => reasons.push(reason),
   } as unknown as NodeOptions;
   const machine = { state: cluster.state };
@@ -80,7 +78,7 @@ it("backs off until its committed registration is applied locally", () => {
   const options = {
     self: { id: cluster.member("n1").node },
     voters: [],
-    ports: { clock, transport, identity: { unique: () => "another process" } },
+    ports: { clock, identity: { unique: () => "another process" } },
   } as unknown as NodeOptions;
   const submitter = {
     submit: (_submission: unknown, done: (submitted: unknown) => void) => {
@@ -108,7 +106,7 @@ it.each([
   const options = {
     self: { id: cluster.member("n1").node },
     voters: [],
-    ports: { transport, identity: { unique: () => "another process" } },
+    ports: { identity: { unique: () => "another process" } },
     onFatal: (reason: string) => reasons.push(reason),
   } as unknown as NodeOptions;
   const submitter = {
@@ -126,32 +124,4 @@ it.each([
   isVoter = false;
   registration.tick(instant(10));
   expect(reasons).toEqual(["n1 was removed"]);
-});
-
-it("exits when a new cluster has replaced its own, unless its own has a leader", () => {
-  const cluster = threeNodes();
-  const record = cluster.state.nodes.get(cluster.member("n1").node);
-  const reasons: string[] = [];
-  const options = {
-    self: { id: record?.id },
-    ports: {
-      transport: { successor: () => "lost.next" },
-      identity: { unique: () => record?.bootId },
-    },
-    onFatal: (reason: string) => reasons.push(reason),
-  } as unknown as NodeOptions;
-  const submitter = { submit: () => undefined } as unknown as Submitter;
-  let knowsLeader = true;
-  const machine = { state: cluster.state } as ControlMachine;
-  const registration = new Registration(options, submitter, machine, {
-    voters: () => [],
-    votes: () => true,
-    knowsLeader: () => knowsLeader,
-  });
-  registration.tick(instant(10_000));
-  knowsLeader = false;
-  for (const at of [11_000, 15_999]) registration.tick(instant(at));
-  expect(reasons).toEqual([]);
-  registration.tick(instant(16_000));
-  expect(reasons).toEqual([expect.stringMatching(/was removed: .* lost\.next; .*empty data/)]);
 });

@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { Redis, type RedisOptions } from "ioredis";
 import { supportedVersions } from "../../src/model/cluster-version.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
-import { withClusterVoters } from "../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../src/server/node/start-node.js";
 import { eventually } from "../eventually.js";
 import { freePort } from "../support/port-block.js";
@@ -55,7 +54,7 @@ export async function startRedisNode(
     ...(isInitialVoter ? { shards: "8", "lease-ms": "10000" } : {}),
     ...extraFlags,
   };
-  const config = await withClusterVoters(readNodeConfig(new Map(Object.entries(flags)), "/"));
+  const config = readNodeConfig(new Map(Object.entries(flags)), "/");
   const running = await startNode(config, onFatal);
   await eventually(() => {
     if (isInitialVoter && running.node.servingShards().length < 8)

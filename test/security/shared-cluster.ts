@@ -8,7 +8,6 @@ import { connect } from "node:tls";
 import { supportedVersions } from "../../src/model/cluster-version.js";
 import type { Role } from "../../src/model/user.js";
 import { readNodeConfig } from "../../src/server/config/node-config.js";
-import { withClusterVoters } from "../../src/server/node/join-cluster.js";
 import { startNode } from "../../src/server/node/start-node.js";
 import { eventually, until } from "../eventually.js";
 import { PlainClient } from "../redis/plain-client.js";
@@ -41,7 +40,7 @@ async function startNodes() {
     http: addressOf(await freePort()),
     "redis-proxy": addressOf(ports.second),
   };
-  const config = await withClusterVoters(readNodeConfig(new Map(Object.entries(flags)), "/"));
+  const config = readNodeConfig(new Map(Object.entries(flags)), "/");
   const second = await startNode(config, (reason) => {
     throw new Error(reason);
   });

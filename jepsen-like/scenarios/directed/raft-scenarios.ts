@@ -5,10 +5,12 @@ import { commitScenarios } from "./raft-commits.js";
 import { memberScenarios } from "./raft-members.js";
 import { olderDiskScenarios } from "./raft-older-disks.js";
 import { voteScenarios } from "./raft-votes.js";
+import { startFlagScenarios } from "./start-flags.js";
 
 export const raftScenarios: readonly Directed[] = [
   ...voteScenarios,
   ...olderDiskScenarios,
   ...memberScenarios,
   ...commitScenarios,
+  ...startFlagScenarios,
 ];

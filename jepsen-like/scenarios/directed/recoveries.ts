@@ -101,4 +101,30 @@ const oldLeader: Directed = {
   },
 };
 
-export const recoveryScenarios: readonly Directed[] = [lateRequest, oldVoter, oldLeader];
+/** The majority had only lost power, and boots again after the recovery. */
+const oldQuorum: Directed = {
+  name: "recovery-old-quorum",
+  rule: "§11 a quorum of the replaced cluster stays up, and neither serves nor stores anything",
+  script(stage) {
+    const from = stage.node(3);
+    const old = stage.others(from);
+    for (const node of old) stage.kill(node);
+    loseCluster(stage, from, []);
+    from.boot();
+    stage.eventually("a leader", () => stage.cluster.leader() === from);
+    for (const node of old) node.boot();
+    stage.runFor(3000);
+    const syncs = old.map(({ disk }) => disk.syncs).join();
+    stage.runFor(8000);
+    stage.demand(old.map(({ disk }) => disk.syncs).join() === syncs, "I1", "the old log grows");
+    for (const node of old) {
+      const driver = node.running?.driver;
+      stage.demand(driver !== undefined, "I14", `${node.id} took the removal path`);
+      stage.demand(driver?.holdsLease() === false, "I1", `${node.id} serves the old cluster`);
+      stage.kill(node);
+      node.loseDisk();
+    }
+  },
+};
+
+export const recoveryScenarios: readonly Directed[] = [lateRequest, oldVoter, oldLeader, oldQuorum];

@@ -6,7 +6,7 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { hash32 } from "../../../src/base/hash.js";
 import { Random } from "../../../src/base/random.js";
 import { decodeSnapshot } from "../../../src/core/raft/record-codec.js";
-import type { StoreId } from "../../../src/model/ids.js";
+import type { NodeId, StoreId } from "../../../src/model/ids.js";
 import type { Checkpoints } from "../../../src/ports/checkpoints.js";
 import type { LogStore, StoreBatch, StoredLog, StoreError } from "../../../src/ports/log-store.js";
 import { type EventCounts, zeroEventCounts } from "./facts.js";
@@ -60,6 +60,7 @@ export class SimDisk {
   readonly #random: Random;
   readonly #config: DiskConfig;
   readonly #entries = new Map<number, Uint8Array>();
+  #nodeId: NodeId | undefined;
   #hardState: Uint8Array | undefined;
   #snapshot: Uint8Array | undefined;
   #pending: PendingWrite[] = [];
@@ -113,6 +114,7 @@ export class SimDisk {
   read(): StoredLog {
     const indexes = [...this.#entries.keys()].sort((a, b) => a - b);
     return {
+      ...(this.#nodeId && { nodeId: this.#nodeId }),
       hardState: this.#hardState,
       snapshot: this.#snapshot,
       entries: indexes.map((index) => ({
@@ -133,6 +135,7 @@ export class SimDisk {
     return (to = this) => {
       to.#entries.clear();
       for (const [index, bytes] of entries) to.#entries.set(index, bytes);
+      to.#nodeId = this.#nodeId;
       to.#hardState = hardState;
       to.#snapshot = snapshot;
       to.#checkpoint = checkpoint;
@@ -345,6 +348,7 @@ export class SimDisk {
   #apply(batch: StoreBatch): void {
     this.#syncs++;
     this.#tornAt = 0;
+    this.#nodeId = batch.nodeId ?? this.#nodeId;
     const { truncateFrom, purgeTo } = batch;
     if (truncateFrom !== undefined || purgeTo !== undefined) {
       for (const index of [...this.#entries.keys()]) {

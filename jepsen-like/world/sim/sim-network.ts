@@ -8,10 +8,11 @@ import {
   supportedVersions,
   supportsVersion,
 } from "../../../src/model/cluster-version.js";
-import { type ClusterId, isSuccessor, type NodeId } from "../../../src/model/ids.js";
+import type { ClusterId, NodeId } from "../../../src/model/ids.js";
 import { limits } from "../../../src/model/limits.js";
 import type {
   Admission,
+  ForeignPeer,
   PeerInfo,
   PeerLane,
   PeerMessage,
@@ -64,9 +65,11 @@ type Endpoint = {
   readonly addresses: Map<NodeId, readonly string[]>;
   /** The cluster's version as this process knows it. */
   version: ClusterVersion;
-  /** Its cluster, once it knows one, and the one that replaced it. */
+  /** Its cluster, once it knows one. */
   cluster: ClusterId | undefined;
-  successor: ClusterId | undefined;
+  onForeignPeer: ((peer: ForeignPeer) => void) | undefined;
+  /** When it dials each process of another cluster again. */
+  readonly redialAt: Map<Endpoint, number>;
   handler: ((from: NodeId, message: PeerMessage, process: string) => void) | undefined;
   onLoss: ((peer: NodeId) => void) | undefined;
   /** The peers for which a call of `onLoss` is scheduled, and its time. */
@@ -174,7 +177,8 @@ export class SimNetwork {
       addresses: dialled,
       version,
       cluster: undefined,
-      successor: undefined,
+      onForeignPeer: undefined,
+      redialAt: new Map(),
       handler: undefined,
       onLoss: undefined,
       lossDue: new Map(),
@@ -209,7 +213,9 @@ export class SimNetwork {
       setCluster: (id) => {
         endpoint.cluster = id;
       },
-      successor: () => endpoint.successor,
+      onForeignPeer: (listener) => {
+        endpoint.onForeignPeer = listener;
+      },
       onPeerConnect: (receive) => {
         endpoint.onPeerConnect = receive;
       },
@@ -219,7 +225,7 @@ export class SimNetwork {
       peerInfo: (peer) => {
         if (peer === node) return facts;
         const other = this.#connectedPeer(endpoint, peer);
-        return other && { ...other.facts, address: other.address };
+        return other && { ...other.facts, address: other.address, cluster: other.cluster ?? "" };
       },
       setVersion: (raised) => {
         endpoint.version = Math.max(raised, facts.versions.oldest);
@@ -387,6 +393,7 @@ export class SimNetwork {
     if (link.cut === "refuse" && message.kind === "answer") {
       this.#reportLoss(target, source.node, resetMs);
     }
+    if (areForeign(source, target)) this.#reportForeign(source, target);
     if (link.cut === "refuse" || !areCompatible(source, target)) return false;
     if (!this.#isAdmitted(source, target)) return false;
     if (this.intercept?.({ from: source.node, to, lane, message }) === true) return true;
@@ -415,6 +422,18 @@ export class SimNetwork {
       this.#transmit(source, { link, lane, message, target });
     }
     return true;
+  }
+
+  #reportForeign(source: Endpoint, target: Endpoint): void {
+    const { now } = this.#scheduler;
+    if (now < (source.redialAt.get(target) ?? 0) || !this.#isOpenBetween(source, target)) return;
+    source.redialAt.set(target, now + retryMs);
+    const caller = { node: source.node, cluster: source.cluster ?? "" };
+    const dialed = { node: target.node, cluster: target.cluster ?? "", address: target.address };
+    this.#scheduler.after(2 * this.#config.delayMsMax, () => {
+      target.process.run("call", () => target.onForeignPeer?.(caller));
+      source.process.run("answer", () => source.onForeignPeer?.(dialed));
+    });
   }
 
   #transmit(source: Endpoint, sent: InFlight & { readonly link: Link }): void {
@@ -486,16 +505,15 @@ export class SimNetwork {
  * other's cluster version.
  */
 function areCompatible(one: Endpoint, other: Endpoint): boolean {
-  const [ours, theirs] = [one.cluster, other.cluster];
-  if (ours !== undefined && theirs !== undefined && ours !== theirs) {
-    if (isSuccessor(theirs, ours)) one.successor = theirs;
-    if (isSuccessor(ours, theirs)) other.successor = ours;
-    return false;
-  }
+  if (areForeign(one, other)) return false;
   const version = Math.max(one.version, other.version);
   return (
     supportsVersion(one.facts.versions, version) && supportsVersion(other.facts.versions, version)
   );
+}
+
+function areForeign({ cluster: ours }: Endpoint, { cluster: theirs }: Endpoint): boolean {
+  return ours !== undefined && theirs !== undefined && ours !== theirs;
 }
 
 function dials(source: Endpoint, { node, address }: Endpoint): boolean {

@@ -10,6 +10,11 @@ import { decodeSnapshot } from "../../../src/core/raft/record-codec.js";
 import { NodeDriver } from "../../../src/driver/node.js";
 import type { NodeOptions } from "../../../src/driver/node-options.js";
 import { recoverCluster } from "../../../src/driver/raft/recover-cluster.js";
+import {
+  decideStart,
+  type NodeStart,
+  type StartFlags,
+} from "../../../src/driver/raft/start-decision.js";
 import { CacheError } from "../../../src/model/cache-error.js";
 import { type NodeId, nodeId, type StoreId, storeId } from "../../../src/model/ids.js";
 import type { CacheEngine } from "../../../src/model/shard-store.js";
@@ -41,16 +46,18 @@ import { withStrictErrors } from "./strict-errors.js";
 /** The parts that all nodes of a cluster share. */
 export type SharedNodeOptions = Pick<
   NodeOptions,
-  | "voters"
   | "firstAddresses"
-  | "founders"
   | "joined"
   | "expectedNodes"
   | "settings"
   | "shardCount"
   | "raftConfig"
   | "compaction"
->;
+> &
+  Pick<StartFlags, "voters" | "founders">;
+
+/** How an operator's start differs from the node's usual one. */
+export type StartMistake = { readonly flags?: Partial<StartFlags>; readonly disk?: SimDisk };
 
 /** A running process and its parts that the world uses. */
 export type RunningNode = {
@@ -114,7 +121,12 @@ export function firstAddressOf(id: NodeId): string {
 }
 
 /** A disk, and the address of the process that runs on it. */
-type Machine = { readonly disk: SimDisk; readonly address: string; readonly end: NodeId };
+type Machine = {
+  readonly disk: SimDisk;
+  readonly address: string;
+  readonly end: NodeId;
+  readonly flags?: Partial<StartFlags>;
+};
 
 /** The other machine's name and address, where a second process of a node runs. */
 export function twinOf(id: NodeId): string {
@@ -210,12 +222,12 @@ export class SimNode {
   }
 
   /** Starts a process on the current disk, unless one runs. */
-  boot(): void {
+  boot(mistake: StartMistake = {}): void {
     if (this.#running !== undefined) return;
     if (this.#removed) this.#disk = this.#newDisk();
     this.#removed = false;
     const { address, end } = this;
-    this.#start({ disk: this.#spare ?? this.#disk, address, end }, (running) => {
+    this.#start({ disk: this.#spare ?? this.#disk, address, end, ...mistake }, (running) => {
       this.#running = running;
     });
   }
@@ -244,12 +256,13 @@ export class SimNode {
       const of = (): NodeDriver | undefined => running?.driver;
       const served = { requests: 0 };
       const own = this.#nodeOptions(machine, { process, clock, of });
-      const driver = this.#startDriver(
-        process,
-        { ...own, ...this.#loadOptions(served) },
-        machine.disk,
-      );
-      if (driver === undefined) return;
+      const start = this.#decideStart(machine);
+      if (start === undefined) {
+        process.kill();
+        return;
+      }
+      const options = { ...own, ...this.#loadOptions(served), start };
+      const driver = withStrictErrors(new NodeDriver(options));
       if (this.#options.isWatched) driver.onTick(() => "again");
       const services = createNodeServices(driver, { pid: this.#boots });
       const { admin, resharding, cluster } = services.backend;
@@ -482,17 +495,23 @@ export class SimNode {
   }
 
   /** Returns undefined if the process must not start on this disk, and so ends at once. */
-  #startDriver(process: SimProcess, options: NodeOptions, disk: SimDisk): NodeDriver | undefined {
+  #decideStart({ disk, flags }: Machine): NodeStart | undefined {
+    const { voters, founders } = this.#options.setting();
+    const directory = { storeId: disk.storeId, stored: disk.read() };
+    const given = { id: this.id, voters, founders, ...flags };
+    const owner = directory.stored.nodeId ?? this.id;
     try {
-      const driver = withStrictErrors(new NodeDriver(options));
+      const start = decideStart(directory, given);
       demand(!disk.isCorrupt, "corruption", () => `${this.id} starts on a damaged store`);
-      return driver;
+      demand(start.self.id === owner, "I5", () => `${given.id} starts on the store of ${owner}`);
+      for (const line of start.warnings) this.logger.note(line);
+      return start;
     } catch (error) {
-      if (!(error instanceof CacheError) || error.code !== "CORRUPT") throw error;
-      demand(disk.isCorrupt, "corruption", () => `${this.id} refuses its store: ${error.message}`);
-      this.#options.facts.refusedStores++;
+      if (!(error instanceof CacheError)) throw error;
+      const isJustified = error.code === "CORRUPT" ? disk.isCorrupt : given.id !== owner;
+      demand(isJustified, "corruption", () => `${this.id} refuses its store: ${error.message}`);
+      if (disk.isCorrupt) this.#options.facts.refusedStores++;
       this.logger.note(`refuses to start: ${error.message}`);
-      process.kill();
       return undefined;
     }
   }
@@ -560,10 +579,10 @@ export class SimNode {
   #nodeOptions(
     { disk, address, end }: Machine,
     { process, clock, of }: { process: SimProcess; clock: SimClock; of: TappedDriver },
-  ): NodeOptions {
+  ): Omit<NodeOptions, "start"> {
     const name = `${this.id}#${this.#boots}`;
     const isOld = this.release.versions.newest === 1;
-    const facts = isOld ? this.release : { ...this.release, process: name };
+    const facts = isOld ? this.release : { ...this.release, process: name, storeId: disk.storeId };
     const { id, scheduler, random, network, metrics, tap, timerLateMsMax } = this.#options;
     const { itemBytesMax: bytesMax } = this.#options;
     const memory = bytesMax === undefined ? engineMemory : { ...engineMemory, bytesMax };
@@ -596,7 +615,6 @@ export class SimNode {
       peers: new Map(),
       seed,
       engine: tap(createCacheEngine({ limits: engineLimits, memory, steps }), of),
-      stored: disk.read(),
       // Segments are replaced often, and faults hit unfinished bases.
       journalPace: { slackBytes: 16 * 1024, chunkBytes: 512, chunkPauseMs: 15 },
       ports: {

@@ -53,6 +53,11 @@ export type BootstrapStep =
   /** This node must not take part with its current data. */
   | { readonly kind: "refuse"; readonly reason: string };
 
+/** The other node may have the last copy of the cluster's data. */
+const joinOrRecover =
+  "use --join if that cluster has a leader; otherwise run `cachectl raft status` there, " +
+  "which shows whether it needs `cachectl raft recover`";
+
 /** The number of most recently lost disks to remember. */
 const lostDisksMax = 32;
 
@@ -284,7 +289,7 @@ export class ClusterBootstrap {
     // ⚑ forgotten-agreement
     if (voters !== undefined) return { kind: "begin", voters };
     const reason = "its data directory lacks acknowledged entries and may be an older copy";
-    return { kind: "refuse", reason: `${reason}; start with an empty one` };
+    return { kind: "refuse", reason: `${reason}; keep it, and start with a new one` };
   }
 
   /**
@@ -336,7 +341,7 @@ export class ClusterBootstrap {
         status.address === "" ? "" : `, where ${id} is the node at ${status.address}`;
       const isHere = this.#isExpectedAt(status.address);
       return isHere
-        ? `${name}, which belongs to a cluster: empty its data directory, too, or use --join`
+        ? `${name}, which belongs to a cluster: ${joinOrRecover}`
         : `${name}, which belongs to a cluster${elsewhere}: to add this node there, use --join`;
     }
     const undecided = undecidedOf(status);
@@ -344,10 +349,11 @@ export class ClusterBootstrap {
       return `${name}, which is configured with other voters (${undecided.names.join(", ")})`;
     }
     if (undecided !== undefined && includesMember(undecided.gone, this.#self)) {
-      return `${name}, which considers this node's data directory lost: start with an empty one`;
+      return `${name}, which considers this node's data directory lost: start with a new one`;
     }
     if (status.kind === "begun" && !includesMember(status.voters, this.#self)) {
-      return `${name}, which bootstrapped without this data directory: empty that of ${name}, too`;
+      const remedy = `if no leader is elected, move that of ${name} aside and restart it`;
+      return `${name}, which bootstrapped without this data directory: ${remedy}`;
     }
     const undecidedMembers = this.others.flatMap(
       (other) => undecidedOf(this.#statuses.get(other))?.self ?? [],

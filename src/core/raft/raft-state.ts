@@ -95,6 +95,8 @@ export class RaftState {
    * of the log. The disk was then restored from an older backup (R7).
    */
   lostIndex: LogIndex = logIndex(0);
+  /** See {@link Raft.withdraw}. */
+  hasWithdrawn = false;
   /** The hard state of the last finished batch. */
   durable: HardState;
 
@@ -152,6 +154,7 @@ export class RaftState {
 
   /** Whether this node may vote and campaign (R7, R9). */
   get canVote(): boolean {
+    if (this.hasWithdrawn) return false;
     // ⚑ no-candidate-without-lost-entries
     return !this.hasLostEntries && isValidVoter(this.memberships.current, this.self);
   }

@@ -75,8 +75,15 @@ export class Raft {
     state.resetElectionTimer();
   }
 
+  /** Leaves the group until the next start: the node steps down, and ignores all messages. */
+  withdraw(): void {
+    this.#state.hasWithdrawn = true;
+    this.#state.becomeFollower(this.#state.term, undefined);
+  }
+
   /** Handles a peer's message. An invalid one is dropped and counted, never thrown. */
   step(message: RaftMessage, now: Instant): void {
+    if (this.#state.hasWithdrawn) return;
     this.#state.advanceTime(now);
     dispatch(this.#state, message);
     this.#guard.check(this.#state);
@@ -248,7 +255,8 @@ export class Raft {
 
   /**
    * Makes a snapshot of the state at an applied index. Store it durably, then call `compact`.
-   * Returns undefined while a leader's newer snapshot waits to be installed.
+   * Returns undefined while a leader's newer snapshot waits to be installed, or the voters are
+   * unknown (R13).
    */
   makeSnapshot(appliedIndex: LogIndex, state: Uint8Array): Snapshot | undefined {
     const { log, memberships, pendingSnapshot } = this.#state;
@@ -260,6 +268,8 @@ export class Raft {
     const lastTerm = log.termAt(appliedIndex);
     assert(lastTerm !== undefined, () => `the term at ${appliedIndex} is known`);
     const membership = memberships.at(appliedIndex);
+    // ⚑ unknown-voters-are-not-compacted
+    if (membership.voters.length === 0) return undefined;
     return makeSnapshot({ lastIndex: appliedIndex, lastTerm, membership, state });
   }
 

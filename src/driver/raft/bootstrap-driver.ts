@@ -14,21 +14,19 @@ import {
   toLegacyStatus,
 } from "../../core/raft/bootstrap.js";
 import { decodeMessage } from "../../core/raft/codec.js";
-import type { GroupMember } from "../../core/raft/membership.js";
+import { allMembers, type GroupMember, isValidVoter } from "../../core/raft/membership.js";
 import type { Raft } from "../../core/raft/raft.js";
 import type { NodeId } from "../../model/ids.js";
 import type { StoreBatch } from "../../ports/log-store.js";
 import type { NodeOptions } from "../node-options.js";
 import type { PeerCalls } from "../peer-calls.js";
-import { groupStartBatch, initialBatch, promiseBatch, type RecoveredLog } from "./recover-log.js";
+import { groupStartBatch, initialBatch, promiseBatch } from "./initial-batches.js";
 
 export type BootstrapDriverOptions = {
   readonly node: NodeOptions;
   readonly raft: Raft;
   readonly calls: PeerCalls;
   readonly state: () => ControlState;
-  /** The state on the node's disk; undefined if the node already belongs to a group. */
-  readonly recovered: RecoveredLog["bootstrap"];
   readonly onFatal: (reason: string) => void;
 };
 
@@ -48,11 +46,12 @@ export class BootstrapDriver {
 
   constructor(options: BootstrapDriverOptions) {
     this.#options = options;
-    const { node, calls, recovered } = options;
-    this.#isPending = recovered !== undefined;
+    const { node, calls } = options;
+    const { bootstrap: promises, initialVoters } = node.start;
+    this.#isPending = promises !== undefined;
     const addresses = [node.address, node.firstAddresses.get(node.self.id) ?? node.address];
     this.#bootstrap =
-      recovered && new ClusterBootstrap(node.self, node.founders, { ...recovered, addresses });
+      promises && new ClusterBootstrap(node.self, initialVoters, { ...promises, addresses });
     calls.serve("found", ({ from, payload, reply }) => {
       const request = payload.length === 0 ? undefined : requestFormat.decode(payload);
       this.#bootstrap?.onRequest(from, request);
@@ -70,7 +69,44 @@ export class BootstrapDriver {
    * Why bootstrap is waiting, as text for operators; undefined once the node belongs to a group.
    */
   get waitsFor(): string | undefined {
-    return this.#isPending ? this.#bootstrap?.describeWait() : undefined;
+    if (this.#isPending) return this.#bootstrap?.describeWait();
+    const voter = this.#voterWithCluster();
+    return voter && `${voter}, which already has a cluster: if this node is new to it, use --join`;
+  }
+
+  /**
+   * An empty log cannot win an election in a cluster that exists. It could only found a second one,
+   * if `--voters` lists a majority of new directories beside a member.
+   */
+  get mayCampaign(): boolean {
+    // ⚑ no-bootstrap-beside-a-member
+    return this.#voterWithCluster() === undefined;
+  }
+
+  /** Whether the peer may belong to another cluster with the same node ids. */
+  isBootstrappingWith(peer: NodeId): boolean {
+    if (this.#isPending) return true;
+    // Configured store ids fix the membership, but do not verify who connects with those ids ⚑.
+    // ⚑ listed-voter-probes-too
+    if (this.#options.state().clusterId !== undefined) return false;
+    return this.#listedVoters().some(({ id }) => id === peer);
+  }
+
+  /** The voters that this node was started with, while it is one of them and has no entry. */
+  #listedVoters(): readonly GroupMember[] {
+    const { node, raft } = this.#options;
+    const { kind, stored } = node.start;
+    const isListed = kind === "new" && isValidVoter(stored.bootstrap, node.self);
+    return isListed && raft.status().lastIndex === 0 ? stored.bootstrap.voters : [];
+  }
+
+  #voterWithCluster(): NodeId | undefined {
+    const { node, state } = this.#options;
+    if (state().clusterId !== undefined) return undefined;
+    return this.#listedVoters().find(({ id }) => {
+      const { address, cluster = "" } = node.ports.transport.peerInfo(id) ?? {};
+      return address !== undefined && cluster !== "";
+    })?.id;
   }
 
   /** Polls the other voters and advances the bootstrap. */
@@ -99,6 +135,10 @@ export class BootstrapDriver {
    * @throws {DecodeError} when the message is malformed
    */
   isPremature(payload: Uint8Array): boolean {
+    // An emptied member that starts without flags must not take over the log of its old cluster,
+    // which it would then lead alone.
+    // ⚑ sole-founder-follows-nobody
+    if (this.#isFoundingAlone()) return true;
     if (!this.#isPending) return false;
     const { from: id, fromStoreId: storeId } = decodeMessage(payload);
     const status = this.#bootstrap?.status;
@@ -110,6 +150,13 @@ export class BootstrapDriver {
       this.#begin(status.voters);
     }
     return this.#isPending;
+  }
+
+  #isFoundingAlone(): boolean {
+    const { node, state, raft } = this.#options;
+    if (state().clusterId !== undefined) return false;
+    const membership = raft.membership();
+    return allMembers(membership).length === 1 && isValidVoter(membership, node.self);
   }
 
   #statusFor(requester: NodeId, isLegacyPeer: boolean): BootstrapStatus | undefined {

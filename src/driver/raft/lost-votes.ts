@@ -6,11 +6,13 @@ import type { ControlState } from "../../core/control/state/control-state.js";
 import type { GroupMember } from "../../core/raft/membership.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Logger } from "../../ports/logger.js";
+import type { PeerTransport } from "../../ports/peer-transport.js";
 
 export type LostVotesOptions = {
   readonly self: GroupMember;
   readonly voters: () => readonly GroupMember[];
   readonly logger: Logger;
+  readonly transport: Pick<PeerTransport, "peerInfo">;
 };
 
 export class LostVotes {
@@ -25,8 +27,13 @@ export class LostVotes {
 
   /** The voters that cannot vote. */
   list({ nodes }: ControlState): readonly NodeId[] {
-    const { self, voters } = this.#options;
-    const storeOf = (id: NodeId) => (id === self.id ? self.storeId : nodes.get(id)?.storeId);
+    const { self, voters, transport } = this.#options;
+    const storeOf = (id: NodeId): string | undefined => {
+      if (id === self.id) return self.storeId;
+      // Without a leader, a new store cannot register. Only its handshake shows it.
+      const peer = transport.peerInfo(id);
+      return (peer?.address !== undefined && peer.storeId) || nodes.get(id)?.storeId;
+    };
     return voters()
       .filter(({ id, storeId }) => (storeOf(id) ?? storeId) !== storeId)
       .map(({ id }) => id);

@@ -32,6 +32,7 @@ export type StateMachine = {
 };
 
 export type RaftDriverOptions = {
+  readonly self: NodeId;
   readonly raft: Raft;
   /** The state that the core started from. */
   readonly stored: StoredState;
@@ -45,6 +46,8 @@ export type RaftDriverOptions = {
   readonly compaction: CompactionPolicy | undefined;
   /** Whether this process must currently neither send nor handle Raft messages. */
   readonly isMuted: () => boolean;
+  /** Whether this node may ask for votes. */
+  readonly mayCampaign: () => boolean;
   readonly onRole: (role: RoleState) => void;
   /** Schedules a call of `settle`. */
   readonly wake: () => void;
@@ -235,6 +238,7 @@ export class RaftDriver {
     this.#isWriting = true;
     const batch = {
       version: this.#logVersion.required,
+      nodeId: this.#options.self,
       hardState: encodeHardState(ready.hardState),
       entries: ready.entries.map((entry) => ({ index: entry.index, bytes: encodeEntry(entry) })),
       ...(ready.truncateFrom === undefined ? {} : { truncateFrom: ready.truncateFrom }),
@@ -338,6 +342,7 @@ export class RaftDriver {
     if (messages.length > 0 && this.#options.isMuted()) return;
     for (const message of messages) {
       if (!this.#canPeerDecode(message)) continue;
+      if (message.kind === "vote" && !this.#options.mayCampaign()) continue;
       const payload = encodeMessage(message);
       const lane = message.kind === "snapshotChunk" ? "bulk" : "control";
       this.#options.transport.send(message.to as NodeId, lane, { kind: "raft", payload });

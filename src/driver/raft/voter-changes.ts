@@ -220,7 +220,7 @@ export class VoterChanges {
    */
   #areInitialVoters(voters: readonly NodeId[]): boolean {
     const { node } = this.#options;
-    const first = node.founders.length > 0 ? node.founders : node.voters.map(({ id }) => id);
+    const first = node.start.initialVoters;
     const isSame = first.length === voters.length && first.every((id) => voters.includes(id));
     return isSame && !node.joined;
   }

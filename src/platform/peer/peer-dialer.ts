@@ -5,13 +5,13 @@ import { status } from "@grpc/grpc-js";
 import type { cache } from "../../gen/messages.js";
 import type { NodeId } from "../../model/ids.js";
 import type { Logger } from "../../ports/logger.js";
-import type { Admission } from "../../ports/peer-transport.js";
+import type { Admission, ForeignPeer } from "../../ports/peer-transport.js";
 import type { DialSecurity } from "../../protocol/stream/dialed-stream.js";
 import type { CloseStatus, FrameStream } from "../../protocol/stream/frame-stream.js";
 import { awaitHello, type ConnectionOptions, type PeerConnection } from "./peer-connection.js";
 import { dialPeer } from "./peer-dialing.js";
 import { encodePeerFrame } from "./peer-frames.js";
-import { type Handshake, peerInfoOf } from "./peer-hello.js";
+import { type Handshake, peerInfoOf, rejectingCluster } from "./peer-hello.js";
 
 /** The timeout for the peer to respond to the hello, or to close a retiring connection. */
 const helloMsMax = 1000;
@@ -41,6 +41,7 @@ export type PeerDialerOptions = {
   readonly hasInbound: () => boolean;
   /** Called with the peer's response to the hello. */
   readonly onAdmission: (admission: Admission) => void;
+  readonly onForeignPeer: (peer: ForeignPeer) => void;
   readonly logger: Logger;
 };
 
@@ -152,6 +153,7 @@ export class PeerDialer {
     const { hello, peer, security, hasTls, isRemoved, hasInbound } = this.#options;
     if (isRemoved() && !hasInbound()) return;
     const tls = security(this.#failures);
+    const isVerified = tls !== undefined || !hasTls;
     let carrier: "socket" | "grpc" = "socket";
     const stream = dialPeer(this.address, tls, () => {
       carrier = "grpc";
@@ -163,12 +165,19 @@ export class PeerDialer {
       (response) => {
         if (this.#stream !== stream || !this.#validateHello(response)) return undefined;
         this.#options.logger.debug("peer connected", { peer, carrier });
-        const isBidirectional = carrier === "socket" && (tls !== undefined || !hasTls);
+        const isBidirectional = carrier === "socket" && isVerified;
         const parts = { stream, peer, hello: response, isDialed: true, isBidirectional };
         return this.#onConnected(this.#options.open(parts));
       },
       (closeStatus) => {
-        if (this.#stream === stream) this.#onClosed(closeStatus);
+        if (this.#stream !== stream) return;
+        const foreign = {
+          node: peer,
+          address: this.address,
+          cluster: rejectingCluster(closeStatus.details),
+        };
+        this.#onClosed(closeStatus);
+        if (isVerified && hello.isForeign(foreign.cluster)) this.#options.onForeignPeer(foreign);
       },
     );
     this.#timer = setTimeout(() => this.#reconnectLater("no answer"), helloMsMax);

@@ -8,7 +8,7 @@ import {
   type SupportedVersions,
   supportsVersion,
 } from "../../model/cluster-version.js";
-import { type ClusterId, clusterId, isSuccessor, type NodeId } from "../../model/ids.js";
+import type { NodeId } from "../../model/ids.js";
 import type { PeerInfo } from "../../ports/peer-transport.js";
 
 /** What a node advertises about itself and its cluster. */
@@ -26,8 +26,6 @@ export class Handshake {
   #version: ClusterVersion;
   /** This node's cluster; empty while it belongs to none. */
   cluster = "";
-  /** The cluster that replaced this node's own, according to one of its nodes. */
-  successor: ClusterId | undefined;
 
   constructor(self: NodeId, info: PeerInfo, address = "") {
     this.#self = self;
@@ -56,7 +54,13 @@ export class Handshake {
       address: this.#address,
       process: this.#info.process ?? "",
       twoWay: true,
+      storeId: this.#info.storeId ?? "",
     };
+  }
+
+  /** Whether both nodes have a cluster, and not the same. */
+  isForeign(cluster: string): boolean {
+    return cluster !== "" && this.cluster !== "" && cluster !== this.cluster;
   }
 
   /**
@@ -65,8 +69,8 @@ export class Handshake {
    */
   rejectionReason(peer: NodeId, remote: HelloInfo): string | undefined {
     const { cluster } = remote;
-    if (cluster !== "" && this.cluster !== "" && cluster !== this.cluster) {
-      if (isSuccessor(cluster, this.cluster)) this.successor = clusterId(cluster);
+    if (this.isForeign(cluster)) {
+      // The caller parses this text; see `rejectingCluster`.
       return `${peer} belongs to cluster ${cluster}, but ${this.#self} to ${this.cluster}`;
     }
     const version = Math.max(this.#version, remote.version);
@@ -83,11 +87,16 @@ export class Handshake {
   }
 }
 
+/** The cluster of a peer that has rejected a hello, which every release names only in the reason. */
+export function rejectingCluster(reason: string): string {
+  return / belongs to cluster \S+, (?:but )?\S+ to (\S+)$/.exec(reason)?.[1] ?? "";
+}
+
 export function peerInfoOf(hello: cache.v1.PeerHello): HelloInfo {
-  const { protocol, oldestVersion, newestVersion, holdsVersion, process } = hello;
+  const { protocol, oldestVersion, newestVersion, holdsVersion, process, storeId } = hello;
   const versions =
     newestVersion === 0 ? firstReleaseVersions : { oldest: oldestVersion, newest: newestVersion };
-  return { version: protocol, versions, holdsVersion, cluster: hello.clusterId, process };
+  return { version: protocol, versions, holdsVersion, cluster: hello.clusterId, process, storeId };
 }
 
 function rangeText({ oldest, newest }: SupportedVersions): string {

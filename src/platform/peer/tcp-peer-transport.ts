@@ -11,6 +11,7 @@ import type { Logger } from "../../ports/logger.js";
 import type { Metrics } from "../../ports/metrics.js";
 import type {
   Admission,
+  ForeignPeer,
   PeerInfo,
   PeerLane,
   PeerMessage,
@@ -72,6 +73,7 @@ export class TcpPeerTransport implements PeerTransport {
   #admitPeer: Parameters<PeerTransport["onPeerConnect"]>[0] = () => "welcome";
   #admissionListener: ((by: NodeId, admission: Admission) => void) | undefined;
   #lossListener: ((peer: NodeId) => void) | undefined;
+  #foreignListener: ((peer: ForeignPeer) => void) | undefined;
   #closed = false;
   #leaseMs = 0;
 
@@ -153,8 +155,8 @@ export class TcpPeerTransport implements PeerTransport {
     this.#disconnectRejected();
   }
 
-  successor(): ClusterId | undefined {
-    return this.#handshake.successor;
+  onForeignPeer(listener: (peer: ForeignPeer) => void): void {
+    this.#foreignListener = listener;
   }
 
   /** Disconnects peers whose cluster or version is no longer compatible. */
@@ -214,6 +216,7 @@ export class TcpPeerTransport implements PeerTransport {
       isRemoved: () => this.#removed.has(peer),
       hasInbound: () => this.#inboundFrom(peer).length > 0,
       onAdmission: (admission) => this.#admissionListener?.(peer, admission),
+      onForeignPeer: (foreign) => this.#foreignListener?.(foreign),
       logger,
       metrics,
     });
@@ -323,10 +326,17 @@ export class TcpPeerTransport implements PeerTransport {
     const { self } = this.#options;
     if (this.#closed) return `${self} is shutting down`;
     if (!hello) return "the first frame must be a handshake";
-    if (hello.to !== self) return `connected to the wrong node: this is ${self}, not ${hello.to}`;
+    const isForeign = this.#handshake.isForeign(hello.clusterId);
+    // A recovered cluster may have given this address to a node with another ID.
+    if (hello.to !== self && !isForeign) {
+      return `connected to the wrong node: this is ${self}, not ${hello.to}`;
+    }
     if (!isNodeId(hello.from)) return "the sender has no valid node id";
     if (identity !== undefined && !coversNodeId(identity, hello.from)) {
       return `the sender claims to be ${hello.from}, but its certificate names ${identity.name}`;
+    }
+    if (isForeign && hello.to === self) {
+      this.#foreignListener?.({ node: hello.from, cluster: hello.clusterId });
     }
     return this.#handshake.rejectionReason(hello.from, peerInfoOf(hello));
   }

@@ -84,6 +84,8 @@ export type ClusterStatus = VersionView & {
   };
   /** Raft voters that cannot vote because their data directory was replaced. */
   readonly lostVotes: readonly string[];
+  /** Why the responding node's cluster may not be the intended one, if anything suggests that. */
+  readonly identityProblem?: string;
   /** Namespaces that are closed for recovery, or grant no locks, in some shards. */
   readonly recovering: readonly {
     readonly name: string;
@@ -239,6 +241,8 @@ export type RaftView = {
   readonly peers: readonly RaftPeerView[];
   /** The hash of the control state at `appliedIndex`, in hexadecimal. */
   readonly stateHash: string;
+  /** Voters whose data directory was replaced; absent if there are none. */
+  readonly lostVotes?: readonly string[];
 };
 
 const raftRoles: readonly RaftRole[] = ["unknown", "leader", "follower", "candidate", "learner"];
@@ -290,6 +294,7 @@ export function clusterStatusOf(reply: cache.v1.GetStatusResponse): ClusterStatu
     },
     answeredBy: reply.answeredBy,
     lostVotes: reply.lostVotes,
+    ...(reply.identityProblem ? { identityProblem: reply.identityProblem } : {}),
     recovering: reply.recovering.map(({ name, shards, awaited, locksOnly, damage, failures }) => ({
       name: name ?? "",
       shards: shards ?? [],
@@ -400,6 +405,7 @@ export function raftViewOf(reply: cache.v1.RaftStatusResponse): RaftView {
       nextIndex: peer.nextIndex ?? 0,
     })),
     stateHash: reply.stateHash,
+    ...(reply.lostVotes.length > 0 && { lostVotes: reply.lostVotes }),
   };
 }
 

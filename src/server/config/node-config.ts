@@ -25,6 +25,8 @@ import { flagNameOf, nodeFields, parseNodeFile } from "./node-fields.js";
 import { withVariables } from "./variables.js";
 
 export type NodeConfig = {
+  /** The fields that a flag or the file has set. The others have their defaults. */
+  readonly givenFields: ReadonlySet<string>;
   readonly id: NodeId;
   /** Absolute path. */
   readonly data: string;
@@ -208,6 +210,7 @@ function validate(given: RawFields): NodeConfig {
   for (const one of [listen, http, redis, redisProxy]) if (!allowsRemote) requireLoopback(one);
   const memoryBytes = parseMemory(text("memory") ?? defaultMemory(), origin("memory"));
   return {
+    givenFields: new Set(given.keys()),
     id,
     data: isAbsolute(data) ? data : resolve(data),
     listen,

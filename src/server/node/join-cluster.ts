@@ -1,18 +1,20 @@
-// `holdfast --join HOST:PORT`: queries any node for the cluster's voters. They are saved in the
-// data directory, so that the node can start again even if that node is gone.
+// `holdfast --join HOST:PORT`: queries any node for the cluster's voters. A new node saves them, so
+// that it can start again even if that node is gone. A member takes only their addresses.
 
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { type ChannelCredentials, credentials } from "@grpc/grpc-js";
+import type { NodeDriver } from "../../driver/node.js";
 import type { cache } from "../../gen/messages.js";
 import { adminServiceDefinition as admin } from "../../gen/services.js";
 import { CacheError } from "../../model/cache-error.js";
 import { isNodeId, storeId } from "../../model/ids.js";
-import { requireUnlocked } from "../../platform/level-log-store.js";
 import { makeDirectory } from "../../platform/make-directory.js";
 import { credentialsFor } from "../../platform/peer/peer-credentials.js";
 import { renameDurably } from "../../platform/sync-path.js";
 import { TlsListener } from "../../platform/tls-listener.js";
+import type { TlsMaterial } from "../../platform/tls-material.js";
 import { readJsonFile } from "../config/config-file.js";
 import type { ConfiguredVoter } from "../config/configured-voters.js";
 import { UsageError } from "../config/flags.js";
@@ -24,10 +26,12 @@ import { StartupServer } from "./startup-server.js";
 /** The request timeout. A status request waits up to a second for nodes that do not report. */
 const requestMsMax = 2000;
 const pauseMs = 250;
-/** Milliseconds before a known member starts with the voters that it saved earlier. */
+/** Milliseconds before a node without a log starts with the voters that it saved earlier. */
 const memberTimeoutMs = 1000;
 /** Milliseconds before joining fails: when no node responds, and when there is no leader. */
 const waitLimitMs = { silent: 10_000, leaderless: 60_000 };
+/** The pause between the queries of a member that is not registered yet. */
+const refreshMs = 2000;
 /** The delay before reporting what the node is waiting for. */
 const reportAfterMs = 700;
 
@@ -35,30 +39,40 @@ const reportAfterMs = 700;
  * The result of a search. `silent`: no node responds. `leaderless`: a node responds, but has no
  * leader.
  */
-type SearchResult =
-  | { readonly kind: "cluster"; readonly voters: readonly ConfiguredVoter[] }
-  | { readonly kind: "silent" | "leaderless"; readonly reason: string };
+type SearchResult = { readonly clusterId: string; readonly voters: readonly ConfiguredVoter[] } & (
+  | { readonly kind: "cluster" }
+  | { readonly kind: "silent" | "leaderless"; readonly reason: string }
+);
+
+const silent = (reason: string): SearchResult => ({
+  kind: "silent",
+  reason,
+  clusterId: "",
+  voters: [],
+});
+
+/** Where the node asks for its cluster: at `--join`, or at initial voters that do not include it. */
+export function joinAddressesOf({ id, founders, join: addresses }: NodeConfig): readonly string[] {
+  if (founders.some((one) => one.id === id)) return [];
+  return addresses?.split(",") ?? founders.map(({ address }) => address);
+}
 
 /**
- * Adds the cluster's voters to a configuration. They come from the nodes in `join`, or from the
- * initial voters if this node is not one of them. It waits for initial voters without a limit,
- * since all nodes may be started at once.
+ * Adds the cluster's voters to a new node's configuration. It waits for initial voters without a
+ * limit, since all nodes may be started at once.
  * @param print called with a line about what the node waits for
  * @throws {UsageError} when no node responds, or a live node has the same name
  * @throws {CacheError} NO_LEADER when the responding nodes have no leader
- * @throws {DataDirectoryError} when another process uses the data directory
  */
 export async function withClusterVoters(
   config: NodeConfig,
   print: (line: string) => void = () => undefined,
   timeoutMs = waitLimitMs,
 ): Promise<NodeConfig> {
-  const { data, id, founders } = config;
-  const isInitialVoter = founders.some((one) => one.id === id);
-  const addresses = config.join?.split(",") ?? founders.map(({ address }) => address);
-  if (addresses.length === 0 || isInitialVoter) return config;
-  await requireUnlocked(data);
-  const file = join(data, "cluster.json");
+  const { data, id } = config;
+  const addresses = joinAddressesOf(config);
+  if (addresses.length === 0) return config;
+  const file = votersPath(data);
   const hasSavedVoters = existsSync(file);
   const startedAt = Date.now();
   let printed = "";
@@ -66,11 +80,7 @@ export async function withClusterVoters(
   const allowPlaintext = config.tls?.optional === true;
   const tls = material && new TlsListener({ material, allowPlaintext });
   await using server = await StartupServer.open(config.http, tls);
-  // During a migration to TLS, some nodes may not have it yet.
-  const credentialSources = [
-    ...(material === undefined ? [] : [() => credentialsFor(material)]),
-    ...(material === undefined || allowPlaintext ? [credentials.createInsecure] : []),
-  ];
+  const credentialSources = credentialSourcesOf(config, material);
   for (;;) {
     const search = await findCluster(addresses, credentialSources, hasSavedVoters ? undefined : id);
     if (search.kind === "cluster") {
@@ -84,7 +94,7 @@ export async function withClusterVoters(
     const { kind, reason } = search;
     const waitedMs = Date.now() - startedAt;
     if (hasSavedVoters && waitedMs >= memberTimeoutMs) {
-      const voters = readVoters(file);
+      const voters = savedVoters(data);
       return { ...config, join: addresses.join(","), voters, founders: [] };
     }
     if (config.join !== undefined && waitedMs >= timeoutMs[kind]) {
@@ -95,8 +105,50 @@ export async function withClusterVoters(
       printed = reason;
       print(`${id} ${server.reason}`);
     }
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    await delay(pauseMs);
   }
+}
+
+/**
+ * Gives a running member the current addresses of its voters, which may all have moved while it was
+ * down. Resolves once the node is registered or has stopped.
+ */
+export async function refreshAddresses(
+  node: NodeDriver,
+  { config, material }: { readonly config: NodeConfig; readonly material: TlsMaterial | undefined },
+  warn: (line: string) => void,
+): Promise<void> {
+  const addresses = new Set(joinAddressesOf(config));
+  const flag = config.join === undefined ? "--voters" : "--join";
+  const query = async (address: string): Promise<void> => {
+    const found = await findCluster([address], credentialSourcesOf(config, material), undefined);
+    const own = node.state.clusterId ?? node.options.start.clusterId;
+    if (node.stopped || own === undefined || found.clusterId === "") return;
+    if (found.clusterId === own) {
+      for (const one of found.voters)
+        if (one.address !== "") node.learnAddress(one.id, one.address);
+      return;
+    }
+    addresses.delete(address);
+    warn(
+      `${flag} is ignored: ${address} belongs to cluster ${found.clusterId}, but ${node.self} to ${own}`,
+    );
+  };
+  while (addresses.size > 0 && !node.stopped && node.member === undefined) {
+    await Promise.all([...addresses].map(query));
+    await delay(refreshMs, undefined, { ref: false });
+  }
+}
+
+/** During a migration to TLS, some nodes may not have it yet. */
+function credentialSourcesOf(
+  { tls }: NodeConfig,
+  material: TlsMaterial | undefined,
+): (() => ChannelCredentials)[] {
+  return [
+    ...(material === undefined ? [] : [() => credentialsFor(material)]),
+    ...(material === undefined || tls?.optional ? [credentials.createInsecure] : []),
+  ];
 }
 
 function joinError(kind: "silent" | "leaderless", addresses: string, reason: string): Error {
@@ -104,8 +156,14 @@ function joinError(kind: "silent" | "leaderless", addresses: string, reason: str
   return new UsageError(`cannot join a cluster at --join ${addresses}: ${reason}`);
 }
 
-function readVoters(file: string): readonly ConfiguredVoter[] {
-  return readJsonFile(file) as readonly ConfiguredVoter[];
+function votersPath(data: string): string {
+  return join(data, "cluster.json");
+}
+
+/** The voters at the time when the node joined; none if it did not. */
+export function savedVoters(data: string): readonly ConfiguredVoter[] {
+  const file = votersPath(data);
+  return existsSync(file) ? (readJsonFile(file) as readonly ConfiguredVoter[]) : [];
 }
 
 /** The first cluster with a leader at these addresses, or else the most informative response. */
@@ -124,7 +182,7 @@ async function findCluster(
   }
   const isOnlyOne = best?.kind === "leaderless" || addresses.length === 1;
   if (best !== undefined && isOnlyOne) return best;
-  return { kind: "silent", reason: `no response from ${addresses.join(", ")}` };
+  return silent(`no response from ${addresses.join(", ")}`);
 }
 
 /**
@@ -140,29 +198,29 @@ async function queryCluster(
   const status = await queryNode(client, admin.getStatus, {}, requestMsMax);
   const raft = await queryNode(client, admin.raftStatus, {}, requestMsMax);
   client.close();
-  if (status instanceof NoResponse)
-    return { kind: "silent", reason: `${address}: ${status.reason}` };
-  if (raft instanceof NoResponse) return { kind: "silent", reason: `${address}: ${raft.reason}` };
+  if (status instanceof NoResponse) return silent(`${address}: ${status.reason}`);
+  if (raft instanceof NoResponse) return silent(`${address}: ${raft.reason}`);
   const taken = status.nodes.find((node) => node.id === newId && (node.pid ?? 0) > 0);
   if (taken !== undefined) {
     throw new UsageError(`node ID ${newId} is in use at ${taken.address}; choose another --id`);
   }
   const voters = raft.members.filter((member) => member.voter).map(voterOf);
-  if (status.clusterId === "" || (status.leader ?? "") === "" || voters.length === 0) {
+  const { clusterId } = status;
+  if (clusterId === "" || (status.leader ?? "") === "" || voters.length === 0) {
     const names = voters.map(({ id }) => id).join(", ");
     const isBootstrapped = voters.length > 0;
     const problem = isBootstrapped
       ? `its cluster has no Raft leader; it needs a majority of its voters ${names}`
       : "its cluster is not bootstrapped yet";
     const reason = `${status.answeredBy} at ${address} answers, but ${problem}`;
-    return { kind: "leaderless", reason };
+    return { kind: "leaderless", reason, clusterId, voters };
   }
   // A node that began with these voters could reach no peer.
   if (!voters.some((voter) => voter.id === status.leader && voter.address !== "")) {
     const reason = `${status.answeredBy} at ${address} does not know its leader's address yet`;
-    return { kind: "leaderless", reason };
+    return { kind: "leaderless", reason, clusterId, voters };
   }
-  return { kind: "cluster", voters };
+  return { kind: "cluster", clusterId, voters };
 }
 
 function voterOf(member: cache.v1.RaftMember.$Properties): ConfiguredVoter {

@@ -8,6 +8,7 @@ import type { StartUp } from "./start-up.js";
 /** Why clients should not use this node now; undefined if they may. */
 export function notReadyReason(node: NodeDriver, startUp: StartUp): string | undefined {
   if (node.leaving) return "leaving";
+  if (node.leader === undefined && node.identityProblem) return node.identityProblem;
   if (node.waitsFor !== undefined) return `no cluster yet: waiting for ${node.waitsFor}`;
   if (node.member === undefined) return "not registered yet";
   if (node.leader === undefined) return "no Raft leader";
@@ -37,8 +38,8 @@ export function unhealthyReason(node: NodeDriver, hasTimedOut: boolean): string 
 
 /** The cluster's health from local state alone. */
 export function localHealthFacts(node: NodeDriver): HealthInput {
-  const { state, leader, lostVotes } = node;
+  const { state, leader, lostVotes, identityProblem } = node;
   const voters = node.raftStatus().membership.voters.map(({ id }) => id);
   const disks = [{ node: node.self, problem: node.disk.problem ?? "", setAside: [] }];
-  return { ...healthFacts({ state, leader, voters, lostVotes }), disks };
+  return { ...healthFacts({ state, leader, voters, lostVotes, identityProblem }), disks };
 }

@@ -22,6 +22,10 @@ export function markRemoved(directory: string): void {
   }
 }
 
+export function isMarkedRemoved(directory: string): boolean {
+  return existsSync(join(directory, markerFile));
+}
+
 /**
  * Deletes the store of a removed node. The marker is deleted last, so that a crash cannot leave a
  * partial store.
@@ -29,7 +33,7 @@ export function markRemoved(directory: string): void {
  * @throws {DataDirectoryError} when another process uses the store
  */
 export async function discardIfRemoved(directory: string): Promise<boolean> {
-  if (!existsSync(join(directory, markerFile))) return false;
+  if (!isMarkedRemoved(directory)) return false;
   await requireUnlocked(directory);
   for (const name of [...storeFiles, markerFile]) {
     rmSync(join(directory, name), { recursive: true, force: true });

@@ -23,6 +23,7 @@ import type { ArenaOptions } from "../../core/cache/memory/arena.js";
 import { defaultRaftConfig, timingForLease } from "../../core/raft/config.js";
 import { NodeDriver } from "../../driver/node.js";
 import type { NodeOptions } from "../../driver/node-options.js";
+import type { NodeStart } from "../../driver/raft/start-decision.js";
 import type { cache as messages } from "../../gen/messages.js";
 import { supportedVersions } from "../../model/cluster-version.js";
 import type { LinkHealth } from "../../model/links.js";
@@ -55,11 +56,14 @@ import { StepEngine } from "../step-engine.js";
 import { adaptLeases } from "./adaptive-lease.js";
 import { ClusterGauges } from "./cluster-gauges.js";
 import { ExclusionDetector } from "./exclusion-detector.js";
+import { joinAddressesOf, refreshAddresses } from "./join-cluster.js";
 import { measureFlushes, measureLinks, measureNode } from "./node-gauges.js";
 import { openRedisListeners, redisStatus } from "./open-redis-listeners.js";
+import { prepareStart } from "./prepare-start.js";
 import { notReadyReason, servesStale, unhealthyReason } from "./readiness.js";
 import { RequestGauges } from "./request-gauges.js";
 import { StartUp } from "./start-up.js";
+import { warnOfIgnoredFlags } from "./start-warnings.js";
 
 export type RunningNode = {
   readonly node: NodeDriver;
@@ -80,7 +84,11 @@ const pageBytesMax = 256 * 1024;
 type StartConfig = NodeConfig & {
   /** Whether to reserve address space for all items now, at the cost of a full collection. */
   readonly preallocates?: boolean;
+  /** Receives the lines for the operator's terminal: warnings, and what the node waits for. */
+  readonly print?: (line: string) => void;
 };
+
+type OpenDirectory = OpenLogStore & { readonly start: NodeStart };
 
 /**
  * Starts a node.
@@ -88,25 +96,29 @@ type StartConfig = NodeConfig & {
  * @param fields reads the configuration again, for `Reload`. By default it never changes
  * @throws {DataDirectoryError} when the data directory is in use or cannot be used
  * @throws {CacheError} CORRUPT when the store is damaged
+ * @throws {UsageError} when the flags contradict the data directory, or joining fails
  * @throws {AddressInUseError} when an address cannot be bound
  */
 export async function startNode(
-  config: StartConfig,
+  given: StartConfig,
   onFatal: (reason: string) => void,
   fields: () => ReadonlyMap<string, string> = () => new Map(),
 ): Promise<RunningNode> {
-  const metrics = new PrometheusMetrics();
-  const logger = openPinoLogger({
-    level: config.logLevel,
-    ...(config.log === undefined ? {} : { file: config.log }),
-    fields: { node: config.id },
-    onLost: (lines) => metrics.count("holdfast_log_lines_lost_total", lines),
-  });
-  const opened = await openLogStore(config.data);
+  const opened = await openLogStore(given.data);
   try {
+    const prepared = await prepareStart(given, opened, (line) => given.print?.(line));
+    const config = { ...given, ...prepared.config };
+    const metrics = new PrometheusMetrics();
+    const logger = openPinoLogger({
+      level: config.logLevel,
+      ...(config.log === undefined ? {} : { file: config.log }),
+      fields: { node: config.id },
+      onLost: (lines) => metrics.count("holdfast_log_lines_lost_total", lines),
+    });
     await requireFreePorts(config);
     const reload = new Reload(fields, logger);
-    return await compose(config, opened, { logger, metrics, reload }, onFatal);
+    const directory = { ...opened, start: prepared.start };
+    return await compose(config, directory, { logger, metrics, reload }, onFatal);
   } catch (error) {
     await opened.close();
     throw error;
@@ -137,13 +149,19 @@ type NodeParts = {
 
 async function compose(
   config: StartConfig,
-  opened: OpenLogStore,
+  opened: OpenDirectory,
   { logger, metrics, reload }: NodeParts,
   onFatal: (reason: string) => void,
 ): Promise<RunningNode> {
   const { id: self, advertise: address } = config;
   const process = randomIdentity.unique();
-  const facts = { versions: supportedVersions, holdsVersion: !config.autoUpgrade, process };
+  const { storeId } = opened;
+  const facts = {
+    versions: supportedVersions,
+    holdsVersion: !config.autoUpgrade,
+    process,
+    storeId,
+  };
   const tls = await openTls(config, { logger, metrics });
   const transport = new TcpPeerTransport({ self, address, facts, logger, metrics, tls });
   const syncs = new Latencies();
@@ -192,6 +210,7 @@ async function compose(
   const unwatch = watchDescriptors(logger);
   const stopAdaptingLeases = adaptLeases(node, backend.admin, systemClock);
   logStart(config, logger);
+  reconcileFlags(node, config, tls?.material);
   const stop = async (): Promise<void> => {
     unwatch();
     stopAdaptingLeases();
@@ -212,6 +231,25 @@ function logStart(config: NodeConfig, logger: NodeParts["logger"]): void {
   const warning = securityWarning(config);
   if (warning !== undefined) logger.warn(warning);
   logger.info("node started", { listen: config.listen, http: config.http });
+}
+
+/** Reports the flags that do not apply, and takes the addresses that `--join` can supply. */
+function reconcileFlags(
+  node: NodeDriver,
+  config: StartConfig,
+  material: RelayBackend["material"],
+): void {
+  const { start, ports } = node.options;
+  const warn = (line: string): void => {
+    ports.logger.warn(line);
+    config.print?.(line);
+  };
+  for (const line of start.warnings) warn(line);
+  warnOfIgnoredFlags(node, config, warn);
+  if (start.kind !== "member") return;
+  refreshAddresses(node, { config, material }, warn).catch((error: unknown) => {
+    warn(`cannot query the cluster for its addresses: ${String(error)}`);
+  });
 }
 
 function queueOf(
@@ -404,17 +442,15 @@ function shutdown(node: NodeDriver, stop: () => Promise<void>): Pick<RunningNode
 
 function nodeOptions(
   config: StartConfig,
-  opened: OpenLogStore,
+  { start }: OpenDirectory,
   {
     ports,
     steps,
   }: { readonly ports: Omit<NodeOptions["ports"], "stepRunner">; readonly steps: StepEngine },
   onFatal: (reason: string) => void,
 ): NodeOptions {
-  const self = { id: config.id, storeId: opened.storeId };
-  const hasVoters = config.voters.length > 0;
   return {
-    self,
+    self: start.self,
     address: config.advertise,
     listen: config.listen,
     httpAddress: config.http === "" ? "" : advertisedListener(config.http, config.advertise),
@@ -422,9 +458,7 @@ function nodeOptions(
     zone: config.zone,
     memoryBytes: config.witness ? 0 : config.memoryBytes,
     trustsOutages: config.trustsOutages,
-    voters: hasVoters ? config.voters : config.founders.length > 0 ? [] : [self],
-    joined: config.join !== undefined,
-    founders: config.founders.map(({ id }) => id),
+    joined: joinAddressesOf(config).length > 0,
     peers: config.peers,
     // A voter that never registered has no address that the cluster could give to joining nodes.
     firstAddresses: new Map(
@@ -443,7 +477,7 @@ function nodeOptions(
       memory: memoryFor(config),
       steps: steps.program,
     }),
-    stored: opened.stored,
+    start,
     ports: { ...ports, stepRunner: steps.runner },
     onFatal,
   };

@@ -76,6 +76,7 @@ export type StatusReport = {
   readonly voters: readonly NodeId[];
   /** Voters whose votes are lost. */
   readonly lostVotes: readonly NodeId[];
+  readonly identityProblem?: string | undefined;
   readonly asOf: StateAge;
 };
 
@@ -407,6 +408,11 @@ export class AdminService {
     });
   }
 
+  /** Voters whose data directory was replaced, as this node sees them. */
+  get lostVotes(): readonly NodeId[] {
+    return this.#node.lostVotes;
+  }
+
   /** Applies the command to a copy of the state, to see its result. */
   #dryRun(command: Command, deadline: Instant, respond: (changed: ChangeResult) => void): void {
     this.read(deadline, (state, asOf) => {
@@ -448,7 +454,7 @@ export class AdminService {
   }
 
   #statusOf(reports: ReadonlyMap<NodeId, NodeReport>, asOf: StateAge): StatusReport {
-    const { state, lostVotes } = this.#node;
+    const { state, lostVotes, identityProblem } = this.#node;
     const serving = new Set<ShardId>();
     for (const [node, report] of reports) {
       for (const shard of report.serving) {
@@ -458,7 +464,17 @@ export class AdminService {
     const { term, leader, membership } = this.#node.raftStatus();
     const voters = membership.voters.map(({ id }) => id);
     const liveLeader = leader !== undefined && reports.has(leader) ? leader : undefined;
-    return { state, leader: liveLeader, term, reports, serving, voters, lostVotes, asOf };
+    return {
+      state,
+      leader: liveLeader,
+      term,
+      reports,
+      serving,
+      voters,
+      lostVotes,
+      identityProblem,
+      asOf,
+    };
   }
 }
 

@@ -13,6 +13,7 @@ import type { NodeReport } from "./node-report.js";
 import { shardWaits } from "./shard-waits.js";
 
 export type HealthSources = {
+  readonly identityProblem?: string | undefined;
   readonly state: ControlState;
   readonly leader: NodeId | undefined;
   /** The control plane's voters, and those whose votes are lost. */
@@ -59,6 +60,7 @@ export function healthFacts(sources: HealthSources): HealthInput {
     ({ inSync }) => inSync.filter(isAvailable).length < targetReplicas,
   );
   return {
+    identityProblem: sources.identityProblem,
     shards: {
       total: shards.length,
       serving: shards.length - unserved.length,

@@ -248,7 +248,7 @@ describe("R10", () => {
     bootstrap.receive(n3.id, { kind: "new", self: n3, names });
     expect(bootstrap.next()).toBeUndefined();
     expect(bootstrap.describeWait()).toMatch(
-      /^n2, which belongs to a cluster: empty its data directory, too, or/,
+      /^n2, which belongs to a cluster: use --join .* `cachectl raft recover`/,
     );
   });
 

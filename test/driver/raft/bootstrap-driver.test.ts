@@ -20,7 +20,11 @@ function initialVoter() {
     logger: { info: () => undefined, warn: () => undefined },
     clock: { now: () => instant(0) },
   };
-  const names = { founders: voters.map(({ id }) => id), firstAddresses: new Map() };
+  const start = {
+    initialVoters: voters.map(({ id }) => id),
+    bootstrap: { agreed: voters, gone: [] },
+  };
+  const names = { start, firstAddresses: new Map() };
   const driver = new BootstrapDriver({
     node: { self: voters[0], address: "n1:1", ports, onFatal: () => undefined, ...names },
     raft: {
@@ -34,7 +38,6 @@ function initialVoter() {
         done({ kind: "answered", answer: world.peerStatus }),
     },
     state: () => ({}),
-    recovered: { agreed: voters, gone: [] },
     onFatal: () => undefined,
   } as unknown as ConstructorParameters<typeof BootstrapDriver>[0]);
   return { driver, world, writes };

@@ -449,18 +449,22 @@ it.each(carriers)(
       expect(peer.received.length).toBeGreaterThan(0);
     });
     expect(foreignNode.received).toHaveLength(1);
-    expect(foreignNode.transport.successor()).toBeUndefined();
   },
 );
 
-it("learns from a new cluster's node that its own cluster was replaced", async () => {
-  const next = await startNode(n1);
+it.each([n1, nodeId("renamed")])("reports another cluster at a dialed address (%s)", async (id) => {
+  const next = await startNode(id);
   const old = await startNode(n2);
+  const dialed: unknown[] = [];
+  const callers: unknown[] = [];
+  old.transport.onForeignPeer((peer) => dialed.push(peer));
+  next.transport.onForeignPeer((peer) => callers.push(peer));
   next.transport.setCluster("lost.next" as ClusterId);
   old.transport.setCluster("lost" as ClusterId);
-  next.transport.setAddress(n2, `127.0.0.1:${old.port}`);
-  await eventually(() => expect(old.transport.successor()).toBe("lost.next"));
-  expect(next.transport.successor()).toBeUndefined();
+  const address = `127.0.0.1:${next.port}`;
+  old.transport.setAddress(n1, address);
+  await eventually(() => expect(dialed[0]).toEqual({ node: n1, cluster: "lost.next", address }));
+  expect(callers[0]).toEqual(id === n1 ? { node: n2, cluster: "lost" } : undefined);
 });
 
 it("rejects a different node at the peer's address", async () => {

@@ -7,7 +7,6 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { formatStore } from "../../../src/platform/level-log-store.js";
 import { connect } from "../../../src/sdk/index.js";
 import { readNodeConfig } from "../../../src/server/config/node-config.js";
-import { withClusterVoters } from "../../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../../src/server/node/start-node.js";
 import { eventually } from "../../eventually.js";
 import { freePort } from "../../support/port-block.js";
@@ -35,9 +34,7 @@ async function start(id: string): Promise<RunningNode> {
   const flags = { ...identity, http: "none", voters: voters.join(","), shards: "4" };
   const log = join(data, `${id}.log`);
   const config = readNodeConfig(new Map(Object.entries({ ...flags, log })), "/");
-  const node = await startNode(await withClusterVoters(config), (reason) =>
-    expect.unreachable(reason),
-  );
+  const node = await startNode(config, (reason) => expect.unreachable(reason));
   running.set(id, node);
   return node;
 }

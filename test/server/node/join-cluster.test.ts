@@ -37,8 +37,7 @@ async function configOf(id: string, address: string): Promise<NodeConfig> {
 
 describe("--join", () => {
   it("brings a node into the cluster, which gets replicas of the shards", async () => {
-    const config = await withClusterVoters(await configOf("n2", first.address));
-    expect(config.voters).toMatchObject([{ id: "n1", address: first.address }]);
+    const config = await configOf("n2", first.address);
     const second = await startNode(config, (reason) => expect.unreachable(reason));
     const completeReplicas = () =>
       [...second.node.copies()].filter(({ replica }) => replica.position().complete);
@@ -70,7 +69,9 @@ describe("--join", () => {
     expect(output).toEqual([expect.stringMatching(/^n3 is waiting to join: 127.0.0.1:\d+: /)]);
     const running = await openLogStore(config.data);
     const joinConfig = { ...config, join: first.address };
-    await expect(withClusterVoters(joinConfig)).rejects.toThrow(/is in use by another process/);
+    await expect(startNode(joinConfig, expect.unreachable)).rejects.toThrow(
+      /is in use by another process/,
+    );
     expect(existsSync(join(config.data, "cluster.json"))).toBe(false);
     await running.close();
   });

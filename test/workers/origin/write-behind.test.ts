@@ -7,7 +7,6 @@ import { utf8 } from "../../../src/base/bytes.js";
 import { Template } from "../../../src/core/changes/template.js";
 import { type CacheClient, connect, json, text } from "../../../src/sdk/index.js";
 import { readNodeConfig } from "../../../src/server/config/node-config.js";
-import { withClusterVoters } from "../../../src/server/node/join-cluster.js";
 import { type RunningNode, startNode } from "../../../src/server/node/start-node.js";
 import { OriginWorker } from "../../../src/workers/origin/index.js";
 import { Fence } from "../../../src/workers/origin/sources/fence.js";
@@ -266,7 +265,7 @@ describe.skipIf(isPostgresMissing)("a namespace with write_behind", () => {
     const flags = { id: "n2", data: join(folder, "n2"), log: join(folder, "log"), http: "none" };
     const listen = `127.0.0.1:${await freePort()}`;
     const flagValues = new Map(Object.entries({ ...flags, listen, join: first.address }));
-    const config = await withClusterVoters(readNodeConfig(flagValues, "/"));
+    const config = readNodeConfig(flagValues, "/");
     second = await startNode(config, (reason) => expect.unreachable(reason));
     // Both nodes and the worker share this process, on a machine that may be busy.
     const timeouts = { timeoutMs: 60_000, tryTimeoutMs: 30_000 };

@@ -52,6 +52,7 @@ export type AdminBackend = {
     | "changeVoters"
     | "createNamespace"
     | "failoverShard"
+    | "lostVotes"
     | "read"
     | "setNamespace"
     | "status"
@@ -163,7 +164,10 @@ function readHandlers(context: CallContext, backend: NodeBackend): UntypedServic
     }),
     listLosses: read((state) => ({ losses: lossMessages(state) })),
     raftStatus: unary<unknown, cache.v1.RaftStatusResponse.$Properties>(context, (_1, _2, reply) =>
-      reply.ok(raftStatusMessage(backend.raftStatus(), self, backend.state())),
+      reply.ok({
+        ...raftStatusMessage(backend.raftStatus(), self, backend.state()),
+        lostVotes: [...backend.admin.lostVotes],
+      }),
     ),
   };
 }

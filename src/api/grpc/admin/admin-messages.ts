@@ -75,6 +75,7 @@ export function statusMessage(
     nextVersion: next ?? null,
     nextVersionWaitsFor: [...waitsFor],
     lostVotes: [...status.lostVotes],
+    identityProblem: status.identityProblem ?? "",
     regions: settings.home === "" ? null : regionSettingsMessage(settings),
     voters: [...voters],
     silentVoters: [...silentVoters],
