@@ -39,9 +39,13 @@ import { adminCredentials, ensureToken, prepareCredentials } from "./local/local
 import { NodeProcess } from "./local/node-process.js";
 import { regionsOf, setHomeRegion } from "./local/regions.js";
 import { acceptStopRequests, stopCluster } from "./local/stop-request.js";
+import { planLaunch } from "./local-members.js";
 
 const flagSpecs: FlagSpecs = {
-  nodes: { value: "N", help: "number of nodes (default: 3)" },
+  nodes: {
+    value: "N",
+    help: "number of nodes (default: 3, or all members of an existing cluster)",
+  },
   regions: { value: "NAME:N,…", help: "nodes per region, such as eu:2,us:2; home region first" },
   linked: {
     value: "NAME,…",
@@ -108,11 +112,21 @@ async function run(args: readonly string[]): Promise<void> {
   } else if (flags.has("detach") && !isLauncherChild) {
     process.exitCode = await runDetached(args, data);
   } else if (flags.has("linked")) await runLinkedRegions(flags, options);
-  else await runCluster(options);
+  else await runCluster(flags, options);
 }
 
-async function runCluster(options: ClusterSpec): Promise<void> {
-  const plan = planCluster(options);
+async function runCluster(flags: Flags, requested: ClusterSpec): Promise<void> {
+  const name = ["nodes", "regions"].find((one) => flags.has(one));
+  const { count, skipped, warning } = await planLaunch(
+    planCluster({ ...requested, nodes: nodesMax }),
+    {
+      count: requested.nodes,
+      flag: name && `--${name} ${flags.get(name)}`,
+    },
+  );
+  if (warning !== undefined) process.stderr.write(`holdfast: ${warning}\n`);
+  const options = { ...requested, nodes: count };
+  const plan = planCluster(options).filter(({ id }) => !skipped.includes(id));
   const busy = await busyAddresses(plan.flatMap((node) => [node.address, node.httpAddress]));
   if (busy.length > 0) {
     throw new AddressInUseError(

@@ -4,13 +4,10 @@
 import "./engine-flags.js";
 
 const [, , arg] = process.argv;
-/** A configuration file may also set `processes`. */
-const maySetProcessCount = (flag: string): boolean => /^--(?:processes|config)(?:=|$)/.test(flag);
 if (arg === "dev") await import("./local-cluster.js");
 else if (arg === "cert") await import("./cert-program.js");
 else if (arg === "origin") await import("./origin-program.js");
 else if (arg === "purge") await import("./purge-program.js");
 else if (arg === "link") await import("./link-program.js");
 else if (arg === "controller") await import("./controller-program.js");
-else if (process.argv.some(maySetProcessCount)) await import("./processes/program.js");
-else await import("./program.js");
+else await import("./processes/program.js");

@@ -16,6 +16,7 @@ import { defaultNamespaceName } from "../../model/namespace-config.js";
 import { selfLink } from "../../model/settings.js";
 import { defaultMemory } from "../../platform/default-memory.js";
 import { type Flags, UsageError } from "../config/flags.js";
+import { planLaunch } from "../local-members.js";
 import { createNodeClient, NoResponse, queryNode } from "../node/query-node.js";
 import { type ClusterSpec, planCluster } from "./cluster-plan.js";
 import { credentialsFolder, isSecured } from "./credential-paths.js";
@@ -37,7 +38,7 @@ const setupMsMax = 60_000;
 
 /** Starts everything, and stops it on a signal. @throws {UsageError} */
 export async function runLinkedRegions(flags: Flags, base: ClusterSpec): Promise<void> {
-  const regions = regionsOf(flags, base);
+  const regions = await regionsOf(flags, base);
   const clusters: ChildProcess[] = [];
   const workers: ChildProcess[] = [];
   const stopOnce = onStop(() => {
@@ -54,7 +55,7 @@ export async function runLinkedRegions(flags: Flags, base: ClusterSpec): Promise
   reportReady(banner(regions), base.data);
 }
 
-function regionsOf(flags: Flags, base: ClusterSpec): Region[] {
+async function regionsOf(flags: Flags, base: ClusterSpec): Promise<Region[]> {
   const text = flags.get("linked") ?? "";
   const names = [...new Set(text.split(",").map((name) => name.trim()))];
   const areValid = names.every((name) => linkNamePattern.test(name) && name !== selfLink);
@@ -67,13 +68,18 @@ function regionsOf(flags: Flags, base: ClusterSpec): Region[] {
   const nodes = flags.has("nodes") ? base.nodes : 1;
   if (nodes > portsPerRegion)
     throw new UsageError(`with --linked, --nodes is at most ${portsPerRegion}`);
-  const memory = base.memory ?? defaultMemory(nodes * names.length);
-  return names.map((name, at) => {
+  const requested = { count: nodes, flag: flags.has("nodes") ? `--nodes ${nodes}` : undefined };
+  const regions: Region[] = [];
+  for (const [at, name] of names.entries()) {
     const data = join(base.data, name);
-    const overrides = { data, basePort: base.basePort + at * portsPerRegion };
-    const spec = { ...base, ...overrides, nodes, memory, secure: base.secure || isSecured(data) };
-    return { name, spec, addresses: planCluster(spec).map(({ address }) => address) };
-  });
+    const own = { ...base, data, basePort: base.basePort + at * portsPerRegion };
+    // This refuses before any region starts. Each region's launcher prints its own warning.
+    const { count } = await planLaunch(planCluster({ ...own, nodes: portsPerRegion }), requested);
+    const memory = base.memory ?? defaultMemory(count * names.length);
+    const spec = { ...own, nodes: count, memory, secure: base.secure || isSecured(data) };
+    regions.push({ name, spec, addresses: planCluster(spec).map(({ address }) => address) });
+  }
+  return regions;
 }
 
 /** Resolves once the cluster is up. */
@@ -168,7 +174,7 @@ function banner(regions: readonly Region[]): string {
     "",
     "Values stay in their region. Deletes in the namespace default reach all regions. Try",
     `  ${second} set greeting hello`,
-    `  ${first} invalidate --key greeting --wait all`,
+    `  ${first} invalidate greeting --wait all`,
     `  ${second} get greeting`,
     `  ${first} link status`,
     "",

@@ -8,6 +8,9 @@ import { onTerminationSignal } from "../../platform/end-signals.js";
 import type { Flags } from "../config/flags.js";
 import type { LauncherNotice, NodeNotice } from "../local/notices.js";
 
+/** Set for children, which must not check again whether all local members are started. */
+export const supervisedVariable = "HOLDFAST_SUPERVISED";
+
 /** The delay before an exited node is restarted. */
 const restartMs = 1000;
 /** A node that exits this many times within this time will not recover. */
@@ -110,5 +113,6 @@ function launch(flags: Flags): ChildProcess {
   const args = [...flags].map(([name, value]) =>
     value === "" ? `--${name}` : `--${name}=${value}`,
   );
-  return fork(program, args, { stdio: ["ignore", "inherit", "inherit", "ipc"] });
+  const env = { ...process.env, [supervisedVariable]: "1" };
+  return fork(program, args, { env, stdio: ["ignore", "inherit", "inherit", "ipc"] });
 }

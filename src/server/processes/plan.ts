@@ -9,6 +9,7 @@ import { isNodeId } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { type Flags, integerFlag, UsageError } from "../config/flags.js";
 import { type NodeConfig, requireAddressable } from "../config/node-config.js";
+import type { LocalNode } from "../local-members.js";
 
 /** HTTP ports are usually 100 above those of gRPC. */
 const { processesMax } = limits;
@@ -18,6 +19,16 @@ const memoryMin = 16 * 1024 * 1024;
 export function parseProcessCount(text: string): number {
   if (text === "auto") return Math.min(availableParallelism(), processesMax);
   return integerFlag("--processes", text, 1, processesMax);
+}
+
+/** All nodes that a machine with this configuration could run, in order. */
+export function possibleNodes(config: NodeConfig): LocalNode[] {
+  return Array.from({ length: processesMax }, (_, at) => nodeAt(config, at));
+}
+
+function nodeAt({ id, data }: NodeConfig, at: number): LocalNode {
+  const childId = `${id}-${at + 1}`;
+  return at === 0 ? { id, directory: data } : { id: childId, directory: join(data, childId) };
 }
 
 /**
@@ -48,10 +59,10 @@ export function planProcesses(
     // By default, assume that the other listed machines run the same number of nodes.
     if (config.nodes === Math.max(1, voterCount)) flags.set("nodes", `${config.nodes * processes}`);
     if (at === 0) return flags;
-    const childId = `${id}-${at + 1}`;
+    const { id: childId, directory } = nodeAt(config, at);
     if (!isNodeId(childId))
       throw new UsageError(`derived node ID "${childId}" is too long; shorten --id`);
-    flags.set("id", childId).set("data", join(config.data, childId));
+    flags.set("id", childId).set("data", directory);
     for (const name of ["listen", "advertise", "http", "redis"] as const) {
       if (config[name] !== "") flags.set(name, withPortOffset(config[name], at));
     }

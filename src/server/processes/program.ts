@@ -1,11 +1,14 @@
-// The entry point of `holdfast --processes N`. It only supervises the nodes' processes, so it loads
-// few modules.
+// Decides how many nodes `holdfast` runs: one in this process, or several as children. A supervisor
+// of children loads few modules.
 
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { printFailure } from "../config/failure.js";
 import { type Flags, parseFlags, startupExitCode, UsageError } from "../config/flags.js";
 import { type NodeConfig, nodeFlags, readNodeConfig } from "../config/node-config.js";
-import { ProcessGroup } from "./group.js";
-import { parseProcessCount, planProcesses } from "./plan.js";
+import { planLaunch } from "../local-members.js";
+import { ProcessGroup, supervisedVariable } from "./group.js";
+import { parseProcessCount, planProcesses, possibleNodes } from "./plan.js";
 
 /** Flags that make `holdfast` do one thing and exit. */
 const oneShotFlags = ["help", "version", "format", "recover-from"];
@@ -22,12 +25,50 @@ function configOf(flags: Flags): NodeConfig | undefined {
   }
 }
 
+/** The flags of each child; none if this process is the only node. */
+async function childrenOf(flags: Flags, config: NodeConfig): Promise<Flags[]> {
+  const requested = parseProcessCount(config.processes);
+  const id = requested === 1 ? config.id : await firstNodeId(config);
+  if (id !== config.id) {
+    print(`--id ${config.id} is ignored: the data directory belongs to node ${id}`);
+    const corrected = new Map(flags).set("id", id);
+    return childrenOf(corrected, readNodeConfig(corrected, process.cwd()));
+  }
+  const isExplicit = config.givenFields.has("processes") && config.processes !== "auto";
+  const flag = isExplicit ? `--processes ${requested}` : undefined;
+  const { count, skipped, warning } = await planLaunch(possibleNodes(config), {
+    count: requested,
+    flag,
+  });
+  if (warning !== undefined) print(warning);
+  if (count > requested) print(`starting all ${count - skipped.length} members in ${config.data}`);
+  if (count === 1) return [];
+  return planProcesses(flags, config, count).filter(
+    (one) => !skipped.includes(one.get("id") ?? ""),
+  );
+}
+
+/**
+ * The ID that the first node will run under. The others derive theirs from it, so with a wrong one
+ * they would join as new members before the first node could refuse it.
+ */
+async function firstNodeId(config: NodeConfig): Promise<string> {
+  const [first, second] = possibleNodes(config)
+    .slice(0, 2)
+    .map(({ directory }) => existsSync(join(directory, "raft")));
+  if (!first || second) return config.id;
+  const { storedIdOf } = await import("../node/prepare-start.js");
+  return storedIdOf(config);
+}
+
 try {
   const flags = parseFlags(process.argv.slice(2), nodeFlags);
-  const config = oneShotFlags.some((name) => flags.has(name)) ? undefined : configOf(flags);
-  const processes = parseProcessCount(config?.processes ?? flags.get("processes") ?? "1");
-  if (config === undefined || processes === 1) await import("../program.js");
-  else new ProcessGroup(planProcesses(flags, config, processes), print).run();
+  const isLauncher =
+    process.env[supervisedVariable] === undefined && !oneShotFlags.some((name) => flags.has(name));
+  const config = isLauncher ? configOf(flags) : undefined;
+  const children = config === undefined ? [] : await childrenOf(flags, config);
+  if (children.length === 0) await import("../program.js");
+  else new ProcessGroup(children, print).run();
 } catch (error) {
   printFailure(error);
   process.exitCode = startupExitCode(error);
