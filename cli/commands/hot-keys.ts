@@ -108,5 +108,5 @@ export function mitigationText(
   const mode = namespace.readModeWaits ? "linearizable" : namespace.config.readMode;
   return mode === "linearizable" || mode === "session"
     ? `none: read_mode is ${mode}; set read_mode=bounded to spread reads`
-    : "none observed; use the SDK, or connect clients to several nodes";
+    : "none observed; use the SDK, or connect Redis clients to the proxy ports of several nodes";
 }

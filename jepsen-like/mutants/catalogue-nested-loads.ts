@@ -170,6 +170,22 @@ export const nestedLoadMutants: readonly Mutant[] = [
     test: "test/sdk/fetch/fetch.test.ts",
   },
   {
+    name: "replica-serves-every-load",
+    rule: "PROTOCOL §C4 a replica serves a load only on request",
+    at: "replica-hits-are-opt-in",
+    change: valued("request.bounded ?? {}"),
+    scenarios: ["regions-bounded-loads"],
+    seedsMax: 3,
+  },
+  {
+    name: "bounded-load-misses-own-write",
+    rule: "PROTOCOL §C4 a bounded load reads its connection's writes",
+    at: "bounded-load-reads-own-writes",
+    change: valued("0"),
+    scenarios: ["regions-bounded-loads"],
+    seedsMax: 3,
+  },
+  {
     name: "derived-fill-unchecked",
     rule: "PROTOCOL §C4 a derived load must begin after the rounds of its tags",
     at: "derived-fill-follows-round",

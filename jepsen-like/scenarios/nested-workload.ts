@@ -1,11 +1,17 @@
 // Nested loads under random faults (I56). Pages are built from a list, and the list from two
 // products, in two namespaces. Each value names the database rows that it was built from, and has
-// their tags. The callers follow the SDK's rules: they use only fresh values from primaries.
+// their tags. The callers follow the SDK's rules: a primary must confirm every input.
 
 import { fromUtf8, utf8 } from "../../src/base/bytes.js";
 import type { Random } from "../../src/base/random.js";
-import type { DataReply, FillRequest, LoadRequest } from "../../src/model/data-request.js";
+import type {
+  DataReply,
+  FillRequest,
+  GetRequest,
+  LoadRequest,
+} from "../../src/model/data-request.js";
 import { slotOf } from "../../src/model/slot.js";
+import { LoaderInputs } from "../../src/sdk/load/loader-inputs.js";
 import { demand } from "../invariants/violation.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 import type { SimRequest } from "../world/sim/sim-listener.js";
@@ -39,6 +45,13 @@ export class NestedLoad {
   /** The newest rows whose invalidations were acknowledged. */
   readonly #acknowledged: Record<string, number> = {};
   #isStopped = false;
+  /** A page that only the final check loads, so that it always begins with a miss. */
+  readonly #lastPage: Value = {
+    namespace: namespaces[0],
+    key: "last-page",
+    inputs: [list],
+  };
+  #progress: "unchecked" | "loading" | "uncached" | "cached" = "unchecked";
 
   constructor(cluster: SimCluster, random: Random) {
     this.#cluster = cluster;
@@ -51,6 +64,20 @@ export class NestedLoad {
 
   stop(): void {
     this.#isStopped = true;
+  }
+
+  /** Checks progress after the last invalidation. Poll it until it returns undefined. */
+  describeUncached(): string | undefined {
+    if (this.#progress === "cached") return undefined;
+    if (this.#progress !== "loading") {
+      this.#progress = "loading";
+      this.#getOrLoad(this.#lastPage, () => {
+        this.#send(loadRequest(this.#lastPage, { lease: "none" }), (reply) => {
+          this.#progress = reply?.kind === "get" && reply.status === "HIT" ? "cached" : "uncached";
+        });
+      });
+    }
+    return "a loaded page is not cached, although nothing is invalidated";
   }
 
   #think(): void {
@@ -73,7 +100,7 @@ export class NestedLoad {
       scheduler.after(random.float() * pauseMs, () => visit(pauseMs * 3));
     };
     const targets = { namespace: namespaces[0], namespaces, tags: [tag], wholeNamespace: false };
-    const request: SimRequest = { kind: "invalidate", ...targets };
+    const request: SimRequest = { kind: "invalidate", ...targets, soft: random.chance(0.5) };
     listener.ask(random.pick([...nodes.keys()]), request, random.pick([400, 4000]), (attempt) => {
       isRunning = false;
       if (attempt.kind === "receipt" && attempt.complete)
@@ -106,7 +133,8 @@ export class NestedLoad {
     const { scheduler, facts } = this.#cluster;
     const derived = value.inputs.length > 0;
     const fill: Done = (rows) => {
-      const base = fillRequest(value, lease);
+      const ttl = derived ? "default" : this.#random.pick(["default", 100] as const);
+      const base: FillRequest = { ...fillRequest(value, lease), ttl };
       const loaded = { kind: "value", value: utf8(JSON.stringify(rows ?? {})) } as const;
       const request: FillRequest = rows
         ? { ...base, loaded, derived, tags: Object.keys(rows) }
@@ -127,18 +155,39 @@ export class NestedLoad {
       done(read);
       return;
     }
-    this.#getOrLoad(first, (rows) =>
-      rows ? this.#readAll(rest, { ...read, ...rows }, done) : done(undefined),
-    );
+    const next: Done = (rows) =>
+      rows ? this.#readAll(rest, { ...read, ...rows }, done) : done(undefined);
+    if (this.#random.chance(0.5)) this.#getOrLoad(first, next);
+    else this.#readCopy(first, next);
+  }
+
+  /** Reads any replica, as a loader does beyond its time budget, and has the primary check it. */
+  #readCopy(value: Value, done: Done): void {
+    const item = { namespace: value.namespace, key: utf8(value.key) };
+    const read: GetRequest = { kind: "get", ...item, readMode: "any", loader: "takes-stale" };
+    this.#send(read, (copy) => {
+      if (copy?.kind !== "get" || copy.version === 0) return this.#getOrLoad(value, done);
+      const rows = JSON.parse(fromUtf8(copy.value)) as Rows;
+      this.#send(loadRequest(value, { lease: "none", acceptStale: true }), (reply) => {
+        const inputs = new LoaderInputs();
+        if (reply?.kind === "get" && (reply.status === "HIT" || reply.ttlMs === 0))
+          inputs.confirm(value.key, reply.version);
+        done(inputs.isConfirmed(value.key, copy.version) ? rows : undefined);
+      });
+    });
   }
 
   /** Most requests go straight to the primary, so that they can overtake an invalidation. */
-  #send(request: LoadRequest | FillRequest, done: (reply: DataReply | undefined) => void): void {
-    if (this.#isStopped) return;
+  #send(
+    request: GetRequest | LoadRequest | FillRequest,
+    done: (reply: DataReply | undefined) => void,
+  ): void {
+    if (this.#isStopped && this.#progress !== "loading") return;
     const { listener, nodes, control } = this.#cluster;
     const slot = slotOf(request.key);
     const shard = control.newest.shards.find(({ slots }) => slots.lo <= slot && slot <= slots.hi);
-    const primary = this.#random.chance(0.9) ? shard?.primary?.node : undefined;
+    const primary =
+      request.kind !== "get" && this.#random.chance(0.9) ? shard?.primary?.node : undefined;
     const to = primary ?? this.#random.pick([...nodes.keys()]);
     listener.ask(to, { kind: "data", request, epoch: 0 }, attemptMs, (attempt) => {
       done(attempt.kind === "reply" ? attempt.reply : undefined);

@@ -144,6 +144,8 @@ class Run {
     if (tracker !== undefined) this.#until("tracking", limitMs, () => tracker.describeUntracked());
     tracker?.stop();
     this.#memory?.check();
+    if (this.#nested !== undefined)
+      this.#until("nested loads", limitMs, () => this.#nested?.describeUncached());
     this.#freshWrites();
     this.#finalReads();
     this.#redis?.readAll();

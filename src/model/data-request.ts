@@ -147,6 +147,14 @@ const readFields = {
   atLeast: transient<Sequence>(),
 };
 
+/** The terms of a load's replica read; see `get`. */
+type BoundedLoad = {
+  /** Whether they apply only if the namespace's read mode is `bounded`. */
+  readonly onlyIfDefault?: boolean;
+  readonly maxStalenessMs?: number | undefined;
+  readonly atLeast?: Sequence;
+};
+
 const item = { namespace: text(), key: bytes };
 const writeConcern = optional(enumOf<WriteConcern>(["async", "coherent", "insync"]));
 export const readMode = optional(enumOf<ReadMode>(["linearizable", "session", "bounded", "any"]));
@@ -246,8 +254,8 @@ export const dataRequest = union({
     copyOnly: omittable(since(7, optional(flag), undefined), undefined),
   }),
   /**
-   * A read whose caller can load the value, or accepts a stale one. Only the primary serves it,
-   * since only the primary grants load leases (PROTOCOL §C4).
+   * A read whose caller can load the value, or accepts a stale one. Only the primary grants load
+   * leases (PROTOCOL §C4).
    */
   load: struct({
     ...item,
@@ -263,6 +271,8 @@ export const dataRequest = union({
     near: flag,
     /** Whether a write-behind write will build on the value, so that a client's copy is a miss. */
     needsBase: omittable(since(6, optional(flag), undefined), undefined),
+    /** Lets a replica serve a hit. */
+    bounded: transient<BoundedLoad>(),
   }),
   /** Redeems a load lease. */
   fill: struct({

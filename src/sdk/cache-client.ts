@@ -187,7 +187,12 @@ export class CacheClient implements AsyncDisposable {
     const reachability = new ClusterReachability({ health: this.#health, ...probing });
     this.#reachability = reachability;
     const onRegion = (region: string) => router.setRegion(region);
-    this.#measuredRegion = new MeasuredRegion({ pool, now, configured: settings.region, onRegion });
+    this.#measuredRegion = new MeasuredRegion({
+      ping: (address) => pingMs({ pool, now }, address),
+      now,
+      configured: settings.region,
+      onRegion,
+    });
     const shared = { pool, router, settings, now, sleep, reachability };
     const deps: ClientDeps = {
       router,

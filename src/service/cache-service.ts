@@ -24,6 +24,7 @@ import type { Shard, ShardMap } from "../model/shard-map.js";
 import { slotOf } from "../model/slot.js";
 import type { TraceContext } from "../model/trace-context.js";
 import type { AdminService } from "./admin/admin-service.js";
+import { acceptsStale, isFinal, replicaReadOf } from "./bounded-loads.js";
 import type { DataNode } from "./data-node.js";
 import { type ForwardResponse, forwardFormatOf } from "./forward.js";
 import { ForwardBatches, mayBatch } from "./forward-batches.js";
@@ -240,22 +241,23 @@ export class CacheService {
 
   /** Serves a read from local data, if the read mode allows it and the data is fresh enough. */
   #readLocally(context: RequestContext, shard: Shard, now: Instant): boolean {
-    const { request } = context;
-    if (!isReplicaRead(request)) return false;
+    const request = replicaReadOf(context, this.#node);
+    if (request === undefined) return false;
     const replicaReply = this.#replicaReads.read(request, shard, now);
     if (replicaReply !== undefined) this.#node.copyReads++;
     const { self } = this.#node;
     const reply =
       replicaReply ?? (request.kind === "get" && this.#readCache.find(request, shard, self));
-    if (!reply) return false;
+    if (!reply || !isFinal(context.request, reply)) return false;
     this.#finish(context, { ok: true, reply });
     return true;
   }
 
   /** Reads from a replica on another node in this region. Returns false if there is none. */
   #readNearby(context: RequestContext, shard: Shard): boolean {
-    const { request, options, triedNearby, attempt } = context;
-    if (!isReplicaRead(request) || triedNearby || !options.mayForward) return false;
+    const { options, triedNearby, attempt } = context;
+    const request = replicaReadOf(context, this.#node);
+    if (request === undefined || triedNearby || !options.mayForward) return false;
     const to = this.#nearby.neighbourFor(request, shard);
     if (to === undefined) return false;
     context.triedNearby = true;
@@ -263,7 +265,8 @@ export class CacheService {
       if (attempt !== context.attempt || context.done) return;
       // The neighbour may have a newer map than this node and the caller.
       const epochMatches = options.epoch === 0 || options.epoch === reply?.fence.epoch;
-      if (reply !== undefined && epochMatches) this.#finish(context, { ok: true, reply });
+      if (reply !== undefined && epochMatches && isFinal(context.request, reply))
+        this.#finish(context, { ok: true, reply });
       else this.#dispatch(context, this.#node.clock.now());
     });
     return true;
@@ -573,10 +576,9 @@ export class CacheService {
       this.#refuse(context, "NO_PRIMARY", text);
       return;
     }
-    const { request } = context;
+    const request = acceptsStale(context.request) && replicaReadOf(context, this.#node);
     const now = this.#node.clock.now();
-    const stale =
-      isReplicaRead(request) && shard && this.#replicaReads.readStale(request, shard, now);
+    const stale = request && shard && this.#replicaReads.readStale(request, shard, now);
     if (stale) this.#finish(context, { ok: true, reply: stale });
     else
       this.#refuse(context, "NO_PRIMARY", "this node is partitioned from the cluster's majority");

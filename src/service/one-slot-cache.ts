@@ -43,10 +43,13 @@ function withStoredKey<R extends Extract<DataRequest, { key?: unknown }>>(
   key: Uint8Array,
   { epoch }: ExecuteOptions,
 ): DataRequest {
-  if (request.kind === "load") return { ...request, key, near: false };
-  if (request.kind !== "get") return { ...request, key };
   // The client's history refers to the key's usual slot, and does not apply to this slot.
-  const usesHistory = epoch !== 0 || request.readMode === "session";
+  if (request.kind === "load") {
+    const bounded = request.bounded?.atLeast ? undefined : request.bounded;
+    return { ...request, key, near: false, bounded };
+  }
+  if (request.kind !== "get") return { ...request, key };
+  const usesHistory = epoch !== 0 || Boolean(request.atLeast) || request.readMode === "session";
   const overrides = usesHistory ? { readMode: "linearizable", seen: [], atLeast: undefined } : {};
   return { ...request, key, near: false, ...overrides } as DataRequest;
 }

@@ -7,6 +7,7 @@ import type {
   InvalidationResult,
 } from "../../../src/service/invalidation/invalidation.js";
 import type { SimNode } from "../../world/sim/sim-node.js";
+import { boundedLoads } from "./bounded-loads.js";
 import type { Directed } from "./directed.js";
 import { beginInvalidation } from "./fan-outs.js";
 import { fillRequest, lease, loadRequest } from "./load-leases.js";
@@ -154,6 +155,7 @@ function byClockRate(stage: Stage): SimNode[] {
 }
 
 export const nestedLoadScenarios: readonly Directed[] = [
+  boundedLoads,
   scenario("open-round", "an open round rejects derived fills with any of its tags", (shop) => {
     shop.pages.store(tag);
     shop.begin(2000, { tags: ["other", tag], soft: true });

@@ -27,6 +27,7 @@ import {
 
 const { GetRequest, FillResponse, ReadMode } = cache.v1;
 const { LeaseMode } = GetRequest;
+const loadReadModes = [ReadMode.READ_MODE_UNSPECIFIED, ReadMode.LINEARIZABLE, ReadMode.BOUNDED];
 
 /** The fields that decide whether a read is a load. */
 type LoadMessage = Pick<
@@ -34,7 +35,7 @@ type LoadMessage = Pick<
   "namespace" | "key" | "readMode" | "lease" | "leaseMs" | "waitMs" | "acceptStale" | "near"
 >;
 
-/** Whether only the primary can serve the read, because of a lease or stale values. */
+/** Whether the read asks for a lease or accepts stale values. */
 export function isLoad(message: LoadMessage): boolean {
   return message.lease !== LeaseMode.NONE || message.acceptStale || message.waitMs !== 0;
 }
@@ -42,8 +43,8 @@ export function isLoad(message: LoadMessage): boolean {
 /** @throws {CacheError} INVALID_ARGUMENT when a field is out of range */
 export function loadRequest(message: LoadMessage): LoadRequest {
   const { readMode, leaseMs, waitMs, acceptStale } = message;
-  if (readMode !== ReadMode.READ_MODE_UNSPECIFIED && readMode !== ReadMode.LINEARIZABLE) {
-    throw requestError("lease, wait_ms and accept_stale require read_mode LINEARIZABLE");
+  if (!loadReadModes.includes(readMode)) {
+    throw requestError("lease, wait_ms and accept_stale require read_mode LINEARIZABLE or BOUNDED");
   }
   const lease = leaseMode(message.lease);
   if (lease === "none" && waitMs !== 0)

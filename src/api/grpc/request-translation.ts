@@ -42,11 +42,9 @@ const loaders = [undefined, "needs-fresh", "takes-stale"] as const;
 
 /** @throws {CacheError} when a field is out of range */
 export function getRequest(message: cache.v1.GetRequest): GetRequest | LoadRequest {
-  if (isLoad(message)) return loadRequest(message);
+  if (isLoad(message)) return withReplicaTerms(loadRequest(message), message);
   const mode = readMode(message.readMode);
-  const maxStalenessMs = mapDefined(message.maxStalenessMs, (ms) =>
-    checkRange("max_staleness_ms", ms, 1, limits.ttlMsMax),
-  );
+  const maxStalenessMs = maxStalenessOf(message);
   if (maxStalenessMs !== undefined && mode !== "bounded") {
     throw requestError("max_staleness_ms requires read_mode BOUNDED");
   }
@@ -71,6 +69,18 @@ export function getRequest(message: cache.v1.GetRequest): GetRequest | LoadReque
     loader,
     near,
   };
+}
+
+function withReplicaTerms(load: LoadRequest, message: cache.v1.GetRequest): LoadRequest {
+  const mode = readMode(message.readMode);
+  const onlyIfDefault = mode === undefined && message.boundedIfDefault;
+  if (mode !== "bounded" && !onlyIfDefault) return load;
+  const atLeast = message.atLeast as Sequence;
+  return { bounded: { onlyIfDefault, maxStalenessMs: maxStalenessOf(message), atLeast }, ...load };
+}
+
+function maxStalenessOf({ maxStalenessMs }: cache.v1.GetRequest): number | undefined {
+  return mapDefined(maxStalenessMs, (ms) => checkRange("max_staleness_ms", ms, 1, limits.ttlMsMax));
 }
 
 /** @throws {CacheError} when a field is out of range or not supported */

@@ -156,6 +156,8 @@ export type ClientCommand = CommandInfo & {
   readonly allowsSubscribers?: boolean | undefined;
   /** Whether later requests may start while this command's reply is pending. */
   readonly isPipelined?: boolean | undefined;
+  /** Whether it is pipelined like a data command, and so waits only for those on its key's slot. */
+  readonly isOrderedBySlot?: boolean | undefined;
   /** Whether the command runs immediately, even inside a transaction. */
   readonly isImmediate?: boolean | undefined;
 };
@@ -196,6 +198,7 @@ export function clientCommands(
       pushes,
       allowsSubscribers,
       isPipelined,
+      isOrderedBySlot: row.isOrderedBySlot,
       isImmediate,
     };
   });

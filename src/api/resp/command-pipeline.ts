@@ -25,7 +25,7 @@ import { failureReply } from "./admission.js";
 import type { CommandBatch } from "./batch/command-batch.js";
 import type { GroupWriter, JoinedStep, JoinedWrites } from "./batch/joined-writes.js";
 import type { PendingRun } from "./batch/pending-run.js";
-import type { Client, Command } from "./client.js";
+import { type Client, type Command, isClientCommand } from "./client.js";
 import type { Call } from "./command-stats.js";
 import { isScript } from "./commands/scripting.js";
 import { errorOf, type StepResponse } from "./data.js";
@@ -34,7 +34,7 @@ import { mayMove, moveAcrossSlots } from "./moves/cross-slot-moves.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
 import { isNativeDelete, runNative } from "./plain.js";
 import type { ReplyEntry } from "./reply-queue.js";
-import { batchableCount, isUnorderedRead, mayJoin, perCommandErrors } from "./shared-steps.js";
+import { batchableCount, concurrentCount, mayJoin, perCommandErrors } from "./shared-steps.js";
 import { type SlotCommand, SlotQueues } from "./slot-queues.js";
 import { groupBySlot, runPerSlot, type SlotKeys } from "./spread.js";
 
@@ -171,17 +171,18 @@ export class CommandPipeline {
   }
 
   /** Runs a data command. Returns false if earlier ones must finish first. */
-  run(command: ItemCommand, args: Args): boolean {
+  run(command: Command, args: Args): boolean {
     const meta = this.#meta();
     const keys = keysOf(command, args);
     const slot = meta.slotOf(keys[0] ?? emptyBytes);
-    if (keys.length > 1 && keys.some((key) => meta.slotOf(key) !== slot)) {
+    const isItem = !isClientCommand(command);
+    if (isItem && keys.length > 1 && keys.some((key) => meta.slotOf(key) !== slot)) {
       return this.#split(command, args, groupBySlot(command, args, meta.slotOf));
     }
     this.#sameSlotCount = slot === this.#lastSlot ? this.#sameSlotCount + 1 : 0;
     this.#lastSlot = slot;
     const key = keys.length === 1 && args.length <= joinedArgsMax ? keys[0] : undefined;
-    const joins = keys.length > 0 && this.#mayJoin(command, key, slot, meta);
+    const joins = isItem && keys.length > 0 && this.#mayJoin(command, key, slot, meta);
     if (!joins || this.#joined?.slot !== slot) this.#startJoined();
     if (joins) this.#deps.joins.prepare(this.#client, slot, key);
     if (this.#mustWait(slot)) return false;
@@ -353,14 +354,9 @@ export class CommandPipeline {
       return undefined;
     }
     if (isAborted) return this.#start(queue.shift() as SlotCommand);
-    if (isUnorderedRead(first, client, meta)) {
-      const end = queue.findIndex(
-        (entry) => entry.isPaused || !isUnorderedRead(entry, client, meta),
-      );
-      return Promise.all(
-        queue.splice(0, end < 0 ? queue.length : end).map((entry) => this.#start(entry)),
-      );
-    }
+    const concurrent = concurrentCount(queue, client, meta);
+    if (concurrent > 0)
+      return Promise.all(queue.splice(0, concurrent).map((entry) => this.#start(entry)));
     const isShared = queue.length > 1 && client.kind === "proxy" && !this.#isLocal(first.slot);
     const commands = queue.splice(0, isShared ? batchableCount(queue, client, meta) : 1);
     if (commands.length === 1) return this.#start(first);
@@ -401,7 +397,10 @@ export class CommandPipeline {
     // A write to an origin takes several requests.
     // ⚑ repeatable-holds-slot
     const isRepeatable =
-      !isApplied || isNativeDelete(command, meta) || meta.config.writePolicy !== "cache";
+      !isApplied ||
+      isClientCommand(command) ||
+      isNativeDelete(command, meta) ||
+      meta.config.writePolicy !== "cache";
     if (isRepeatable) return running;
     this.#awaitReplicas(running);
     return undefined;
@@ -419,6 +418,7 @@ export class CommandPipeline {
 
   #execute(entry: SlotCommand, isLocal: boolean, onApplied: () => void): MaybeAsync<Reply> {
     const { batch, forwarder } = this.#deps;
+    if (isClientCommand(entry.command)) return this.#request(entry);
     // An unsplit command on a local slot has been offered to the batch already.
     if (entry.retrySeq !== undefined || (isLocal && !entry.isPart))
       return this.#request(entry, onApplied);
@@ -442,6 +442,7 @@ export class CommandPipeline {
   ): MaybeAsync<Reply> {
     const client = this.#client;
     const { data } = client.services;
+    if (isClientCommand(command)) return command.serve(client, args) ?? null;
     if (retrySeq) {
       const { clientId, ackedUpTo } = this.#deps.forwarder.identities;
       return data.run(client, command, args, {
@@ -492,7 +493,7 @@ export class CommandPipeline {
 }
 
 function slotCommand(
-  command: ItemCommand,
+  command: Command,
   args: Args,
   slot: Slot,
   cachesReads: boolean | undefined,

@@ -389,6 +389,8 @@ export class Connection extends ClientState implements Client, BufferOwner {
 
   #mayContinue(): boolean {
     if (this.#isEnding || this.#isFull || this.#isBlocked || this.#isYielding) return false;
+    // A lease granted now would not reach the client until an earlier load has ended its wait.
+    if (this.waits.isWaiting && this.isOrdered) return false;
     if (this.#output.bytes + this.#producedBytes > pendingBytesMax) return false;
     const { bytes } = this.#output;
     const length = this.#output.length + (this.#pipeline?.forwarded ?? 0);
@@ -487,6 +489,7 @@ export class Connection extends ClientState implements Client, BufferOwner {
 
   /** Runs a node-level command. Returns false if earlier requests must finish first. */
   #serve(command: Extract<Command, { serve: unknown }>, args: Args): boolean {
+    if (command.isOrderedBySlot) return this.#getPipeline().run(command, args);
     this.#pipeline?.flushAll();
     if (this.#pipeline?.mustDelay(command, args)) return false;
     const isQueued = this.isOrdered && mayQueue(this, command, args);

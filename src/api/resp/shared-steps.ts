@@ -5,7 +5,7 @@ import type { ErrorCode } from "../../model/cache-error.js";
 import { introducedIn } from "../../model/feature-versions.js";
 import type { CommandGroup, ItemCommand } from "../../redis/commands/command.js";
 import { mayShareStep } from "../../redis/pipeline-step.js";
-import type { Client } from "./client.js";
+import { type Client, type Command, isClientCommand } from "./client.js";
 import type { NamespaceMeta } from "./namespace-meta.js";
 import { readsThrough } from "./origin-reads.js";
 import type { SlotCommand } from "./slot-queues.js";
@@ -48,14 +48,27 @@ export function mayJoin({ writes, waitMs, group }: ItemCommand, meta: NamespaceM
 }
 
 /**
+ * How many commands at the head of a queue may run concurrently. Besides unordered reads, these are
+ * consecutive loads or consecutive fills, since leases decide their outcome.
+ */
+export function concurrentCount(
+  queue: readonly SlotCommand[],
+  client: Client,
+  meta: NamespaceMeta,
+): number {
+  const { command: first } = queue[0] as SlotCommand;
+  const mayOverlap = (command: Command): boolean =>
+    isClientCommand(first) ? command === first : isUnorderedRead(command, client, meta);
+  const end = queue.findIndex(({ command, isPaused }) => isPaused || !mayOverlap(command));
+  return end < 0 ? queue.length : end;
+}
+
+/**
  * Whether a read need not keep its order relative to other reads: a replica, an origin's loader or
  * an import's source may serve it, or the cluster version cannot batch reads.
  */
-export function isUnorderedRead(
-  { command }: SlotCommand,
-  client: Client,
-  meta: NamespaceMeta,
-): boolean {
+function isUnorderedRead(command: Command, client: Client, meta: NamespaceMeta): boolean {
+  if (isClientCommand(command)) return false;
   if (isServedElsewhere(command, client, meta)) return true;
   return command.writes !== true && meta.clusterVersion < introducedIn.readPipelineSteps;
 }
@@ -84,6 +97,7 @@ export function batchableCount(
     for (const arg of args) bytes += arg.length;
     if (at === (isWrite ? writesMax : readsMax) || bytes > stepBytesMax || at === first.batchMax)
       return true;
+    if (isClientCommand(command)) return true;
     if (one.retrySeq || one.isPaused || isServedElsewhere(command, client, meta)) return true;
     if (isWrite) return !mayShareStep(command, args);
     return command.writes === true || isTracked !== first.isTracked;

@@ -7,13 +7,13 @@
 import type { Slot } from "../../model/ids.js";
 import { slotCount } from "../../model/slot.js";
 import type { Reply } from "../../protocol/resp/reply.js";
-import type { ItemCommand } from "../../redis/commands/command.js";
 import type { Args } from "../../redis/types/args.js";
+import type { Command } from "./client.js";
 import type { ReplyEntry } from "./reply-queue.js";
 
 /** A command whose keys are in one slot, or one slot's part of a command. */
 export type SlotCommand = {
-  readonly command: ItemCommand;
+  readonly command: Command;
   readonly args: Args;
   readonly slot: Slot;
   /** Whether the client caches what it reads. */

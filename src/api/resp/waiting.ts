@@ -23,13 +23,13 @@ const unblockReplies = {
   silence: { kind: "encoded", bytes: emptyBytes },
 } satisfies Record<string, Reply>;
 
-/** Runs one client's blocking requests, one at a time. */
+type Wait = { readonly caller: Pick<DisconnectSignal, "disconnect">; reply: Reply | undefined };
+
+/** Runs one client's blocking requests. Only pipelined loads can wait at the same time. */
 export class BlockingState {
   readonly #id: ClientId;
   #lastSeq = 0;
-  #current:
-    | { readonly caller: Pick<DisconnectSignal, "disconnect">; reply: Reply | undefined }
-    | undefined;
+  #waits: readonly Wait[] = [];
 
   /** The command that is currently blocked. */
   awaited: { readonly command: ItemCommand; readonly args: Args } | undefined;
@@ -41,25 +41,35 @@ export class BlockingState {
 
   /** Whether a request is currently blocked. */
   get isWaiting(): boolean {
-    return this.#current !== undefined;
+    return this.#waits.length > 0;
   }
 
-  /** Unblocks the current request, normally or with an error. Returns false if there is none. */
+  /** Unblocks the current requests, normally or with an error. Returns false if there is none. */
   end(reason: keyof typeof unblockReplies | ErrorReply): boolean {
-    if (this.#current === undefined) return false;
-    this.#current.reply = typeof reason === "string" ? unblockReplies[reason] : reason;
-    this.#current.caller.disconnect();
-    return true;
+    const waits = this.#waits;
+    for (const wait of waits) {
+      wait.reply = typeof reason === "string" ? unblockReplies[reason] : reason;
+      wait.caller.disconnect();
+    }
+    return waits.length > 0;
+  }
+
+  /** Returns the function that removes the wait. */
+  #add(wait: Wait): () => void {
+    this.#waits = [...this.#waits, wait];
+    return () => {
+      this.#waits = this.#waits.filter((other) => other !== wait);
+    };
   }
 
   /** Starts a generic wait. The signal aborts after `ms` milliseconds; 0 means no timeout. */
   begin(ms: number): { readonly signal: AbortSignal; readonly done: () => void } {
     const abort = new AbortController();
     const timer = ms === 0 ? undefined : setTimeout(() => abort.abort(), ms);
-    this.#current = { caller: { disconnect: () => abort.abort() }, reply: undefined };
+    const remove = this.#add({ caller: { disconnect: () => abort.abort() }, reply: undefined });
     const done = (): void => {
       clearTimeout(timer);
-      this.#current = undefined;
+      remove();
     };
     return { signal: abort.signal, done };
   }
@@ -79,7 +89,7 @@ export class BlockingState {
       caller.disconnect();
     };
     const current = { caller: { disconnect: cancel }, reply: undefined as Reply | undefined };
-    this.#current = current;
+    const remove = this.#add(current);
     this.awaited = requested;
     const startedAt = performance.now();
     try {
@@ -101,7 +111,7 @@ export class BlockingState {
       }
     } finally {
       this.awaited = undefined;
-      this.#current = undefined;
+      remove();
     }
   }
 

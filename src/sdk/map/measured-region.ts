@@ -4,7 +4,8 @@ import { type CallPool, callUnary } from "../call/unary-call.js";
 import type { ClusterMap } from "./shard-view.js";
 
 export type MeasuredRegionDeps = {
-  readonly pool: CallPool;
+  /** See {@link pingMs}. */
+  readonly ping: (address: string) => Promise<number | undefined>;
   /** The monotonic clock, in milliseconds. */
   readonly now: () => number;
   /** The configured region; empty if there is none. */
@@ -35,7 +36,7 @@ type Latency = { readonly region: string; readonly ms: number };
 
 /** Measures a node's round-trip time in milliseconds; undefined if it does not respond. */
 export async function pingMs(
-  { pool, now }: Pick<MeasuredRegionDeps, "pool" | "now">,
+  { pool, now }: { readonly pool: CallPool; readonly now: () => number },
   address: string,
   timeoutMs = callMsMax,
 ): Promise<number | undefined> {
@@ -115,7 +116,7 @@ export class MeasuredRegion {
   async #minLatencyMs(address: string): Promise<number> {
     let best = Number.POSITIVE_INFINITY;
     for (let call = 0; call < pingsPerNode; call++) {
-      const ms = await pingMs(this.#deps, address);
+      const ms = await this.#deps.ping(address);
       if (ms === undefined) break;
       best = Math.min(best, ms);
     }

@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { parseFill } from "../../../src/api/resp/commands/load-requests.js";
+import { Data } from "../../../src/api/resp/data.js";
 import { CacheShardStore } from "../../../src/core/cache/shard-store.js";
 import { bytesOf } from "../../../src/redis/types/args.js";
 import { type CacheClient, connect, text } from "../../../src/sdk/index.js";
@@ -195,3 +196,56 @@ it("does not mistake a value or a tag for an option", () => {
   expect(parse("VALUE TAGS derived TAGS EX")).toMatchObject({ derived: true, tags: ["EX"] });
   expect(parse("NOTFOUND TAGS DERIVED")).toMatchObject({ derived: undefined, tags: ["DERIVED"] });
 });
+
+/** Holds requests as a distant primary would, until the test sends them. */
+function holdRequests(): Disposable & {
+  readonly take: (count: number) => Promise<(() => void)[]>;
+} {
+  const held: (() => void)[] = [];
+  const { execute } = Data.prototype;
+  const spy = vi.spyOn(Data.prototype, "execute").mockImplementation(function (
+    this: Data,
+    ...args
+  ) {
+    return new Promise((resolve) => held.push(() => resolve(execute.apply(this, args))));
+  });
+  const take = async (count: number): Promise<(() => void)[]> => {
+    await eventually(() => expect(held).toHaveLength(count));
+    return held.splice(0);
+  };
+  return { take, [Symbol.dispose]: () => spy.mockRestore() };
+}
+
+it("overlaps the loads and fills of a connection, but keeps their order with other commands", async () => {
+  using requests = holdRequests();
+  const keys = ["piped-a", "piped-b", "piped-c"];
+  const loads = Promise.all(
+    keys.map((key) => load(key, "WAIT", 60_000, "LEASE", 60_000, "BOUNDED")),
+  );
+  for (const send of await requests.take(3)) send();
+  const fills = (await loads).map(([, , token], at) => fill(keys[at] ?? "", token, "VALUE", at));
+  const again = Promise.all([load("piped-a"), load("piped-a"), redis.get("piped-b")]);
+  // This fill shows that the commands before it have arrived.
+  const last = fill("piped-d", 1, "FAILED");
+  for (const send of await requests.take(4)) send();
+  for (const send of await requests.take(3)) send();
+  expect(await Promise.all([...fills, last])).toEqual([1, 1, 1, 0]);
+  expect(await again).toEqual([["HIT", "0", null], ["HIT", "0", null], "1"]);
+});
+
+it.each(["before", "after"])(
+  "ends a wait if a later load gets a lease %s it began",
+  async (when) => {
+    await lease(`taken-${when}`);
+    using requests = holdRequests();
+    const replies = Promise.all([load(`taken-${when}`, "WAIT", 60_000), load(`free-${when}`)]);
+    const [taken, free] = await requests.take(2);
+    (when === "before" ? free : taken)?.();
+    if (when === "after") await requests.take(1);
+    (when === "before" ? taken : free)?.();
+    expect(await replies).toEqual([
+      ["LOADING", null, null],
+      ["MISS", null, someToken],
+    ]);
+  },
+);

@@ -19,7 +19,7 @@ import {
 } from "../../../redis/types/args.js";
 import type { HeldLease } from "../../../service/release-lease.js";
 
-const loadUsage = "HOLDFAST.LOAD key [LEASE ms] [WAIT ms] [STALE]";
+const loadUsage = "HOLDFAST.LOAD key [LEASE ms] [WAIT ms] [STALE] [BOUNDED]";
 const fillUsage =
   "HOLDFAST.FILL key token VALUE value|NOTFOUND|FAILED [EX s|PX ms] [GRACE ms] [DERIVED] " +
   "[TAGS tag ...]";
@@ -29,16 +29,28 @@ export function parseLoad(namespace: string, args: Args): LoadRequest {
   let leaseMs: number = limits.loadLeaseMs;
   let waitMs = 0;
   let acceptStale = false;
+  let bounded: LoadRequest["bounded"];
   for (let at = 2; at < args.length; at++) {
     const option = upper(args[at]);
     if (option === "LEASE") leaseMs = numberOf(option, args[++at], 1, limits.loadLeaseMsMax);
     else if (option === "WAIT") waitMs = numberOf(option, args[++at], 0, limits.loadWaitMsMax);
     else if (option === "STALE") acceptStale = true;
+    else if (option === "BOUNDED") bounded = {};
     else throw usageError(loadUsage);
   }
   const lease = acceptStale ? "if-miss-or-stale" : "if-miss";
   const key = keyOf(args);
-  return { kind: "load", namespace, key, lease, leaseMs, waitMs, acceptStale, near: false };
+  return {
+    kind: "load",
+    namespace,
+    key,
+    lease,
+    leaseMs,
+    waitMs,
+    acceptStale,
+    near: false,
+    bounded,
+  };
 }
 
 /** @throws {CommandError} @throws {CacheError} when an argument is invalid */

@@ -16,6 +16,7 @@ import { releaseLease } from "../../../service/release-lease.js";
 import { type Client, clientCommands } from "../client.js";
 import { errorOf } from "../data.js";
 import { andThen, type MaybeAsync } from "../maybe-async.js";
+import { LoadOrder } from "./load-order.js";
 import { parseFill, parseLease, parseLoad } from "./load-requests.js";
 
 type Response = DataReply | CacheError;
@@ -30,7 +31,7 @@ function load(client: Client, args: Args): MaybeAsync<Reply> {
   const { namespace, services, readYourWrites } = client;
   const { data } = services;
   const parsed = parseLoad(namespace, args);
-  const moved = data.checkRedirect(client, parsed.key);
+  const moved = data.checkRedirect(client, parsed.key, parsed.bounded !== undefined);
   if (moved !== undefined) return moved;
   const { isUnused } = data.options.meta.of(namespace);
   // ⚑ redis-lease-needs-write
@@ -39,23 +40,38 @@ function load(client: Client, args: Args): MaybeAsync<Reply> {
   if (isUnused && !mayFill) return unleasedMiss;
   // ⚑ redis-load-takes-lease
   const request: LoadRequest = mayFill ? parsed : { ...parsed, lease: "none" };
+  const order = LoadOrder.of(client);
+  const position = order.next();
+  const replyTo = (response: Response): Reply => {
+    if ("lease" in response && response.lease !== undefined) order.onLeased(position);
+    return loadReply(client, request, response);
+  };
   // Most requests are hits, which must not count as blocked.
   return andThen(data.execute({ ...request, waitMs: 0 }, { readYourWrites }), (response) => {
-    const reply = loadReply(client, request, response);
-    return reply === loading && request.waitMs > 0 ? awaitLoad(client, request) : reply;
+    const reply = replyTo(response);
+    if (reply !== loading || request.waitMs === 0 || !order.mayWait(position)) return reply;
+    order.waiting.add(position);
+    const waiting = awaitLoad(client, { ...request, bounded: undefined }, replyTo);
+    return waiting.finally(() => order.waiting.delete(position));
   });
 }
 
 /** Waits for another caller's load, or until the client is unblocked or disconnects. */
-async function awaitLoad(client: Client, request: LoadRequest): Promise<Reply> {
+async function awaitLoad(
+  client: Client,
+  request: LoadRequest,
+  replyTo: (response: Response) => Reply,
+): Promise<Reply> {
   const { services, readYourWrites, waits } = client;
   const { signal, done } = waits.begin(0);
+  let isAnswered = false;
   const unblocked = new Promise<Reply>((resolve) => {
-    signal.addEventListener("abort", () => resolve(loading));
+    signal.addEventListener("abort", () => isAnswered || resolve(loading));
   });
   try {
     const replied = andThen(services.data.execute(request, { readYourWrites }), (response) => {
-      if (!signal.aborted) return loadReply(client, request, response);
+      isAnswered = true;
+      if (!signal.aborted) return replyTo(response);
       release(client, request, response);
       return loading;
     });
@@ -140,7 +156,11 @@ function rejectInTransaction(): never {
   throw new CacheError("INVALID_ARGUMENT", text);
 }
 
-const common = { keys: { first: 1, last: 1, step: 1 }, precheck: rejectInTransaction };
+const common = {
+  keys: { first: 1, last: 1, step: 1 },
+  precheck: rejectInTransaction,
+  isOrderedBySlot: true,
+};
 
 export const loadCommands = clientCommands("coordination", {
   "holdfast.load": [
