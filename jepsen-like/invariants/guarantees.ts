@@ -18,6 +18,7 @@ const checkers: Readonly<Record<Exclude<InvariantName, `I${number}`>, string>> =
   availability: "requests succeed again while one node or disk stays bad",
   deadline: "SDK calls end by their deadline",
   livelock: "no process works without end",
+  tables: "the results kept for retries stay within their age and memory limits",
   crash: "no process exits without a fault",
   conservation: "a job is queued or was delivered, once",
   order: "a connection's commands run in order and once; WATCH loses no update",

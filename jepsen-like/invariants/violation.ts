@@ -35,6 +35,8 @@ export type InvariantName =
   | "deadline"
   /** Work continues indefinitely while virtual time barely advances. */
   | "livelock"
+  /** Tables outside the memory for items exceed their bounds. */
+  | "tables"
   /** A process exited without an injected fault. */
   | "crash";
 

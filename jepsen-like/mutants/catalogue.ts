@@ -1,6 +1,7 @@
 // The list of all mutants (deliberately injected bugs), collected from one file per part of the
 // protocol.
 
+import { ageMutants } from "./catalogue-age.js";
 import { controlPlaneMutants } from "./catalogue-control-plane.js";
 import { coordinationMutants } from "./catalogue-coordination.js";
 import { copyMutants } from "./catalogue-copies.js";
@@ -50,6 +51,7 @@ export const catalogue: readonly Mutant[] = [
   ...moveMutants,
   ...memoryMutants,
   ...overloadMutants,
+  ...ageMutants,
   ...splitMutants,
   ...mergeMutants,
   ...serviceMutants,

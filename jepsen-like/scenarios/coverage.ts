@@ -1,5 +1,6 @@
 // Counts what happened in a run: a run without a failover proves nothing about failover.
 
+import { reportedKind } from "../../src/core/control/state/history.js";
 import type { EventCounts } from "../world/sim/facts.js";
 import type { SimCluster } from "../world/sim/sim-cluster.js";
 
@@ -8,6 +9,8 @@ export type Coverage = {
   readonly failover: number;
   readonly coldStart: number;
   readonly resumption: number;
+  /** New epochs of primaries that had used half of their sequences. */
+  readonly renewal: number;
   readonly leaseExpiredUnderClient: number;
   readonly rewind: number;
   /** Full catch-ups of a shard's replica. */
@@ -75,6 +78,7 @@ export const noCoverage: Coverage = {
   failover: 0,
   coldStart: 0,
   resumption: 0,
+  renewal: 0,
   leaseExpiredUnderClient: 0,
   rewind: 0,
   snapshotInstall: 0,
@@ -124,7 +128,7 @@ export const noCoverage: Coverage = {
 /** Reads the coverage from a cluster. */
 export function coverageOf(cluster: SimCluster): Coverage {
   const { history, operations, losses } = cluster.control.newest;
-  const rows = (kind: string): number => history.filter((row) => row.kind === kind).length;
+  const rows = (kind: string): number => history.filter((row) => reportedKind(row) === kind).length;
   const ended = (kind: string, phase: string): number =>
     [...operations.values()].filter((one) => one.kind === kind && one.phase === phase).length;
   const { metrics, serving } = cluster;
@@ -139,7 +143,9 @@ export function coverageOf(cluster: SimCluster): Coverage {
   return {
     failover: rows("failover"),
     coldStart: rows("cold-start"),
-    resumption: history.filter((row) => row.kind === "failover" && row.from === row.to).length,
+    resumption: history.filter((row) => reportedKind(row) === "failover" && row.from === row.to)
+      .length,
+    renewal: rows("renewal"),
     leaseExpiredUnderClient: serving.lapses,
     rewind: events("rewound"),
     snapshotInstall: events("snapshot-begun"),
@@ -151,7 +157,7 @@ export function coverageOf(cluster: SimCluster): Coverage {
     moveAborted: ended("move", "aborted"),
     split: ended("split", "done"),
     merge: ended("merge", "done"),
-    election,
+    election: Math.max(0, election - (cluster.knobs.age?.lastTerm ?? 0)),
     forward: metrics.value("holdfast_forwards_total"),
     copiesCompared: cluster.copiesCompared,
     lossesCounted: losses.filter((loss) => loss.lostCount !== "unknown").length,

@@ -6,6 +6,7 @@ import { defaultRaftConfig, type RaftConfig } from "../../src/core/raft/config.j
 import { settingsForLease } from "../../src/model/settings.js";
 import type { ClusterKnobs } from "../world/sim/sim-cluster.js";
 import { firstRelease } from "../world/sim/sim-network.js";
+import { drawAge } from "./age-workload.js";
 import type { DurablePlan } from "./durable-workload.js";
 import { type FaultName, faultNames, journalFaultNames, mistakeNames } from "./faults.js";
 import { fullNodeBytes } from "./memory-workload.js";
@@ -60,6 +61,17 @@ export type PlanOverrides = {
 
 /** Makes the plan of a seed. */
 export function planOf(seed: number, overrides: PlanOverrides = {}): Plan {
+  const plan = newClusterPlan(seed, overrides);
+  return overrides.only === undefined && seed % 6 === 0 ? withAge(plan) : plan;
+}
+
+/** The plan in a cluster that has been running for years. */
+export function withAge(plan: Plan): Plan {
+  const { seed, knobs } = plan;
+  return { ...plan, knobs: { ...knobs, age: drawAge(seed, knobs.release !== undefined) } };
+}
+
+function newClusterPlan(seed: number, overrides: PlanOverrides): Plan {
   const random = new Random(seed ^ 0x5eed);
   const faultsMs = overrides.faultsMs ?? random.between(50_000, 59_000);
   const leaseMs = random.pick([1000, 1000, 1000, 500, 2500]);

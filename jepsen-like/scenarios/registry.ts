@@ -2,7 +2,7 @@
 
 import { directedScenarios } from "./directed/all.js";
 import { faultNames } from "./faults.js";
-import { type Plan, planOf, withDurable, withFullNodes } from "./plan.js";
+import { type Plan, planOf, withAge, withDurable, withFullNodes } from "./plan.js";
 import { redisClientScenarios } from "./redis-clients/faults.js";
 import { withRegionLayout } from "./region-plan.js";
 import { type Scenario, scenarios } from "./scenarios.js";
@@ -23,7 +23,8 @@ export function planOfScenario(scenario: Scenario, seed: number): Plan {
   const { namespaces, faults, loaders = 0, redisClients = 0, hasRegions = false } = scenario;
   const only = faultNames.filter((name) => faults?.test(name) ?? true);
   const drawn = planOf(seed, faults === undefined ? {} : { only });
-  const filled = scenario.isFull ? withFullNodes(drawn) : drawn;
+  const aged = scenario.isOld ? withAge(drawn) : drawn;
+  const filled = scenario.isFull ? withFullNodes(aged) : aged;
   const placed = hasRegions ? withRegionLayout(filled) : filled;
   const plan = scenario.isDurable ? withDurable(placed) : placed;
   if (namespaces === undefined) return plan;

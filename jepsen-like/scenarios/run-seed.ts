@@ -19,6 +19,7 @@ import type { Recording } from "../world/sim/recording.js";
 import type { Intent } from "../world/sim/sim-client.js";
 import { SimCluster } from "../world/sim/sim-cluster.js";
 import { SimTracker } from "../world/sim/sim-tracker.js";
+import { UnackedLoad } from "./age-workload.js";
 import { availabilityOf, type FaultSpan } from "./availability.js";
 import { coverageOf } from "./coverage.js";
 import { DurableLoad, durableNamespace, isHazardous } from "./durable-workload.js";
@@ -73,6 +74,7 @@ class Run {
   readonly #redis: RedisLoad | undefined;
   readonly #durable: DurableLoad;
   readonly #memory: MemoryLoad | undefined;
+  readonly #unacked: UnackedLoad | undefined;
   readonly #counts: Record<string, number> = {};
   readonly #spans: FaultSpan[] = [];
   readonly #undo = new Set<() => void>();
@@ -101,6 +103,7 @@ class Run {
     this.#load = new Load({ cluster: this.#cluster, workload: this.#workload, ...counts });
     const isFull = knobs.nodeBytes !== undefined;
     this.#memory = isFull ? new MemoryLoad(this.#cluster, new Random(seed ^ 0xf011)) : undefined;
+    this.#unacked = knobs.age && new UnackedLoad(this.#cluster, new Random(seed ^ 0xa6ef));
     this.#durable = new DurableLoad(this.#cluster, new Random(seed ^ 0xd07b));
     const isNested = (plan.nestedWriters ?? 0) > 0 && knobs.release === undefined;
     this.#nested = isNested ? new NestedLoad(this.#cluster, new Random(seed ^ 0x2e58)) : undefined;
@@ -124,6 +127,7 @@ class Run {
     const [first] = cluster.nodes.values();
     const tracker = this.#plan.hasTracker && first ? new SimTracker(cluster, first) : undefined;
     this.#memory?.start();
+    this.#unacked?.start();
     this.#redis?.start(this.#plan.redisClients ?? 0, this.#plan.thinkMsMax + 300);
     this.#planFaults();
     cluster.runFor(this.#plan.faultsMs);
@@ -134,6 +138,7 @@ class Run {
     this.#load.stop();
     this.#nested?.stop();
     this.#memory?.stop();
+    this.#unacked?.stop();
     this.#redis?.stop();
     this.#durable.stop();
     this.#until("clients", 10_000, () => {
@@ -144,6 +149,7 @@ class Run {
     if (tracker !== undefined) this.#until("tracking", limitMs, () => tracker.describeUntracked());
     tracker?.stop();
     this.#memory?.check();
+    this.#unacked?.check();
     if (this.#nested !== undefined)
       this.#until("nested loads", limitMs, () => this.#nested?.describeUncached());
     this.#freshWrites();

@@ -16,6 +16,8 @@ export type Scenario = {
    * Whether the simulated nodes are small and kept full; otherwise the seed decides in the swarm.
    */
   readonly isFull?: boolean;
+  /** Whether the simulated cluster has run for years; otherwise the seed decides in the swarm. */
+  readonly isOld?: boolean;
   /** Callers of getOrLoad in the simulated world; if all namespaces are used, the seed decides. */
   readonly loaders?: number;
   readonly nestedWriters?: number;
@@ -82,6 +84,11 @@ export const scenarios: readonly Scenario[] = [
     summary:
       "all workloads on simulated nodes that skewed caches keep full, beside unevictable data",
     isFull: true,
+  },
+  {
+    name: "old",
+    summary: "all workloads in a simulated cluster whose counters are about to overflow",
+    isOld: true,
   },
   {
     name: "durable",

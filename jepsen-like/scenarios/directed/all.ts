@@ -1,6 +1,7 @@
 // All directed scenarios by name. Unlike a random one, a directed scenario scripts a specific
 // sequence of faults.
 
+import { ageScenarios } from "./age.js";
 import { automaticVoterScenarios } from "./automatic-voters.js";
 import { awaitedReturnScenarios } from "./awaited-returns.js";
 import { batchedCommandScenarios } from "./batched-commands.js";
@@ -34,7 +35,6 @@ import { nearFleetScenarios } from "./near-fleets.js";
 import { nestedLoadScenarios } from "./nested-loads.js";
 import { newcomerScenarios } from "./newcomers.js";
 import { originBudgetScenarios } from "./origin-budgets.js";
-import { writeOnceScenarios } from "./write-once.js";
 import { originScenarios } from "./origins.js";
 import { outageScenarios } from "./outages.js";
 import { partialCheckpointScenarios } from "./partial-checkpoints.js";
@@ -66,6 +66,7 @@ import { upgradeScenarios } from "./upgrades.js";
 import { whatFailsScenarios } from "./what-fails.js";
 import { writeBehindScenarios } from "./write-behind.js";
 import { writeBehindRowScenarios } from "./write-behind-rows.js";
+import { writeOnceScenarios } from "./write-once.js";
 
 export const directedScenarios: readonly Directed[] = [
   ...raftScenarios,
@@ -105,6 +106,7 @@ export const directedScenarios: readonly Directed[] = [
   ...tagScenarios,
   ...tagSkipScenarios,
   ...nestedLoadScenarios,
+  ...ageScenarios,
   ...upgradeScenarios,
   ...recoveryScenarios,
   ...restartScenarios,

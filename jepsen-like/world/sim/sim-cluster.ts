@@ -36,13 +36,14 @@ import { demand, Violation } from "../../invariants/violation.js";
 import { LoadHistory } from "../../load-history.js";
 import { zeroEventCounts } from "./facts.js";
 import { LimitedOrigin } from "./limited-origin.js";
+import { type ClusterAge, oldRaftStore, simulatedAgeOf } from "./old-cluster.js";
 import { recordHash, tapEngine } from "./record-tap.js";
 import { type Recording, sampleMs } from "./recording.js";
 import { Scheduler } from "./scheduler.js";
 import type { DiskConfig } from "./sim-disk.js";
 import { SimListener } from "./sim-listener.js";
 import { SimMetrics } from "./sim-metrics.js";
-import { type NetworkConfig, SimNetwork } from "./sim-network.js";
+import { type NetworkConfig, SimNetwork, thisRelease } from "./sim-network.js";
 import { firstAddressOf, type RunningNode, type SharedNodeOptions, SimNode } from "./sim-node.js";
 import type { ProcessObserver, WakeReason } from "./sim-process.js";
 import { distanceMs, type RegionKnobs } from "./sim-regions.js";
@@ -78,6 +79,8 @@ export type ClusterKnobs = {
   readonly isWatched?: boolean;
   /** The release with which all nodes begin; default: this one. */
   readonly release?: PeerInfo;
+  /** Default: the cluster is new. */
+  readonly age?: ClusterAge;
   /** Default: all nodes are in one region. */
   readonly regions?: RegionKnobs;
   /** Checks nodes only in `checkAtEnd`: with hundreds, checking each step dominates the run. */
@@ -187,6 +190,7 @@ export class SimCluster {
       },
     });
     for (let i = 1; i <= knobs.nodes; i++) this.#addNode(i);
+    if (knobs.age !== undefined) this.#writeOldStores(knobs.age);
     this.origin = new LimitedOrigin(scheduler, this.nodes.values());
     this.control = new ControlChecker((state, before) => this.#onStateChange(state, before));
     this.serving = new ServingChecker(this.nodes);
@@ -381,6 +385,14 @@ export class SimCluster {
     return primary === undefined ? undefined : this.nodes.get(primary.node);
   }
 
+  #writeOldStores(age: ClusterAge): void {
+    const { voters, settings, shardCount } = this.#sharedOptions();
+    const version = (this.knobs.release ?? thisRelease).versions.newest;
+    const batch = oldRaftStore({ age, voters, settings, shardCount, version });
+    for (const { id } of voters) this.nodes.get(id)?.disk.put(batch);
+    this.#raft.recovered(age);
+  }
+
   #isVoter(store: StoreId): boolean {
     for (const { running } of this.nodes.values()) {
       const { voters = [], votersOutgoing = [] } = running?.driver.raftStatus().membership ?? {};
@@ -415,6 +427,7 @@ export class SimCluster {
       observer: (running) => this.#observerOf(number, running),
       setting: () => this.#sharedOptions(),
       disk: knobs.disk,
+      uptimeMs: knobs.age?.uptimeMs,
       clockRate: 1 + side * spread,
       timerLateMsMax: knobs.timerLateMsMax,
       zone: knobs.zones?.[number - 1],
@@ -445,6 +458,8 @@ export class SimCluster {
       shardCount: knobs.shards,
       raftConfig: knobs.raftConfig,
       compaction: knobs.compaction,
+      simulatedAge: knobs.age && simulatedAgeOf(knobs.age),
+      dedupeBytesMax: knobs.age?.dedupeBytesMax,
     };
   }
 

@@ -53,6 +53,8 @@ export type SharedNodeOptions = Pick<
   | "shardCount"
   | "raftConfig"
   | "compaction"
+  | "simulatedAge"
+  | "dedupeBytesMax"
 > &
   Pick<StartFlags, "voters" | "founders">;
 
@@ -99,6 +101,8 @@ export type SimNodeOptions = {
   readonly disk: DiskConfig;
   /** The rate of this machine's clock relative to true time. */
   readonly clockRate: number;
+  /** How long the machine has been running at the start. */
+  readonly uptimeMs?: number | undefined;
   readonly timerLateMsMax: number;
   /** The real memory for items, whatever the node reports; undefined means no limit. */
   readonly itemBytesMax: number | undefined;
@@ -243,7 +247,7 @@ export class SimNode {
       observer: observer(() => running),
     });
     // A monotonic clock may begin at any value.
-    const offset = random.between(1, 10_000_000);
+    const offset = (this.#options.uptimeMs ?? 0) + random.between(1, 10_000_000);
     const clock = new SimClock({
       scheduler,
       process,

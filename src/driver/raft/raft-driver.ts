@@ -1,7 +1,7 @@
 // Connects the Raft core to disk, network and state machine, in the order that its Ready requires:
 // persist, then send messages that promise durability, then apply.
 
-import { CommitError } from "../../base/assert.js";
+import { allHandled, CommitError } from "../../base/assert.js";
 import { distantPast, type Instant } from "../../base/time.js";
 import { versionNeeded } from "../../core/control/codec.js";
 import { decodeMessage, encodeMessage } from "../../core/raft/codec.js";
@@ -260,19 +260,22 @@ export class RaftDriver {
   }
 
   #finish(ready: Ready): void {
-    this.#send(ready.messagesAfterPersist);
-    if (ready.roleChange !== undefined) this.#changeRole(ready.roleChange);
-    if (ready.snapshot !== undefined) {
-      this.#appliedIndex = ready.snapshot.meta.lastIndex;
+    const { messagesAfterPersist, roleChange, snapshot, readStates, ...rest } = ready;
+    // These were sent or persisted before.
+    allHandled(rest as Omit<typeof rest, "messages" | "hardState" | "entries" | "truncateFrom">);
+    this.#send(messagesAfterPersist);
+    if (roleChange !== undefined) this.#changeRole(roleChange);
+    if (snapshot !== undefined) {
+      this.#appliedIndex = snapshot.meta.lastIndex;
       this.#entriesSinceSnapshot = 0;
       this.#bytesSinceSnapshot = 0;
-      this.#options.machine.restore(ready.snapshot.state, ready.snapshot.meta.lastIndex);
+      this.#options.machine.restore(snapshot.state, snapshot.meta.lastIndex);
     }
     this.#options.raft.advance(ready);
     // Peers should learn of new commits before this node spends time applying them.
     this.#send(this.#options.raft.takeMessages());
     this.#applyCommitted();
-    for (const read of ready.readStates) this.#completeRead(read);
+    for (const read of readStates) this.#completeRead(read);
   }
 
   #applyCommitted(): void {

@@ -1,0 +1,83 @@
+// The ages of old clusters, and their extra client: one that never acknowledges an outcome, and
+// repeats its requests at any later time. The record ledger detects one that runs twice (I16).
+
+import { Random } from "../../src/base/random.js";
+import { after } from "../../src/base/time.js";
+import { limits } from "../../src/model/limits.js";
+import { counterThresholds } from "../../src/model/sequence.js";
+import { demand } from "../invariants/violation.js";
+import type { ClusterAge } from "../world/sim/old-cluster.js";
+import type { SimCluster } from "../world/sim/sim-cluster.js";
+import { identityOf, setRequest } from "./directed/parts.js";
+
+const yearMs = 365 * 24 * 3_600_000;
+const requestsPerBurst = 10;
+const pauseMs = 250;
+
+/** @param isReleased whether the cluster begins with an old release, which counts removed nodes */
+export function drawAge(seed: number, isReleased = false): ClusterAge {
+  const random = new Random(seed ^ 0xa6ee);
+  const justBelow = (limit: number): number => limit - random.between(5, 80);
+  const { renew, rejectWrites } = counterThresholds;
+  const limitsAhead = [renew, renew, renew, rejectWrites, 2 ** 32 - 200];
+  return {
+    uptimeMs: random.between(1, 10) * yearMs,
+    lastIndex: justBelow(random.pick([2 ** 31, 2 ** 32])),
+    lastTerm: random.pick([2 ** 31, 2 ** 32]) - 2,
+    pastEpochs: random.pick([2 ** 14, 2 ** 16]) - 3,
+    removedNodes: random.chance(0.15) && !isReleased ? limits.nodesMax : 40,
+    counters: Array.from({ length: 8 }, () => justBelow(random.pick(limitsAhead))),
+    dedupeBytesMax: 32 * 1024,
+  };
+}
+
+export class UnackedLoad {
+  readonly #cluster: SimCluster;
+  readonly #random: Random;
+  #last = 0;
+  #isStopped = false;
+
+  constructor(cluster: SimCluster, random: Random) {
+    this.#cluster = cluster;
+    this.#random = random;
+  }
+
+  start(): void {
+    if (this.#isStopped) return;
+    const numbers = Array.from({ length: requestsPerBurst }, () => ++this.#last);
+    this.#send([...numbers, this.#random.between(1, this.#last)]);
+    this.#cluster.scheduler.after(pauseMs, () => this.start());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Checks the budget in the healed cluster. Backups have the tables of their primaries (I21). */
+  check(): void {
+    const cluster = this.#cluster;
+    const bytesMax = cluster.knobs.age?.dedupeBytesMax ?? limits.dedupeBytesMax;
+    // The budget is enforced at ticks, so a node that has just gained a primary may exceed it.
+    for (const node of cluster.nodes.values()) {
+      const bytes = (): number =>
+        [...(node.running?.driver.copies() ?? [])]
+          .filter(({ replica }) => replica.role() === "primary")
+          .reduce((sum, { store }) => sum + store.outcomes.bytes, 0);
+      for (let waits = 0; bytes() > bytesMax && waits < 20; waits++) cluster.runFor(100);
+      demand(bytes() <= bytesMax, "tables", () => {
+        return `${node.id} stores ${bytes()} bytes of outcomes; its budget is ${bytesMax}`;
+      });
+    }
+  }
+
+  #send(numbers: readonly number[]): void {
+    const running = this.#random.pick([...this.#cluster.nodes.values()]).running;
+    running?.process.run("client", () => {
+      const options = { deadline: after(running.clock.now(), 2000), mayForward: true, epoch: 0 };
+      for (const number of numbers) {
+        const fields = { namespace: "default", identity: identityOf("unacked", number) };
+        running.cache.execute(setRequest("unacked", "x", fields), options, () => undefined);
+      }
+    });
+  }
+}
