@@ -437,6 +437,11 @@ export const dataReply = union({
     originBusy: omittable(since(2, optional(flag), undefined), undefined),
     /** For loads: set if the value is a part of a row; see ReadResult. */
     partialId: omittable(since(6, optional(text()), undefined), undefined),
+    /** For loads: whether the value has the unflushed columns of its row, or lacks earlier ones. */
+    columnState: omittable(
+      since(7, optional(enumOf(["merged", "set-aside"])), undefined),
+      undefined,
+    ),
   }),
   set: struct({
     fence,
