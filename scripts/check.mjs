@@ -49,6 +49,11 @@ const steps = [
   ["layers", "arrows only point down", ["node", "scripts/layers.mjs"]],
   ["dead", "unused files, exports, packages", ["knip", "--no-progress"]],
   ["gen", "src/gen is what proto/ gives", ["node", "scripts/proto.mjs", "--check"]],
+  [
+    "api",
+    "every export of the SDK is documented",
+    ["typedoc", "--options", "docs/typedoc.json", "--emit", "none"],
+  ],
   ["build", "dist/ builds", ["npm", "run", "--silent", "prepare"]],
   ["package", "the package as npm would publish it", ["publint", "--strict"]],
   [

@@ -99,9 +99,15 @@ export class NodeDriver {
     this.#ticker = this.#newTicker();
     const { clock, timers, transport, logger } = options.ports;
     this.#restart = new WarmRestart(options.ports, () => this.#registration.restart());
+<<<<<<< Updated upstream
     const { stored } = options.start;
     this.#writeStart();
     const [random, now] = [new Random(options.seed), clock.now()];
+=======
+    const { stored, bootstrap: recovered } = recoverLog(options);
+    const random = new Random(options.seed);
+    const now = clock.now();
+>>>>>>> Stashed changes
     this.#raft = new Raft({ self: options.self, config: options.raftConfig, stored, random, now });
     this.#pacing = new Pacing(this, this.#raft, options.settings);
     this.#role = { role: "follower", term: this.#raft.status().term, leader: undefined };
@@ -112,7 +118,9 @@ export class NodeDriver {
     this.#raftDriver = this.#newRaftDriver();
     if (stored.snapshot !== undefined) this.#restore(stored.snapshot);
     const { self, calls, machine } = this;
-    const [raft, state, wake] = [this.#raft, () => this.state, () => this.#wake()];
+    const raft = this.#raft;
+    const state = () => this.state;
+    const wake = () => this.#wake();
     const common = { self, calls, clock, state, leader: () => this.leader };
     const propose = (command: Command) => this.#submitInternal(command, true);
     this.voters = new VoterChanges({ ...common, node: options, raft, propose, wake });

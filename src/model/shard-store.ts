@@ -279,53 +279,40 @@ export type LinkLogView = {
   ): Iterable<{ readonly sequence: Sequence; readonly names: LinkInvalidation }>;
 };
 
-/** The items and tables of one shard on one node. */
-export type ShardStore = {
-  readonly shard: ShardId;
-  readonly links: LinkLogView;
-  readonly skips: TagSkipping;
-  /** Whether any item of the namespace may get this expiry without an evaluation. */
-  mayRenewTo(namespace: NamespaceId, expiresAt: ShardTime, now: ShardTime): boolean;
+/** The items and tables of one shard on one node. A consumer takes only the parts that it uses. */
+export type ShardStore = StoreNamespaces &
+  StoreReads &
+  StoreWrites &
+  StoreFastPath &
+  StoreLoads &
+  StoreDirtyItems &
+  StoreLog &
+  StoreExport &
+  StoreImport &
+  StoreMemory &
+  StoreReports;
 
+/** What every consumer needs: the shard, its namespaces, and the hashes of keys. */
+export type StoreNamespaces = {
+  readonly shard: ShardId;
   /** The namespace with this name, according to the configs logged so far. */
   resolve(name: string): ResolvedNamespace | undefined;
   namespaces(): readonly ResolvedNamespace[];
   /** The namespace with this id; undefined when this shard has no config for it. */
   configOf(id: NamespaceId): ResolvedNamespace | undefined;
+  /** The namespaces that replicas journal, by the last `durable` record, in ascending order. */
+  readonly durable: readonly NamespaceId[];
+  /** The hash of a key in the scan order: a pure function of namespace and key. */
+  hashOf(name: NamespacedKey): number;
+};
 
+/** For clients' reads. */
+export type StoreReads = {
   /**
    * Looks up an item, and records a hit with the eviction policy. Returns true for a hit and fills
    * `out`; false for a miss, with only `out.dependsOn` set. An item with expiresAt ≤ now is a miss.
    */
   read(namespace: NamespaceId, key: Uint8Array, now: ShardTime, out: ReadResult): boolean;
-
-  /**
-   * Like {@link read} for a key in a frame, at the item's `time`, but omits `writtenAt`. Returns
-   * false, without effect, if the general path is needed.
-   */
-  readPlain(item: PlainItem, out: ReadResult): boolean;
-  /** The pages of the item that was read, if it has any. They are valid until the next write. */
-  pagesOfPlain(item: PlainItem): StepPages | undefined;
-  /** Whether no write with this identity has been applied. */
-  isNew(identity: RequestIdentity): boolean;
-  readonly outcomes: StoredOutcomes;
-  /** Whether all replicas in the cluster acknowledge each part of the tables that they receive. */
-  readonly acknowledgesTableParts: boolean;
-  /** How far the clock of a slot's atomic operations is behind the shard's, after a merge. */
-  behindMs(slot: Slot): number;
-  /** Returns the write time of the item that was read. */
-  writtenAt(item: PlainItem, version: Sequence): ShardTime;
-
-  /** Reports reads of these key hashes on another replica to the eviction policy. */
-  recordReads(hashes: readonly number[]): void;
-
-  /** Removes a {@link read} from the statistics because it will be retried. */
-  uncount(namespace: NamespaceId, isHit: boolean): void;
-  /** Counts another lookup of a key that an atomic operation has already used. */
-  countRepeatLookup(id: NamespaceId, isHit: boolean): void;
-
-  /** The tags of the current item; empty without one. */
-  tagsOf(name: NamespacedKey): readonly string[];
   /**
    * Call this after a {@link read} that missed. Returns whether there is an expired value within
    * its grace, or a negative entry. Fills `out` if so.
@@ -337,55 +324,74 @@ export type ShardStore = {
     out: ReadResult,
     acceptsStale: boolean,
   ): "stale" | "negative" | "miss";
-  /** Whether any caller has a load lease. */
-  hasLeases(): boolean;
-
+  /** The tags of the current item; empty without one. */
+  tagsOf(name: NamespacedKey): readonly string[];
+  /** The keys of live items from hash `from` on. Never splits a hash. */
+  keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage;
   /** Whether the shard that had this slot before a merge had lost the record by a failover. */
   wasLostBeforeMerge(slot: Slot, sequence: Sequence): boolean;
+  /** Reports reads of these key hashes on another replica to the eviction policy. */
+  recordReads(hashes: readonly number[]): void;
+};
+
+/** For clients' writes, which the primary evaluates before it logs them. */
+export type StoreWrites = {
+  /** Decides what a mutation does: conditions, dedupe, budget, victims, expiry. Changes nothing. */
+  evaluate(request: MutationRequest, context: EvaluationContext): Evaluation;
+  readonly skips: TagSkipping;
+  readonly links: LinkLogView;
+  readonly outcomes: StoredOutcomes;
+  /** While set, {@link evaluate} accepts only writes that help drain the durable namespaces. */
+  setDiskFull(isFull: boolean): void;
+};
+
+/** For plain requests, which are served from the bytes of their frames. */
+export type StoreFastPath = {
+  /**
+   * Like `read` for a key in a frame, at the item's `time`, but omits `writtenAt`. Returns
+   * false, without effect, if the general path is needed.
+   */
+  readPlain(item: PlainItem, out: ReadResult): boolean;
+  /** The pages of the item that was read, if it has any. They are valid until the next write. */
+  pagesOfPlain(item: PlainItem): StepPages | undefined;
+  /** Returns the write time of the item that was read. */
+  writtenAt(item: PlainItem, version: Sequence): ShardTime;
+  /** Removes a `read` from the statistics because it will be retried. */
+  uncount(namespace: NamespaceId, isHit: boolean): void;
+  /** Counts another lookup of a key that an atomic operation has already used. */
+  countRepeatLookup(id: NamespaceId, isHit: boolean): void;
+  /** Whether `isRefreshDue` could hold at this time, for any key. */
+  mayBeRefreshed(namespace: NamespaceId, now: ShardTime, expiresAt: ShardTime): boolean;
+  /**
+   * Evaluates a plain set, at the item's `time` and `stamp`: the item becomes its record, which
+   * follows the returned evictions. Returns undefined if it needs `evaluate`.
+   */
+  evaluatePlain(item: PlainItem): readonly Eviction[] | undefined;
+  /** Whether no write with this identity has been applied. */
+  isNew(identity: RequestIdentity): boolean;
+  /** How far the clock of a slot's atomic operations is behind the shard's, after a merge. */
+  behindMs(slot: Slot): number;
+  /** Whether any item of the namespace may get this expiry without an evaluation. */
+  mayRenewTo(namespace: NamespaceId, expiresAt: ShardTime, now: ShardTime): boolean;
+};
+
+/** For load leases and early refreshes. */
+export type StoreLoads = {
+  /** Whether any caller has a load lease. */
+  hasLeases(): boolean;
   /** Whether a caller may load a key during the next `leaseMs`. Changes nothing. */
   leaseAvailability(name: NamespacedKey, now: ShardTime, leaseMs: number): LeaseAvailability;
   /**
-   * Call this after a {@link read} that hit. Returns whether to refresh the value early. The
+   * Call this after a `read` that hit. Returns whether to refresh the value early. The
    * probability grows as expiry nears and with the load duration (XFetch).
    */
   isRefreshDue(name: NamespacedKey, now: ShardTime, expiresAt: ShardTime): boolean;
   /** Whether a client's loader stored this item of a write-behind namespace. */
   isClientCopy(name: NamespacedKey): boolean;
-  /** Whether {@link isRefreshDue} could hold at this time, for any key. */
-  mayBeRefreshed(namespace: NamespaceId, now: ShardTime, expiresAt: ShardTime): boolean;
+};
 
-  /** Decides what a mutation does: conditions, dedupe, budget, victims, expiry. Changes nothing. */
-  evaluate(request: MutationRequest, context: EvaluationContext): Evaluation;
-
-  /**
-   * Evaluates a plain set, at the item's `time` and `stamp`: the item becomes its record, which
-   * follows the returned evictions. Returns undefined if it needs {@link evaluate}.
-   */
-  evaluatePlain(item: PlainItem): readonly Eviction[] | undefined;
-
-  /**
-   * Applies a record, with the same result on every replica. This includes a replica that is being
-   * filled by a scan and so far holds only a part of the items. `now` is the shard time, only for
-   * `writtenAt` of a set.
-   * @throws {Error} when memory runs out; then nothing has changed
-   */
-  apply(sequence: Sequence, record: DataRecord, now: ShardTime): void;
-
-  /** Whether a TIME record is due, because an item or a client session has expired. */
-  isExpiryDue(now: ShardTime): boolean;
-  /**
-   * Up to `max` evictions that this node should log, because a budget of this shard has shrunk or a
-   * write waits for memory. Empty when none are needed, or the policy never evicts.
-   */
-  dueEvictions(max: number): readonly Eviction[];
-  /**
-   * Frees items removed by invalidations and TIME records at or below `acked`. Examines about `max`
-   * items, and returns how many it freed.
-   */
-  sweep(acked: Sequence, max: number): number;
-  /** Whether the tag table is nearly full, and cannot shrink until more items have been swept. */
-  readonly isSweepOverdue: boolean;
-
+/** For write-behind: the changes that their origin does not have yet. */
+export type StoreDirtyItems = {
   /** Whether there are dirty items of any namespace. */
   hasDirty(): boolean;
   /** The namespaces with dirty items. */
@@ -396,9 +402,35 @@ export type ShardStore = {
   dirtyItem(name: NamespacedKey): DirtyItem | undefined;
   /** Whether the namespace's origin rejects batches from before this shard's last data loss. */
   isFenced(namespace: NamespaceId): boolean;
+};
 
-  /** The hash of a key in the scan order: a pure function of namespace and key. */
-  hashOf(name: NamespacedKey): number;
+/** For replication: applying and rolling back the log. */
+export type StoreLog = {
+  /**
+   * Applies a record, with the same result on every replica. This includes a replica that is being
+   * filled by a scan and so far holds only a part of the items. `now` is the shard time, only for
+   * `writtenAt` of a set.
+   * @throws {Error} when memory runs out; then nothing has changed
+   */
+  apply(sequence: Sequence, record: DataRecord, now: ShardTime): void;
+  /** Whether a TIME record is due, because an item or a client session has expired. */
+  isExpiryDue(now: ShardTime): boolean;
+  /**
+   * Undoes the effect of the records after `sequence` on state that belongs to no single key,
+   * except what another replica's tables replace. Then apply the common records and import those
+   * tables.
+   */
+  rollBackAfter(sequence: Sequence): void;
+};
+
+/** For copying a replica to another node, a checkpoint or a journal. */
+export type StoreExport = {
+  /**
+   * All state that belongs to no single key: configs, generations, tag, key and namespace stamps,
+   * floors, dedupe rows, load leases. The format is private to this engine.
+   * @param versionMax the newest format that the reader supports, if it is not a node
+   */
+  exportTables(only?: NamespaceSelector, versionMax?: ClusterVersion): Uint8Array;
   /**
    * The hashes of about `max` items that would be evicted last, hottest first, since another
    * replica needs these most. Some may be gone.
@@ -414,27 +446,20 @@ export type ShardStore = {
   walk(from: number, maxBytes: number, other?: HeldRange, buffer?: Uint8Array): ScanChunk;
   /** Like {@link walk}, but includes dead items not yet freed, since a rewind may revive them. */
   walkAll(from: number, maxBytes: number, buffer?: Uint8Array, only?: ItemClass): ScanChunk;
-  /** Removes the evictable items with pages, after a restore that may have missed some pages. */
-  dropEvictableCollections(): void;
-  /** The namespaces that replicas journal, by the last `durable` record, in ascending order. */
-  readonly durable: readonly NamespaceId[];
-  /** While set, {@link evaluate} accepts only writes that help drain the durable namespaces. */
-  setDiskFull(isFull: boolean): void;
-  /** The namespaces that may have items here, dead or alive. */
-  populatedNamespaces(): readonly NamespaceId[];
-  /** After a split or merge: moves up to `max` items here. Returns true once none remain. */
-  movePendingItems(max: number): boolean;
-  /** Counts the soft-invalidated items of these namespaces. Those with none are omitted. */
-  countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
-  /** The keys of live items from hash `from` on. Never splits a hash. */
-  keys(namespace: NamespaceId, from: number, query: KeyQuery, now: ShardTime): KeyPage;
-  /**
-   * A representative sample of each namespace's items. It does not count as an access. Empty unless
-   * this replica stays the shard's primary throughout.
-   */
-  sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
   /** The current item with this key, or undefined. */
   copyOf(name: NamespacedKey): TransferredItem | undefined;
+  /** Whether all nodes compare items in a full catch-up. */
+  readonly comparesItems: boolean;
+  /** Whether all replicas in the cluster acknowledge each part of the tables that they receive. */
+  readonly acknowledgesTableParts: boolean;
+  /** See {@link CacheEngine.hasDeferred}. A scan would store all of them without yielding. */
+  readonly hasDeferred: boolean;
+};
+
+/** For building a replica from such a copy. */
+export type StoreImport = {
+  /** Replaces all tables. @throws {DecodeError} when the bytes are not a table export */
+  importTables(bytes: Uint8Array): void;
   /**
    * Writes the items of a scan and keeps their versions, stamps and expiries. Under memory
    * pressure, later items are evicted first. @throws {Error} when memory runs out
@@ -444,22 +469,6 @@ export type ShardStore = {
   install(item: TransferredItem): void;
   /** Removes an item without a record. Only for items that are missing in another replica. */
   remove(name: NamespacedKey): void;
-
-  /**
-   * All state that belongs to no single key: configs, generations, tag, key and namespace stamps,
-   * floors, dedupe rows, load leases. The format is private to this engine.
-   * @param versionMax the newest format that the reader supports, if it is not a node
-   */
-  exportTables(only?: NamespaceSelector, versionMax?: ClusterVersion): Uint8Array;
-  /**
-   * Undoes the effect of the records after `sequence` on state that belongs to no single key,
-   * except what another replica's tables replace. Then apply the common records and import those
-   * tables.
-   */
-  rollBackAfter(sequence: Sequence): void;
-  /** Replaces all tables. @throws {DecodeError} when the bytes are not a table export */
-  importTables(bytes: Uint8Array): void;
-
   clear(): void;
   /**
    * Empties the store, but sets the current items aside for {@link restoreItem}. Returns false,
@@ -475,16 +484,12 @@ export type ShardStore = {
   restoreItem(hash: number): boolean;
   /** Call this once all items have arrived. Frees those that are still set aside. */
   complete(last: Sequence): void;
-  /** Whether all nodes compare items in a full catch-up. */
-  readonly comparesItems: boolean;
-  /** A hash of live items and tables, equal on equal replicas (I21). Takes O(items) time. */
-  digest(now: ShardTime): number;
+  /** Removes the evictable items with pages, after a restore that may have missed some pages. */
+  dropEvictableCollections(): void;
+};
 
-  /** See {@link CacheEngine.hasDeferred}. A scan would store all of them without yielding. */
-  readonly hasDeferred: boolean;
-
-  /** @param isExact whether deferred items count, which stores them first */
-  stats(isExact?: boolean): readonly NamespaceStats[];
+/** For memory management and its background work. */
+export type StoreMemory = {
   /**
    * Sets whether this replica is the primary. Only the primary counts evictions, expirations and
    * invalidations; every replica counts the reads that it serves. A node's primaries pool their
@@ -497,12 +502,43 @@ export type ShardStore = {
    * replicas have none.
    */
   setMemoryAccounts(accounts: readonly MemoryAccount[]): void;
-  usage(): ShardUsage;
   /**
-   * Before cluster version 4: limits {@link evaluate} and {@link dueEvictions} to this part of the
+   * Before cluster version 4: limits `evaluate` and {@link dueEvictions} to this part of the
    * shares, above 0 and at most 1, because the node of some replica is short of memory.
    */
   setAllowance(fraction: number): void;
+  usage(): ShardUsage;
+  /**
+   * Up to `max` evictions that this node should log, because a budget of this shard has shrunk or a
+   * write waits for memory. Empty when none are needed, or the policy never evicts.
+   */
+  dueEvictions(max: number): readonly Eviction[];
+  /**
+   * Frees items removed by invalidations and TIME records at or below `acked`. Examines about `max`
+   * items, and returns how many it freed.
+   */
+  sweep(acked: Sequence, max: number): number;
+  /** Whether the tag table is nearly full, and cannot shrink until more items have been swept. */
+  readonly isSweepOverdue: boolean;
+  /** After a split or merge: moves up to `max` items here. Returns true once none remain. */
+  movePendingItems(max: number): boolean;
+};
+
+/** For statistics and checkers. */
+export type StoreReports = {
+  /** @param isExact whether deferred items count, which stores them first */
+  stats(isExact?: boolean): readonly NamespaceStats[];
+  /**
+   * A representative sample of each namespace's items. It does not count as an access. Empty unless
+   * this replica stays the shard's primary throughout.
+   */
+  sample(request: SampleOptions): Steps<ReadonlyMap<NamespaceId, readonly SampledItem[]>>;
+  /** The namespaces that may have items here, dead or alive. */
+  populatedNamespaces(): readonly NamespaceId[];
+  /** Counts the soft-invalidated items of these namespaces. Those with none are omitted. */
+  countStale(ids: ReadonlySet<NamespaceId>): ReadonlyMap<NamespaceId, number>;
+  /** A hash of live items and tables, equal on equal replicas (I21). Takes O(items) time. */
+  digest(now: ShardTime): number;
   /** Checks every internal invariant. @throws {AssertionError} naming the broken one */
   checkInvariants(): void;
 };

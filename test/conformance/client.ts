@@ -94,6 +94,17 @@ export function clientConformance(
     expect(await items().get(key)).toBe("5");
   });
 
+  it.each([{ grace: "10m" }, { graceMs: 600_000 }])("takes %j in sets and loads", async (grace) => {
+    const [written = "", loaded = "", tag = ""] = uniqueKeys("written", "loaded", "tag");
+    await items().set(written, "old", { tags: [tag], ...grace });
+    await items().getOrLoad(loaded, () => "old", { tags: [tag], ...grace });
+    await items().invalidateTags([tag], { soft: true });
+    const fails = () => Promise.reject(new Error("no database"));
+    for (const key of [written, loaded]) {
+      expect(await items().getOrLoad(key, fails, { softTimeout: "5s" })).toBe("old");
+    }
+  });
+
   it("serves nothing stale without a grace period or after a hard invalidation", async () => {
     const [both = "", graceless = "", tag = ""] = uniqueKeys("both", "graceless", "tag");
     await items().set(both, "old", { tags: [both, tag], graceMs: 600_000 });

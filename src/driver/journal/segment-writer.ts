@@ -6,7 +6,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import type { StreamRecord } from "../../core/replication/message.js";
 import { encodeStreamRecord, estimatedSize } from "../../core/replication/stream-record.js";
 import { itemRun } from "../../model/item-run.js";
-import { type ShardStore, scanEnd } from "../../model/shard-store.js";
+import { type StoreExport, scanEnd } from "../../model/shard-store.js";
 import type { Catalog, Segment } from "./catalog.js";
 import {
   beginFrame,
@@ -49,7 +49,7 @@ export class SegmentWriter {
   }
 
   /** @param store undefined means the segment only marks the end of journaling */
-  begin(store: ShardStore | undefined): void {
+  begin(store: StoreExport | undefined): void {
     this.#write(frameKinds.header, segmentHeader.encode(this.header));
     if (store !== undefined) this.#write(frameKinds.tables, store.exportTables("durable"));
     this.baseBytes = this.segment.bytes;
@@ -69,7 +69,7 @@ export class SegmentWriter {
   }
 
   /** Writes the next chunk of the base. No record may be buffered. */
-  writeChunk(store: ShardStore, chunkBytes: number): void {
+  writeChunk(store: StoreExport, chunkBytes: number): void {
     const { items, to } = store.walkAll(this.#cursor, chunkBytes, chunkBuffer, "durable");
     if (items.length > 0) {
       const writer = beginFrame(items.bytes.length + 8);

@@ -9,7 +9,7 @@ import { toStoredConfig } from "../../model/namespace-config.js";
 import { shareOf } from "../../model/namespace-schema.js";
 import { namespaceSlotOf } from "../../model/one-slot.js";
 import type { SlotRange } from "../../model/shard-map.js";
-import type { ShardStore } from "../../model/shard-store.js";
+import type { StoreNamespaces } from "../../model/shard-store.js";
 
 type Namespaces = ControlState["namespaces"];
 
@@ -24,13 +24,13 @@ export type LatestUpdate = { readonly before: Namespaces; readonly update: Names
 
 /** Tracks which namespace configs a shard's primary has logged. */
 export class ConfigLog {
-  readonly #store: ShardStore;
+  readonly #store: StoreNamespaces;
   /** Configs committed up to this control index are logged at the current epoch; 0 means none. */
   loggedIndex = 0;
   /** The namespaces at that index; undefined while some configs may be missing. */
   #namespaces: Namespaces | undefined;
 
-  constructor(store: ShardStore) {
+  constructor(store: StoreNamespaces) {
     this.#store = store;
   }
 
@@ -73,7 +73,7 @@ export function namespaceUpdate(after: Namespaces, before: Namespaces): Namespac
 }
 
 /** A full update, for a shard whose logged namespaces are unknown. */
-function allNamespaces(after: Namespaces, store: ShardStore): NamespaceUpdate {
+function allNamespaces(after: Namespaces, store: StoreNamespaces): NamespaceUpdate {
   const removed = new Set(store.namespaces().map(({ id }) => id));
   for (const { id } of after.values()) removed.delete(id);
   return { changed: [...after.values()], removed: [...removed] };
@@ -94,7 +94,7 @@ export function shardShareOf(
 function missingConfigs(
   update: NamespaceUpdate,
   slots: SlotRange,
-  store: ShardStore,
+  store: StoreNamespaces,
   appliedIndex: number,
 ): readonly DataRecord[] {
   const records: DataRecord[] = [];

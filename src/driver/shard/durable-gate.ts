@@ -7,11 +7,11 @@ import { CacheError } from "../../model/cache-error.js";
 import type { DataRecord } from "../../model/data-record.js";
 import type { DataRequest } from "../../model/data-request.js";
 import type { Shard } from "../../model/shard-map.js";
-import type { ShardStore } from "../../model/shard-store.js";
+import type { StoreNamespaces } from "../../model/shard-store.js";
 import type { ShardJournal } from "../journal/shard-journal.js";
 
 export type DurableGateDeps = {
-  readonly store: ShardStore;
+  readonly store: StoreNamespaces;
   readonly journal: ShardJournal;
   readonly state: () => ControlState;
 };

@@ -26,7 +26,7 @@ import {
 } from "../../model/long-steps/messages.js";
 import { longStepTimeoutError } from "../../model/long-steps/signals.js";
 import { defaultNamespaceConfig } from "../../model/namespace-config.js";
-import type { MutationRequest, ShardStore } from "../../model/shard-store.js";
+import type { MutationRequest, StoreWrites } from "../../model/shard-store.js";
 import {
   payloadBytes,
   type StepItems,
@@ -44,7 +44,7 @@ import { deadlineOf, refuse, type ShardCall, type ShardResult } from "./shard-ca
 
 /** The primary replica of a shard. */
 type Primary = {
-  readonly store: ShardStore;
+  readonly store: StoreWrites;
   readonly replica: Replica;
   /** Returns false, without a response, when it may not serve now. */
   execute(request: DataRequest, call: ShardCall): boolean;
@@ -119,7 +119,7 @@ export class LongSteps {
   }
 
   /** Whether some keys of this store may be locked. */
-  isRunningOn(store: ShardStore): boolean {
+  isRunningOn(store: StoreWrites): boolean {
     return (
       this.#writes.running?.primary.store === store || this.#reads.running?.primary.store === store
     );

@@ -5,11 +5,11 @@ import { after, type Instant } from "../../base/time.js";
 import type { GetRequest, NearPolicy } from "../../model/data-request.js";
 import { maxLeaseDuration, type Settings } from "../../model/settings.js";
 import type { Shard } from "../../model/shard-map.js";
-import type { ShardStore } from "../../model/shard-store.js";
+import type { StoreNamespaces, StoreReads } from "../../model/shard-store.js";
 
 /** The conditions under which a near cache may store the value just read. */
 export function nearTerms(
-  store: ShardStore,
+  store: StoreNamespaces & StoreReads,
   { namespace, key }: Pick<GetRequest, "namespace" | "key">,
 ): NearPolicy {
   const view = store.resolve(namespace);

@@ -12,7 +12,7 @@ import {
   type NamespaceConfig,
 } from "../../model/namespace-config.js";
 import type { Shard } from "../../model/shard-map.js";
-import type { ShardStore } from "../../model/shard-store.js";
+import type { StoreReports } from "../../model/shard-store.js";
 
 export type Outage = {
   /** How long the shard was unavailable. */
@@ -56,7 +56,7 @@ function countsInterruptions(config: NamespaceConfig): boolean {
 export function staleReport(
   { namespaces, clusterVersion }: ControlState,
   outage: Outage,
-  { store, shard }: { readonly store: ShardStore; readonly shard: Shard },
+  { store, shard }: { readonly store: StoreReports; readonly shard: Shard },
 ): Command | undefined {
   // The promotion of a read replica has its own loss record.
   if (clusterVersion < introducedIn.staleItemLosses || outage.beganStale) return undefined;

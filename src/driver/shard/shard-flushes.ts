@@ -15,7 +15,12 @@ import type { NamespaceId, Sequence } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import { flushRowOf } from "../../model/pending-changes.js";
 import type { SlotRange } from "../../model/shard-map.js";
-import type { DirtyItem, ShardStore } from "../../model/shard-store.js";
+import type {
+  DirtyItem,
+  StoreDirtyItems,
+  StoreExport,
+  StoreNamespaces,
+} from "../../model/shard-store.js";
 
 /** A batch that is ready to send to the origin. */
 export type ReadyFlush = FlushPart & {
@@ -35,7 +40,7 @@ export type FlushStats = {
 };
 
 export type ShardFlushesOptions = {
-  readonly store: ShardStore;
+  readonly store: StoreNamespaces & StoreDirtyItems & StoreExport;
   readonly replica: Replica;
   readonly slots: () => SlotRange;
   readonly mayServe: () => boolean;

@@ -18,7 +18,12 @@ import type { NamespaceId, Sequence, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
 import type { Shard } from "../../model/shard-map.js";
 import { sameMember } from "../../model/shard-map.js";
-import { ReadResult, type ShardStore } from "../../model/shard-store.js";
+import {
+  ReadResult,
+  type StoreNamespaces,
+  type StoreReads,
+  type StoreWrites,
+} from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { DurableGate } from "./durable-gate.js";
@@ -32,7 +37,7 @@ import type { ShardResponses } from "./shard-responses.js";
 
 /** The parts of the shard's driver that reads use. */
 type Driver = {
-  readonly store: ShardStore;
+  readonly store: StoreNamespaces & StoreReads & StoreWrites;
   readonly replica: Replica;
   readonly record: Shard | undefined;
   readonly uses: KeyUses;
@@ -55,7 +60,7 @@ export class ShardReads {
   /** The result of the latest lookup, reused to avoid an allocation per read. */
   readonly result: ReadResult = new ReadResult();
   readonly #driver: Driver;
-  readonly #store: ShardStore;
+  readonly #store: StoreNamespaces & StoreReads & StoreWrites;
   readonly #replica: Replica;
   readonly #node: Deps["node"];
   readonly #gate: DurableGate;

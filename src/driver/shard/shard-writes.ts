@@ -18,7 +18,13 @@ import { isSliceExceeded } from "../../model/long-steps/signals.js";
 import { isUnevictable } from "../../model/namespace-config.js";
 import { PlainItem } from "../../model/plain-item.js";
 import { counterOf, counterThresholds } from "../../model/sequence.js";
-import type { Evaluation, Eviction, MutationRequest, ShardStore } from "../../model/shard-store.js";
+import type {
+  Evaluation,
+  Eviction,
+  MutationRequest,
+  StoreNamespaces,
+  StoreWrites,
+} from "../../model/shard-store.js";
 import type { KeyUses } from "../hot-keys/key-uses.js";
 import type { NodeWarnings } from "../node-warnings.js";
 import type { KeyHolds } from "./key-holds.js";
@@ -42,7 +48,7 @@ import type { WriteThrottles } from "./write-throttles.js";
 
 /** What writes need of their shard's driver. */
 type PrimaryShard = {
-  readonly store: ShardStore;
+  readonly store: StoreNamespaces & StoreWrites;
   readonly replica: Replica;
   readonly uses: KeyUses;
   readonly isListed: boolean;

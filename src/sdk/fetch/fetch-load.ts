@@ -83,7 +83,8 @@ export class FetchLoad<Value> {
     loader: Loader<Value>,
     options: LoadOptions<Value>,
   ) {
-    const { ttl, tags = [], grace, hardTimeout = defaultHardMs, onStatus } = options;
+    const { ttl, tags = [], hardTimeout = defaultHardMs, onStatus } = options;
+    const { grace = options.graceMs ?? undefined } = options;
     if (typeof loader !== "function") throw invalid("loader must be a function");
     if (onStatus !== undefined && typeof onStatus !== "function")
       throw invalid("onStatus must be a function");

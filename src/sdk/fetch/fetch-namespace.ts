@@ -85,7 +85,8 @@ export class FetchNamespace<Value> {
   /** Writes an item. Retries never apply the write twice. */
   set(key: Key, value: Value, options?: SetOptions): Promise<SetResult>;
   async set(key: Key, value: Value, options: SetOptions = {}): Promise<SetResult> {
-    const { tags = [], graceMs, ttlJitterPct, loadStamp } = options;
+    const { tags = [], ttlJitterPct, loadStamp } = options;
+    const grace = options.graceMs ?? options.grace ?? undefined;
     const item = checkKey(key);
     const condition = conditionOf(options);
     const fields: ProtoField[] = [
@@ -95,7 +96,7 @@ export class FetchNamespace<Value> {
       ...ttlFields(options.ttl, 4),
       [6, checkInteger("ttlJitterPct", ttlJitterPct, 100)],
       [7, checkTags(tags)],
-      [8, graceMs === undefined ? undefined : parseMs("graceMs", graceMs)],
+      [8, grace === undefined ? undefined : parseMs("grace", grace)],
       [9, condition && encodeMessage([condition])],
       [10, concernOf(options)],
       [11, checkInteger("loadStamp", loadStamp)],

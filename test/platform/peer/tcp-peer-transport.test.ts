@@ -4,10 +4,12 @@ import { hash, randomBytes } from "node:crypto";
 import { connect as connectHttp2 } from "node:http2";
 import { connect as connectTcp, createServer, type Socket } from "node:net";
 import { setTimeout as delay } from "node:timers/promises";
+import { Client } from "@grpc/grpc-js";
 import { afterEach, expect, it, vi } from "vitest";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
 import { peerServiceDefinition } from "../../../src/gen/services.js";
 import { type ClusterId, type NodeId, nodeId } from "../../../src/model/ids.js";
+import { PeerDialer } from "../../../src/platform/peer/peer-dialer.js";
 import type { Logger } from "../../../src/ports/logger.js";
 import { eventually } from "../../eventually.js";
 import { freePort } from "../../support/port-block.js";
@@ -369,17 +371,25 @@ it("leaks nothing from attempts to reach a peer that is not up yet", async () =>
   });
   const port = await listenOnLoopback(lateProxy);
   await new Promise((resolve) => lateProxy.close(resolve));
-  a.transport.setAddress(n2, `127.0.0.1:${port}`);
-  // Allow time for several attempts.
-  await delay(2000);
+  const address = `127.0.0.1:${port}`;
+  using failures = vi.spyOn(PeerDialer.prototype, "disconnect");
+  using calls = vi.spyOn(Client.prototype, "makeBidiStreamRequest");
+  const channels = () =>
+    (calls.mock.contexts as Client[]).filter((one) =>
+      one.getChannel().getTarget().endsWith(address),
+    );
+  a.transport.setAddress(n2, address);
+  await eventually(() => {
+    const dialers = failures.mock.contexts as PeerDialer[];
+    expect(dialers.filter((one) => one.address === address).length).toBeGreaterThan(2);
+  });
+  // A gRPC channel that has failed connects once more later, even if it is closed.
+  expect(channels()).toHaveLength(0);
   await listenOnLoopback(lateProxy, port);
-  await eventually(() => expect(a.transport.isConnected(n2)).toBe(true));
-  // Longer than the default initial backoff of grpc-js.
-  await delay(1500);
-  const connections = open.size;
+  await eventually(() => expect([a.transport.isConnected(n2), open.size]).toEqual([true, 1]));
+  expect(channels()).not.toHaveLength(0);
   for (const socket of open) socket.destroy();
   lateProxy.close();
-  expect(connections).toBe(1);
 });
 
 it("follows a peer to a new address", async () => {
