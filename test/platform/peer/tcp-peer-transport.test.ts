@@ -3,7 +3,6 @@
 import { hash, randomBytes } from "node:crypto";
 import { connect as connectHttp2 } from "node:http2";
 import { connect as connectTcp, createServer, type Socket } from "node:net";
-import { setTimeout as delay } from "node:timers/promises";
 import { Client } from "@grpc/grpc-js";
 import { afterEach, expect, it, vi } from "vitest";
 import { LinkProxy } from "../../../jepsen-like/world/live/link-proxy.js";
