@@ -24,6 +24,7 @@ import { ImportStateStore, type ImportStatus, type PhaseRequest } from "./import
 import { slotWarning } from "./slot-warning.js";
 import { type OldServerOptions, sourceAddressOf } from "./source-address.js";
 
+/** Options of a live migration from Redis; see docs/guides/migrate-from-redis.md. */
 export type ImportOptions = OldServerOptions & DatabaseChoice;
 
 export type ImporterDeps = EnrollmentDeps & { readonly logger?: Logger | undefined };
