@@ -99,15 +99,10 @@ export class NodeDriver {
     this.#ticker = this.#newTicker();
     const { clock, timers, transport, logger } = options.ports;
     this.#restart = new WarmRestart(options.ports, () => this.#registration.restart());
-<<<<<<< Updated upstream
     const { stored } = options.start;
     this.#writeStart();
-    const [random, now] = [new Random(options.seed), clock.now()];
-=======
-    const { stored, bootstrap: recovered } = recoverLog(options);
     const random = new Random(options.seed);
     const now = clock.now();
->>>>>>> Stashed changes
     this.#raft = new Raft({ self: options.self, config: options.raftConfig, stored, random, now });
     this.#pacing = new Pacing(this, this.#raft, options.settings);
     this.#role = { role: "follower", term: this.#raft.status().term, leader: undefined };
