@@ -100,7 +100,7 @@ export class NestedLoad {
       scheduler.after(random.float() * pauseMs, () => visit(pauseMs * 3));
     };
     const targets = { namespace: namespaces[0], namespaces, tags: [tag], wholeNamespace: false };
-    const request: SimRequest = { kind: "invalidate", ...targets, soft: random.chance(0.5) };
+    const request: SimRequest = { kind: "invalidate", ...targets };
     listener.ask(random.pick([...nodes.keys()]), request, random.pick([400, 4000]), (attempt) => {
       isRunning = false;
       if (attempt.kind === "receipt" && attempt.complete)

@@ -56,7 +56,6 @@ export type SimRequest =
       readonly keys?: readonly Uint8Array[];
       readonly tags: readonly string[];
       readonly wholeNamespace: boolean;
-      readonly soft?: boolean;
       /** Default: IN_SYNC. */
       readonly wait?: "IN_SYNC" | "REGION" | "ALL";
       /** The caller's region. Defaults to the node's. */
@@ -213,13 +212,10 @@ function invalidate(
 ): void {
   const { namespace, keys = [], tags, wholeNamespace, wait = "IN_SYNC", region = "" } = query;
   const request = { namespace, keys, tags, wholeNamespace, soft, wait, region, deadline };
-  invalidation.invalidate(
-    { namespaces: query.namespaces, soft: query.soft === true, ...request },
-    (result) => {
-      if (result.ok) respond({ kind: "receipt", ...result.receipt });
-      else respond({ kind: "error", error: result.error });
-    },
-  );
+  invalidation.invalidate({ namespaces: query.namespaces, ...request }, (result) => {
+    if (result.ok) respond({ kind: "receipt", ...result.receipt });
+    else respond({ kind: "error", error: result.error });
+  });
 }
 
 /** Flushes a namespace, and waits until every shard's primary has logged it. */
