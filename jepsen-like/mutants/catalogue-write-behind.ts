@@ -56,6 +56,14 @@ export const writeBehindMutants: readonly Mutant[] = [
     seedsMax: 3,
   },
   {
+    name: "partial-row-is-returned",
+    rule: "PROTOCOL §14 a linearizable read returns the whole row or fails",
+    at: "partial-row-is-no-hit",
+    change: valued("true"),
+    scenarios: ["behind-reads-whole-rows"],
+    seedsMax: 3,
+  },
+  {
     name: "cache-only-value-is-a-base",
     rule: "PROTOCOL §14 write-behind starts with an empty cache",
     at: "write-behind-starts-empty",

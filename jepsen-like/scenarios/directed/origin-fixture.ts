@@ -3,6 +3,7 @@
 import { fromUtf8, utf8 } from "../../../src/base/bytes.js";
 import { after } from "../../../src/base/time.js";
 import type { ShardResult } from "../../../src/driver/shard/shard-call.js";
+import { CacheError } from "../../../src/model/cache-error.js";
 import type { DataRequest } from "../../../src/model/data-request.js";
 import type { TableMapping } from "../../../src/model/flush.js";
 import type { AssignedTask, OriginWorkers } from "../../../src/service/origin/origin-workers.js";
@@ -24,6 +25,8 @@ export class OriginFixture {
   lossChance = 0;
   /** Whether new processes get a worker. */
   isConnecting: boolean;
+  /** Whether loads fail, as when the database is down. */
+  failsLoads = false;
   readonly #stage: Stage;
   readonly #connected = new Set<RunningNode["process"]>();
 
@@ -176,6 +179,9 @@ export class OriginFixture {
       scheduler.after(20, () => this.#perform(assigned, done));
     } else if (task.kind === "flush") {
       this.table.flush(task.parts, (flushed) => done({ kind: "flushed", ...flushed }));
+    } else if (task.kind === "load" && this.failsLoads) {
+      const error = new CacheError("ORIGIN_FAILED", "the database is down");
+      scheduler.after(1, () => done({ kind: "failed", error }));
     } else if (task.kind === "load" || task.kind === "write") {
       if (task.kind === "write") this.table.write(task);
       const value = this.table.read(task.key);

@@ -7,8 +7,9 @@ import { introducedIn } from "../../../src/model/feature-versions.js";
 import type { TableMapping } from "../../../src/model/flush.js";
 import { SimTable } from "../../world/sim/sim-table.js";
 import type { Directed } from "./directed.js";
+import { loadRequest } from "./load-leases.js";
 import { namespace, OriginFixture, outcomeText } from "./origin-fixture.js";
-import { setRequest } from "./parts.js";
+import { getRequest, restart, setRequest } from "./parts.js";
 import type { Stage } from "./stage.js";
 
 const columns = ["a", "b", "c"];
@@ -173,9 +174,66 @@ const policyChanges: Directed = {
   },
 };
 
+const wholeRows: Directed = {
+  name: "behind-reads-whole-rows",
+  rule: "PROTOCOL §14 a linearizable read returns the whole row or fails",
+  script(stage) {
+    const db = new OriginFixture(stage, { isRow: true, columns }, false);
+    const [part, whole] = ['{"a":1}', '{"a":1,"b":0,"c":0}'];
+    const store = (key: string, row: string) =>
+      db.table.write({ key: utf8(key), value: utf8(row) });
+    const expectRow = (key: string, row: string): void =>
+      stage.demand(canonical(db.read(key)) === row, "I26", `${key} is not read as ${row}`);
+    const expectFailure = (key: string, node = stage.node(1)): void => {
+      for (const read of [
+        getRequest(key, "linearizable", namespace),
+        loadRequest({ namespace, key }),
+      ]) {
+        const result = db.execute(read, node);
+        stage.demand(
+          result?.ok === false && result.error.retryable,
+          "I26",
+          `a part of ${key} was read`,
+        );
+      }
+    };
+    for (const key of ["early", "cached", "uncached"]) store(key, '{"a":0,"b":0,"c":0}');
+    for (const value of [part, '{"b":0}']) db.write("early", value);
+    db.isOpen = false;
+    db.isConnecting = true;
+    expectFailure("early");
+    db.isOpen = true;
+    db.catchUp();
+    // Items that were loaded before the origin is fenced are not trusted.
+    stage.runFor(2500);
+    for (const key of ["cached", "new"]) db.read(key);
+    db.isOpen = false;
+    db.failsLoads = true;
+    for (const key of ["cached", "uncached", "new"]) db.write(key, part);
+    db.write("whole", whole);
+    expectFailure("uncached");
+    expectRow("new", part);
+    for (const key of ["cached", "whole"]) expectRow(key, whole);
+    // A new process has not learned the mapping.
+    db.isConnecting = false;
+    restart(stage, 0, stage.node(2));
+    stage.eventually("a healthy cluster", () => stage.isHealthy());
+    expectFailure("uncached", stage.node(2));
+    db.isConnecting = true;
+    db.failsLoads = false;
+    for (const key of ["early", "uncached"]) expectRow(key, whole);
+    db.isOpen = true;
+    db.catchUp();
+    const computed = '{"a":1,"b":0,"c":7}';
+    store("whole", computed);
+    expectRow("whole", computed);
+  },
+};
+
 export const writeBehindRowScenarios: readonly Directed[] = [
   comparison("rows", [{ isRow: true, columns }]),
   // A released worker declares no mapping.
   comparison("values", [{ isRow: false, columns: [] }, undefined]),
   policyChanges,
+  wholeRows,
 ];

@@ -256,6 +256,8 @@ function repeatedDelete(name: string, config: Record<string, string>): Directed 
       const deletion = { key, action: { f: "delete" }, deduplicated: true, at } as const;
       // The client begins at a random one of the two nodes.
       while (stage.perform(deletion).attempts === 1);
+      // Operations that meet at one instant count as concurrent.
+      stage.runFor(1);
       stage.set(key, { at: [primary] });
       stage.resume(relay);
       stage.runFor(100);

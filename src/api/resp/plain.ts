@@ -63,8 +63,8 @@ export function runNative(
 }
 
 /**
- * A native delete has no request id and may be applied twice, so it is used only where steps are
- * unavailable.
+ * A native delete without a request id may remove a cached item twice, so it is used only where
+ * steps are unavailable.
  */
 export function isNativeDelete({ operation }: ItemCommand, meta: NamespaceMeta): boolean {
   if (operation !== "delete") return false;

@@ -15,6 +15,7 @@ import { type DataRecord, flattenRecord } from "../../model/data-record.js";
 import type { FillRequest, GetReply, LoadRequest, LoadResult } from "../../model/data-request.js";
 import type { NamespaceId, Sequence, ShardId, ShardTime } from "../../model/ids.js";
 import { limits } from "../../model/limits.js";
+import { columnStateOf } from "../../model/pending-changes.js";
 import type { Settings } from "../../model/settings.js";
 import type { ReadResult, ShardStore } from "../../model/shard-store.js";
 import { slotOf } from "../../model/slot.js";
@@ -305,9 +306,14 @@ export class ShardLoads {
     const pending = store.hasDirty() ? store.dirtyItem(name)?.pending : undefined;
     if (pending?.needsReload) {
       const { partialId } = read;
+      const columnState = columnStateOf(pending);
       // No invalidation would tell a near cache that the rest of the row has become available.
       const near = reply.near && { ...reply.near, ttlMs: 0 };
-      return { kind: "answer", reply: { ...reply, partialId, near }, requiredSequence };
+      return {
+        kind: "answer",
+        reply: { ...reply, partialId, columnState, near },
+        requiredSequence,
+      };
     }
     if (!wantsLease) return { kind: "answer", reply, requiredSequence };
     const origin = this.#options.origins.get(id);

@@ -1,23 +1,30 @@
 // Completes the rows that write-behind has only in part (PROTOCOL §14). A set does not wait for the
 // origin, so after a partial set of an uncached row, the reader has to load the other columns.
+// If it cannot, the read fails: neither the changed columns alone nor a miss would be true.
 
 import { byteText } from "../../base/bytes.js";
 import { after, type Instant } from "../../base/time.js";
-import type { Respond } from "../../driver/shard/shard-call.js";
+import type { Respond, ShardResult } from "../../driver/shard/shard-call.js";
+import { CacheError } from "../../model/cache-error.js";
 import type { GetReply, GetRequest, LoadRequest } from "../../model/data-request.js";
 import { limits } from "../../model/limits.js";
 import { mergeRows, parseRow } from "../../model/row-value.js";
 import type { ExecuteOptions } from "../request-context.js";
 import type { OriginDeps, ReadThrough } from "./read-through.js";
 
-/** The origin's row for one partial id. It has no value if it is absent or could not be loaded. */
-type Base = { readonly partialId: string; readonly value: Uint8Array | undefined };
+/** The origin's row for one partial id. It has no value if it is absent. */
+type Base = {
+  readonly partialId: string;
+  readonly value: Uint8Array | undefined;
+  /** Why the load failed. Failures are reused too, so that retries spare the origin. */
+  readonly problem: string | undefined;
+};
 
 type Read = {
   readonly request: GetRequest | LoadRequest;
   readonly options: ExecuteOptions;
   readonly respond: Respond;
-  /** When to return the unflushed columns alone, so that they stay readable in an outage. */
+  /** When to stop waiting for the row, so that the caller gets a reason instead of a timeout. */
   readonly until: Instant;
 };
 
@@ -67,33 +74,51 @@ export class PartialRows {
     const { request, options, respond } = read;
     const onRead: Respond = (result) => {
       const reply = result.ok && result.reply.kind === "get" ? result.reply : undefined;
-      if (reply?.partialId === undefined) respond(result);
-      else if (reply.partialId === base?.partialId) {
-        respond({ ok: true, reply: completed(reply, base.value) });
-      } else if (!this.#load({ ...read, options: { ...options, epoch: 0 } }, reply.partialId)) {
-        respond(result);
-      }
+      if (reply?.columnState === "set-aside") {
+        respond(this.#withoutBase(read, reply, "it was set before a worker had connected"));
+      } else if (reply?.partialId === undefined) respond(result);
+      else if (reply.partialId !== base?.partialId) {
+        const problem = this.#load({ ...read, options: { ...options, epoch: 0 } }, reply.partialId);
+        if (problem !== undefined) respond(this.#withoutBase(read, reply, problem));
+      } else if (base.problem === undefined) respond(completed(reply, base.value));
+      else respond(this.#withoutBase(read, reply, base.problem));
     };
     if (request.kind === "get") this.#reads.read(request, options, onRead);
     else this.#deps.cache.execute(request, options, onRead);
   }
 
-  /** Loads the row, and then reads again. Returns false if the reader cannot wait for that. */
-  #load(read: Read, partialId: string): boolean {
+  /** The result if the origin's row is unavailable: an error, unless the value needs none. */
+  #withoutBase({ request }: Read, reply: GetReply, problem: string): ShardResult {
+    const mapping = this.#deps.workers.mappingOf(request.namespace);
+    // Without a mapping of its own, this node relies on that of the node that accepted the set.
+    const { isRow = reply.columnState === "merged", columns = [] } = mapping ?? {};
+    const row = isRow ? parseRow(reply.value) : undefined;
+    const isWhole = columns.length > 0 && columns.every((name) => row?.has(name));
+    // ⚑ partial-row-is-no-hit
+    if (row === undefined || isWhole) return { ok: true, reply };
+    const text = `the row has unflushed changes, and its other columns are unavailable: ${problem}`;
+    return { ok: false, error: new CacheError("ORIGIN_BUSY", text) };
+  }
+
+  /** Loads the row, and then reads again. Returns the reason if the reader cannot wait for that. */
+  #load(read: Read, partialId: string): string | undefined {
     const { workers, clock } = this.#deps;
     const { namespace, key } = read.request;
-    if (clock.now() >= read.until || !workers.canLoadRows(namespace)) return false;
+    if (clock.now() >= read.until) return "timed out waiting for the origin";
+    if (!workers.canLoadRows(namespace)) return "no origin worker is connected to this node";
     const name = nameOf(read.request);
     const id = `${partialId} ${name}`;
     const running = this.#loads.get(id);
     const readers = running ?? new Set<Read>();
-    if (readers.size >= limits.loadWaitersPerKeyMax) return false;
+    if (readers.size >= limits.loadWaitersPerKeyMax) return "too many readers are waiting";
     this.#loads.set(id, readers.add(read));
-    if (running !== undefined) return true;
+    if (running !== undefined) return undefined;
     const scope = { namespace, deadline: read.options.deadline };
     workers.submit({ kind: "load", key }, scope, (outcome) => {
       this.#loads.delete(id);
-      const base = { partialId, value: outcome.kind === "item" ? outcome.value : undefined };
+      const value = outcome.kind === "item" ? outcome.value : undefined;
+      const problem = outcome.kind === "failed" ? outcome.error.message : undefined;
+      const base = { partialId, value, problem };
       const bytes = this.#baseBytes + name.length + (base.value?.length ?? 0);
       if (bytes <= reuse.bytes) {
         this.#baseBytes = bytes;
@@ -101,7 +126,7 @@ export class PartialRows {
       }
       for (const one of readers) this.#read(one, base);
     });
-    return true;
+    return undefined;
   }
 }
 
@@ -109,9 +134,11 @@ function nameOf({ namespace, key }: Read["request"]): string {
   return `${namespace} ${byteText(key)}`;
 }
 
-function completed(reply: GetReply, base: Uint8Array | undefined): GetReply {
+function completed(reply: GetReply, base: Uint8Array | undefined): ShardResult {
   const [loaded, changed] = [base && parseRow(base), parseRow(reply.value)];
-  if (loaded === undefined || changed === undefined) return reply;
+  if (loaded === undefined || changed === undefined) return { ok: true, reply };
   const value = mergeRows(loaded, changed);
-  return value.length > limits.valueBytesMax ? reply : { ...reply, value };
+  if (value.length <= limits.valueBytesMax) return { ok: true, reply: { ...reply, value } };
+  const text = `the row with its unflushed changes exceeds ${limits.valueBytesMax} bytes`;
+  return { ok: false, error: new CacheError("ITEM_TOO_LARGE", text) };
 }
