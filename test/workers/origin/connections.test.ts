@@ -92,6 +92,27 @@ describe.skipIf(isPostgresMissing)("a worker's connections", () => {
     expect(await pooler.sql(show)).toEqual(before);
   });
 
+  it("invalidate a row that they commit after the node has disconnected", async () => {
+    const { rows, options } = await createTable("blocked", postgres.url);
+    const worker = await OriginWorker.start(options);
+    await untilFollowing(worker);
+    await eventually(() => rows.set("2", { n: 0 }));
+    const holder = await postgres.connect();
+    await holder.query("BEGIN; SELECT FROM blocked FOR UPDATE");
+    const writing = rows.set("1", { n: 1 }, { timeoutMs: 60_000 });
+    const locks = "SELECT FROM pg_locks WHERE NOT granted";
+    await eventually(async () => expect(await postgres.sql(locks)).toHaveLength(1));
+    const closing = worker.close();
+    await expect(writing).rejects.toMatchObject({ code: "INDETERMINATE" });
+    await rows.getOrLoad("1", () => ({ n: 0 }));
+    const cached = () => rows.get("1", { readMode: "any" });
+    await eventually(async () => expect(await cached()).toEqual({ n: 0 }));
+    await holder.end();
+    await closing;
+    expect(await postgres.sql("SELECT n FROM blocked WHERE id = 1")).toEqual([{ n: 1 }]);
+    await eventually(async () => expect(await cached()).toBeUndefined());
+  });
+
   it("are closed when the server rejects writes", async () => {
     await using database = new Database(await loadPg(), postgres.url, 1);
     await database.rows("SET default_transaction_read_only = on");
